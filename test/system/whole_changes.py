@@ -88,6 +88,19 @@ def leading(cluster):
     return None
 
 
+def long_lists_are_handed_on(cluster):
+    """By a scheduler that does not lead, though they are longer than a request may be."""
+    leader = wait_for('a leader', lambda: leading(cluster))
+    for i in range(30):
+        ask(leader, 'PUT', f'/v2/apps/long/a{i}', {'cmd': 'true', 'instances': 0,
+                                                   'env': {name: 'x' * 100_000 for name in 'ABC'}})
+    other = next(address for address in cluster.addresses('services') if address != leader)
+    listed = ask(other, 'GET', '/v2/apps?id=/long')['apps']
+    if len(listed) != 30:
+        raise Failed(f'{len(listed)} apps of 30')
+    ask(leader, 'DELETE', '/v2/groups/long?force=true')
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -97,6 +110,7 @@ def main():
     print(f' seed {options.seed}')
     chance = random.Random(options.seed)
     with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=2) as cluster:
+        long_lists_are_handed_on(cluster)
         leader = wait_for('a leader', lambda: leading(cluster))
         began = time.monotonic()
         halves = []

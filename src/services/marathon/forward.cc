@@ -11,6 +11,8 @@ constexpr char via[] = "X-Marathon-Via";
 // A machine that is lost refuses nothing.
 constexpr Duration connect_patience = Duration::seconds(1);
 constexpr Duration again_after = Duration::millis(100);
+// Lists are longer than any request may be: that of ten thousand apps has 16 MB.
+constexpr std::size_t handed_back_bytes_max = 256 << 20;
 
 }  // namespace
 
@@ -43,6 +45,7 @@ void Forward::send(const std::string& leader, const http::Request& request,
   http::CallOptions options;
   options.timeout = Duration::seconds(30);
   options.connect_timeout = connect_patience;
+  options.body_size_bytes_max = handed_back_bytes_max;
   exchange.call =
       client_.request(url->endpoint, std::move(sent), options,
                       scope_.wrap([this, number, leader](Result<http::Response> response) {
