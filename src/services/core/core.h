@@ -44,6 +44,7 @@
 
 #include "base/one_of.h"
 #include "base/planted_tasks.h"
+#include "services/core/canary_answers.h"
 #include "services/core/catalog.h"
 #include "services/core/constraints.h"
 #include "services/core/deployment.h"
@@ -170,6 +171,16 @@ struct SetQuotas {
   Instant now;
   std::map<std::string, Quotas::Limits> limits;
 };
+// What callers of apps were answered.
+struct Answered {
+  struct Of {
+    std::string name;
+    std::uint64_t trial = 0;  // the version that was tried out, if it was that one; else 0
+    Answers answers;
+  };
+  Instant now;
+  std::vector<Of> apps;
+};
 // The Store or Erase with this serial is durable.
 struct Stored {
   Instant now;
@@ -186,7 +197,7 @@ struct GoOn {
 };
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
-             Deploy, Abandon, Hold, Retry, EndTask, Leave, SetQuotas, Stored, Tick, GoOn);
+             Deploy, Abandon, Hold, Retry, EndTask, Leave, SetQuotas, Answered, Stored, Tick, GoOn);
 
 // --- effects
 
@@ -360,6 +371,7 @@ class Core {
     std::uint32_t canary_step = 0;  // as in its record
     bool canary_passed = false;
     std::optional<Instant> canary_since;       // since then it serves well
+    CanaryAnswers trial;                       // with this share, since this process leads
     bool goes_back = false;                    // the new version has failed with its share
     bool in_blocks = false;                    // the last record was written so
     std::pair<std::string, std::string> home;  // of the volumes of new instances: id, name
@@ -398,6 +410,8 @@ class Core {
   // The share of the calls, in percent, that the next version has while it is tried out; nullopt:
   // it is not.
   static std::optional<std::uint32_t> canary_share(const Entry& entry);
+  // When its trial is over: later, if its answers leave a doubt. nullopt: it does not serve yet.
+  static std::optional<Instant> canary_end(const Entry& entry);
   // What it runs.
   static const App& ran(const Entry& entry, const Instance& instance);
   // Whether it is to leave that agent when the agent is drained.
@@ -560,13 +574,18 @@ class Core {
   void take(const Leave& wish, Effects& effects);
   void change(Entry& entry, const App& app, const Deploy& event) const;
   bool rolls_out_later(Entry& entry, Instant now);
-  void try_out(Entry& entry, Instant now, Effects& effects);
-  void pass_canary(Entry& entry, Effects& effects);
-  void give_back(Entry& entry, const Instance& next, Instant now, Effects& effects);
   void roll_out(Entry& entry, Instant now, Effects& effects);
   void begin_next(Entry& entry, std::uint32_t place, Instant now);
   void drop_next(Entry& entry, Instance& next, Instant now, Effects& effects);
   void take_place(Entry& entry, std::uint32_t place);
+
+  // canary.cc: a share of the calls first
+  void on(const Answered& event, Effects& effects);
+  void try_out(Entry& entry, Instant now, Effects& effects);
+  void end_trial(Entry& entry, Instant now, Effects& effects);
+  void pass_canary(Entry& entry, Effects& effects);
+  void give_back(Entry& entry, const Instance& next, const std::string& why, Instant now,
+                 Effects& effects);
 
   // doubts.cc: what the master knows of our tasks
   void on(const Subscribed& event, Effects& effects);

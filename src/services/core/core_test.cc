@@ -140,6 +140,12 @@ class CoreScript : public script::Handler {
     if (verb == "hold" || verb == "go_on") {
       return Hold{now_, 14, c.word(0), verb == "hold"};
     }
+    if (verb == "answered") {  // answered web trial=2 count=20 failed=1
+      const auto of = [&c](const char* name) {
+        return static_cast<std::uint64_t>(c.number(name, 0));
+      };
+      return Answered{now_, {{c.word(0), of("trial"), {of("count"), of("failed")}}}};
+    }
     if (verb == "retry") {
       return Retry{now_, 9, c.word(0)};
     }
@@ -258,6 +264,7 @@ class CoreScript : public script::Handler {
       app.canary.push_back(static_cast<std::uint32_t>(std::stoul(share)));
     }
     app.canary_holds = c.text("canary_holds") == "true";
+    app.canary_calls = static_cast<std::uint32_t>(c.number("canary_calls", 0));
     app.oldest_end_first = c.text("ends_first") == "oldest";
     app.instances = static_cast<std::uint32_t>(c.number("instances", 1));
     app.restarts_max = static_cast<std::uint32_t>(c.number("restarts_max", 5));

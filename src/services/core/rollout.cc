@@ -50,6 +50,8 @@ bool runs_the_same(App a, const App& b) {
   a.canary = b.canary;
   a.canary_time = b.canary_time;
   a.canary_holds = b.canary_holds;
+  a.canary_failed_percent = b.canary_failed_percent;
+  a.canary_calls = b.canary_calls;
   a.backoff_first = b.backoff_first;
   a.backoff_max = b.backoff_max;
   a.backoff_factor_milli = b.backoff_factor_milli;
@@ -108,6 +110,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   entry.canary_step = 0;
   entry.canary_passed = entry.goes_back = false;
   entry.canary_since.reset();
+  entry.trial = {};
   if (is_new) {
     entry.former.reset();
   } else if (!entry.former) {
@@ -204,105 +207,6 @@ void Core::take_place(Entry& entry, std::uint32_t place) {
   tasks_[instance.task_id] = {entry.app.name, place};
   watch(entry, instance);
   store(entry);
-}
-
-// --- a share of the calls first
-
-std::optional<std::uint32_t> Core::canary_share(const Entry& entry) {
-  const bool is_tried = entry.former && entry.after.empty() && !entry.removed &&
-                        !entry.places.empty() && entry.canary_step < entry.app.canary.size();
-  return is_tried ? std::optional(entry.app.canary[entry.canary_step]) : std::nullopt;
-}
-
-// Some instances of the next version serve beside all of the former one, until they have done so
-// for long enough. One that fails ends the change.
-void Core::try_out(Entry& entry, Instant now, Effects& effects) {
-  const auto wanted = static_cast<std::uint32_t>(entry.places.size());
-  const std::uint32_t count = std::max(part_of(wanted, *canary_share(entry) * 10, true), 1U);
-  std::uint32_t begun = 0;
-  bool serves = true;
-  for (const std::uint32_t place : entry.places) {
-    const auto next = entry.instances.find(place + next_place);
-    if (next == entry.instances.end()) {
-      continue;
-    }
-    const Instance& instance = next->second;
-    if (instance.phase == Phase::failed || instance.failures > 0 || instance.healthy == false) {
-      give_back(entry, instance, now, effects);
-      return;
-    }
-    ++begun;
-    serves = serves && instance.version == entry.app.version && is_good(entry, instance);
-  }
-  if (entry.on_hold) {
-    return;
-  }
-  for (auto place = entry.places.begin(); place != entry.places.end() && begun < count; ++place) {
-    if (!entry.instances.contains(*place + next_place)) {
-      begin_next(entry, *place, now);
-      ++begun;
-      serves = false;
-    }
-  }
-  if (!serves) {
-    entry.canary_since.reset();
-    return;
-  }
-  entry.canary_since = entry.canary_since.value_or(now);
-  const Instant end = *entry.canary_since + entry.app.canary_time;
-  if (now < end && !entry.canary_passed) {
-    due_.insert({end, entry.app.name});
-  } else {
-    pass_canary(entry, effects);
-  }
-}
-
-void Core::pass_canary(Entry& entry, Effects& effects) {
-  const auto plan = plans_.find(entry.deployment);
-  const std::string share = std::to_string(*canary_share(entry)) + " % of the calls";
-  if (entry.app.canary_holds && !entry.canary_passed && plan != plans_.end()) {
-    entry.canary_passed = true;
-    store(entry);
-    effects.push_back(Note{entry.app.name, 0, "canary",
-                           "the new version serves well with " + share +
-                               ", and waits until somebody says that it goes on",
-                           "", ""});
-    hold(plan->second, true, effects);
-    return;
-  }
-  ++entry.canary_step;
-  entry.canary_passed = false;
-  entry.canary_since.reset();
-  store(entry);
-  const auto next = canary_share(entry);
-  effects.push_back(Note{entry.app.name, 0, "canary",
-                         "the new version has served well with " + share + ": " +
-                             (next ? "it gets " + std::to_string(*next) + " %"
-                                   : std::string("it replaces the former one")),
-                         "", ""});
-  unsettled_.insert({entry.app.name, 0});
-}
-
-// What serves is wanted again.
-void Core::give_back(Entry& entry, const Instance& next, Instant now, Effects& effects) {
-  if (std::exchange(entry.goes_back, true)) {
-    return;  // that is on its way
-  }
-  const std::string why = next.healthy == false ? "its health checks fail" : next.last;
-  effects.push_back(Note{entry.app.name, place_of(next.index), "went_back",
-                         "the new version failed with its share of the calls (" + why +
-                             "): the former one is wanted again",
-                         next.task_id, next.agent_id});
-  Deploy back;
-  back.now = now;
-  back.at_ms = std::max(newest_ms_ + 1, now.millis() + wall_ahead_ms_);
-  back.id = (entry.deployment.empty() ? as_word(entry.app.name) : entry.deployment) + "-back";
-  back.force = true;
-  back.by = "synod";
-  back.apps = {*entry.former};
-  back.apps.front().instances = entry.app.instances;
-  newest_ms_ = back.at_ms;
-  wishes_.emplace_back(std::move(back));
 }
 
 // Precondition: a change is under way.

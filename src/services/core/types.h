@@ -126,6 +126,9 @@ struct App {
   std::vector<std::uint32_t> canary;
   Duration canary_time = Duration::seconds(60);
   bool canary_holds = false;
+  // By so many points its share of failed calls may lie above that of the former version.
+  std::uint32_t canary_failed_percent = 5;
+  std::uint32_t canary_calls = 0;  // that it must have answered with each share
   std::uint64_t version = 0;  // raised by every change; an instance of an older one is replaced
   // When it became what it is, as users name versions (WallTime), and of that: when anything but
   // the number of instances changed last, and when that did. 0: before times were kept.

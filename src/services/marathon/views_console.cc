@@ -284,19 +284,38 @@ Json runs_view(const Entry& entry, const core::Instance& instance, const Surroun
   return runs;
 }
 
+// null: nobody has counted any, and nothing waits for them.
+Json answers_view(const Entry& entry) {
+  const core::CanaryAnswers& trial = entry.trial;
+  if (trial.next().count + trial.former().count + entry.app.canary_calls == 0) {
+    return {};
+  }
+  const auto side = [](const core::Answers& answers) {
+    const Json mean = answers.timed == 0
+                          ? Json()
+                          : Json(static_cast<double>(answers.micros / answers.timed / 10) / 100);
+    return Json::object({{"count", answers.count}, {"failed", answers.failed}, {"mean_ms", mean}});
+  };
+  return Json::object({{"new", side(trial.next())},
+                       {"former", side(trial.former())},
+                       {"failed_percent_max", entry.app.canary_failed_percent},
+                       {"count_min", entry.app.canary_calls}});
+}
+
 // The share of the calls that the next version has; null: it is not tried out.
 Json canary_view(const Entry& entry, const Surroundings& around) {
   const auto share = core::Core::canary_share(entry);
   if (!share) {
     return {};
   }
-  const std::int64_t until =
-      entry.canary_since ? around.wall_of(*entry.canary_since + entry.app.canary_time) : 0;
+  const auto end = core::Core::canary_end(entry);
+  const std::int64_t until = end ? around.wall_of(*end) : 0;
   return Json::object({{"weight", *share},
                        {"step", entry.canary_step + 1},
                        {"of", static_cast<std::uint64_t>(entry.app.canary.size())},
                        {"passed", entry.canary_passed},
-                       {"until_ms", until}});
+                       {"until_ms", until},
+                       {"answers", answers_view(entry)}});
 }
 
 Json rollout_view(const Entry& entry, const Surroundings& around) {

@@ -234,6 +234,25 @@ std::optional<Why> worst_of(const Entry& entry, const Surroundings& around) {
   return worst;
 }
 
+// `share`: what the new version has, in words.
+Why why_tried(const Entry& entry, const std::string& share, const Surroundings& around) {
+  Why tried{"canary", false, "a change is tried out: " + share, ""};
+  const core::Answers& answers = entry.trial.next();
+  if (answers.count != 0) {
+    tried.text += ", and " + std::to_string(answers.failed) + " of its " +
+                  std::to_string(answers.count) + " calls have failed";
+  }
+  const auto end = core::Core::canary_end(entry);
+  if (end && answers.count < entry.app.canary_calls) {
+    tried.next = "goes on once it has had " + std::to_string(entry.app.canary_calls) +
+                 " calls; it has had " + std::to_string(answers.count);
+  } else if (end) {
+    tried.next = "goes on if it serves well until then";
+    tried.next_at_ms = around.wall_of(*end);
+  }
+  return tried;
+}
+
 }  // namespace
 
 Json to_json(const std::optional<Why>& why) {
@@ -344,12 +363,7 @@ std::optional<Why> why_of(const Entry& entry, const Surroundings& around) {
       share ? "the new version has " + std::to_string(*share) + " % of the calls"
             : std::to_string(changed) + " of " + std::to_string(entry.places.size()) + " run it";
   if (share && !entry.on_hold) {
-    Why tried{"canary", false, "a change is tried out: " + far, ""};
-    if (entry.canary_since) {
-      tried.next = "goes on if it serves well until then";
-      tried.next_at_ms = around.wall_of(*entry.canary_since + entry.app.canary_time);
-    }
-    return tried;
+    return why_tried(entry, far, around);
   }
   if (entry.on_hold) {
     return Why{"held", false, "a change is held: " + far,

@@ -10,7 +10,8 @@
 
 namespace synod::services {
 
-// {"weight": 20} or {"weight": [20, 50], "seconds": 60, "hold": true}; null takes it away.
+// {"weight": 20} or {"weight": [20, 50], "seconds": 60, "hold": true, "failedPercent": 5, "calls":
+// 0}; null takes it away.
 void read_canary(const json::Value& json, core::App* app, Faults* faults);
 // Why the app cannot have one, though it asks for it.
 void check_canary(const core::App& app, Faults* faults);
