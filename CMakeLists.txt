@@ -117,7 +117,7 @@ set(SYNOD_FOLDERS
   paxos zkwire mesos resources
   machine access znode zkdata mirror storage translate allocator zkclient
   http containerizer election rights master/core agent/core services/core services/jobs
-  names/core names/dns names/xds names names/ads services/wishes services/records services/why services/marathon services/metronome
+  names/core names/dns names/xds names/calls names names/ads services/wishes services/records services/why services/marathon services/metronome
   coordinator executor master agent services ingress
   jvm cli)
 if(SYNOD_TESTS)

@@ -163,4 +163,10 @@ std::optional<ports::UnixUser> user_behind(int socket, const ports::Address& fro
   return with_name(answer->idiag_uid);
 }
 
+std::uint32_t inode_of_socket(const ports::Address& theirs, const ports::Address& ours) {
+  const auto question = question_about(theirs, ours);
+  const auto answer = question ? ask_kernel(*question) : std::nullopt;
+  return answer ? answer->idiag_inode : 0;
+}
+
 }  // namespace synod::machine

@@ -1,0 +1,66 @@
+#include "names/calls/carried.h"
+
+namespace synod::names::calls {
+namespace {
+
+constexpr Duration answer_awaited_for = Duration::seconds(2);
+
+}  // namespace
+
+Carried::Carried(ports::Lane& lane, Sink& sink, std::string to)
+    : lane_(lane), sink_(sink), to_(std::move(to)), watch_([this](int status, Duration took) {
+        count(Kind::requests, Numbers::of_request(status, took));
+      }) {}
+
+Carried::~Carried() { lane_.cancel(timer_); }
+
+void Carried::called_by(const std::string& from) {
+  from_ = from;
+  for (const auto& [key, numbers] : std::exchange(waiting_, {})) {
+    sink_.add({{from, to_, key.pair.kind}, key.trial}, numbers);
+  }
+}
+
+void Carried::count(Kind kind, const Numbers& numbers) {
+  const Key key{{from_.value_or(""), to_, kind}, trial_};
+  if (from_) {
+    sink_.add(key, numbers);
+  } else {
+    waiting_[key] += numbers;
+  }
+}
+
+void Carried::from_caller(ByteView bytes) {
+  watch_.from_caller(bytes, lane_.now());
+  look();
+}
+
+void Carried::from_instance(ByteView bytes) {
+  watch_.from_instance(bytes, lane_.now());
+  look();
+}
+
+void Carried::look() {
+  if (watch_.is_over() && !watch_.has_seen_request() && !std::exchange(is_counted_, true)) {
+    count(Kind::connections, {.count = 1});
+  }
+}
+
+void Carried::caller_is_silent() {
+  if (watch_.awaits_answer()) {
+    timer_ = lane_.after(answer_awaited_for, scope_.wrap([this] { end(); }));
+  }
+}
+
+void Carried::end() {
+  watch_.end(lane_.now());
+  look();
+}
+
+void Carried::refuse() {
+  if (!std::exchange(is_counted_, true)) {
+    count(Kind::connections, {.count = 1, .failed = 1});
+  }
+}
+
+}  // namespace synod::names::calls

@@ -1,0 +1,63 @@
+// Reads along in both ways of a connection, and says how each request of HTTP/1 was answered. It
+// changes nothing and holds nothing up: what it does not understand it leaves alone for good.
+//
+// A request's time goes from its head to the head of its answer: bodies may be streams without end.
+//
+// Source   RFC 9112.
+// Threads  Confined to its connection.
+// Memory   A head that is not whole yet, of each way; some bytes for each request without answer.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+
+#include "base/bytes.h"
+#include "base/instant.h"
+#include "http/reader.h"
+
+namespace synod::names::calls {
+
+class HttpWatch {
+ public:
+  // `status` 0: there was no answer.
+  using Answered = std::function<void(int status, Duration took)>;
+
+  explicit HttpWatch(Answered answered) : answered_(std::move(answered)) {}
+
+  void from_caller(ByteView bytes, Instant now);
+  void from_instance(ByteView bytes, Instant now);
+  // Nobody gets an answer any more.
+  void end(Instant now);
+
+  bool has_seen_request() const { return has_seen_request_; }
+  bool awaits_answer() const { return !open_.empty(); }
+  bool is_over() const { return is_over_; }
+
+ private:
+  struct Open {
+    Instant since;
+    bool wants_no_body = false;
+    bool wants_upgrade = false;
+  };
+
+  // How much of it was read; nothing more can be read of it now if that is 0.
+  std::size_t read_request(ByteView input, Instant now);
+  std::size_t read_answer(ByteView input, Instant now);
+  void answer(int status, Instant now);
+  template <typename Read>
+  void feed(Bytes* unread, ByteView bytes, const Read& read);
+  void leave();
+
+  Answered answered_;
+  std::unique_ptr<http::RequestReader> request_;
+  std::unique_ptr<http::ResponseReader> response_;
+  Bytes unread_of_caller_;
+  Bytes unread_of_instance_;
+  std::deque<Open> open_;
+  bool is_head_told_ = false;  // of request_
+  bool has_seen_request_ = false;
+  bool is_over_ = false;
+};
+
+}  // namespace synod::names::calls
