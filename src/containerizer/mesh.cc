@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "access/seal.h"
 #include "containerizer/paths.h"
 #include "containerizer/plan.h"
 #include "json/value.h"
@@ -18,7 +19,6 @@ constexpr char envoy_file[] = "envoy.json";
 
 // Where an Envoy takes calls, unless its app has a port that is called `envoy`.
 constexpr std::int64_t envoy_port_usual = 15001;
-constexpr char envoy_port_variable[] = "PORT_ENVOY";
 
 Json list_of(Json one) {
   Json list = Json::array();
@@ -26,20 +26,52 @@ Json list_of(Json one) {
   return list;
 }
 
-std::int64_t envoy_port(const v1::TaskInfo& task) {
+// As the task's programs see it, which may have a network of their own. 0: it has none.
+std::int64_t port_named(const v1::TaskInfo& task, const Plan& plan, const char* variable) {
   std::int64_t port = 0;
-  for (const auto& variable : task.command().environment().variables()) {
-    if (variable.name() == envoy_port_variable) {
-      const std::string& text = variable.value();
-      std::from_chars(text.data(), text.data() + text.size(), port);
+  for (const auto& one : task.command().environment().variables()) {
+    if (one.name() == variable) {
+      std::from_chars(one.value().data(), one.value().data() + one.value().size(), port);
     }
   }
-  return port > 0 && port <= 65535 ? port : envoy_port_usual;
+  for (const PortMapping& mapped :
+       plan.container ? plan.container->ports : std::vector<PortMapping>()) {
+    if (mapped.host == port && mapped.container != 0) {
+      return mapped.container;
+    }
+  }
+  return port > 0 && port <= 65535 ? port : 0;
 }
 
-Json node_of(const Mesh& mesh, const v1::TaskInfo& task) {
+// 0: nowhere.
+struct EnvoyPorts {
+  std::int64_t calls = 0;   // where it takes calls for other apps
+  std::int64_t front = 0;   // where others call its own
+  std::int64_t behind = 0;  // and where it leads these
+};
+
+EnvoyPorts envoy_ports(const v1::TaskInfo& task, const Plan& plan, bool is_apart) {
+  EnvoyPorts ports{port_named(task, plan, "PORT_ENVOY"), port_named(task, plan, "PORT0"),
+                   port_named(task, plan, "PORT_BEHIND")};
+  if (ports.behind == 0 || ports.front == ports.behind || ports.front == ports.calls) {
+    ports.front = ports.behind = 0;
+  }
+  // Whoever reaches this port calls in the app's name: not unasked on a network that all share.
+  if (ports.calls == 0 && (ports.front == 0 || is_apart)) {
+    ports.calls = envoy_port_usual;
+  }
+  return ports;
+}
+
+Json node_of(const Options& options, const v1::TaskInfo& task) {
+  const Mesh& mesh = options.mesh;
+  Json metadata = Json::object();
+  if (!options.executor_key.empty()) {
+    metadata.set("synod_proof", mesh_proof(options.executor_key, task.task_id().value()));
+  }
   return Json::object(
       {{"id", task.task_id().value()},
+       {"metadata", metadata},
        // Of an app its name: "web.shop".
        {"cluster", task.discovery().name().empty() ? task.name() : task.discovery().name()},
        {"locality", Json::object({{"region", mesh.region}, {"zone", mesh.zone}})}});
@@ -69,51 +101,66 @@ Json grpc_bootstrap(const Json& node, const std::string& host, const Mesh& mesh,
   return bootstrap;
 }
 
+Json fixed_cluster(const char* name, const std::string& host, std::int64_t port) {
+  const Json address =
+      Json::object({{"socket_address", Json::object({{"address", host}, {"port_value", port}})}});
+  const Json endpoint = Json::object({{"endpoint", Json::object({{"address", address}})}});
+  const Json endpoints = Json::object({{"lb_endpoints", list_of(endpoint)}});
+  const Json assignment = Json::object({{"cluster_name", name}, {"endpoints", list_of(endpoints)}});
+  return Json::object({{"name", name},
+                       {"type", "STATIC"},
+                       {"connect_timeout", "1s"},
+                       {"load_assignment", assignment}});
+}
+
 // The cluster by which an Envoy reaches the agent.
 Json xds_cluster(const std::string& host, const Mesh& mesh) {
-  const Json address = Json::object(
-      {{"socket_address",
-        Json::object({{"address", host}, {"port_value", static_cast<std::int64_t>(mesh.port)}})}});
-  const Json endpoint = Json::object({{"endpoint", Json::object({{"address", address}})}});
   const Json http2 = Json::object(
       {{"connection_keepalive", Json::object({{"interval", "5s"}, {"timeout", "3s"}})}});
   const Json options = Json::object(
       {{"@type", "type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions"},
        {"explicit_http_config", Json::object({{"http2_protocol_options", http2}})}});
-  const Json endpoints = Json::object({{"lb_endpoints", list_of(endpoint)}});
-  const Json assignment =
-      Json::object({{"cluster_name", "xds"}, {"endpoints", list_of(endpoints)}});
-  return Json::object(
-      {{"name", "xds"},
-       {"type", "STATIC"},
-       {"connect_timeout", "1s"},
-       {"load_assignment", assignment},
-       {"typed_extension_protocol_options",
-        Json::object({{"envoy.extensions.upstreams.http.v3.HttpProtocolOptions", options}})}});
+  return fixed_cluster("xds", host, mesh.port)
+      .set("typed_extension_protocol_options",
+           Json::object({{"envoy.extensions.upstreams.http.v3.HttpProtocolOptions", options}}));
 }
 
-Json envoy_bootstrap(Json node, const std::string& host, const Mesh& mesh, std::int64_t port,
+Json envoy_bootstrap(Json node, const std::string& host, const Mesh& mesh, const EnvoyPorts& ports,
                      const std::string& identity) {
-  node.set("metadata", Json::object({{"synod_port", port}, {"synod_identity", identity}}));
+  Json metadata = node["metadata"];
+  metadata.set("synod_port", ports.calls).set("synod_identity", identity);
+  Json clusters = list_of(xds_cluster(host, mesh));
+  if (ports.front != 0) {
+    metadata.set("synod_front", ports.front);
+    clusters.push(fixed_cluster("synod/behind", "127.0.0.1", ports.behind));
+  }
+  node.set("metadata", metadata);
+  const Json at_agent =
+      list_of(Json::object({{"envoy_grpc", Json::object({{"cluster_name", "xds"}})}}));
+  const Json reports = Json::object(
+      {{"api_type", "GRPC"}, {"transport_api_version", "V3"}, {"grpc_services", at_agent}});
   const Json by_ads = Json::object({{"ads", Json::object()}, {"resource_api_version", "V3"}});
   // Without the first of these each request would carry 61 kB about the Envoy itself.
-  const Json ads = Json::object(
-      {{"api_type", "DELTA_GRPC"},
-       {"set_node_on_first_message_only", true},
-       {"transport_api_version", "V3"},
-       {"grpc_services",
-        list_of(Json::object({{"envoy_grpc", Json::object({{"cluster_name", "xds"}})}}))}});
+  const Json ads = Json::object({{"api_type", "DELTA_GRPC"},
+                                 {"set_node_on_first_message_only", true},
+                                 {"transport_api_version", "V3"},
+                                 {"grpc_services", at_agent}});
   return Json::object(
       {{"node", node},
+       {"cluster_manager", Json::object({{"load_stats_config", reports}})},
        {"dynamic_resources",
         Json::object({{"ads_config", ads}, {"lds_config", by_ads}, {"cds_config", by_ads}})},
-       {"static_resources", Json::object({{"clusters", list_of(xds_cluster(host, mesh))}})}});
+       {"static_resources", Json::object({{"clusters", clusters}})}});
 }
 
 }  // namespace
 
 std::string identity_folder(const Mesh& mesh, const std::string& container_id) {
   return mesh.identities.empty() ? "" : mesh.identities + "/" + container_id + "/files";
+}
+
+std::string mesh_proof(const std::string& key, const std::string& task_id) {
+  return access::executor_token(key, "/mesh", task_id);  // no framework has a slash in its id
 }
 
 std::map<std::string, std::string> mesh_environment(const Mesh& mesh, const std::string& sandbox,
@@ -136,7 +183,7 @@ void add_mesh(const Options& options, const Request& request, Plan& plan) {
   const v1::TaskInfo& task = request.tasks.front();
   const bool is_apart = plan.container && plan.container->network == Container::Network::bridge;
   const std::string host = is_apart ? options.network_prefix + ".0.1" : "127.0.0.1";
-  const Json node = node_of(options.mesh, task);
+  const Json node = node_of(options, task);
   const std::string directory = state_directory(plan.sandbox) + "/";
   plan.identity = identity_folder(options.mesh, request.key.container_id);
   const bool is_mounted = plan.container && !plan.identity.empty();
@@ -149,9 +196,9 @@ void add_mesh(const Options& options, const Request& request, Plan& plan) {
   }
   plan.files.push_back(
       {directory + grpc_file, json::to_string(grpc_bootstrap(node, host, options.mesh, identity))});
-  plan.files.push_back(
-      {directory + envoy_file,
-       json::to_string(envoy_bootstrap(node, host, options.mesh, envoy_port(task), identity))});
+  plan.files.push_back({directory + envoy_file, json::to_string(envoy_bootstrap(
+                                                    node, host, options.mesh,
+                                                    envoy_ports(task, plan, is_apart), identity))});
   plan.process.env.merge(mesh_environment(options.mesh, plan.sandbox, identity));
 }
 

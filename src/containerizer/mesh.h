@@ -34,6 +34,10 @@ inline constexpr char identity_in_image[] = "/run/synod-identity";
 // The same as the agent sees it: below one of the container's own, which the others cannot enter.
 std::string identity_folder(const Mesh& mesh, const std::string& container_id);
 
+// By which a program shows the agent of which task it is, when it reports its calls. `key`: that of
+// the executors' tokens.
+std::string mesh_proof(const std::string& key, const std::string& task_id);
+
 // Adds the files to the plan of a command, and to its process where they are. Precondition: what
 // the process finds in its environment otherwise is there.
 void add_mesh(const Options& options, const Request& request, Plan& plan);

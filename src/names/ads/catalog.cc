@@ -19,7 +19,8 @@ const std::array<std::string, xds::kinds.size()>& type_urls() {
       "type.googleapis.com/envoy.config.cluster.v3.Cluster",
       "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment",
       "type.googleapis.com/envoy.config.listener.v3.Listener",
-      "type.googleapis.com/envoy.config.route.v3.RouteConfiguration"};
+      "type.googleapis.com/envoy.config.route.v3.RouteConfiguration",
+      "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.Secret"};
   return urls;
 }
 
@@ -34,6 +35,7 @@ std::string digest(ByteView content) {
 constexpr char identities[] = "spiffe://synod/app/";
 // As bootstrap files have it: containerizer/mesh.cc.
 constexpr std::string_view server_prefix = "synod/server/";
+constexpr char front_name[] = "synod/front";
 
 // "shop/web, shop/team/*" as beginnings and names of identities.
 std::vector<std::string> callers_of(const core::App& app) {
@@ -62,7 +64,7 @@ std::optional<Secured> secured_by(const core::App& app, const View& view) {
   if (callers.empty() && (label == app.labels.end() || label->second != "true")) {
     return std::nullopt;
   }
-  return Secured{identities + app.name, callers, view.identity, view.listen_port != 0};
+  return Secured{identities + app.name, callers, view.listen_port != 0};
 }
 
 // As far as the resource depends on who asks: all that are the same there share it.
@@ -73,7 +75,6 @@ View part_of(const View& view, Kind kind, bool is_secured) {
   } else if (kind == Kind::listener || (kind == Kind::cluster && is_secured)) {
     part.listen_address = view.listen_address;
     part.listen_port = view.listen_port;
-    part.identity = view.identity;
   }
   return part;
 }
@@ -94,10 +95,17 @@ const Kind* kind_of(const std::string& url) {
 }
 
 std::vector<std::string> Catalog::all(const View& view, Kind kind, const Sees& sees) const {
-  if (kind == Kind::listener || kind == Kind::route) {
-    return view.listen_port == 0 ? std::vector<std::string>() : std::vector<std::string>{all_apps};
-  }
   std::vector<std::string> names;
+  if (kind == Kind::listener && view.front_port != 0) {
+    names.emplace_back(front_name);
+  }
+  if ((kind == Kind::listener || kind == Kind::route) && view.listen_port != 0) {
+    names.emplace_back(all_apps);
+  }
+  const bool calls_nobody = view.front_port != 0 && view.listen_port == 0;
+  if ((kind != Kind::cluster && kind != Kind::endpoints) || calls_nobody) {
+    return names;
+  }
   const core::Table& table = directory_.table();
   for (const auto& [app, row] : table.rows()) {
     const std::string name = core::dotted_name(app);
@@ -126,8 +134,20 @@ const Made& Catalog::find_server(const View& view, const std::string& name) {
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);
   }
-  once_.content = server_listener(name, std::string(host), port, secured_by(row->app, view));
-  once_.version = digest(once_.content);
+  return only_once(server_listener(name, std::string(host), port, secured_by(row->app, view)));
+}
+
+const Made& Catalog::find_front(const View& view) {
+  const core::Row* const row = directory_.table().find_dotted(view.app);
+  return only_once(row == nullptr || view.front_port == 0
+                       ? Bytes()
+                       : front_listener(front_name, view.front_port, secured_by(row->app, view)));
+}
+
+// Empty: there is no such resource.
+const Made& Catalog::only_once(Bytes content) {
+  once_.version = content.empty() ? "" : digest(content);
+  once_.content = std::move(content);
   return once_;
 }
 
@@ -139,7 +159,8 @@ std::vector<xds::Group> Catalog::groups_for(const View& view, const core::Row& r
   };
   if (view.is_contained && detour_ && std::any_of(groups.begin(), groups.end(), is_out_of_reach)) {
     if (const std::string address = detour_(row); !address.empty()) {
-      return {{0, {}, 1, {{address, row.app.ports[port].number, core::State::healthy}}}};
+      return {
+          {0, {}, 1, {{address, row.app.ports[port].number, core::State::healthy}}, std::nullopt}};
     }
   }
   return groups;
@@ -151,6 +172,12 @@ const Made& Catalog::find(const View& view, Kind kind, const std::string& name, 
       name == all_apps && view.listen_port != 0 && (kind == Kind::listener || kind == Kind::route);
   if (kind == Kind::listener && name.starts_with(server_prefix)) {
     return find_server(view, name);
+  }
+  if (kind == Kind::listener && name == front_name) {
+    return find_front(view);
+  }
+  if (kind == Kind::secret) {
+    return only_once(view.identity.empty() ? Bytes() : secret(name, view.identity));
   }
   const auto target = xds::target_of(name);
   if (!target) {
@@ -183,6 +210,7 @@ const Made& Catalog::find(const View& view, Kind kind, const std::string& name, 
       made.content =
           is_of_all ? route_by_host(name, all(view, Kind::cluster, sees)) : route_to(name);
       break;
+    case Kind::secret: break;
   }
   made.version = digest(made.content);
   return made;

@@ -7,7 +7,7 @@
 //
 // Servers of gRPC ask for a listener by the address at which they serve:
 // "synod/server/0.0.0.0:31005". It tells them to show their certificate, and who may call them, as
-// their app's labels say.
+// their app's labels say. An Envoy in front of a program is told the same by `synod/front`.
 //
 // An app that does not run, or that nobody knows, has endpoints without any: its callers fail at
 // once instead of waiting.
@@ -39,6 +39,8 @@ struct View {
   // Where an Envoy listens for calls to apps; 0: nowhere.
   std::string listen_address = "127.0.0.1";
   std::uint32_t listen_port = 0;
+  // Where it listens for calls of its own app, in front of the program; 0: nowhere.
+  std::uint32_t front_port = 0;
   std::string identity;  // where its own certificate is, for an Envoy
   std::string app;       // whose instance it is, dotted
   // It has a network of its own, and does not reach this machine's loopback.
@@ -78,6 +80,8 @@ class Catalog {
 
  private:
   const Made& find_server(const View& view, const std::string& name);
+  const Made& find_front(const View& view);
+  const Made& only_once(Bytes content);
   std::vector<xds::Group> groups_for(const View& view, const core::Row& row,
                                      std::size_t port) const;
 

@@ -43,9 +43,8 @@ void pack_connection_manager(const std::string& route, google::protobuf::Any* an
 }
 
 // Refuses whoever is not among them.
-void add_callers(const std::vector<std::string>& callers, HttpConnectionManager* manager) {
-  RBAC rbac;
-  Policy& policy = (*rbac.mutable_rules()->mutable_policies())["callers"];
+void allow_only(const std::vector<std::string>& callers, Rules* rules) {
+  Policy& policy = (*rules->mutable_policies())["callers"];
   policy.add_permissions()->set_any(true);
   for (const std::string& caller : callers) {
     NameMatcher* const name =
@@ -56,6 +55,11 @@ void add_callers(const std::vector<std::string>& callers, HttpConnectionManager*
       name->set_exact(caller);
     }
   }
+}
+
+void add_callers(const std::vector<std::string>& callers, HttpConnectionManager* manager) {
+  RBAC rbac;
+  allow_only(callers, rbac.mutable_rules());
   HttpConnectionManager::HttpFilter* const filter = manager->add_http_filters();
   filter->set_name("callers");
   pack(rbac, "envoy.extensions.filters.http.rbac.v3.RBAC", filter->mutable_typed_config());
@@ -84,20 +88,48 @@ CommonTlsContext by_bootstrap(const Secured& secured) {
   return context;
 }
 
-CommonTlsContext by_files(const Secured& secured) {
-  const std::string& folder = secured.envoy_folder;
+constexpr char own_secret[] = "own";
+constexpr char authority_secret[] = "authority";
+// As bootstrap files have it: containerizer/mesh.cc.
+constexpr char program_cluster[] = "synod/behind";
+
+void ask_for_secret(const char* name, SdsSecretConfig* config) {
+  config->set_name(name);
+  by_this_stream(config->mutable_sds_config());
+}
+
+// Files that are named here directly an Envoy would read once, and they end after a day. `other`:
+// who the other side must be; "": any app.
+CommonTlsContext by_secrets(const std::string& other) {
   CommonTlsContext context;
-  TlsCertificate* const own = context.add_tls_certificates();
-  own->mutable_certificate_chain()->set_filename(folder + "/cert.pem");
-  own->mutable_private_key()->set_filename(folder + "/key.pem");
-  own->mutable_watched_directory()->set_path(folder);
-  CertificateValidationContext* const believed = context.mutable_validation_context();
-  believed->mutable_trusted_ca()->set_filename(folder + "/ca.pem");
-  believed->mutable_watched_directory()->set_path(folder);
-  SubjectAltNameMatcher* const name = believed->add_match_typed_subject_alt_names();
-  name->set_san_type(san_uri);
-  name->mutable_matcher()->set_exact(secured.identity);
+  ask_for_secret(own_secret, context.add_tls_certificate_sds_secret_configs());
+  CommonTlsContext::Combined* const believed = context.mutable_combined_validation_context();
+  ask_for_secret(authority_secret, believed->mutable_validation_context_sds_secret_config());
+  CertificateValidationContext* const demanded = believed->mutable_default_validation_context();
+  if (!other.empty()) {
+    SubjectAltNameMatcher* const name = demanded->add_match_typed_subject_alt_names();
+    name->set_san_type(san_uri);
+    name->mutable_matcher()->set_exact(other);
+  }
   return context;
+}
+
+void demand_certificates(CommonTlsContext common, FilterChain* chain) {
+  DownstreamTlsContext context;
+  *context.mutable_common_tls_context() = std::move(common);
+  context.mutable_require_client_certificate()->set_value(true);
+  chain->mutable_transport_socket()->set_name("envoy.transport_sockets.tls");
+  pack(context, "envoy.extensions.transport_sockets.tls.v3.DownstreamTlsContext",
+       chain->mutable_transport_socket()->mutable_typed_config());
+}
+
+Listener listener_at(const std::string& name, const std::string& address, std::uint32_t port) {
+  Listener listener;
+  listener.set_name(name);
+  SocketAddress* const at = listener.mutable_address()->mutable_socket_address();
+  at->set_address(address);
+  at->set_port_value(port);
+  return listener;
 }
 
 int health_of(core::State state) {
@@ -118,11 +150,7 @@ Bytes api_listener(const std::string& name) {
 }
 
 Bytes http_listener(const std::string& name, const std::string& address, std::uint32_t port) {
-  Listener listener;
-  listener.set_name(name);
-  SocketAddress* const at = listener.mutable_address()->mutable_socket_address();
-  at->set_address(address);
-  at->set_port_value(port);
+  Listener listener = listener_at(name, address, port);
   Filter* const filter = listener.add_filter_chains()->add_filters();
   filter->set_name("http");
   pack_connection_manager(name, filter->mutable_typed_config());
@@ -166,12 +194,13 @@ Bytes cluster(const std::string& name, const std::optional<Secured>& secured) {
   made.set_type(type_eds);
   by_this_stream(made.mutable_eds_cluster_config()->mutable_eds_config());
   made.mutable_connect_timeout()->set_seconds(1);
+  made.mutable_lrs_server()->mutable_self();  // load_reports.h
   // Zero: those that are not healthy are asked by nobody.
   made.mutable_common_lb_config()->mutable_healthy_panic_threshold();
   if (secured) {
     UpstreamTlsContext context;
     *context.mutable_common_tls_context() =
-        secured->is_for_envoy ? by_files(*secured) : by_bootstrap(*secured);
+        secured->is_for_envoy ? by_secrets(secured->identity) : by_bootstrap(*secured);
     made.mutable_transport_socket()->set_name("envoy.transport_sockets.tls");
     pack(context, "envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext",
          made.mutable_transport_socket()->mutable_typed_config());
@@ -186,11 +215,7 @@ Bytes cluster(const std::string& name, const std::optional<Secured>& secured) {
 
 Bytes server_listener(const std::string& name, const std::string& address, std::uint32_t port,
                       const std::optional<Secured>& secured) {
-  Listener listener;
-  listener.set_name(name);
-  SocketAddress* const at = listener.mutable_address()->mutable_socket_address();
-  at->set_address(address);
-  at->set_port_value(port);
+  Listener listener = listener_at(name, address, port);
   HttpConnectionManager manager;
   manager.set_stat_prefix("server");
   VirtualHost* const host = manager.mutable_route_config()->add_virtual_hosts();
@@ -205,22 +230,65 @@ Bytes server_listener(const std::string& name, const std::string& address, std::
     if (!secured->callers.empty()) {
       add_callers(secured->callers, &manager);
     }
-    DownstreamTlsContext context;
-    CommonTlsContext* const common = context.mutable_common_tls_context();
-    common->mutable_tls_certificate_provider_instance()->set_instance_name("default");
-    common->mutable_validation_context()
+    CommonTlsContext common;
+    common.mutable_tls_certificate_provider_instance()->set_instance_name("default");
+    common.mutable_validation_context()
         ->mutable_ca_certificate_provider_instance()
         ->set_instance_name("default");
-    context.mutable_require_client_certificate()->set_value(true);
-    chain->mutable_transport_socket()->set_name("envoy.transport_sockets.tls");
-    pack(context, "envoy.extensions.transport_sockets.tls.v3.DownstreamTlsContext",
-         chain->mutable_transport_socket()->mutable_typed_config());
+    demand_certificates(std::move(common), chain);
   }
   add_router(&manager);
   Filter* const filter = chain->add_filters();
   filter->set_name("http");
   pack(manager, manager_type, filter->mutable_typed_config());
   return listener.SerializeAsString();
+}
+
+Bytes front_listener(const std::string& name, std::uint32_t port,
+                     const std::optional<Secured>& secured) {
+  Listener listener = listener_at(name, "0.0.0.0", port);
+  FilterChain* const chain = listener.add_filter_chains();
+  if (secured) {
+    CommonTlsContext common = by_secrets("");
+    // Who speaks both gets what more programs understand; gRPC speaks the second alone.
+    common.add_alpn_protocols("http/1.1");
+    common.add_alpn_protocols("h2");
+    demand_certificates(std::move(common), chain);
+  }
+  if (secured && !secured->callers.empty()) {
+    NetworkRBAC rbac;
+    rbac.set_stat_prefix("callers");
+    allow_only(secured->callers, rbac.mutable_rules());
+    Filter* const filter = chain->add_filters();
+    filter->set_name("callers");
+    pack(rbac, "envoy.extensions.filters.network.rbac.v3.RBAC", filter->mutable_typed_config());
+  }
+  TcpProxy proxy;
+  proxy.set_stat_prefix("front");
+  proxy.set_cluster(program_cluster);
+  Filter* const filter = chain->add_filters();
+  filter->set_name("program");
+  pack(proxy, "envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy",
+       filter->mutable_typed_config());
+  return listener.SerializeAsString();
+}
+
+Bytes secret(const std::string& name, const std::string& folder) {
+  Secret made;
+  made.set_name(name);
+  if (name == own_secret) {
+    TlsCertificate* const own = made.mutable_tls_certificate();
+    own->mutable_certificate_chain()->set_filename(folder + "/cert.pem");
+    own->mutable_private_key()->set_filename(folder + "/key.pem");
+    own->mutable_watched_directory()->set_path(folder);
+  } else if (name == authority_secret) {
+    CertificateValidationContext* const believed = made.mutable_validation_context();
+    believed->mutable_trusted_ca()->set_filename(folder + "/ca.pem");
+    believed->mutable_watched_directory()->set_path(folder);
+  } else {
+    return {};
+  }
+  return made.SerializeAsString();
 }
 
 Bytes endpoints(const std::string& name, const std::vector<xds::Group>& groups) {
@@ -231,8 +299,7 @@ Bytes endpoints(const std::string& name, const std::vector<xds::Group>& groups) 
     told->set_priority(group.priority);
     told->mutable_locality()->set_region(group.site.region);
     told->mutable_locality()->set_zone(group.site.zone);
-    // gRPC's clients heed no weight of an endpoint: one locality for each.
-    told->mutable_locality()->set_sub_zone("w" + std::to_string(group.weight));
+    told->mutable_locality()->set_sub_zone(xds::sub_zone_of(group));
     std::uint32_t weight = 0;
     for (const xds::Place& place : group.places) {
       weight += place.state == core::State::healthy ? group.weight : 0;

@@ -25,14 +25,18 @@ struct Secured {
   std::string identity;  // that the app shows: "spiffe://synod/app/shop/web"
   // Who may call it: names, or the beginnings of names, which end with a slash. None: everybody.
   std::vector<std::string> callers = {};
-  // Where an Envoy's own files are; gRPC knows them by its bootstrap file.
-  std::string envoy_folder = {};
+  // It asks for its files as secrets; gRPC knows them by its bootstrap file.
   bool is_for_envoy = false;
 };
 Bytes cluster(const std::string& name, const std::optional<Secured>& secured = std::nullopt);
 // For a server of gRPC that asks how to serve at that address.
 Bytes server_listener(const std::string& name, const std::string& address, std::uint32_t port,
                       const std::optional<Secured>& secured);
+// Where an Envoy takes connections in the place of its app's program, which is behind it.
+Bytes front_listener(const std::string& name, std::uint32_t port,
+                     const std::optional<Secured>& secured);
+// Names files in that folder, and holds no key. Empty: there is no secret of that name.
+Bytes secret(const std::string& name, const std::string& folder);
 Bytes endpoints(const std::string& name, const std::vector<xds::Group>& groups);
 
 }  // namespace synod::names::ads

@@ -104,10 +104,13 @@ class Server::Stream final : public xds::Shelf {
     view_.app = node.cluster();
     server_.askers_[view_.app].insert(number_);
     const auto& metadata = node.metadata().fields();
-    if (const auto port = metadata.find("synod_port"); port != metadata.end()) {
-      const double value = port->second.number_value();
-      view_.listen_port = value >= 1 && value <= 65535 ? static_cast<std::uint32_t>(value) : 0;
-    }
+    const auto port_named = [&metadata](const char* name) {
+      const auto port = metadata.find(name);
+      const double value = port == metadata.end() ? 0 : port->second.number_value();
+      return value >= 1 && value <= 65535 ? static_cast<std::uint32_t>(value) : 0;
+    };
+    view_.listen_port = port_named("synod_port");
+    view_.front_port = port_named("synod_front");
     if (const auto identity = metadata.find("synod_identity"); identity != metadata.end()) {
       view_.identity = identity->second.string_value();
     }

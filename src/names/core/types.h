@@ -46,6 +46,8 @@ struct Instance {
   std::int64_t since_ms = 0;  // WallTime of its start
   // How many of the calls it gets, beside the others of its app.
   std::uint32_t weight = 1;
+  // The number of its version, while that is tried out on a share of the calls; else 0.
+  std::uint64_t trial = 0;
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };

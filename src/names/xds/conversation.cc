@@ -18,6 +18,7 @@ const char* to_string(Kind kind) {
     case Kind::endpoints: return "endpoints";
     case Kind::listener: return "listener";
     case Kind::route: return "route";
+    case Kind::secret: return "secret";
   }
   return "?";
 }

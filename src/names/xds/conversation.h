@@ -23,9 +23,9 @@
 namespace synod::names::xds {
 
 // In the order in which they are told.
-enum class Kind : std::uint8_t { cluster, endpoints, listener, route };
-inline constexpr std::array<Kind, 4> kinds{Kind::cluster, Kind::endpoints, Kind::listener,
-                                           Kind::route};
+enum class Kind : std::uint8_t { cluster, endpoints, listener, route, secret };
+inline constexpr std::array<Kind, 5> kinds{Kind::cluster, Kind::endpoints, Kind::listener,
+                                           Kind::route, Kind::secret};
 const char* to_string(Kind kind);
 
 class Shelf {

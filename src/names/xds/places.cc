@@ -1,6 +1,7 @@
 #include "names/xds/places.h"
 
 #include <algorithm>
+#include <charconv>
 #include <map>
 #include <tuple>
 
@@ -36,6 +37,25 @@ std::ostream& operator<<(std::ostream& out, const Group& group) {
   return out;
 }
 
+std::string sub_zone_of(const Group& group) {
+  if (!group.trial) {
+    return "agent";
+  }
+  return "w" + std::to_string(group.weight) +
+         (*group.trial == 0 ? "" : "-t" + std::to_string(*group.trial));
+}
+
+std::optional<std::uint64_t> trial_in(std::string_view sub_zone) {
+  if (!sub_zone.starts_with('w')) {
+    return std::nullopt;
+  }
+  std::uint64_t trial = 0;
+  if (const std::size_t at = sub_zone.find("-t"); at != std::string_view::npos) {
+    std::from_chars(sub_zone.data() + at + 2, sub_zone.data() + sub_zone.size(), trial);
+  }
+  return trial;
+}
+
 std::optional<Target> target_of(std::string_view name) {
   const std::size_t colon = std::min(name.find(':'), name.size());
   std::string_view app = name.substr(0, colon);
@@ -67,15 +87,16 @@ std::vector<Group> groups_of(const core::Row& row, std::size_t port, const Site&
   const auto panic = row.app.labels.find("discovery.panic");
   const bool takes_any = !has_healthy && panic != row.app.labels.end() && panic->second == "true";
   const auto is_near = [&asker](const Site& site) { return asker.zone.empty() || site == asker; };
-  std::map<std::tuple<bool, Site, std::uint32_t>, Group> groups;
+  std::map<std::tuple<bool, Site, std::uint32_t, std::uint64_t>, Group> groups;
   for (const auto& [id, instance] : all) {
     if (!is_reachable(instance, port)) {
       continue;
     }
     const Site site{instance.region, instance.zone};
-    Group& group = groups[{!is_near(site), site, instance.weight}];
+    Group& group = groups[{!is_near(site), site, instance.weight, instance.trial}];
     group.site = site;
     group.weight = instance.weight;
+    group.trial = instance.trial;
     const bool counts = takes_any && instance.state == State::unhealthy;
     group.places.push_back(
         {instance.address, instance.ports[port], counts ? State::healthy : instance.state});

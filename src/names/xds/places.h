@@ -36,9 +36,16 @@ struct Group {
   Site site;
   std::uint32_t weight = 1;  // of each of them
   std::vector<Place> places;
+  // Of each of them; nullopt: it is no instance, but an agent's way to them, which counts by
+  // itself.
+  std::optional<std::uint64_t> trial = 0;
 
   friend bool operator==(const Group&, const Group&) = default;
 };
+// What tells it from the others of its site: "w4", "w1-t42". gRPC's clients heed no weight of an
+// endpoint, and all clients count calls by locality.
+std::string sub_zone_of(const Group& group);
+std::optional<std::uint64_t> trial_in(std::string_view sub_zone);
 std::ostream& operator<<(std::ostream& out, const Group& group);
 
 // "web.shop", "web.shop.synod", "web.shop:admin", "web.shop:8081".
