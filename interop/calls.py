@@ -73,6 +73,26 @@ def healthy(cluster, app):
     return set(serving(cluster, app))
 
 
+def counted(cluster, caller, app):
+    """Requests of the last minute; 0 while no scheduler leads."""
+    out = cluster.run('names', '--calls', app, '--output', 'json', check=False)
+    pairs = json.loads(out.stdout)['calls'] if out.returncode == 0 else []
+    return sum(pair['count'] for pair in pairs if (pair['from'], pair['kind']) == (caller, 'requests'))
+
+
+def a_version_that_answers_badly_goes_back(cluster, caller, app):
+    """By what the callers themselves report: no proxy of ours is on their way."""
+    wait_for(f'calls of {caller} in the list', lambda: counted(cluster, caller, app['id']), 60, 0.5)
+    path = f'{cluster.directory}/wrong.json'
+    with open(path, 'w', encoding='utf-8') as out:
+        json.dump({**app, 'env': {**app.get('env', {}), 'EDITION': 'wrong'},
+                   'upgradeStrategy': {'canary': {'weight': 25, 'seconds': 3600}}}, out)
+    applied = cluster.run('apply', path, check=False, timeout=120)
+    if applied.returncode != 1 or 'calls failed' not in applied.stdout + applied.stderr:
+        raise Failed(f'a version that answers badly: {applied.stdout}{applied.stderr}')
+    print('  a version that answers badly has gone back')
+
+
 def changes_and_leaders_are_not_noticed(cluster, calls, app):
     """All instances are replaced, and more are started, while the leading master and scheduler are killed."""
     before = wait_for('instances that serve', lambda: len(healthy(cluster, app['id'])) == app['instances'] and

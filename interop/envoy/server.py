@@ -10,7 +10,7 @@ class Page(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         own = os.environ['MESOS_TASK_ID'].encode()
-        self.send_response(200)
+        self.send_response(500 if os.environ.get('EDITION') == 'wrong' and self.path != '/health' else 200)
         self.send_header('Content-Length', str(len(own)))
         self.end_headers()
         self.wfile.write(own)
@@ -19,7 +19,9 @@ class Page(http.server.BaseHTTPRequestHandler):
         pass
 
 
-server = http.server.ThreadingHTTPServer(('0.0.0.0', int(os.environ['PORT0'])), Page)
+behind = os.environ.get('PORT_BEHIND')
+server = http.server.ThreadingHTTPServer(
+    ('127.0.0.1', int(behind)) if behind else ('0.0.0.0', int(os.environ['PORT0'])), Page)
 server.daemon_threads = True
 signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=server.shutdown).start())
 server.serve_forever()

@@ -4,7 +4,8 @@ import os
 import sys
 
 sys.path.append('..')
-from calls import Calls, changes_and_leaders_are_not_noticed, healthy, put  # noqa: E402
+from calls import (Calls, a_version_that_answers_badly_goes_back,  # noqa: E402
+                   changes_and_leaders_are_not_noticed, healthy, put)
 from cluster import Cluster, Failed, wait_for, why_no_images  # noqa: E402
 from image_registry import Image, Registry, shell_files  # noqa: E402
 
@@ -68,6 +69,7 @@ def main():
             wait_for('instances that serve', lambda: len(healthy(cluster, web['id'])) == 3, 60)
             put(cluster, app('/caller', f'{HERE}/caller.py xds:///web.shop {calls.path}', 1))
             changes_and_leaders_are_not_noticed(cluster, calls, web)
+            a_version_that_answers_badly_goes_back(cluster, '/caller', web)
             apps_know_their_callers(cluster)
             tasks_in_images_find_apps(cluster)
             slowest = max(float(took) for _, took, _ in wait_for('calls of nobody', nobody.lines))

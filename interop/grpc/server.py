@@ -11,6 +11,8 @@ OWN = os.environ['MESOS_TASK_ID']
 
 
 def answer(_request, context):
+    if os.environ.get('EDITION') == 'wrong':
+        context.abort(grpc.StatusCode.INTERNAL, 'this edition is wrong')
     names = context.auth_context().get('x509_subject_alternative_name', [])
     return ' '.join([OWN, *(name.decode() for name in names)]).encode()
 

@@ -9,7 +9,10 @@
 #include <fstream>
 #include <sstream>
 
+#include "access/digest.h"
+#include "containerizer/mesh.h"
 #include "containerizer/paths.h"
+#include "machine/callers.h"
 #include "machine/datagrams.h"
 
 namespace synod::cli {
@@ -40,6 +43,18 @@ names::ServiceOptions service_ports_of(const agent::Options& options, const port
     return of_tasks.contains(resources::Ranges({resources::Range{port, port}}));
   };
   return ports;
+}
+
+// The agent makes its key later than this is asked for, and before any task runs.
+names::ads::LoadReports::Proves proves_by(const std::string& work_dir) {
+  return [path = containerizer::executor_key_file(work_dir), key = std::string()](
+             const std::string& task, const std::string& proof) mutable {
+    if (key.empty()) {
+      std::ifstream file(path);
+      std::getline(file, key);
+    }
+    return !key.empty() && access::is_same_secret(proof, containerizer::mesh_proof(key, task));
+  };
 }
 
 Status check(const NamesFlags& flags, const std::string& serves) {
@@ -135,15 +150,20 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
       options->executor_environment[resolver_variable] = made->resolver_file_;
     }
   }
-  machine.call(made->lane_, [&] {
-    made->node_ =
-        std::make_unique<names::Node>(names::NodePorts{made->lane_, files_lane, machine.network(),
-                                                       *made->datagrams_, machine.disk()},
-                                      names);
-  });
+  made->start(files_lane, names);
   made->show_names(options);
   made->answer_ads(flags.xds_port, has_containers, options);
   return made;
+}
+
+void AgentNames::start(ports::Lane& files_lane, const names::NodeOptions& options) {
+  names::NodePorts ports{lane_, files_lane, machine_.network(), *datagrams_, machine_.disk()};
+  if (options.serves) {
+    callers_ = machine::make_callers();
+    ports.callers = callers_.get();
+    ports.callers_lane = callers_lane_ = &machine_.start_lane("agent-callers");
+  }
+  machine_.call(lane_, [&] { node_ = std::make_unique<names::Node>(ports, options); });
 }
 
 // Also tells what starts tasks where that is.
@@ -164,6 +184,7 @@ void AgentNames::answer_ads(std::int64_t port, bool has_containers, agent::Optio
   machine_.call(lane_, [&] {
     ads_ = std::make_unique<names::ads::Door>(lane_, machine_.network(), node_->directory(), places,
                                               contained);
+    ads_->count_into(node_->counts(), proves_by(options->work_dir));
   });
 }
 
@@ -173,6 +194,9 @@ AgentNames::~AgentNames() {
     ads_.reset();
     node_.reset();
   });
+  if (callers_lane_ != nullptr) {
+    machine_.call(*callers_lane_, [this] { callers_.reset(); });  // behind the looks under way
+  }
 }
 
 // By the agent's own HTTP server.

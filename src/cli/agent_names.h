@@ -36,6 +36,7 @@ class AgentNames {
  private:
   AgentNames(machine::Machine& machine, ports::Lane& lane) : machine_(machine), lane_(lane) {}
   static std::string decided(ports::Disk& disk, const std::string& work_dir);
+  void start(ports::Lane& files_lane, const names::NodeOptions& options);
   void write_resolver_file();
   void show_names(agent::Options* options);
   void answer_ads(std::int64_t port, bool has_containers, agent::Options* options);
@@ -43,6 +44,8 @@ class AgentNames {
   machine::Machine& machine_;
   ports::Lane& lane_;
   std::unique_ptr<ports::DatagramNetwork> datagrams_;
+  std::unique_ptr<ports::Callers> callers_;
+  ports::Lane* callers_lane_ = nullptr;
   std::unique_ptr<names::Node> node_;
   std::unique_ptr<names::WindowServer> window_server_;
   std::unique_ptr<names::ads::Door> ads_;

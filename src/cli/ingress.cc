@@ -100,6 +100,7 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   ports::Lane& files_lane = machine.start_lane("files");
   names::Node node({session.lane(), files_lane, machine.network(), *datagrams, machine.disk()},
                    follows);
+  options.reports = &node.counts();
   ingress::Door door(session.lane(), machine.network(), node.directory(), std::move(options));
   Status status = door.start();
   const auto metrics = status.ok() ? serve_metrics(session, door, given.metrics_port, &status)

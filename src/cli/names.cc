@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 
+#include "cli/calls.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
@@ -140,16 +141,15 @@ std::string fixed_address(Session& session, const Target& target, const std::str
 
 }  // namespace
 
-Result<Json> ask_names(Session& session, const Target& target) {
+Result<Json> ask_names(Session& session, const Target& target, const std::string& list) {
   http::Request request;
   request.method = "GET";
-  request.target = "/synod/v1/endpoints";
+  request.target = "/synod/v1/" + list;
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
   if (response.status == 404) {
     return Error{ErrorCode::unsupported,
-                 "the schedulers of this cluster know no names yet: they "
-                 "are of an earlier release"};
+                 "the schedulers of this cluster cannot tell that: they are of an earlier release"};
   }
   if (response.status != 200) {
     return Error{response.status == 503 ? ErrorCode::unreachable : ErrorCode::internal,
@@ -248,6 +248,8 @@ int names_main(const std::vector<std::string>& arguments) {
   std::vector<std::string> wanted;
   Flags flags("names", "by which names apps reach each other, and who answers there");
   add_target_flags(flags, &options);
+  bool wants_calls = false;
+  flags.toggle("calls", &wants_calls, "who has called whom in the last minute, and how that went");
   flags.rest("NAME", &wanted, "an app (shop/web) or its name (web.shop.synod); all if absent");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -260,6 +262,9 @@ int names_main(const std::vector<std::string>& arguments) {
   const auto names = ask_names(session, *target);
   if (!names.ok()) {
     return fail("names", names.error());
+  }
+  if (wants_calls) {
+    return list_calls(session, *target, *names, wanted, options.output == "json");
   }
   if (options.output == "json") {
     std::printf("%s\n", json::to_pretty_string(*names).c_str());

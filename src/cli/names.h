@@ -8,8 +8,9 @@
 
 namespace synod::cli {
 
-// What the schedulers know of names; `app` empty: all of them.
-Result<json::Value> ask_names(Session& session, const Target& target);
+// What the schedulers know of names. `list`: its path below /synod/v1.
+Result<json::Value> ask_names(Session& session, const Target& target,
+                              const std::string& list = "endpoints");
 // "/shop/web" of "web.shop.synod"; "" if it ends otherwise, or names no app.
 std::string app_of_name(const json::Value& names, const std::string& name);
 // How others reach the app, or why nobody does: a line for `synod explain`.

@@ -18,14 +18,14 @@ Door::Door(ports::Lane& lane, ports::Network& network, names::Directory& directo
       directory_(directory),
       options_(std::move(options)),
       instances_(directory, options_.zone),
-      means_{
-          lane,
-          network,
-          directory,
-          instances_,
-          counts_,
-          std::make_shared<http::WirePool>(
-              lane, network, http::ClientOptions{.idle_connections_max = kept_connections_max})} {
+      means_{lane,
+             network,
+             directory,
+             instances_,
+             counts_,
+             std::make_shared<http::WirePool>(
+                 lane, network, http::ClientOptions{.idle_connections_max = kept_connections_max}),
+             options_.reports} {
   directory_.add(*this);
   timer_ = lane_.after(look_at_callers_each, scope_.wrap([this] { look(); }));
 }

@@ -34,6 +34,7 @@ struct DoorOptions {
   std::vector<DoorPlace> places;
   std::string zone;  // whose instances come first
   Limits limits = {};
+  names::calls::Sink* reports = nullptr;  // who hears what is carried; borrowed
 };
 
 class Door final : public names::DirectoryListener {

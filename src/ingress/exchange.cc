@@ -91,7 +91,15 @@ Exchange::~Exchange() {
   if (!is_over_) {
     means_.counts.add("ingress", "/" + asked_.route.app, 0, means_.lane.now() - began_);
   }
+  report(0);
   let_go(false);
+}
+
+void Exchange::report(int status) {
+  if (means_.reports != nullptr && !std::exchange(is_reported_, true)) {
+    means_.reports->add({{names::calls::outside, asked_.route.app}, to_.trial},
+                        names::calls::Numbers::of_request(status, means_.lane.now() - began_));
+  }
 }
 
 bool Exchange::may_repeat() const {
@@ -218,6 +226,7 @@ void Exchange::on_wire_bytes(ByteView bytes) {
     if (input_.starts_with(begin)) {
       is_upgraded_ = head_told_ = true;
       status_ = 101;
+      report(status_);
       out_ += input_.size();
       hears_.on_upgraded();
       return hears_.on_answer(std::exchange(input_, {}));
@@ -249,6 +258,7 @@ void Exchange::read() {
 void Exchange::tell_head() {
   const http::Response head = reader_->take_head();
   status_ = head.status;
+  report(status_);
   const bool has_no_body = asked_.head.method == "HEAD" || status_ == 204 || status_ == 304;
   const bool has_length = head.headers.has("Content-Length");
   is_chunked_ = !has_no_body && !has_length && !asked_.is_old_version;
@@ -294,6 +304,9 @@ void Exchange::on_wire_end(const Error&) {
   if (is_silent && may_repeat() && !body_sent_ && repeats_ < repeats_max) {
     ++repeats_;
     if (!is_reused_) {
+      // The caller is spared, but this instance has failed.
+      report(0);
+      is_reported_ = false;
       tried_.insert(to_.id);
     }
     timer_ = means_.lane.after(Duration(), scope_.wrap([this] { connect(); }));
@@ -308,6 +321,7 @@ void Exchange::give_up(int status, const std::string& why) {
   }
   if (!head_told_) {
     status_ = status;
+    report(status);
     const bool goes_on = asked_.keeps_alive && (body_ended_ || !asked_.has_body);
     asked_.keeps_alive = goes_on;
     head_told_ = true;

@@ -19,6 +19,7 @@
 #include "ingress/counts.h"
 #include "ingress/instances.h"
 #include "ingress/routes.h"
+#include "names/calls/tally.h"
 #include "ports/lane.h"
 #include "ports/network.h"
 #include "ports/scope.h"
@@ -33,6 +34,7 @@ struct Means {
   Instances& instances;
   Counts& counts;
   std::shared_ptr<http::WirePool> wires;
+  names::calls::Sink* reports = nullptr;  // for the schedulers
 };
 
 // Hears what becomes of the request.
@@ -83,6 +85,8 @@ class Exchange final : public http::WireUser {
   void send(std::unique_ptr<http::Wire> wire);
   void read();
   void tell_head();
+  // Once: `status` 0 says that there was none.
+  void report(int status);
   void tell_pieces();
   void finish(bool is_whole);
   void let_go(bool may_be_used_again);
@@ -114,6 +118,7 @@ class Exchange final : public http::WireUser {
   bool is_chunked_ = false;
   bool ends_by_closing_ = false;
   bool is_over_ = false;
+  bool is_reported_ = false;
   ports::TimerId timer_;
   ports::Scope scope_;
 };

@@ -42,7 +42,7 @@ std::optional<Chosen> Instances::next(const std::string& app, std::size_t port,
     prefer(&all, [this](const Instance* one) { return one->zone == zone_; });
   }
   const Instance& one = *all[names::core::by_weight(all, turns_[app]++)];
-  return Chosen{one.id, {one.address, static_cast<std::uint16_t>(one.ports[port])}};
+  return Chosen{one.id, {one.address, static_cast<std::uint16_t>(one.ports[port])}, one.trial};
 }
 
 void Instances::refused(const std::string& id, Instant now) {

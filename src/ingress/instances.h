@@ -19,6 +19,7 @@ namespace synod::ingress {
 struct Chosen {
   std::string id;
   ports::Address at;
+  std::uint64_t trial = 0;
 };
 
 class Instances {

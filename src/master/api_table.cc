@@ -106,8 +106,9 @@ void ApiServer::add_routes() {
     router_.add("*", pattern, {Right::change, where}, to(work));
   };
   both("/synod/v1/znodes", Right::read, Where::root, &ApiServer::pass_to_znodes);
-  for (const char* apps : {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services",
-                           "/synod/v1/plan", "/synod/v1/jobs", "/synod/v1/endpoints"}) {
+  for (const char* apps :
+       {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services", "/synod/v1/plan",
+        "/synod/v1/jobs", "/synod/v1/endpoints", "/synod/v1/calls"}) {
     both(std::string(apps) + "/{rest...}", Right::see, Where::behind, &ApiServer::pass_to_apps);
   }
   add_leader_routes();

@@ -50,6 +50,13 @@ std::string not_supported(const http::Request& request) {
 
 }  // namespace
 
+std::optional<http::Response> refuse_who_is_no_machine(const http::Request& request) {
+  if (!request.headers.has("Authorization") || request.pass.may_everywhere(Right::own)) {
+    return std::nullopt;
+  }
+  return http::error_response(403, "this is for the machines of the cluster, which show no token");
+}
+
 Api::Api(ports::Lane& lane, Directory& directory, std::function<std::string()> own_name)
     : lane_(lane),
       directory_(directory),
@@ -88,6 +95,9 @@ void Api::serve(http::Router& router) {
   // For servers of the cluster: whoever may take part in it as an agent is told everything.
   router.add("GET", "/synod/v1/table", {Right::take_part, Where::behind},
              [this](const http::Request& request, http::Responder to) {
+               if (auto refused = refuse_who_is_no_machine(request)) {
+                 return to.respond(*std::move(refused));
+               }
                if (!directory_.is_known()) {
                  return to.respond(http::error_response(503, "what runs is not known here yet"));
                }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "http/router.h"
@@ -29,6 +30,9 @@ inline constexpr const char* api_paths[] = {
     "/v1/catalog/datacenters",  "/v1/catalog/service/{name}", "/v1/health/service/{name}",
     "/v1/health/state/{state}", "/v1/status/leader",          "/v1/agent/self",
     "/v1/hosts/{name}",         "/v1/services/{name}",        "/v1/enumerate"};
+
+// Of routes that need Right::take_part: a token passes their guard, since frameworks show one.
+std::optional<http::Response> refuse_who_is_no_machine(const http::Request& request);
 
 class Api final : public DirectoryListener {
  public:

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ class Follower {
   void follow(std::vector<ports::HostPort> servers);
   // Whom it follows at the moment; "": nobody answers.
   std::string server() const;
+  std::optional<ports::HostPort> server_address() const {
+    return is_answered_ ? std::optional(asked_) : std::nullopt;
+  }
 
  private:
   struct Coming;  // a whole table

@@ -58,7 +58,13 @@ Node::Node(const NodePorts& ports, NodeOptions options)
     : ports_(ports),
       options_(std::move(options)),
       directory_(ports.lane),
-      follower_(ports.lane, ports.network, options_.tls, directory_) {
+      follower_(ports.lane, ports.network, options_.tls, directory_),
+      reporter_(ports.lane, ports.network, options_.tls,
+                [this] { return follower_.server_address(); }) {
+  if (ports.callers != nullptr) {
+    finder_ =
+        std::make_unique<calls::CallerFinder>(ports.lane, *ports.callers_lane, *ports.callers);
+  }
   read_kept();
 }
 
@@ -92,6 +98,8 @@ void Node::start(const Bytes& kept) {
   }
   directory_.add(*this);
   if (options_.serves) {
+    options_.serves->counts = &reporter_;
+    options_.serves->finder = finder_.get();
     service_ports_ =
         std::make_unique<ServicePorts>(ports_.lane, ports_.network, directory_, *options_.serves);
   }

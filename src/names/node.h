@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "names/calls/caller_finder.h"
+#include "names/calls/reporter.h"
 #include "names/directory.h"
 #include "names/dns_server.h"
 #include "names/follower.h"
@@ -41,6 +43,9 @@ struct NodePorts {
   ports::Network& network;
   ports::DatagramNetwork& datagrams;
   ports::Disk& disk;
+  // Who finds out which app calls, and on which Lane; none: callers have no names.
+  ports::Callers* callers = nullptr;
+  ports::Lane* callers_lane = nullptr;
 };
 
 class Node final : public DirectoryListener {
@@ -50,6 +55,8 @@ class Node final : public DirectoryListener {
 
   const Directory& directory() const { return directory_; }
   Directory& directory() { return directory_; }
+  // What is counted here goes to the schedulers.
+  calls::Sink& counts() { return reporter_; }
   // Where containers with a network of their own reach the app; "": where its instances are.
   std::string address_for_containers(const core::Row& row) const {
     return service_ports_ == nullptr ? "" : service_ports_->address_for_containers(row);
@@ -68,6 +75,8 @@ class Node final : public DirectoryListener {
   NodeOptions options_;
   Directory directory_;
   Follower follower_;
+  calls::Reporter reporter_;
+  std::unique_ptr<calls::CallerFinder> finder_;
   std::unique_ptr<ServicePorts> service_ports_;
   std::unique_ptr<DnsServer> dns_;
   std::unique_ptr<Schedulers> schedulers_;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <vector>
 
+#include "names/calls/carried.h"
 #include "names/core/turns.h"
 #include "names/dns/answers.h"
 
@@ -16,6 +17,8 @@ constexpr Duration door_retry_interval = Duration::millis(100);
 // Ports that others have are tried again so many times less often.
 constexpr std::uint64_t full_round_each = 20;
 constexpr Duration look_interval = Duration::millis(50);
+// A program that asks once and ends would be gone before anybody has found it.
+constexpr Duration caller_awaited_for = Duration::millis(5);
 constexpr std::size_t connections_max = 10'000;
 
 }  // namespace
@@ -57,7 +60,7 @@ Duration wait_of(const core::App& app) {
 // A caller and an instance, once one has taken it.
 class ServicePorts::Connection {
  public:
-  Connection(ServicePorts& ports, std::uint64_t number, const Door& door,
+  Connection(ServicePorts& ports, std::uint64_t number, const ports::Address& at, const Door& door,
              std::unique_ptr<ports::Stream> caller)
       : ports_(ports),
         number_(number),
@@ -70,21 +73,31 @@ class ServicePorts::Connection {
     if (const core::Row* row = ports_.directory_.table().find(app_)) {
       until_ = until_ + wait_of(row->app);
     }
+    count(at);
     dial();
   }
-  ~Connection() { ports_.lane_.cancel(timer_); }
+  ~Connection() {
+    ports_.lane_.cancel(timer_);
+    if (carried_ != nullptr) {
+      carried_->end();
+    }
+  }
 
  private:
   // One of both ways: what comes in here goes out at the other.
   struct Side final : ports::StreamHandler {
     explicit Side(Connection& connection) : owner(connection) {}
-    Side& other() { return this == &owner.near_ ? owner.far_ : owner.near_; }
+    bool is_caller() const { return this == &owner.near_; }
+    Side& other() { return is_caller() ? owner.far_ : owner.near_; }
 
     void on_bytes(ByteView bytes) override {
       if (other().is_closed) {
         return;
       }
       other().stream->write(Bytes(bytes));
+      if (const auto& carried = owner.carried_) {
+        is_caller() ? carried->from_caller(bytes) : carried->from_instance(bytes);
+      }
       if (other().stream->buffered() > untaken_bytes_max) {
         stream->pause_reading();
       }
@@ -95,6 +108,9 @@ class ServicePorts::Connection {
       }
     }
     void on_eof() override {
+      if (const auto& carried = owner.carried_) {
+        is_caller() ? carried->caller_is_silent() : carried->end();
+      }
       if (!other().is_closed) {
         other().stream->shutdown_write();
       }
@@ -113,6 +129,31 @@ class ServicePorts::Connection {
     bool is_closed = false;
   };
 
+  void count(const ports::Address& at) {
+    const ServiceOptions& options = ports_.options_;
+    if (options.counts == nullptr) {
+      return;
+    }
+    carried_ = std::make_shared<calls::Carried>(ports_.lane_, *options.counts, app_);
+    if (options.finder == nullptr) {
+      return carried_->called_by("");
+    }
+    options.finder->find(app_, near_.stream->peer().address, at,
+                         [carried = carried_, go_on = scope_.wrap([this] { join(); })](
+                             const std::string& from) mutable {
+                           carried->called_by(from);
+                           go_on();
+                         });
+  }
+
+  // Only once an instance has taken it, so that nothing of what the caller says has to be kept.
+  void join() {
+    if (far_.stream != nullptr && !std::exchange(is_joined_, true)) {
+      far_.stream->attach(ports_.lane_, far_);
+      near_.stream->attach(ports_.lane_, near_);
+    }
+  }
+
   // Others than those that have just refused.
   std::optional<ports::Address> next() {
     const core::Row* row = ports_.directory_.table().find(app_);
@@ -129,6 +170,9 @@ class ServicePorts::Connection {
     }
     const core::Instance& chosen = *all[core::by_weight(all, number_)];
     refused_.push_back(chosen.id);
+    if (carried_ != nullptr) {
+      carried_->set_trial(chosen.trial);
+    }
     return ports::Address{chosen.address, static_cast<std::uint16_t>(chosen.ports[port_])};
   }
 
@@ -144,9 +188,10 @@ class ServicePorts::Connection {
         return again(Duration());
       }
       far_.stream = std::move(*dialled);
-      // Only now, so that nothing of what the caller says has to be kept.
-      far_.stream->attach(ports_.lane_, far_);
-      near_.stream->attach(ports_.lane_, near_);
+      if (carried_ == nullptr || carried_->is_caller_known()) {
+        return join();
+      }
+      timer_ = ports_.lane_.after(caller_awaited_for, scope_.wrap([this] { join(); }));
     });
   }
 
@@ -156,6 +201,9 @@ class ServicePorts::Connection {
 
   void wait() {
     if (ports_.lane_.now() >= until_) {
+      if (carried_ != nullptr) {
+        carried_->refuse();
+      }
       return end();
     }
     refused_.clear();
@@ -177,6 +225,8 @@ class ServicePorts::Connection {
   std::vector<std::string> refused_;
   Side near_;
   Side far_;
+  bool is_joined_ = false;
+  std::shared_ptr<calls::Carried> carried_;
   std::unique_ptr<ports::Dial> dial_;
   ports::TimerId timer_;
   ports::Scope scope_;
@@ -217,6 +267,9 @@ void ServicePorts::on_change(const core::Change& change) {
 void ServicePorts::look(const std::string& app) {
   std::map<ports::Address, std::size_t> wanted;
   const core::Row* row = directory_.table().find(app);
+  if (row == nullptr && options_.finder != nullptr) {
+    options_.finder->forget(app);
+  }
   const std::string own = row == nullptr ? "" : address_of(*row);
   if (!own.empty() && (!dns::serving(*row).empty() || wait_of(row->app) > Duration())) {
     for (std::size_t i = 0; i < row->app.ports.size(); ++i) {
@@ -266,7 +319,7 @@ bool ServicePorts::open(const ports::Address& at, const std::string& app, std::s
     if (door != doors_.end() && is_known && connections_.size() < connections_max) {
       const std::uint64_t number = ++connected_;
       connections_[number] =
-          std::make_unique<Connection>(*this, number, door->second, std::move(caller));
+          std::make_unique<Connection>(*this, number, at, door->second, std::move(caller));
     }
   });
   if (listener.ok()) {

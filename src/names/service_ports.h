@@ -7,7 +7,7 @@
 //
 // A connection goes to one instance after the other until one takes it. Where none runs the port is
 // closed, so that callers fail at once; or, if the app wants so (label discovery.wait), they wait
-// for the first.
+// for the first. What it carries is counted (calls/carried.h).
 //
 // Threads  Confined to its Lane.
 // Memory   Two sockets for each port; of a connection what one side has not taken yet, at most
@@ -23,6 +23,8 @@
 #include <string_view>
 
 #include "base/instant.h"
+#include "names/calls/caller_finder.h"
+#include "names/calls/tally.h"
 #include "names/directory.h"
 #include "ports/lane.h"
 #include "ports/network.h"
@@ -39,6 +41,9 @@ struct ServiceOptions {
   std::string containers = {};
   // Whether a port is given to tasks of this machine, which need it themselves.
   std::function<bool(std::uint32_t)> is_of_tasks = {};
+  // Who hears what is carried, and who finds out for whom; none: nobody.
+  calls::Sink* counts = nullptr;
+  calls::CallerFinder* finder = nullptr;
 };
 
 class ServicePorts final : public DirectoryListener {

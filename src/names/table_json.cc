@@ -41,6 +41,9 @@ void append_instance(Writer& out, const Instance& instance) {
   if (instance.weight != 1) {
     out.field("weight", static_cast<std::int64_t>(instance.weight));
   }
+  if (instance.trial != 0) {
+    out.field("trial", instance.trial);
+  }
   out.field("since_ms", instance.since_ms).end_object();
 }
 
@@ -78,6 +81,7 @@ Instance instance_of(const Value& json) {
   instance.zone = std::string(json["zone"].as_string());
   instance.region = std::string(json["region"].as_string());
   instance.since_ms = json["since_ms"].as_int();
+  instance.trial = json["trial"].as_unsigned();
   instance.weight =
       json.find("weight") == nullptr ? 1 : static_cast<std::uint32_t>(json["weight"].as_unsigned());
   return instance;

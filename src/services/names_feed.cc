@@ -270,6 +270,7 @@ names::core::Instances NamesFeed::told_instances(const core::Core::Entry& entry,
       names::core::Instance told = told_instance(entry, instance, before);
       const bool is_next = instance.version == entry.app.version;
       told.weight = is_next ? weights.next : weights.former;
+      told.trial = is_next && core::Core::canary_share(entry) ? instance.version : 0;
       instances[instance.task_id] = std::move(told);
     }
   }

@@ -105,6 +105,9 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
       names_(
           lane, network, options_.tls, core_, [this] { return master_address_; },
           [this] { return leader_status().leader; }),
+      calls_(lane, network, options_.tls, core_, names_.directory(),
+             {[this] { return leader_status().leader; }, [this] { return doors_.are_on(); },
+              [this](const core::Event& event) { submit(event); }}),
       patience_(lane, [this](const http::Request& request) { return why_not_yet(request); }),
       doors_(lane, rules_of(options_), rights::Doors::Words::marathon, options_.passwords),
       audit_(lane,
@@ -119,9 +122,11 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   });
   api_.vouch_by(doors_.voucher());
   names_.vouch_by(doors_.voucher());
+  calls_.vouch_by(doors_.voucher());
   api_.serve(router_, [this](const std::string& app) { return job_api_.carried_run(app); });
   job_api_.serve(router_);
   names_.serve(router_);
+  calls_.serve(router_);
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
   const auto why_no = [this](const core::App& app, const std::string& place) {
@@ -374,6 +379,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   quotas_->start();
   jobs_.lead(*store_, token);
   names_.lead(leadership, unreadable);
+  calls_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});
   names_.tell_others([this] { return zkclient::member_servers(options_.zk); },

@@ -30,6 +30,7 @@
 #include "rights/api.h"
 #include "rights/doors.h"
 #include "rights/keeper.h"
+#include "services/call_counts.h"
 #include "services/core/core.h"
 #include "services/marathon/api.h"
 #include "services/marathon/patience.h"
@@ -122,6 +123,7 @@ class Node : public election::ElectionHandler {
   JobKeeper jobs_;
   JobApi job_api_;
   NamesFeed names_;
+  CallCounts calls_;
   Patience patience_;
   std::string store_trouble_;
   rights::Doors doors_;

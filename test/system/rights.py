@@ -153,6 +153,22 @@ class Company:
             status, body, _ = self.ask(role, 'GET', path, self.as_bearer('ann'))
             demand(status == 200 and 'web' in body and 'pay' not in body, f'{path} shows ann /pay: {status} {body}')
 
+    def a_token_is_no_machine(self) -> None:
+        for method, path in (('GET', '/synod/v1/table'), ('POST', '/synod/v1/table'), ('POST', '/synod/v1/calls')):
+            status, body, _ = self.ask('services', method, path, self.as_bearer('ann'),
+                                       {'only': ['db.pay'], 'calls': []} if method == 'POST' else None)
+            demand(status == 403, f'ann may {method} {path}: {status} {body}')
+
+    def calls_of_other_teams_have_no_names(self) -> None:
+        calls = [{'from': caller, 'to': app, 'kind': 'requests', 'count': 3, 'failed': 0} for caller, app in (
+            ('pay/db', 'shop/web'), ('', 'shop/web'), ('shop/api', 'shop/web'), ('shop/web', 'pay/db'))]
+        machine = {'Authorization': f'Bearer {self.olga.run("token", "new", "olga").stdout.strip()}'}
+        demand(self.ask('services', 'POST', '/synod/v1/calls', machine, {'calls': calls})[0] == 204, 'a report')
+        seen = [(one['from'], one['to'], one['count']) for one in self.ann.told('names', '--calls')['calls']]
+        demand(sorted(seen) == [('', '/shop/web', 6), ('/shop/api', '/shop/web', 3)], f'ann sees {seen}')
+        body = self.ask('services', 'GET', '/synod/v1/calls?app=pay/db', self.as_bearer('ann'))[1]
+        demand(json.loads(body)['calls'] == [], f'ann learns whom /pay/db calls: {body}')
+
     def what_she_may_not_see_does_not_exist(self) -> None:
         for verb in ('explain', 'kill', 'restart'):
             seen, nothing = (self.ann.refused(verb, app).replace(app, 'X') for app in ('pay/db', 'pay/no'))
@@ -239,7 +255,8 @@ def main() -> int:
         with tempfile.TemporaryDirectory() as folder, Cluster(options.synod, secure='true', services=1) as cluster:
             story = Company(cluster, folder)
             for step in (story.olga_turns_rights_on, story.two_teams_begin, story.nobody_is_asked_who_they_are,
-                         story.ann_sees_her_team_alone, story.what_she_may_not_see_does_not_exist,
+                         story.ann_sees_her_team_alone, story.a_token_is_no_machine,
+                         story.calls_of_other_teams_have_no_names, story.what_she_may_not_see_does_not_exist,
                          story.she_makes_apps_in_her_folder, story.only_olga_enters, story.gil_sees_no_definitions,
                          story.programs_show_tokens, story.nobody_grants_more_than_they_have,
                          story.rights_outlive_a_restart, story.there_is_a_way_back_in):

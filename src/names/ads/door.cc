@@ -44,6 +44,11 @@ Door::~Door() {
   lane_.cancel(retry_);
 }
 
+void Door::count_into(calls::Sink& sink, LoadReports::Proves proves) {
+  load_reports_ = std::make_unique<LoadReports>(directory_, sink, std::move(proves));
+  load_reports_->serve(router_);
+}
+
 void Door::on_replaced() { listen(); }
 
 void Door::listen() {

@@ -7,11 +7,13 @@
 // Threads  Confined to its Lane.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "http/router.h"
 #include "http/server.h"
+#include "names/ads/load_reports.h"
 #include "names/ads/server.h"
 
 namespace synod::names::ads {
@@ -21,6 +23,9 @@ class Door final : public DirectoryListener {
   Door(ports::Lane& lane, ports::Network& network, Directory& directory,
        std::vector<ports::Address> places, Server::Contained contained = {});
   ~Door() override;
+
+  // Takes the reports of its clients, too. Borrows the sink.
+  void count_into(calls::Sink& sink, LoadReports::Proves proves);
 
   void on_change(const core::Change& /*change*/) override {}
   void on_replaced() override;
@@ -33,6 +38,7 @@ class Door final : public DirectoryListener {
   std::vector<ports::Address> closed_;  // that are not open yet
   std::string trouble_;
   Server ads_;
+  std::unique_ptr<LoadReports> load_reports_;
   http::Router router_;
   http::Server server_;
   ports::TimerId retry_;
