@@ -120,6 +120,10 @@ synod_system_test(system_names 240 ${system}
 synod_system_test(system_names_inside 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/names_inside.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_names_inside PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_names_calls 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/names_calls.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_names_used 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/names_used.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_names_registered 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/names_registered.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress 240 ${system}

@@ -21,6 +21,7 @@ synod_unite(synod_sim_program)
 if(SYNOD_TESTS)
   synod_test(sim_program_test SOURCES deployment_test.cc lost_machine_test.cc LINKS synod_sim_parts
     LONG "Deployment.*" "LostMachine.*")
+  synod_test(sim_names_test SOURCES many_agents_test.cc LINKS synod_sim synod_names LONG "ManyAgents.*")
   # Without optimization or under a sanitizer a seed takes ten times as long.
   set(seeds 100)
   set(twice 8)

@@ -65,6 +65,9 @@ Status check(const NamesFlags& flags, const std::string& serves) {
                    std::string(name) + " must lie between 0 and 65535"};
     }
   }
+  if (flags.follows != "all" && flags.follows != "used") {
+    return Error{ErrorCode::invalid_argument, "--names must be all or used"};
+  }
   if (serves != "off" && serves != "own" && serves != "all") {
     return Error{ErrorCode::invalid_argument, "--service_ports must be own, all or off"};
   }
@@ -79,6 +82,9 @@ void add_names_flags(Flags& flags, NamesFlags* given) {
   flags.number(
       "xds_port", &given->xds_port,
       "where gRPC's clients and Envoys on this machine are told what runs where; 0: nowhere");
+  flags.text("names", &given->follows,
+             "which names this machine follows: all, or used (those that its programs ask for; "
+             "for clusters of thousands of machines or apps)");
   flags.text("service_ports", &given->service_ports,
              "serve apps on this machine by addresses that never change: own (one for each app), "
              "all (also at 127.0.0.1), off; all where absent, off if an earlier release made "
@@ -121,6 +127,7 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
   names.connect.roster = options->coordinators;
   names.session_timeout = options->zk_session_timeout;
   names.tls = options->tls;
+  names.follows_used_alone = flags.follows == "used";
   names.file = options->work_dir + "/names";
   if (serves != "off") {
     names.serves = service_ports_of(*options, machine.host());

@@ -21,6 +21,7 @@ namespace synod::cli {
 struct NamesFlags {
   std::int64_t dns_port = 8600;
   std::int64_t xds_port = 15010;
+  std::string follows = "all";
   std::string service_ports;  // empty: as it was decided when the agent began for the first time
 };
 void add_names_flags(Flags& flags, NamesFlags* given);

@@ -80,6 +80,10 @@ void Api::add(http::Router& router, const char* path, http::Handler handler) {
           return responder.respond(http::error_response(
               503, "what runs is not known yet to this server; ask again soon"));
         }
+        if (!directory_.covers(all_names)) {
+          return responder.respond(http::error_response(
+              503, "this agent knows only the names that its tasks use; ask a scheduler"));
+        }
         handler(std::move(request), std::move(responder));
       });
 }
@@ -93,21 +97,38 @@ void Api::serve(http::Router& router) {
     }
   });
   // For servers of the cluster: whoever may take part in it as an agent is told everything.
-  router.add("GET", "/synod/v1/table", {Right::take_part, Where::behind},
-             [this](const http::Request& request, http::Responder to) {
-               if (auto refused = refuse_who_is_no_machine(request)) {
-                 return to.respond(*std::move(refused));
-               }
-               if (!directory_.is_known()) {
-                 return to.respond(http::error_response(503, "what runs is not known here yet"));
-               }
-               streams_.follow(request, std::move(to), true);
-             });
+  for (const char* method : {"GET", "POST"}) {
+    router.add(method, "/synod/v1/table", {Right::take_part, Where::behind},
+               [this](const http::Request& request, http::Responder to) {
+                 tell_machine(request, std::move(to));
+               });
+  }
   add(router, "/synod/v1/http_sd", [this](const http::Request& request, http::Responder to) {
     to.respond(http::json_response(200, prometheus_targets(directory_.table(), sees_of(request))));
   });
   serve_consul(router);
   serve_mesos_dns(router);
+}
+
+void Api::tell_machine(const http::Request& request, http::Responder responder) {
+  if (auto refused = refuse_who_is_no_machine(request)) {
+    return responder.respond(*std::move(refused));
+  }
+  if (!directory_.is_known() || !directory_.covers(all_names)) {
+    return responder.respond(http::error_response(503, "what runs is not known here yet"));
+  }
+  if (request.method != "POST") {
+    return streams_.follow(request, std::move(responder), true);
+  }
+  constexpr std::size_t name_bytes_max = 260;
+  const bool is_short = request.body.size() <= followed_names_max * name_bytes_max;
+  const auto asked = json::parse(is_short ? ByteView(request.body) : "");
+  if (!asked.ok() || !(*asked)["only"].is_array() ||
+      (*asked)["only"].items().size() > followed_names_max) {
+    return responder.respond(http::error_response(
+        400, "\"only\" is a list of at most " + std::to_string(followed_names_max) + " names"));
+  }
+  streams_.follow_only(std::move(responder), names_of((*asked)["only"]));
 }
 
 void Api::serve_mesos_dns(http::Router& router) {

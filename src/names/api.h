@@ -65,6 +65,7 @@ class Api final : public DirectoryListener {
   void add(http::Router& router, const char* path, http::Handler handler);
   void serve_consul(http::Router& router);
   void serve_mesos_dns(http::Router& router);
+  void tell_machine(const http::Request& request, http::Responder responder);
   void list(const http::Request& request, http::Responder responder);
   // At once, or when it has changed: as `index` and `wait` say.
   void answer(const http::Request& request, http::Responder responder, Asked asked);

@@ -4,6 +4,13 @@ namespace synod::names {
 
 std::int64_t Directory::age_ms() const { return leads_ ? 0 : (lane_.now() - heard_at_).millis(); }
 
+bool Directory::need(const std::string& name) const {
+  if (on_need_) {
+    on_need_(name);
+  }
+  return covers(name);
+}
+
 void Directory::lead(std::uint64_t epoch, const std::string& cluster) {
   leads_ = true;
   if (cluster != cluster_) {
@@ -29,11 +36,13 @@ void Directory::tell(bool is_whole) {
   }
 }
 
-bool Directory::replace(core::Table table, const std::string& cluster) {
+bool Directory::replace(core::Table table, const std::string& cluster,
+                        std::optional<NameSet> only) {
   if (leads_ || (cluster == cluster_ && table.version() < table_.version())) {
     return false;
   }
   table_ = std::move(table);
+  only_ = std::move(only);
   cluster_ = cluster;
   is_known_ = true;
   each([](DirectoryListener& listener) { listener.on_replaced(); });

@@ -8,6 +8,9 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -15,6 +18,12 @@
 #include "ports/lane.h"
 
 namespace synod::names {
+
+// Dotted, as core::Table::called() takes them; or `all_names`.
+using NameSet = std::set<std::string, std::less<>>;
+inline constexpr char all_names[] = "*";
+// Who needs more follows the whole table.
+inline constexpr std::size_t followed_names_max = 2000;
 
 class DirectoryListener {
  public:
@@ -36,6 +45,18 @@ class Directory {
   // Since the leader was heard last; 0 where it leads here.
   std::int64_t age_ms() const;
 
+  // --- where some names alone are followed (interest.h)
+
+  // Those for which the table was told; nullopt: nobody has chosen.
+  const std::optional<NameSet>& only() const { return only_; }
+  // Whether the table says all of that name: if it is not there, nobody has it.
+  bool covers(std::string_view name) const {
+    return !only_ || only_->contains(name) || only_->contains(all_names);
+  }
+  // The same, for who is about to answer by it. If false, another table comes soon.
+  bool need(const std::string& name) const;
+  void on_need(std::function<void(const std::string&)> hears) { on_need_ = std::move(hears); }
+
   void add(DirectoryListener& listener) { listeners_.push_back(&listener); }
   void remove(DirectoryListener& listener) { std::erase(listeners_, &listener); }
 
@@ -52,7 +73,8 @@ class Directory {
 
   void heard() { heard_at_ = lane_.now(); }
   // Older than what there is: false, and nothing happens.
-  bool replace(core::Table table, const std::string& cluster);
+  bool replace(core::Table table, const std::string& cluster,
+               std::optional<NameSet> only = std::nullopt);
   bool apply(const core::Change& change);
 
  private:
@@ -69,6 +91,8 @@ class Directory {
   ports::Lane& lane_;
   core::Table table_;
   std::string cluster_;
+  std::optional<NameSet> only_;
+  std::function<void(const std::string&)> on_need_;
   bool is_known_ = false;
   bool leads_ = false;
   Instant heard_at_;

@@ -4,6 +4,8 @@
 // A port that somebody else has is tried again: agents that share a machine take it over from one
 // another.
 //
+// Where some names alone are followed, the first question for another one waits until it has come.
+//
 // Source   RFC 7766 (TCP). What is answered: names/dns/answers.h.
 // Bounds   tcp_callers_max at a time, each silent for tcp_silence_max at most.
 // Threads  Confined to its Lane.
@@ -55,8 +57,21 @@ class DnsServer final : public DirectoryListener {
     std::unique_ptr<ports::Listener> listener;
   };
 
+  using Reply = std::function<void(const Bytes&)>;
+  struct Asked {
+    const Place* place = nullptr;
+    dns::Question question;
+    bool by_tcp = false;
+    Reply reply;
+    Instant since;
+  };
+
   void listen();
-  Bytes answer(const Place& place, ByteView message, bool by_tcp) const;
+  // False: it is no question. `reply` is called at once, or later.
+  bool hear(const Place& place, ByteView message, bool by_tcp, Reply reply);
+  bool can_answer(const dns::Question& question) const;
+  Bytes answer(const Asked& asked, bool is_known) const;
+  void answer_waiting();
   void accept(const Place& place, std::unique_ptr<ports::Stream> stream);
 
   ports::Lane& lane_;
@@ -66,6 +81,8 @@ class DnsServer final : public DirectoryListener {
   std::list<Place> places_;  // callers point to them
   std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
   std::uint64_t called_ = 0;
+  std::list<Asked> waiting_;
+  ports::TimerId waiting_timer_;
   std::string trouble_;
   ports::TimerId retry_;
   ports::Scope scope_;

@@ -46,6 +46,24 @@ void Follower::follow(std::vector<ports::HostPort> servers) {
   ask();
 }
 
+void Follower::follow_only(NameSet names) {
+  only_ = std::move(names);
+  ask_for_other_names();
+}
+
+// Not before the last table has come: else none would, while more and more names are wanted.
+void Follower::ask_for_other_names() {
+  if (call_ != nullptr && is_complete_ && only_ != asked_only_) {
+    lane_.cancel(retry_);
+    retry_ = lane_.after(Duration(), scope_.wrap([this] {
+      // The same server knows at least as much as we do.
+      next_ = static_cast<std::size_t>(std::find(servers_.begin(), servers_.end(), asked_) -
+                                       servers_.begin());
+      ask();
+    }));
+  }
+}
+
 void Follower::ask() {
   lane_.cancel(retry_);
   if (servers_.empty()) {
@@ -59,6 +77,12 @@ void Follower::ask() {
   http::Request request;
   request.target = "/synod/v1/table?others=true";
   request.headers = {{"Accept", "text/event-stream"}};
+  is_complete_ = false;
+  asked_only_ = only_;
+  if (only_ && !only_->contains(all_names)) {
+    request.method = "POST";
+    request.body = json::to_string(json::Value::object({{"only", names_json(*only_)}}));
+  }
   http::sign(&request.headers, vouch_, access::of_the_cluster());
   http::CallOptions options;
   options.timeout = Duration::seconds(5);
@@ -138,7 +162,7 @@ bool Follower::on_event(const std::string& name, const std::string& data) {
   } else if (name == "complete" && coming_ != nullptr) {
     coming_->table.complete(core::version_of((*json)["version"].as_string()));
     const auto whole = std::move(coming_);
-    if (!directory_.replace(std::move(whole->table), whole->cluster)) {
+    if (!directory_.replace(std::move(whole->table), whole->cluster, asked_only_)) {
       // It has not heard yet what we know: the others may have.
       lane_.log().info("names", "{} knows less than we do", ports::to_string(asked_));
       return ask_later(), true;
@@ -147,6 +171,8 @@ bool Follower::on_event(const std::string& name, const std::string& data) {
     directory_.heard();
     lane_.log().info("names", "follows {}: {} apps", ports::to_string(asked_),
                      directory_.table().rows().size());
+    is_complete_ = true;
+    ask_for_other_names();
   } else if (name == "change") {
     const auto change = change_of(*json);
     if (!change) {

@@ -29,6 +29,8 @@ class Follower {
   // One after the other is asked until one answers; none: what is known stays. Who is followed
   // already, and is among them, is followed on.
   void follow(std::vector<ports::HostPort> servers);
+  // From now on these alone. What is known stays until they have come.
+  void follow_only(NameSet names);
   // Whom it follows at the moment; "": nobody answers.
   std::string server() const;
   std::optional<ports::HostPort> server_address() const {
@@ -40,6 +42,7 @@ class Follower {
 
   void ask();
   void ask_later();
+  void ask_for_other_names();
   void on_body(ByteView piece);
   // False: the stream is not as it should be.
   bool on_event(const std::string& name, const std::string& data);
@@ -52,7 +55,10 @@ class Follower {
   std::size_t next_ = 0;
   ports::HostPort asked_;
   std::unique_ptr<http::Call> call_;
+  std::optional<NameSet> only_;
+  std::optional<NameSet> asked_only_;  // by call_
   bool is_answered_ = false;
+  bool is_complete_ = false;
   std::string line_;   // that has not ended yet
   std::string event_;  // its name and data so far
   std::string data_;

@@ -13,11 +13,14 @@ constexpr std::size_t kept_size_max = 256 << 20;
 
 Bytes kept_text(const Directory& directory) {
   const core::Table& table = directory.table();
-  Bytes text = json::to_string(json::Value::object(
-                   {{"version", to_string(table.version())},
-                    {"cluster", directory.cluster()},
-                    {"apps", static_cast<std::int64_t>(table.rows().size())}})) +
-               "\n";
+  json::Value head =
+      json::Value::object({{"version", to_string(table.version())},
+                           {"cluster", directory.cluster()},
+                           {"apps", static_cast<std::int64_t>(table.rows().size())}});
+  if (directory.only()) {
+    head.set("only", names_json(*directory.only()));
+  }
+  Bytes text = json::to_string(head) + "\n";
   for (const auto& [name, row] : table.rows()) {
     json::Writer out;
     append_row(out, row);
@@ -51,7 +54,9 @@ bool take_kept(const Bytes& text, Directory* directory) {
     return false;
   }
   table.complete(version);
-  return directory->replace(std::move(table), std::string(head["cluster"].as_string()));
+  return directory->replace(
+      std::move(table), std::string(head["cluster"].as_string()),
+      head["only"].is_array() ? std::optional(names_of(head["only"])) : std::nullopt);
 }
 
 Node::Node(const NodePorts& ports, NodeOptions options)
@@ -97,6 +102,9 @@ void Node::start(const Bytes& kept) {
                                     : "cannot be read, and is not used");
   }
   directory_.add(*this);
+  if (options_.follows_used_alone) {
+    interest_ = std::make_unique<Interest>(ports_.lane, directory_, follower_);
+  }
   if (options_.serves) {
     options_.serves->counts = &reporter_;
     options_.serves->finder = finder_.get();

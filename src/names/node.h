@@ -17,6 +17,7 @@
 #include "names/directory.h"
 #include "names/dns_server.h"
 #include "names/follower.h"
+#include "names/interest.h"
 #include "names/schedulers.h"
 #include "names/service_ports.h"
 #include "ports/datagrams.h"
@@ -35,6 +36,7 @@ struct NodeOptions {
   std::vector<ports::Address> dns_of_others = {};  // who asks there does not reach its loopback
   std::vector<ports::Address> dns_of_containers = {};
   std::optional<ServiceOptions> serves = {};
+  bool follows_used_alone = false;  // interest.h
 };
 
 struct NodePorts {
@@ -75,6 +77,7 @@ class Node final : public DirectoryListener {
   NodeOptions options_;
   Directory directory_;
   Follower follower_;
+  std::unique_ptr<Interest> interest_;
   calls::Reporter reporter_;
   std::unique_ptr<calls::CallerFinder> finder_;
   std::unique_ptr<ServicePorts> service_ports_;

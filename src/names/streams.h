@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "http/server.h"
@@ -33,6 +34,8 @@ class Streams final : public DirectoryListener {
 
   // `sees_all`: what its caller may see is not asked for.
   void follow(const http::Request& request, http::Responder responder, bool sees_all);
+  // For a machine that follows these names alone, whatever they mean now or later.
+  void follow_only(http::Responder responder, NameSet names);
   // The rules are others, or a grant has ended.
   void judge_again(const std::function<access::Pass(const access::Who&)>& pass_of);
 
@@ -46,7 +49,15 @@ class Streams final : public DirectoryListener {
     std::string told_to = {};          // the last app that they were told of
     bool is_complete = false;
     bool sees_others = false;
+    std::optional<NameSet> only = {};
   };
+
+  std::uint64_t open(http::Responder responder);
+  void close(std::uint64_t number);
+  void begin_only(Reader& reader);
+  void complete(Reader& reader);
+  void tell_by_name(const core::Change& change);
+  void tell_whole(const core::Change& change);
 
   bool sees(const Reader& reader, const std::string& app) const;
   void begin(Reader& reader);
@@ -58,6 +69,9 @@ class Streams final : public DirectoryListener {
   ports::Lane& lane_;
   Directory& directory_;
   std::map<std::uint64_t, Reader> readers_;
+  std::set<std::uint64_t> of_whole_;                        // those without `only`
+  std::map<std::string, std::set<std::uint64_t>> by_name_;  // the others
+  std::uint64_t beaten_to_ = 0;
   std::uint64_t readers_made_ = 0;
   ports::TimerId beat_;
   ports::Scope scope_;

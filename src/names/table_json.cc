@@ -116,6 +116,22 @@ std::optional<core::Row> row_of(const Value& json) {
   return row;
 }
 
+Value names_json(const std::set<std::string, std::less<>>& names) {
+  Value list = Value::array();
+  for (const std::string& name : names) {
+    list.push(name);
+  }
+  return list;
+}
+
+std::set<std::string, std::less<>> names_of(const Value& json) {
+  std::set<std::string, std::less<>> names;
+  for (const Value& name : json.items()) {
+    names.emplace(name.as_string());
+  }
+  return names;
+}
+
 std::string change_text(const core::Change& change) {
   Writer out;
   out.begin_object().field("version", to_string(change.to)).key("apps").begin_array();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "json/value.h"
@@ -19,5 +20,8 @@ std::optional<core::Row> row_of(const json::Value& json);
 
 std::string change_text(const core::Change& change);
 std::optional<core::Change> change_of(const json::Value& json);
+
+json::Value names_json(const std::set<std::string, std::less<>>& names);
+std::set<std::string, std::less<>> names_of(const json::Value& json);
 
 }  // namespace synod::names

@@ -186,6 +186,63 @@ TEST_F(Ads, AnAppThatNobodyKnowsHasNoEndpointsAndIsToldAtOnce) {
   real.on_lane([&] { EXPECT_EQ(endpoints_in(asker.answers()[0]), 0U); });
 }
 
+TEST_F(Ads, WhoAsksForANameThatIsNotFollowedYetWaitsForIt) {
+  NameSet needed;
+  const auto table_with = [](core::Instances instances) {
+    core::Table table;
+    table.take({app("web"), std::move(instances), {}});
+    table.complete({1, 1});
+    return table;
+  };
+  real.on_lane([&] {
+    directory = std::make_unique<Directory>(real.lane());
+    directory->replace(core::Table(), "c", NameSet{"db"});
+    directory->on_need([&](const std::string& name) { needed.insert(name); });
+  });
+  open();
+  Asker& asker = connect();
+  real.on_lane([&] { asker.ask(Kind::endpoints, {"web"}); });
+  ASSERT_TRUE(real.eventually([&] { return needed.contains("web"); }));
+  real.on_lane([&] { directory->replace(table_with({{"a", instance("a")}}), "c", needed); });
+  ASSERT_TRUE(real.eventually([&] { return !asker.answers().empty(); }));
+  real.on_lane([&] {
+    EXPECT_EQ(endpoints_in(asker.answers()[0]), 1U);
+    directory->on_need(nullptr);
+  });
+}
+
+// An Envoy reads no other files again, and certificates end after a day.
+TEST_F(Ads, AnEnvoyInFrontHasItsCertificateAsASecretAndKnowsWhoMayCall) {
+  serve();
+  Catalog catalog(*directory);
+  View view;
+  view.app = "safe";
+  view.front_port = 31005;
+  view.identity = "/id";
+  real.on_lane([&] {
+    core::App safe = app("safe");
+    safe.labels["discovery.callers"] = "/shop/web";
+    directory->edit().put(safe, {});
+    directory->tell(true);
+    EXPECT_TRUE(catalog.all(view, Kind::cluster, nullptr).empty());
+    Listener listener;
+    const std::string name = catalog.all(view, Kind::listener, nullptr).at(0);
+    listener.ParseFromString(catalog.find(view, Kind::listener, name, nullptr).content);
+    const FilterChain& chain = listener.filter_chains(0);
+    NetworkRBAC rbac;
+    rbac.ParseFromString(chain.filters(0).typed_config().value());
+    EXPECT_EQ(rbac.rules().policies().at("callers").principals_size(), 1);
+    DownstreamTlsContext tls;
+    tls.ParseFromString(chain.transport_socket().typed_config().value());
+    EXPECT_TRUE(tls.require_client_certificate().value());
+    const std::string own = tls.common_tls_context().tls_certificate_sds_secret_configs(0).name();
+    Secret secret;
+    secret.ParseFromString(catalog.find(view, Kind::secret, own, nullptr).content);
+    EXPECT_EQ(secret.tls_certificate().private_key().filename(), "/id/key.pem");
+    EXPECT_EQ(secret.tls_certificate().watched_directory().path(), "/id");
+  });
+}
+
 TEST_F(Ads, AServerIsToldWhomItsAppWantsAsCallers) {
   serve();
   put("web", {});

@@ -12,6 +12,7 @@ namespace {
 constexpr char load_path[] = "/envoy.service.load_stats.v3.LoadReportingService/StreamLoadStats";
 // An Envoy names each app of the cluster in each report.
 constexpr std::size_t load_report_size_max = 4 << 20;
+constexpr std::size_t task_id_size_max = 255;
 constexpr std::int64_t load_report_seconds = 2;
 
 bool is_tried(const core::Row& row, std::uint64_t trial) {
@@ -33,7 +34,8 @@ struct LoadReports::Stream {
   std::unique_ptr<http::ResponseStream> out;
   access::Pass pass;
   bool has_begun = false;
-  std::string task;  // if that is proven
+  std::string task;
+  bool is_proven = false;
 };
 
 LoadReports::LoadReports(const Directory& directory, calls::Sink& sink, Proves proves)
@@ -84,6 +86,9 @@ std::string LoadReports::caller_of(const Stream& stream) const {
   if (const std::string& place = stream.pass.who().task_of; !place.empty()) {
     return place.substr(1);
   }
+  if (stream.task.empty() || !directory_.need(core::as_label(stream.task) + ".i")) {
+    return "";
+  }
   const auto [row, instance] = directory_.table().find_instance(core::as_label(stream.task));
   return instance != nullptr && instance->id == stream.task ? row->app.name : "";
 }
@@ -96,10 +101,11 @@ bool LoadReports::hear(Stream& stream, const Bytes& message) {
   if (!std::exchange(stream.has_begun, true)) {
     const auto& metadata = report.node().metadata().fields();
     const auto proof = metadata.find("synod_proof");
-    if (proof != metadata.end() && proves_ &&
-        proves_(report.node().id(), proof->second.string_value())) {
-      stream.task = report.node().id();
-    }
+    stream.task = report.node().id().substr(0, task_id_size_max);
+    // Of agents that share a machine one has the port, and knows the proofs of its own tasks.
+    stream.is_proven =
+        !stream.pass.who().task_of.empty() ||
+        (proof != metadata.end() && proves_ && proves_(stream.task, proof->second.string_value()));
     stream.out->write_record(what_to_report());
   }
   const std::string from = caller_of(stream);
@@ -120,7 +126,8 @@ bool LoadReports::hear(Stream& stream, const Bytes& message) {
       // Nobody waits for a trial that is over, and all of those are one row.
       if (trial && numbers.count != 0) {
         const bool is_over = *trial != 0 && !is_tried(*row, *trial);
-        sink_.add({{from, row->app.name}, is_over ? UINT64_MAX : *trial, true}, numbers);
+        sink_.add({{from, row->app.name}, is_over ? UINT64_MAX : *trial, true, stream.is_proven},
+                  numbers);
       }
     }
   }

@@ -2,7 +2,7 @@
 // They count by locality, and the instances of a trial have localities of their own.
 //
 // Source   envoy.service.load_stats.v3.LoadReportingService.
-// Trust    It is their own word: it is marked so, and has a caller only if they prove who they are.
+// Trust    It is their own word: it is marked so, and also whether they prove who they are.
 // Threads  Confined to the Lane of its Directory.
 // Memory   A report that is not whole yet, for each stream.
 #pragma once

@@ -53,17 +53,15 @@ class Server::Stream final : public xds::Shelf {
 
   void hear(ByteView piece) {
     reader_.feed(piece);
-    while (const auto message = reader_.next()) {
-      if (!(is_delta_ ? hear_delta(*message) : hear_whole(*message))) {
-        return cut();
-      }
-    }
-    if (reader_.trouble() != http::GrpcStatus::ok) {
-      cut();
-    }
+    fed_since_held_ += held_ ? piece.size() : 0;
+    hear_on();
   }
 
   void look() {
+    hear_on();
+    if (!is_covered()) {
+      return;
+    }
     if (out_->buffered() > ahead_bytes_max) {
       is_late_ = true;
       return;
@@ -79,6 +77,55 @@ class Server::Stream final : public xds::Shelf {
   }
 
  private:
+  enum class Heard { well, unreadable, too_early };
+
+  // An ask for a name that is not followed here yet waits, and all behind it: an answer without
+  // that name would say that there is none.
+  void hear_on() {
+    while (held_ || (held_ = reader_.next())) {
+      const Heard heard = is_delta_ ? hear_delta(*held_) : hear_whole(*held_);
+      if (heard == Heard::too_early && fed_since_held_ <= ask_size_max) {
+        return;
+      }
+      held_.reset();
+      fed_since_held_ = 0;
+      if (heard != Heard::well) {
+        return cut();
+      }
+    }
+    if (reader_.trouble() != http::GrpcStatus::ok) {
+      cut();
+    }
+  }
+
+  bool is_covered() const {
+    bool is = true;
+    for (const std::string& name : needs_) {
+      is = server_.directory_.need(name) && is;
+    }
+    return is;
+  }
+
+  // `is_first`: of its kind.
+  bool can_answer(Kind kind, const std::vector<std::string>& names, bool is_first) {
+    const bool wants_all = kind == Kind::cluster && is_first && view_.front_port == 0 &&
+                           (names.empty() || names.front() == "*");
+    if (wants_all || view_.listen_port != 0) {
+      needs_ = {all_names};
+    }
+    if (kind == Kind::secret || needs_.contains(all_names)) {
+      return is_covered();
+    }
+    if (view_.front_port != 0) {
+      needs_.insert(view_.app);
+    }
+    for (const std::string& name : names) {
+      const auto target = xds::target_of(name);
+      needs_.insert(target ? target->app : view_.app);  // else it asks how to serve
+    }
+    return is_covered();
+  }
+
   void cut() {
     out_->cut();
     server_.end(number_);
@@ -136,34 +183,36 @@ class Server::Stream final : public xds::Shelf {
     }
   }
 
-  bool hear_whole(const Bytes& message) {
+  Heard hear_whole(const Bytes& message) {
     DiscoveryRequest request;
     if (!request.ParseFromString(message)) {
-      return false;
+      return Heard::unreadable;
     }
     know(request.node());
-    note_refusal(request.error_detail(), request.type_url());
     const Kind* const kind = kind_of(request.type_url());
     if (kind == nullptr) {
-      return true;  // nothing of the kind will ever be told
+      return Heard::well;  // nothing of the kind will ever be told
     }
     xds::Ask ask{*kind, as_vector(request.resource_names()), request.response_nonce(),
                  request.has_error_detail()};
+    if (!can_answer(*kind, ask.names, ask.nonce.empty())) {
+      return Heard::too_early;
+    }
+    note_refusal(request.error_detail(), request.type_url());
     note_names(ask.names);
     tell(conversation_.hear(ask, *this));
-    return true;
+    return Heard::well;
   }
 
-  bool hear_delta(const Bytes& message) {
+  Heard hear_delta(const Bytes& message) {
     DeltaDiscoveryRequest request;
     if (!request.ParseFromString(message)) {
-      return false;
+      return Heard::unreadable;
     }
     know(request.node());
-    note_refusal(request.error_detail(), request.type_url());
     const Kind* const kind = kind_of(request.type_url());
     if (kind == nullptr) {
-      return true;
+      return Heard::well;
     }
     xds::AskDelta ask{
         *kind,
@@ -171,9 +220,13 @@ class Server::Stream final : public xds::Shelf {
         as_vector(request.resource_names_unsubscribe()),
         {request.initial_resource_versions().begin(), request.initial_resource_versions().end()},
         request.response_nonce()};
+    if (!can_answer(*kind, ask.subscribe, ask.nonce.empty())) {
+      return Heard::too_early;
+    }
+    note_refusal(request.error_detail(), request.type_url());
     note_names(ask.subscribe);
     tell(conversation_.hear(ask, *this));
-    return true;
+    return Heard::well;
   }
 
   void tell(const std::vector<xds::Answer>& answers) {
@@ -226,6 +279,9 @@ class Server::Stream final : public xds::Shelf {
   bool is_known_ = false;
   View view_;
   bool is_late_ = false;
+  NameSet needs_;
+  std::optional<Bytes> held_;
+  std::size_t fed_since_held_ = 0;
 };
 
 Server::Server(ports::Lane& lane, Directory& directory, Contained contained)

@@ -23,6 +23,15 @@ std::pair<const Row*, const Instance*> Table::find_instance(std::string_view lab
   return {&row, &row.instances.at(it->second.second)};
 }
 
+std::vector<const Row*> Table::called(std::string_view name) const {
+  std::vector<const Row*> rows{find_other(name), find_dotted(name)};
+  if (name.ends_with(".i")) {
+    rows.push_back(find_instance(name.substr(0, name.size() - 2)).first);
+  }
+  std::erase(rows, nullptr);
+  return rows;
+}
+
 const Row* Table::find_place(std::uint32_t place) const {
   const auto it = places_.find(place);
   return it == places_.end() ? nullptr : find(it->second);

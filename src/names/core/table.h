@@ -69,6 +69,8 @@ class Table {
   const Row* find_dashed(std::string_view name) const { return find_by(dashed_, name); }
   // By the label of its id; {nullptr, nullptr} if there is none.
   std::pair<const Row*, const Instance*> find_instance(std::string_view label) const;
+  // All that DNS or xDS may mean by "web.shop", "h1.agent" or "5f3a1c22-7.i".
+  std::vector<const Row*> called(std::string_view name) const;
   // By the app's place; nullptr if it is nobody's.
   const Row* find_place(std::uint32_t place) const;
   // When an app went last.

@@ -254,6 +254,13 @@ std::string reversed(std::string_view name) {
   return address;
 }
 
+Answer refusal() {
+  Answer made;
+  made.zone = zone;
+  made.code = Code::refused;
+  return made;
+}
+
 // Whose address it is. Refused where it is nobody's that we know: others may.
 Answer answer_reverse(const View& view, const Question& question, const std::string& name) {
   Answer made;
@@ -303,6 +310,21 @@ std::vector<const Instance*> serving(const Row& row) {
   return healthy.empty() && takes_sick ? sick : healthy;
 }
 
+std::vector<std::string> names_needed(const Question& question) {
+  std::string name = question.name;
+  if (!cut_end(&name, std::string(".") + zone) || !address_in(name).empty()) {
+    return {};
+  }
+  if (!name.starts_with('_')) {
+    return {name};
+  }
+  // As answer_service() reads it.
+  const std::size_t dot = std::min(name.find('.'), name.size());
+  const std::string service = name.substr(1, dot - 1);
+  const std::string rest = name.substr(std::min(dot + 6, name.size()));
+  return rest.empty() ? std::vector{service} : std::vector{rest, service + "." + rest};
+}
+
 Answer answer(const View& view, const Question& question) {
   Answer made;
   made.zone = zone;
@@ -311,14 +333,13 @@ Answer answer(const View& view, const Question& question) {
     return made;
   }
   if (cut_end(&name, std::string(".") + former_zone)) {
-    return answer_former(view.table, question, std::move(name));
+    return view.is_whole ? answer_former(view.table, question, std::move(name)) : refusal();
   }
   if (cut_end(&name, ".in-addr.arpa")) {
     return answer_reverse(view, question, name);
   }
   if (!cut_end(&name, std::string(".") + zone)) {
-    made.code = Code::refused;
-    return made;
+    return refusal();
   }
   if (name.starts_with('_')) {
     if (!answer_service(view.table, question, name, &made)) {
@@ -358,7 +379,9 @@ Answer answer(const View& view, const Question& question) {
     }
     return made;
   }
-  made.code = name == "i" || is_group(view.table, name) || is_other_group(view.table, name)
+  // Who has a part of the table cannot know that nothing lies below a name.
+  made.code = name == "i" || !view.is_whole || is_group(view.table, name) ||
+                      is_other_group(view.table, name)
                   ? Code::ok
                   : Code::no_name;
   return made;

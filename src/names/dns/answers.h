@@ -35,7 +35,12 @@ struct View {
   const core::Table& table;
   // The address by which the asker reaches the app of that place, whatever moves; "": by none.
   std::function<std::string(const core::Row& row)> own_address = {};
+  // Else it has the names that the question needs, and perhaps no others.
+  bool is_whole = true;
 };
+
+// Of which names the table must say all, as core::Table::called() takes them.
+std::vector<std::string> names_needed(const Question& question);
 
 Answer answer(const View& view, const Question& question);
 

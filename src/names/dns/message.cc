@@ -323,7 +323,7 @@ std::optional<Question> read_question(ByteView message) {
 
 Bytes write_answer(const Question& question, const Answer& answer, std::size_t size_max, bool cut) {
   const Code code = question.fault != Code::ok ? question.fault : answer.code;
-  const bool is_ours = question.fault == Code::ok && code != Code::refused;
+  const bool is_ours = question.fault == Code::ok && code != Code::refused && code != Code::failed;
   const std::size_t room = size_max - (question.has_edns ? opt_size : 0);
   Writer out;
   out.u16(question.id);

@@ -28,6 +28,7 @@ enum class Type : std::uint16_t {
 enum class Code : std::uint8_t {
   ok = 0,
   malformed = 1,
+  failed = 2,
   no_name = 3,
   not_implemented = 4,
   refused = 5,
