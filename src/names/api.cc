@@ -48,6 +48,13 @@ std::string not_supported(const http::Request& request) {
              : "";
 }
 
+http::MoreText all_at_once(const json::Value& value) {
+  return [whole = json::to_string(value)](Bytes& text) {
+    text += whole;
+    return false;
+  };
+}
+
 }  // namespace
 
 std::optional<http::Response> refuse_who_is_no_machine(const http::Request& request) {
@@ -61,6 +68,7 @@ Api::Api(ports::Lane& lane, Directory& directory, std::function<std::string()> o
     : lane_(lane),
       directory_(directory),
       streams_(lane, directory),
+      turns_(lane),
       own_name_(std::move(own_name)) {
   directory_.add(*this);
 }
@@ -104,7 +112,8 @@ void Api::serve(http::Router& router) {
                });
   }
   add(router, "/synod/v1/http_sd", [this](const http::Request& request, http::Responder to) {
-    to.respond(http::json_response(200, prometheus_targets(directory_.table(), sees_of(request))));
+    http::answer_at_length(turns_, http::json_response(200, ""), std::move(to),
+                           by_rows("[", "]", sees_of(request), prometheus_targets));
   });
   serve_consul(router);
   serve_mesos_dns(router);
@@ -150,31 +159,50 @@ void Api::serve_mesos_dns(http::Router& router) {
        [this](const http::Request&) { return mesos_dns_enumeration(directory_.table()); });
 }
 
-void Api::list(const http::Request& request, http::Responder responder) {
-  const Sees sees = sees_of(request);
-  json::Writer out;
-  out.begin_object().field("version", to_string(directory_.table().version()));
-  out.field("cluster", directory_.cluster()).field("age_ms", directory_.age_ms());
-  out.key("apps").begin_array();
-  for (const auto& [name, row] : directory_.table().rows()) {
-    if (sees(name)) {
-      append_row(out, row);
+http::MoreText Api::by_rows(std::string begin, std::string end, Sees sees,
+                            std::function<std::string(const core::Row&)> part) const {
+  return [this, begin = std::move(begin), end = std::move(end), sees = std::move(sees),
+          part = std::move(part), last = std::string(), is_first = true](Bytes& text) mutable {
+    text += std::exchange(begin, "");
+    const core::Rows& rows = directory_.table().rows();
+    const auto next = rows.upper_bound(last);
+    if (next == rows.end()) {
+      text += end;
+      return false;
     }
-  }
-  responder.respond(http::json_response(200, out.end_array().end_object().take()));
+    last = next->first;
+    if (const std::string own = sees(last) ? part(next->second) : ""; !own.empty()) {
+      text += (std::exchange(is_first, false) ? "" : ",") + own;
+    }
+    return true;
+  };
+}
+
+void Api::list(const http::Request& request, http::Responder responder) {
+  json::Writer head;
+  head.begin_object().field("version", to_string(directory_.table().version()));
+  head.field("cluster", directory_.cluster()).field("age_ms", directory_.age_ms());
+  http::answer_at_length(turns_, http::json_response(200, ""), std::move(responder),
+                         by_rows(head.key("apps").begin_array().take(), "]}", sees_of(request),
+                                 [](const core::Row& row) {
+                                   json::Writer out;
+                                   append_row(out, row);
+                                   return out.take();
+                                 }));
 }
 
 void Api::serve_consul(http::Router& router) {
   const auto whole = [this] { return directory_.table().version(); };
   add(router, "/v1/catalog/services", [this, whole](const http::Request& request, auto to) {
     answer(request, std::move(to),
-           {[this, sees = sees_of(request)] { return consul_services(directory_.table(), sees); },
+           {[this, sees = sees_of(request)] { return by_rows("{", "}", sees, consul_service); },
             whole});
   });
   add(router, "/v1/health/state/{state}", [this, whole](const http::Request& request, auto to) {
     answer(request, std::move(to),
            {[this, sees = sees_of(request), state = request.params.at("state")] {
-              return consul_checks(directory_.table(), sees, state);
+              return by_rows("[", "]", sees,
+                             [state](const core::Row& row) { return consul_checks(row, state); });
             },
             whole});
   });
@@ -194,7 +222,7 @@ void Api::serve_consul(http::Router& router) {
       answer(request, std::move(to),
              {[find, list, filter] {
                 const core::Row* row = find();
-                return row == nullptr ? json::Value::array() : list(*row, filter);
+                return all_at_once(row == nullptr ? json::Value::array() : list(*row, filter));
               },
               [this, find] {
                 const core::Row* row = find();
@@ -205,7 +233,7 @@ void Api::serve_consul(http::Router& router) {
   const auto at_once = [this, whole, &router](const char* path,
                                               const std::function<json::Value()>& what) {
     add(router, path, [this, whole, what](const http::Request&, auto to) {
-      answer_now(std::move(to), {what, whole});
+      answer_now(std::move(to), {[what] { return all_at_once(what()); }, whole});
     });
   };
   at_once("/v1/catalog/datacenters", [] { return json::Value::array().push("dc1"); });
@@ -216,12 +244,12 @@ void Api::serve_consul(http::Router& router) {
   });
 }
 
-void Api::answer_now(http::Responder responder, const Asked& asked) const {
-  http::Response response = http::json_response(200, json::to_string(asked.answer()));
+void Api::answer_now(http::Responder responder, const Asked& asked) {
+  http::Response response = http::json_response(200, "");
   response.headers.set("X-Consul-Index", std::to_string(consul_index(asked.changed())));
   response.headers.set("X-Consul-KnownLeader", "true");
   response.headers.set("X-Consul-LastContact", std::to_string(directory_.age_ms()));
-  responder.respond(std::move(response));
+  http::answer_at_length(turns_, std::move(response), std::move(responder), asked.answer());
 }
 
 void Api::answer(const http::Request& request, http::Responder responder, Asked asked) {

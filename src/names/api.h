@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "http/long_answer.h"
 #include "http/router.h"
 #include "http/server.h"
 #include "json/value.h"
@@ -51,7 +52,7 @@ class Api final : public DirectoryListener {
  private:
   // What is asked of Consul: its answer, and since when it is so.
   struct Asked {
-    std::function<json::Value()> answer;
+    std::function<http::MoreText()> answer;
     std::function<core::Version()> changed;
   };
   struct Waiting {
@@ -69,12 +70,16 @@ class Api final : public DirectoryListener {
   void list(const http::Request& request, http::Responder responder);
   // At once, or when it has changed: as `index` and `wait` say.
   void answer(const http::Request& request, http::Responder responder, Asked asked);
-  void answer_now(http::Responder responder, const Asked& asked) const;
+  void answer_now(http::Responder responder, const Asked& asked);
+  // The parts of all apps that are seen, one app at a time, with commas between.
+  http::MoreText by_rows(std::string begin, std::string end, Sees sees,
+                         std::function<std::string(const core::Row&)> part) const;
   void look();
 
   ports::Lane& lane_;
   Directory& directory_;
   Streams streams_;
+  ports::Turns turns_;
   std::function<std::string()> own_name_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t waited_ = 0;

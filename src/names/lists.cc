@@ -87,50 +87,44 @@ void each_listed(const Row& row, const ConsulFilter& filter, const Call& call) {
   }
 }
 
+std::string without_brackets(const std::string& list) { return list.substr(1, list.size() - 2); }
+
 }  // namespace
 
-std::string prometheus_targets(const core::Table& table, const Sees& sees) {
+std::string prometheus_targets(const Row& row) {
+  const std::string& name = row.app.name;
   json::Writer out;
   out.begin_array();
-  for (const auto& [name, row] : table.rows()) {
-    if (row.instances.empty() || !sees(name)) {
-      continue;
-    }
-    for (const auto& [id, instance] : row.instances) {
-      for (std::size_t i = 0; i < instance.ports.size() && !instance.address.empty(); ++i) {
-        out.begin_object().key("targets").begin_array();
-        out.string(host_port(instance.address, instance.ports[i])).end_array();
-        out.key("labels").begin_object().field("__meta_synod_app", "/" + name);
-        out.field("__meta_synod_name", core::dotted_name(name)).field("__meta_synod_task", id);
-        out.field("__meta_synod_state", core::to_string(instance.state));
-        out.field("__meta_synod_host", instance.host).field("__meta_synod_zone", instance.zone);
-        out.field("__meta_synod_region", instance.region);
-        out.field("__meta_synod_port_index", std::to_string(i));
-        if (i < row.app.ports.size()) {
-          out.field("__meta_synod_port_name", row.app.ports[i].name);
-        }
-        for (const auto& [label, value] : row.app.labels) {
-          out.field("__meta_synod_app_label_" + label_name(label), value);
-        }
-        out.end_object().end_object();
+  for (const auto& [id, instance] : row.instances) {
+    for (std::size_t i = 0; i < instance.ports.size() && !instance.address.empty(); ++i) {
+      out.begin_object().key("targets").begin_array();
+      out.string(host_port(instance.address, instance.ports[i])).end_array();
+      out.key("labels").begin_object().field("__meta_synod_app", "/" + name);
+      out.field("__meta_synod_name", core::dotted_name(name)).field("__meta_synod_task", id);
+      out.field("__meta_synod_state", core::to_string(instance.state));
+      out.field("__meta_synod_host", instance.host).field("__meta_synod_zone", instance.zone);
+      out.field("__meta_synod_region", instance.region);
+      out.field("__meta_synod_port_index", std::to_string(i));
+      if (i < row.app.ports.size()) {
+        out.field("__meta_synod_port_name", row.app.ports[i].name);
       }
+      for (const auto& [label, value] : row.app.labels) {
+        out.field("__meta_synod_app_label_" + label_name(label), value);
+      }
+      out.end_object().end_object();
     }
   }
-  return out.end_array().take();
+  return without_brackets(out.end_array().take());
 }
 
 std::uint64_t consul_index(const core::Version& version) {
   return std::max<std::uint64_t>(version.epoch << 32 | (version.serial & 0xffffffff), 1);
 }
 
-Json consul_services(const core::Table& table, const Sees& sees) {
-  Json services = Json::object();
-  for (const auto& [name, row] : table.rows()) {
-    if (!row.instances.empty() && sees(name)) {
-      services.append_member(core::dotted_name(name), tags_of(row));
-    }
-  }
-  return services;
+std::string consul_service(const Row& row) {
+  return row.instances.empty()
+             ? ""
+             : json::quote(core::dotted_name(row.app.name)) + ":" + json::to_string(tags_of(row));
 }
 
 Json consul_health(const Row& row, const ConsulFilter& filter) {
@@ -174,19 +168,14 @@ Json consul_catalog(const Row& row, const ConsulFilter& filter) {
   return list;
 }
 
-Json consul_checks(const core::Table& table, const Sees& sees, std::string_view state) {
+std::string consul_checks(const Row& row, std::string_view state) {
   Json list = Json::array();
-  for (const auto& [name, row] : table.rows()) {
-    if (row.instances.empty() || !sees(name)) {
-      continue;
-    }
-    for (const auto& [id, instance] : row.instances) {
-      if (state == "any" || state == consul_status(instance.state)) {
-        list.push(check_of(row, instance));
-      }
+  for (const auto& [id, instance] : row.instances) {
+    if (state == "any" || state == consul_status(instance.state)) {
+      list.push(check_of(row, instance));
     }
   }
-  return list;
+  return without_brackets(json::to_string(list));
 }
 
 std::optional<std::int64_t> consul_wait_ms(std::string_view text) {

@@ -228,6 +228,31 @@ TEST_F(Names, ConsulsClientsHearOfAChangeWhenItComes) {
   EXPECT_EQ(get("/v1/catalog/services?filter=x").status, 400) << "what is not honoured is refused";
 }
 
+// What is made in one step has a length; what is made in turns has none.
+TEST_F(Names, ListsOfAllAppsAreMadeInTurns) {
+  constexpr std::size_t apps = 2000;
+  real.on_lane([this] {
+    teller->directory.lead(3, "c");
+    teller->put(app("none", 80), {});
+    for (std::size_t i = 0; i < apps; ++i) {
+      teller->put(app("shop/app" + std::to_string(i), 80, {{"a", std::string(80, 'b')}}),
+                  instances({31000}));
+    }
+  });
+  for (const std::string path : {"/synod/v1/endpoints", "/synod/v1/http_sd", "/v1/catalog/services",
+                                 "/v1/health/state/any"}) {
+    const http::Response told = get(path);
+    EXPECT_FALSE(told.headers.has("Content-Length")) << path;
+    const json::Value list = json::parse(told.body).value();
+    EXPECT_EQ(list.is_array()           ? list.items().size()
+              : list["apps"].is_array() ? list["apps"].items().size() - 1
+                                        : list.members().size(),
+              apps)
+        << path;
+  }
+  EXPECT_EQ(get("/v1/health/state/critical").body, "[]");
+}
+
 TEST_F(Names, AKeptTableIsWholeOrNotUsed) {
   real.on_lane([this] {
     teller->directory.lead(3, "c");

@@ -1,9 +1,9 @@
 #include "services/call_counts.h"
 
+#include "http/long_answer.h"
 #include "names/api.h"
 #include "names/calls/listing.h"
 #include "names/calls/report_json.h"
-#include "services/marathon/long_answer.h"
 
 namespace synod::services {
 namespace {
@@ -85,11 +85,11 @@ void CallCounts::list_here(const http::Request& request, http::Responder respond
   }
   const char* const type =
       format == Format::json ? "application/json" : "text/plain; version=0.0.4";
-  answer_at_length(turns_, {200, {{"Content-Type", type}}, ""}, std::move(responder),
-                   [listing = std::make_unique<calls::Listing>(*traffic_, lane_.now(), request.pass,
-                                                               app, format)](Bytes& text) {
-                     return listing->write_more(text);
-                   });
+  http::answer_at_length(turns_, {200, {{"Content-Type", type}}, ""}, std::move(responder),
+                         [listing = std::make_unique<calls::Listing>(
+                              *traffic_, lane_.now(), request.pass, app, format)](Bytes& text) {
+                           return listing->write_more(text);
+                         });
 }
 
 void CallCounts::take(const http::Request& request, http::Responder responder) {

@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "base/input_limits.h"
+#include "http/long_answer.h"
 #include "ports/entropy.h"
 #include "services/core/names.h"
 #include "services/marathon/answers.h"
 #include "services/marathon/author.h"
-#include "services/marathon/long_answer.h"
 #include "services/records/record_json.h"
 #include "services/records/record_store.h"
 #include "services/why/change_words.h"
@@ -423,24 +423,24 @@ void Api::on_note(const core::Note& note) {
 // --- long lists
 
 void Api::answer_in_turns(List list, http::Response response, http::Responder responder) {
-  answer_at_length(turns_, std::move(response), std::move(responder),
-                   [this, list = std::move(list), last = std::optional<std::string>(),
-                    is_first = true](Bytes& text) mutable {
-                     const auto& apps = core_.apps();
-                     const auto next =
-                         last ? apps.upper_bound(*last) : core::begin_below(apps, list.group);
-                     text += last ? "" : list.head;
-                     if (next == core::end_below(apps, list.group)) {
-                       text += list.tail;
-                       return false;
-                     }
-                     last = next->first;
-                     if (const std::string app = list.text_of(next->second); !app.empty()) {
-                       text += std::exchange(is_first, false) ? "" : list.between;
-                       text += app;
-                     }
-                     return true;
-                   });
+  http::answer_at_length(turns_, std::move(response), std::move(responder),
+                         [this, list = std::move(list), last = std::optional<std::string>(),
+                          is_first = true](Bytes& text) mutable {
+                           const auto& apps = core_.apps();
+                           const auto next =
+                               last ? apps.upper_bound(*last) : core::begin_below(apps, list.group);
+                           text += last ? "" : list.head;
+                           if (next == core::end_below(apps, list.group)) {
+                             text += list.tail;
+                             return false;
+                           }
+                           last = next->first;
+                           if (const std::string app = list.text_of(next->second); !app.empty()) {
+                             text += std::exchange(is_first, false) ? "" : list.between;
+                             text += app;
+                           }
+                           return true;
+                         });
 }
 
 }  // namespace synod::services

@@ -3,12 +3,12 @@
 #include <memory>
 #include <utility>
 
+#include "http/long_answer.h"
 #include "services/core/names.h"
 #include "services/core/past.h"
 #include "services/marathon/answers.h"
 #include "services/marathon/api.h"
 #include "services/marathon/group_json.h"
-#include "services/marathon/long_answer.h"
 #include "services/records/record_json.h"
 #include "services/wishes/time_text.h"
 
@@ -73,9 +73,9 @@ void Api::tell_group(const Asked& asked, const std::vector<std::string>& parts, 
                     http::json_response(200, ""), std::move(responder));
     return;
   }
-  answer_at_length(turns_, http::json_response(200, ""), std::move(responder),
-                   [group = GroupText(core_, asked.name, std::move(text), parts, reach)](
-                       Bytes& to) mutable { return group.add_more(to); });
+  http::answer_at_length(turns_, http::json_response(200, ""), std::move(responder),
+                         [group = GroupText(core_, asked.name, std::move(text), parts, reach)](
+                             Bytes& to) mutable { return group.add_more(to); });
 }
 
 // `by_name`: the caller named no app in it.

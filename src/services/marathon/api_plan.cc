@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "http/long_answer.h"
 #include "services/marathon/answers.h"
 #include "services/marathon/api.h"
-#include "services/marathon/long_answer.h"
 #include "services/records/record_json.h"
 #include "services/wishes/differences.h"
 
@@ -122,19 +122,19 @@ void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft)
     }
   }
   const std::string steps = json::to_string(steps_to_json(draft.plan()));
-  answer_at_length(turns_, http::json_response(200, ""), std::move(reading->responder),
-                   [this, steps, apps = std::move(draft.change().apps),
-                    next = std::size_t{0}](Bytes& text) mutable {
-                     text += next == 0 ? "{\"steps\":" + steps + ",\"apps\":[" : "";
-                     if (next < apps.size()) {
-                       const core::App& app = apps[next];
-                       text +=
-                           (next == 0 ? "" : ",") + json::to_string(planned(find(app.name), app));
-                       ++next;
-                     }
-                     text += next == apps.size() ? "]}" : "";
-                     return next < apps.size();
-                   });
+  http::answer_at_length(turns_, http::json_response(200, ""), std::move(reading->responder),
+                         [this, steps, apps = std::move(draft.change().apps),
+                          next = std::size_t{0}](Bytes& text) mutable {
+                           text += next == 0 ? "{\"steps\":" + steps + ",\"apps\":[" : "";
+                           if (next < apps.size()) {
+                             const core::App& app = apps[next];
+                             text += (next == 0 ? "" : ",") +
+                                     json::to_string(planned(find(app.name), app));
+                             ++next;
+                           }
+                           text += next == apps.size() ? "]}" : "";
+                           return next < apps.size();
+                         });
 }
 
 }  // namespace synod::services

@@ -12,13 +12,12 @@
 #include "http/server.h"
 #include "ports/turns.h"
 
-namespace synod::services {
+namespace synod::http {
 
 // Adds a little to the text each time that it is called; false: that was the last.
 using MoreText = UniqueFunction<bool(Bytes& text)>;
 
 // `head` has no body.
-void answer_at_length(ports::Turns& turns, http::Response head, http::Responder responder,
-                      MoreText more);
+void answer_at_length(ports::Turns& turns, Response head, Responder responder, MoreText more);
 
-}  // namespace synod::services
+}  // namespace synod::http

@@ -1,5 +1,5 @@
 // Long answers over a real connection: whole, and made no faster than they are read.
-#include "services/marathon/long_answer.h"
+#include "http/long_answer.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include "http/client.h"
 #include "test/real/real.h"
 
-namespace synod::services {
+namespace synod::http {
 namespace {
 
 class LongAnswerTest : public testing::Test {
@@ -19,13 +19,11 @@ class LongAnswerTest : public testing::Test {
     real_.on_lane([this] {
       ports::Network& network = real_.machine().network();
       turns_ = std::make_unique<ports::Turns>(real_.lane());
-      server_ =
-          std::make_unique<http::Server>(real_.lane(), network, http::ServerOptions(),
-                                         [this](const http::Request&, http::Responder responder) {
-                                           answer(std::move(responder));
-                                         });
+      server_ = std::make_unique<Server>(
+          real_.lane(), network, ServerOptions(),
+          [this](const Request&, Responder responder) { answer(std::move(responder)); });
       ASSERT_TRUE(server_->listen({"127.0.0.1", 0}).ok());
-      client_ = std::make_unique<http::Client>(real_.lane(), network);
+      client_ = std::make_unique<Client>(real_.lane(), network);
     });
   }
   ~LongAnswerTest() override {
@@ -38,13 +36,12 @@ class LongAnswerTest : public testing::Test {
   }
 
   // "0123...", a number a line.
-  void answer(http::Responder responder) {
+  void answer(Responder responder) {
     made_ = 0;
-    answer_at_length(*turns_, http::text_response(200, ""), std::move(responder),
-                     [this](Bytes& text) {
-                       text += line(made_);
-                       return ++made_ < lines_;
-                     });
+    answer_at_length(*turns_, text_response(200, ""), std::move(responder), [this](Bytes& text) {
+      text += line(made_);
+      return ++made_ < lines_;
+    });
   }
   static std::string line(std::size_t number) {
     return std::to_string(number) + std::string(100, '.') + "\n";
@@ -52,9 +49,9 @@ class LongAnswerTest : public testing::Test {
 
   void ask() {
     real_.on_lane([this] {
-      http::Request request;
-      http::StreamConsumer consumer;
-      consumer.on_head = [this](const http::Response& head) {
+      Request request;
+      StreamConsumer consumer;
+      consumer.on_head = [this](const Response& head) {
         head_ = head;
         if (pauses_) {
           call_->pause();
@@ -76,13 +73,13 @@ class LongAnswerTest : public testing::Test {
 
   test::Real real_;
   std::unique_ptr<ports::Turns> turns_;
-  std::unique_ptr<http::Server> server_;
-  std::unique_ptr<http::Client> client_;
-  std::unique_ptr<http::Call> call_;
+  std::unique_ptr<Server> server_;
+  std::unique_ptr<Client> client_;
+  std::unique_ptr<Call> call_;
   std::size_t lines_ = 3;
   std::size_t made_ = 0;
   bool pauses_ = false;  // behind the head, until somebody resumes
-  std::optional<http::Response> head_;
+  std::optional<Response> head_;
   std::string heard_;
   std::optional<Status> end_;
 };
@@ -120,4 +117,4 @@ TEST_F(LongAnswerTest, nothing_is_made_before_it_is_read) {
 }
 
 }  // namespace
-}  // namespace synod::services
+}  // namespace synod::http

@@ -1,15 +1,15 @@
-#include "services/marathon/long_answer.h"
+#include "http/long_answer.h"
 
 #include <memory>
 #include <utility>
 
-namespace synod::services {
+namespace synod::http {
 namespace {
 
 constexpr std::size_t portion_size_bytes = 128 << 10;
 
 struct LongAnswer : std::enable_shared_from_this<LongAnswer> {
-  LongAnswer(ports::Turns& all, http::Response a_head, http::Responder to, MoreText text)
+  LongAnswer(ports::Turns& all, Response a_head, Responder to, MoreText text)
       : turns(all), head(std::move(a_head)), responder(std::move(to)), more(std::move(text)) {}
 
   bool is_open() const { return stream == nullptr ? responder.is_open() : stream->is_open(); }
@@ -52,20 +52,19 @@ struct LongAnswer : std::enable_shared_from_this<LongAnswer> {
   }
 
   ports::Turns& turns;
-  http::Response head;
-  http::Responder responder;
+  Response head;
+  Responder responder;
   MoreText more;
-  std::unique_ptr<http::ResponseStream> stream;
+  std::unique_ptr<ResponseStream> stream;
   Bytes portion;
   bool waits = false;  // for the client to take what was sent
 };
 
 }  // namespace
 
-void answer_at_length(ports::Turns& turns, http::Response head, http::Responder responder,
-                      MoreText more) {
+void answer_at_length(ports::Turns& turns, Response head, Responder responder, MoreText more) {
   std::make_shared<LongAnswer>(turns, std::move(head), std::move(responder), std::move(more))
       ->go_on();
 }
 
-}  // namespace synod::services
+}  // namespace synod::http
