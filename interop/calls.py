@@ -94,18 +94,21 @@ def a_version_that_answers_badly_goes_back(cluster, caller, app):
 
 
 def changes_and_leaders_are_not_noticed(cluster, calls, app):
-    """All instances are replaced, and more are started, while the leading master and scheduler are killed."""
+    """All instances are replaced, and more are started, while the leading master and scheduler are killed.
+    SYNOD_CHANGES: so many times."""
     before = wait_for('instances that serve', lambda: len(healthy(cluster, app['id'])) == app['instances'] and
                       healthy(cluster, app['id']), 60)
     print(f'  all {len(before)} answer {calls.wait_for_all(before):.2f} s after they are known')
-    put(cluster, {**app, 'env': {**app.get('env', {}), 'EDITION': '2'}})
-    os.kill(pids(cluster, 'services')[leader(cluster)], signal.SIGKILL)
-    os.kill(pids(cluster, 'master')[cluster.status()['leader']['master']['address']], signal.SIGKILL)
 
     def replaced():
         now = healthy(cluster, app['id'])
         return len(now) == app['instances'] and not now & before and now
-    after = wait_for('new instances in the place of the old ones', replaced, 120)
-    calls.wait_for_all(after)
+    for change in range(int(os.environ.get('SYNOD_CHANGES', '1'))):
+        put(cluster, {**app, 'env': {**app.get('env', {}), 'EDITION': str(change + 2)}})
+        if change % 10 == 0:
+            os.kill(pids(cluster, 'services')[leader(cluster)], signal.SIGKILL)
+            os.kill(pids(cluster, 'master')[cluster.status()['leader']['master']['address']], signal.SIGKILL)
+        before = wait_for('new instances in the place of the old ones', replaced, 120, 0.2)
+    calls.wait_for_all(before)
     calls.demand_none_failed('a change of all instances, and the death of both leaders')
     print(f'  {len(calls.lines())} calls, none failed')

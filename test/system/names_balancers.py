@@ -1,18 +1,22 @@
 #!/usr/bin/python3
 """Balancers of others find apps by DNS, as docs/names.md tells: HAProxy by SRV records, nginx by an app's own address.
 
-    names_balancers.py --synod PROGRAM
+    names_balancers.py --synod PROGRAM [--changes N]
+
+Callers of both, of the own address and of the ingress notice no change; leaders are killed in every tenth.
 """
 import argparse
 import os
 import shutil
+import signal
 import subprocess
 import sys
-import time
 import urllib.request
 
 from cluster import Cluster, Failed, wait_for
-from names import PORT, put
+from ingress import put
+from names import PORT, Caller, app, leader, pids
+from names_clients import ask
 
 HAPROXY = '''
 defaults
@@ -59,19 +63,42 @@ def heard(port: int) -> str:
         return ''
 
 
+def edition(number: int) -> dict[str, object]:
+    return {**app(number), 'labels': {'ingress': '*'}}
+
+
+def changes_are_not_noticed(cluster: Cluster, addresses: dict[str, str], changes: int) -> None:
+    callers = {name: Caller(f'http://{address}/') for name, address in addresses.items()}
+    for caller in callers.values():
+        caller.start()
+    for number in range(2, changes + 2):
+        changing = put(cluster, edition(number), wait=False)
+        wait_for(f'edition {number} for all', lambda: all(str(number) in one.heard for one in callers.values()), 90)
+        if number % 10 == 0:
+            os.kill(pids(cluster, 'services')[leader(cluster)], signal.SIGKILL)
+            os.kill(pids(cluster, 'master')[cluster.status()['leader']['master']['address']], signal.SIGKILL)
+        changing.wait(timeout=90)
+    for name, caller in callers.items():
+        print(f' {name}: {caller.calls} calls in {changes} changes, {len(caller.complaints)} failed')
+    if any(caller.complaints for caller in callers.values()):
+        raise Failed(str({name: caller.complaints[:3] for name, caller in callers.items()}))
+
+
 def main() -> int:
     arguments = argparse.ArgumentParser()
     arguments.add_argument('--synod', required=True)
+    arguments.add_argument('--changes', type=int, default=1)
     options = arguments.parse_args()
     os.environ['PATH'] += ':/usr/sbin'
     missing = [name for name in ('haproxy', 'nginx', 'dig') if shutil.which(name) is None]
     if missing:
         print(f'not there: {missing}')
         return 77
-    with Cluster(options.synod, services=1) as cluster:
-        dns, first = cluster.base_port + 49, cluster.base_port + 45
-        put(cluster, 1)
-        programs = []
+    with Cluster(options.synod, services=2) as cluster:
+        dns, first = cluster.base_port + 49, cluster.base_port + 44
+        put(cluster, edition(1))
+        programs = [subprocess.Popen([cluster.synod, 'ingress', '--dir', cluster.directory, '--ip', '127.0.0.1',
+                                      '--port', str(first + 2)], stderr=subprocess.DEVNULL)]
         try:
             for name, text, flags, port in (('haproxy', HAPROXY, ['-db', '-f'], first),
                                             ('nginx', NGINX, ['-c'], first + 1)):
@@ -80,14 +107,10 @@ def main() -> int:
                     out.write(text.format(dns=dns, port=port, folder=cluster.directory, app=PORT))
                 programs.append(subprocess.Popen([name, *flags, path], stderr=subprocess.DEVNULL))
                 wait_for(f'an answer by way of {name}', lambda port=port: heard(port) == '1', timeout=60)
-            put(cluster, 2)
-            began, failed = time.monotonic(), 0
-            while heard(first) != '2' or heard(first + 1) != '2':
-                failed += heard(first) == ''
-                if time.monotonic() - began > 60:
-                    raise Failed('the balancers never heard of the change')
-            if failed:
-                raise Failed(f'{failed} calls failed during a change')
+            wait_for('an answer by way of the ingress', lambda: heard(first + 2) == '1')
+            addresses = {name: f'127.0.0.1:{first + i}' for i, name in enumerate(('haproxy', 'nginx', 'ingress'))}
+            addresses['own address'] = f'{ask(("127.0.0.1", dns), "web.shop.synod")[1][0]}:{PORT}'
+            changes_are_not_noticed(cluster, addresses, options.changes)
             told = subprocess.run(['dig', '+short', '-p', str(dns), '@127.0.0.1', '_http._tcp.web.shop.synod', 'SRV'],
                                   capture_output=True, text=True, check=True).stdout
             if told.count('.i.synod.') != 2:
