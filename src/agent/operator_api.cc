@@ -123,6 +123,9 @@ void OperatorApi::dispatch(const Call& call, const http::Request& request, Calle
   if (Response response; read(call, response)) {
     return caller.answer(response);
   }
+  if (call.type() == Call::GET_OPERATIONS) {
+    return caller.say(501, "GET_OPERATIONS is answered by the leading master, which keeps them");
+  }
   if (call.type() == Call::LIST_FILES) {
     return list_files(call, std::move(caller));
   }

@@ -5,6 +5,7 @@
 #include "master/fence.h"
 #include "master/operator_answers.h"
 #include "master/operator_calls.h"
+#include "master/operator_operations.h"
 #include "master/visible.h"
 #include "mesos/v1/master.pb.h"
 
@@ -56,6 +57,9 @@ void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Reque
   with_picture([this, call, encoding = *encoding, pass = request.pass, to] {
     const auto make = [call, encoding, pass, whole = moment(), options = readers_options_,
                        now = lane_.wall()] {
+      if (call.type() == mesos::v1::master::Call::GET_OPERATIONS) {
+        return mesos::encode(encoding, operations_seen(pass, *whole.picture->view));
+      }
       const Moment moment = as_seen(pass, whole);
       const Facts facts{*moment.picture, moment.self, *options, now};
       return mesos::encode(encoding, answer_to(call, facts));

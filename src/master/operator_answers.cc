@@ -222,9 +222,6 @@ OperatorResponse answer_to(const OperatorRequest& call, const Facts& facts) {
       add_frameworks(view, *out.mutable_get_frameworks());
       break;
     case OperatorResponse::GET_EXECUTORS: add_executors(view, *out.mutable_get_executors()); break;
-    case OperatorResponse::GET_OPERATIONS:
-      out.mutable_get_operations();
-      break;  // each is done at once
     case OperatorResponse::GET_TASKS: add_tasks(view, *out.mutable_get_tasks()); break;
     case OperatorResponse::GET_ROLES: add_roles(facts, *out.mutable_get_roles()); break;
     case OperatorResponse::GET_WEIGHTS: add_weights(view, *out.mutable_get_weights()); break;

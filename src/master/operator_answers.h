@@ -20,7 +20,7 @@ namespace synod::master {
 
 // False if the call asks for nothing, or for something that is not served.
 bool reads(const ::mesos::v1::master::Call& call);
-// Precondition: it does.
+// Precondition: it does, and is not GET_OPERATIONS (operator_operations.h).
 ::mesos::v1::master::Response answer_to(const ::mesos::v1::master::Call& call, const Facts& facts);
 
 // The first event of a subscription: all there is.

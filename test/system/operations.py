@@ -49,6 +49,33 @@ class Told(Offers):
         return told
 
 
+def listed(framework, count):
+    """By their ids, once the master lists so many operations."""
+    def look():
+        answer = json.loads(post(framework.master, '/api/v1', {'type': 'GET_OPERATIONS'})[1])
+        found = answer['get_operations'].get('operations', [])
+        return len(found) == count and [{one['info']['id']['value']: one for one in found}]
+    return wait_for(f'{count} operations in GET_OPERATIONS', look)[0]
+
+
+def operators_see_operations(framework, told):
+    found = listed(framework, 4)
+    for status in told:
+        one = found[status['operation_id']['value']]
+        expect('whose and where', (one['framework_id']['value'], one['agent_id']),
+               (framework.framework_id, status['agent_id']))
+        expect('its status', [(s['state'], s['uuid']) for s in (one['latest_status'], *one['statuses'])],
+               [('OPERATION_FINISHED', status['uuid'])] * 2)
+    expect('what was reserved', found['RESERVE']['info']['reserve']['resources'][0]['scalar'], {'value': 200})
+    expect('what was added', found['GROW_VOLUME']['info']['grow_volume']['addition']['scalar'], {'value': 50})
+    expect('what was taken', found['SHRINK_VOLUME']['info']['shrink_volume']['subtract'], {'value': 30})
+    request = urllib.request.Request(f'http://{framework.master}/api/v1', data=b'\x08\x21', headers={  # type: 33
+        'Content-Type': 'application/x-protobuf', 'Accept': 'application/x-protobuf'})
+    with urllib.request.urlopen(request, timeout=10) as answer:
+        body = answer.read()
+    expect('in protobuf', (body[:2], base64.b64decode(told[0]['uuid']['value']) in body), (b'\x08\x13', True))
+
+
 def operations_are_told_of(framework):
     offer = framework.next_offer()
     wished = (('RESERVE', 'reserve', {'resources': [disk(200)]}), ('CREATE', 'create', {'volumes': [volume(100)]}),
@@ -61,9 +88,11 @@ def operations_are_told_of(framework):
     told = framework.next_told(4)
     expect('what became of them', [(one['operation_id']['value'], one['state']) for one in told],
            [(kind, 'OPERATION_FINISHED') for kind, _, _ in wished])
+    operators_see_operations(framework, told)
     first = told[0]
     expect('taken', framework.call({'type': 'ACKNOWLEDGE_OPERATION_STATUS', 'acknowledge_operation_status': {
         'agent_id': first['agent_id'], 'uuid': first['uuid']['value'], 'operation_id': first['operation_id']}}), 202)
+    expect('what is acknowledged is listed', 'RESERVE' in listed(framework, 3), False)
     framework.call({'type': 'RECONCILE_OPERATIONS', 'reconcile_operations': {
         'operations': [{'operation_id': {'value': name}} for name in ('CREATE', 'RESERVE')]}})
     expect('asked anew', [one['state'] for one in framework.next_told(2)], ['OPERATION_FINISHED', 'OPERATION_UNKNOWN'])
@@ -120,6 +149,8 @@ def main():
             operations_are_told_of(framework)
             operators_start_containers(agent, secrets_come_with_the_task(framework))
             framework.call({'type': 'TEARDOWN'})
+            wait_for('no operation of a framework that has ended', lambda: 'info' not in post(
+                cluster.addresses('master')[0], '/api/v1', {'type': 'GET_OPERATIONS'})[1])
             operators_resize_volumes(cluster)
         finally:
             framework.stop()

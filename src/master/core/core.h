@@ -173,7 +173,7 @@ class Core {
     std::deque<Task> completed;
     std::map<TaskId, TaskViews::Shared> unreachable;
     // With an id, carried out, and not acknowledged yet.
-    std::map<std::string, UpdateOperation> operations;
+    std::map<std::string, std::shared_ptr<const OperationView>> operations;
     std::shared_ptr<const FrameworkView> piece;  // nullptr: changed since it was made
   };
   struct OutstandingOffer {
@@ -415,8 +415,8 @@ class Core {
   // feedback.cc
   void on(const AcknowledgeOperation& event);
   void on(const ReconcileOperations& event);
-  void tell_done(Framework& framework, const AgentId& agent, const Operation& operation,
-                 const Resources& made);
+  void tell_done(Framework& framework, const AgentId& agent, const std::string& role,
+                 const Operation& operation, const Resources& made);
   void tell_operations_again(const Framework& framework);
   void resources_changed(Agent& agent);
   Result<resources::Conversion> conversion_of(const ChangeResources& event) const;

@@ -12,10 +12,14 @@ namespace {
 // Unacknowledged, of one framework. Beyond, the first by name is forgotten.
 constexpr std::size_t operations_max = 10'000;
 
+UpdateOperation update_of_done(const OperationView& done) {
+  return {done.asked.id, "", done.agent, operation_state::finished, done.uuid, done.converted};
+}
+
 }  // namespace
 
-void Core::tell_done(Framework& framework, const AgentId& agent, const Operation& operation,
-                     const Resources& made) {
+void Core::tell_done(Framework& framework, const AgentId& agent, const std::string& role,
+                     const Operation& operation, const Resources& made) {
   if (operation.id.empty()) {
     return;
   }
@@ -25,17 +29,19 @@ void Core::tell_done(Framework& framework, const AgentId& agent, const Operation
   for (std::size_t i = 0; i < 8; ++i) {
     uuid.bytes[15 - i] = static_cast<std::uint8_t>(number >> (8 * i));
   }
-  const UpdateOperation told{operation.id, "", agent, operation_state::finished, uuid, made};
-  framework.operations[operation.id] = told;
+  const auto done =
+      std::make_shared<const OperationView>(OperationView{operation, agent, role, uuid, made});
+  framework.operations[operation.id] = done;
   if (framework.operations.size() > operations_max) {
     framework.operations.erase(framework.operations.begin());
   }
-  tell(framework, told);
+  changed(framework);
+  tell(framework, update_of_done(*done));
 }
 
 void Core::tell_operations_again(const Framework& framework) {
-  for (const auto& [id, told] : framework.operations) {
-    tell(framework, told);
+  for (const auto& [id, done] : framework.operations) {
+    tell(framework, update_of_done(*done));
   }
 }
 
@@ -45,8 +51,9 @@ void Core::on(const AcknowledgeOperation& event) {
     return;
   }
   const auto told = framework->operations.find(event.operation);
-  if (told != framework->operations.end() && told->second.uuid == event.uuid) {
+  if (told != framework->operations.end() && told->second->uuid == event.uuid) {
     framework->operations.erase(told);
+    changed(*framework);
   }
 }
 
@@ -63,18 +70,18 @@ void Core::on(const ReconcileOperations& event) {
   for (const auto& asked : event.operations) {
     const auto known = framework->operations.find(asked.operation);
     if (known != framework->operations.end()) {
-      answer(known->second);
+      answer(update_of_done(*known->second));
     } else {
       const bool may_come = !asked.agent.empty() && recovered_agents_.contains(asked.agent);
       answer({asked.operation, "", asked.agent,
               may_come ? operation_state::recovering : operation_state::unknown});
     }
   }
-  for (const auto& [id, told] : framework->operations) {
+  for (const auto& [id, done] : framework->operations) {
     if (!event.operations.empty()) {
       break;
     }
-    answer(told);
+    answer(update_of_done(*done));
   }
 }
 

@@ -100,7 +100,7 @@ void Core::carry_out(Framework& framework, Agent& agent, const Operation& operat
   made.subtract(conversion.from);
   made.add(conversion.to);
   resources_changed(agent);
-  tell_done(framework, agent.id, operation, conversion.to);
+  tell_done(framework, agent.id, role, operation, conversion.to);
 }
 
 void Core::refuse_operation(const Framework& framework, const AgentId& agent,

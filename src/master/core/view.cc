@@ -79,6 +79,9 @@ std::shared_ptr<const FrameworkView> Core::make_piece(const Framework& framework
   for (const auto& [id, task] : framework.unreachable) {
     piece->unreachable_tasks.push_back(task);
   }
+  for (const auto& [id, done] : framework.operations) {
+    piece->operations.push_back(done);
+  }
   return piece;
 }
 

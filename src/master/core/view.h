@@ -131,6 +131,15 @@ struct AgentView {
   std::vector<OfferView> offers;
 };
 
+// One with an id that is carried out, until its framework acknowledges that.
+struct OperationView {
+  Operation asked;
+  AgentId agent;
+  std::string role;  // of the offer
+  Uuid uuid;         // to be acknowledged by
+  Resources converted;
+};
+
 struct FrameworkView {
   enum class State : std::uint8_t { recovered, connected, disconnected, completed };
 
@@ -145,6 +154,8 @@ struct FrameworkView {
   Resources allocated;
   TaskViews completed_tasks;    // the last ones, oldest first
   TaskViews unreachable_tasks;  // of agents that are unreachable
+  // Whole, whoever sees the framework: each is judged by its own roles where it is told.
+  std::vector<std::shared_ptr<const OperationView>> operations;
 };
 
 // Counts since this master began to lead.
