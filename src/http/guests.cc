@@ -37,9 +37,10 @@ std::string Guests::asks(const Request& request, const access::Need& need) const
 
 std::optional<Response> refuse_by_acls(const access::Pass& pass, const Request& request) {
   constexpr std::array endpoints{"/metrics/snapshot", "/containers", "/monitor/statistics"};
-  const auto endpoint =
-      std::find_if(endpoints.begin(), endpoints.end(),
-                   [&request](const char* path) { return request.path.ends_with(path); });
+  std::string_view asked = request.path;
+  asked.remove_suffix(asked.ends_with(".json") ? 5 : 0);  // their older names
+  const auto endpoint = std::find_if(endpoints.begin(), endpoints.end(),
+                                     [asked](const char* path) { return asked.ends_with(path); });
   const bool passes =
       endpoint != endpoints.end()        ? pass.passes(access::Action::get_endpoints, *endpoint)
       : request.path.ends_with("/flags") ? pass.passes(access::Action::view_flags, "")
