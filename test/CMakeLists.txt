@@ -86,6 +86,9 @@ synod_system_test(system_group_networks 240 ${system}
 set_tests_properties(system_group_networks PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_operator_calls 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/operator_calls.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_agent_acls 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/agent_acls.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_agent_acls PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_maintenance 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/maintenance.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_residents 240 ${system}

@@ -85,8 +85,6 @@ class Acls {
 
   // "" as principal: nobody has shown one. "" as object: it has none, or there is just one.
   bool allows(Action action, std::string_view principal, std::string_view object) const;
-  // Whether anything at all is said of it, if only by `permissive`.
-  bool speaks_of(Action action) const { return !allows_all(action); }
   // True if nobody is ever refused it: there is no need to ask for each object.
   bool allows_all(Action action) const;
 

@@ -17,6 +17,9 @@ namespace synod::access {
 // "RIGHT/FRAMEWORK/EXECUTOR": no id holds a slash.
 inline constexpr char at_task_header[] = "Synod-At-Task";
 
+// The caller's principal, percent-encoded, for the agent's own --acls. Absent: they have none.
+inline constexpr char principal_header[] = "Synod-Principal";
+
 struct AtTask {
   Right right = Right::see;
   std::string framework;

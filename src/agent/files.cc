@@ -238,7 +238,10 @@ std::optional<SandboxPath> split_path(const std::string& work_dir, const std::st
     return std::nullopt;
   }
   const std::vector<std::string> head(parts.begin(), parts.begin() + depth);
-  return SandboxPath{slaves + join(head, 0), join(parts, depth)};
+  if (std::find(head.begin(), head.end(), ".") != head.end()) {
+    return std::nullopt;  // the names would not be those of the sandbox that it leads to
+  }
+  return SandboxPath{slaves + join(head, 0), join(parts, depth), parts[2], parts[4]};
 }
 
 }  // namespace synod::agent

@@ -61,6 +61,8 @@ Result<FoundSandbox> find_sandbox(ports::Disk& disk, const std::string& work_dir
 struct SandboxPath {
   std::string sandbox;
   std::string relative;
+  std::string framework_id = {};
+  std::string executor_id = {};
 };
 std::optional<SandboxPath> split_path(const std::string& work_dir, const std::string& agent_id,
                                       const std::string& path);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/convert.h"
+#include "agent/limits.h"
 #include "agent/node_parts.h"
 #include "agent/views.h"
 #include "base/trace.h"

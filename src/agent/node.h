@@ -17,6 +17,7 @@
 #include "agent/artifacts.h"
 #include "agent/core/core.h"
 #include "agent/executor_api.h"
+#include "agent/fence.h"
 #include "agent/history.h"
 #include "agent/images.h"
 #include "agent/journal.h"
@@ -85,6 +86,8 @@ class Node {
   // Why a user of this machine may not, if they are one to whom the cluster is not open.
   std::optional<std::string> refuse_outsider(const http::Request& request,
                                              access::Right right) const;
+  // What --acls leave to that caller; the pass must outlive it.
+  Fence fence(const access::Pass& pass) const { return {pass, *core_, history_}; }
   // The key of its executors' tokens, made by the first release that gives them any.
   void take_executor_keys(const std::string& kept);
   // Whether the request comes from that executor, as far as anybody asks.

@@ -120,17 +120,21 @@ void OperatorApi::dispatch(const Call& call, const http::Request& request, Calle
   if (const auto beyond = held ? why_beyond(*held, call) : std::nullopt) {
     return caller.say(beyond->first, beyond->second);
   }
-  if (Response response; read(call, response)) {
+  const Fence fence = node_.fence(request.pass);
+  if (const auto closed = fence.why_not(call)) {
+    return caller.say(403, Call::Type_Name(call.type()) + " is refused: " + *closed);
+  }
+  if (Response response; read(fence, call, response)) {
     return caller.answer(response);
   }
   if (call.type() == Call::GET_OPERATIONS) {
     return caller.say(501, "GET_OPERATIONS is answered by the leading master, which keeps them");
   }
   if (call.type() == Call::LIST_FILES) {
-    return list_files(call, std::move(caller));
+    return list_files(fence, call, std::move(caller));
   }
   if (call.type() == Call::READ_FILE) {
-    return read_file(call, std::move(caller));
+    return read_file(fence, call, std::move(caller));
   }
   const auto why_not = judge(request, right_of(call.type()));
   if (why_not) {

@@ -1,8 +1,8 @@
 // The agent's part of Mesos' v1 operator API: POST /api/v1.
 //
-// What is only read is answered to anybody, as on the agent's pages. What runs or ends something is
-// for programs of this machine, and for the master that we are registered with: it names our stream
-// with it, which nobody else knows.
+// What is only read is answered to anybody whom --acls let, as on the agent's pages. What runs or
+// ends something is for programs of this machine, and for the master that we are registered with:
+// it names our stream with it, which nobody else knows.
 //
 // Source   Mesos 1.11, docs/operator-http-api.md; slave/http.cpp (checks and their answers).
 // Threads  Confined to the main Lane; files are read on the journal Lane.
@@ -19,6 +19,7 @@
 #include "access/access.h"
 #include "access/at_task.h"
 #include "agent/core/core.h"
+#include "agent/fence.h"
 #include "http/server.h"
 #include "json/value.h"
 #include "mesos/encoding.h"
@@ -82,16 +83,16 @@ class OperatorApi {
                                                         const Call& call) const;
 
   // operator_reads.cc
-  bool read(const Call& call, Response& response) const;
-  void add_state(const Call& call, Response& response) const;
-  void add_containers(bool nested, Response& response) const;
+  bool read(const Fence& fence, const Call& call, Response& response) const;
+  void add_state(const Fence& fence, const Call& call, Response& response) const;
+  void add_containers(const Fence& fence, bool nested, Response& response) const;
 
   void prune_images(const Call& call, Caller caller);
 
   // operator_files.cc
   void answer_later(Caller caller, std::function<Result<Response>()> make);
-  void list_files(const Call& call, Caller caller);
-  void read_file(const Call& call, Caller caller);
+  void list_files(const Fence& fence, const Call& call, Caller caller);
+  void read_file(const Fence& fence, const Call& call, Caller caller);
 
   // operator_containers.cc
   void launch_session(const Call& call, Caller caller);

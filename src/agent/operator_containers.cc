@@ -328,9 +328,14 @@ void OperatorApi::attach_input(const http::Request& request, http::Responder res
                           " or " + mesos::protobuf_type);
   }
   const auto held = held_to(request);
-  const auto find = [this, held](const v1::ContainerID& id) -> SessionInput::Found {
-    if (held && !is_at(*held, id.has_parent() ? id.parent().value() : id.value())) {
+  const auto find = [this, held,
+                     pass = request.pass](const v1::ContainerID& id) -> SessionInput::Found {
+    const std::string& of_task = id.has_parent() ? id.parent().value() : id.value();
+    if (held && !is_at(*held, of_task)) {
       return {nullptr, 404, "No such container runs beside this task"};
+    }
+    if (auto why = node_.fence(pass).why_not(access::Action::attach_containers_input, of_task)) {
+      return {nullptr, 403, "ATTACH_CONTAINER_INPUT is refused: " + *why};
     }
     if (!id.has_parent()) {
       return executor_of(id.value()) == nullptr

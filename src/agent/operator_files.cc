@@ -38,11 +38,14 @@ void OperatorApi::answer_later(Caller caller, std::function<Result<Response>()> 
               });
 }
 
-void OperatorApi::list_files(const Call& call, Caller caller) {
+void OperatorApi::list_files(const Fence& fence, const Call& call, Caller caller) {
   const std::string path = call.list_files().path();
   const auto place = split_path(node_.options_.work_dir, node_.core_->agent_id(), path);
   if (!place) {
     return caller.say(404, "No sandbox at " + path);
+  }
+  if (const auto why = fence.why_not(*place)) {
+    return caller.say(403, *why);
   }
   answer_later(std::move(caller), [path, place, host = &node_.ports_.host]() -> Result<Response> {
     SYNOD_TRY_ASSIGN(const auto files, host->list_beneath(place->sandbox, place->relative));
@@ -66,11 +69,14 @@ void OperatorApi::list_files(const Call& call, Caller caller) {
   });
 }
 
-void OperatorApi::read_file(const Call& call, Caller caller) {
+void OperatorApi::read_file(const Fence& fence, const Call& call, Caller caller) {
   const std::string path = call.read_file().path();
   const auto place = split_path(node_.options_.work_dir, node_.core_->agent_id(), path);
   if (!place) {
     return caller.say(404, "No sandbox at " + path);
+  }
+  if (const auto why = fence.why_not(*place)) {
+    return caller.say(403, *why);
   }
   PieceRequest piece;
   piece.sandbox = place->sandbox;

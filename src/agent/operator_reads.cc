@@ -47,13 +47,16 @@ void add_task(const core::Task& task, bool is_command, const std::string& agent_
 
 }  // namespace
 
-void OperatorApi::add_state(const Call& call, Response& response) const {
+void OperatorApi::add_state(const Fence& fence, const Call& call, Response& response) const {
   const core::Core& core = *node_.core_;
   const bool all = call.type() == Call::GET_STATE;
   if (all || call.type() == Call::GET_FRAMEWORKS) {
     auto* frameworks = all ? response.mutable_get_state()->mutable_get_frameworks()
                            : response.mutable_get_frameworks();
     for (const auto& [id, framework] : core.frameworks()) {
+      if (!fence.shows_framework(id)) {
+        continue;
+      }
       auto* info = frameworks->add_frameworks()->mutable_framework_info();
       info->ParsePartialFromString(framework.info);
       info->mutable_id()->set_value(id);
@@ -63,8 +66,10 @@ void OperatorApi::add_state(const Call& call, Response& response) const {
     auto* executors = all ? response.mutable_get_state()->mutable_get_executors()
                           : response.mutable_get_executors();
     for (const auto& [key, executor] : core.executors()) {
-      executors->add_executors()->mutable_executor_info()->ParsePartialFromString(
-          executor.spec.info);
+      if (fence.shows(executor)) {
+        executors->add_executors()->mutable_executor_info()->ParsePartialFromString(
+            executor.spec.info);
+      }
     }
   }
   if (all || call.type() == Call::GET_TASKS) {
@@ -76,14 +81,19 @@ void OperatorApi::add_state(const Call& call, Response& response) const {
                                   ? task.executor == key.task
                                   : executor->second.spec.kind == core::ExecutorKind::command &&
                                         !executor->second.spec.group;
-      add_task(task, is_command, core.agent_id(), *tasks);
+      if (fence.shows(task)) {
+        add_task(task, is_command, core.agent_id(), *tasks);
+      }
     }
   }
 }
 
-void OperatorApi::add_containers(bool nested, Response& response) const {
+void OperatorApi::add_containers(const Fence& fence, bool nested, Response& response) const {
   auto* containers = response.mutable_get_containers();
   for (const auto& [key, executor] : node_.core_->executors()) {
+    if (!fence.shows_container(executor)) {
+      continue;
+    }
     v1::ExecutorInfo info;
     info.ParsePartialFromString(executor.spec.info);
     const std::string id = to_string(executor.container);
@@ -107,10 +117,11 @@ void OperatorApi::add_containers(bool nested, Response& response) const {
     }
   }
   for (const auto& [name, session] : sessions_) {
-    if (!nested || session->is_over()) {
+    const std::size_t dot = name.find('.');
+    if (!nested || session->is_over() ||
+        fence.why_not(access::Action::view_containers, name.substr(0, dot))) {
       continue;
     }
-    const std::size_t dot = name.find('.');
     auto* id = containers->add_containers()->mutable_container_id();
     id->set_value(name.substr(dot + 1));
     id->mutable_parent()->set_value(name.substr(0, dot));
@@ -118,7 +129,7 @@ void OperatorApi::add_containers(bool nested, Response& response) const {
 }
 
 // False if it asks for nothing of the kind.
-bool OperatorApi::read(const Call& call, Response& response) const {
+bool OperatorApi::read(const Fence& fence, const Call& call, Response& response) const {
   switch (call.type()) {
     case Call::GET_HEALTH:
       response.set_type(Response::GET_HEALTH);
@@ -152,11 +163,11 @@ bool OperatorApi::read(const Call& call, Response& response) const {
       return true;
     case Call::GET_CONTAINERS:
       response.set_type(Response::GET_CONTAINERS);
-      add_containers(call.get_containers().show_nested(), response);
+      add_containers(fence, call.get_containers().show_nested(), response);
       return true;
     default: return false;
   }
-  add_state(call, response);
+  add_state(fence, call, response);
   return true;
 }
 

@@ -87,16 +87,24 @@ http::Audit::Options Views::audit_options(const Node& node) const {
   return options;
 }
 
-// What masters ask for somebody they have judged.
+// Also for what a master hands on, by the name that it knows: else that would be a way around.
 Result<access::Pass, http::Response> Views::fence(Result<access::Pass, http::Response> verdict,
                                                   const http::Request& request) const {
   const http::Guests& guests = node_.options_.guests;
-  if (!verdict.ok() || !guests.acls || operators_.is_from_master(request)) {
+  if (!verdict.ok() || !guests.acls) {
     return verdict;
   }
-  const auto caller = access::Pass::to_all({.name = guests.name_in(request)}).behind(guests.acls);
-  auto closed = http::refuse_by_acls(caller, request);
-  return closed ? Result<access::Pass, http::Response>(*std::move(closed)) : std::move(verdict);
+  const std::string_view told = request.headers.get(access::principal_header);
+  access::Who who;
+  who.name = operators_.is_from_master(request)
+                 ? http::percent_decode(told, http::Plus::literal).value_or("")
+                 : guests.name_in(request);
+  who.proof = who.name.empty() ? "" : "--http_credentials";
+  access::Pass caller = access::Pass::to_all(std::move(who)).behind(guests.acls);
+  if (auto closed = http::refuse_by_acls(caller, request)) {
+    return *std::move(closed);
+  }
+  return caller;
 }
 
 // Executors of frameworks are told an address, and know no certificates.
@@ -130,23 +138,26 @@ void Views::add_routes() {
               });
   const auto tell = [this](const char* path, Where where, auto make) {
     router_.add("GET", path, {Right::see, where},
-                [make](const http::Request&, http::Responder responder) {
-                  responder.respond(http::json_response(200, to_string(make())));
+                [make](const http::Request& request, http::Responder responder) {
+                  responder.respond(http::json_response(200, to_string(make(request))));
                 });
   };
-  tell("/version", Where::open, [this] {
+  tell("/version", Where::open, [this](const http::Request&) {
     return Json::object({{"version", node_.options_.version}});
   });
-  tell("/state", Where::root, [this] { return state(); });
-  tell("/metrics/snapshot", Where::root, [this] { return metrics(); });
-  tell("/containers", Where::root, [this] { return containers(); });
-  tell("/monitor/statistics", Where::root, [this] { return containers(); });
-  tell("/monitor/statistics.json", Where::root, [this] { return containers(); });
-  router_.add(
-      "GET", about_path, {Right::see, Where::root},
-      [this](const http::Request& request, http::Responder responder) {
-        responder.respond(http::json_response(200, to_string(agent(operators_.held_to(request)))));
-      });
+  tell("/state", Where::root,
+       [this](const http::Request& request) { return state(node_.fence(request.pass)); });
+  tell("/metrics/snapshot", Where::root, [this](const http::Request&) { return metrics(); });
+  tell("/containers", Where::root,
+       [this](const http::Request& request) { return containers(node_.fence(request.pass)); });
+  // As in Mesos, who may have these at all has them of every container.
+  for (const char* path : {"/monitor/statistics", "/monitor/statistics.json"}) {
+    tell(path, Where::root,
+         [this](const http::Request&) { return containers(node_.fence(access::Pass::to_all())); });
+  }
+  tell(about_path, Where::root, [this](const http::Request& request) {
+    return agent(node_.fence(request.pass), operators_.held_to(request));
+  });
   using Member = void (Views::*)(const http::Request&, http::Responder);
   const auto route = [this](const char* path, Member member) {
     router_.add("GET", path, {Right::read, Where::root},
@@ -219,10 +230,13 @@ Json Views::metrics() const {
   return out;
 }
 
-Json Views::containers() const {
+Json Views::containers(const Fence& fence) const {
   const core::Core& core = *node_.core_;
   Json out = Json::array();
   for (const auto& [key, executor] : core.executors()) {
+    if (!fence.shows_container(executor)) {
+      continue;
+    }
     v1::ExecutorInfo info;
     info.ParsePartialFromString(executor.spec.info);
     Json one = Json::object();
@@ -258,7 +272,7 @@ Json Views::containers() const {
   return out;
 }
 
-Json Views::agent(const std::optional<access::AtTask>& only) const {
+Json Views::agent(const Fence& fence, const std::optional<access::AtTask>& only) const {
   const core::Core& core = *node_.core_;
   Json out = Json::object();
   out.set("id", core.agent_id());
@@ -277,7 +291,9 @@ Json Views::agent(const std::optional<access::AtTask>& only) const {
   out.set("why_not", core.pressure().reason);
   Json tasks = Json::array();
   for (const auto& [key, task] : core.tasks()) {
-    if (only && (key.framework != only->framework || task.executor != only->executor)) {
+    const bool is_other =
+        only && (key.framework != only->framework || task.executor != only->executor);
+    if (is_other || !fence.shows(task)) {
       continue;
     }
     Json one = Json::object();

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "agent/core/core.h"
+#include "agent/fence.h"
 #include "agent/history.h"
 #include "agent/operator_api.h"
 #include "http/audit.h"
@@ -33,19 +34,22 @@ class Views {
   Result<access::Pass, http::Response> fence(Result<access::Pass, http::Response> verdict,
                                              const http::Request& request) const;
   void add_routes();
-  json::Value state() const;
+  json::Value state(const Fence& fence) const;
   json::Value executor_json(const core::ExecutorSpec& spec,
                             const core::ContainerId& container) const;
-  json::Value executor_state(const core::Executor& executor) const;
-  json::Value ended_tasks(const History::PastExecutor& executor) const;
-  json::Value ended_executors(const std::string& framework) const;
+  json::Value executor_state(const Fence& fence, const core::Executor& executor) const;
+  json::Value ended_tasks(const Fence& fence, const History::PastExecutor& executor) const;
+  json::Value ended_executors(const Fence& fence, const std::string& framework) const;
   json::Value metrics() const;
-  json::Value containers() const;
+  json::Value containers(const Fence& fence) const;
   // `only`: of what runs here that executor's tasks.
-  json::Value agent(const std::optional<access::AtTask>& only) const;
+  json::Value agent(const Fence& fence, const std::optional<access::AtTask>& only) const;
   void logs(const http::Request& request, http::Responder responder);
   void runs(const http::Request& request, http::Responder responder);
   void processes(const http::Request& request, http::Responder responder);
+  // What the request's `path` names; nullopt: it was answered why not.
+  std::optional<SandboxPath> open_path(const http::Request& request,
+                                       http::Responder& responder) const;
   void files_read(const http::Request& request, http::Responder responder);
   void files_browse(const http::Request& request, http::Responder responder);
   void files_download(const http::Request& request, http::Responder responder);

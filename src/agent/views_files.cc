@@ -94,6 +94,24 @@ Json times_to_json(const std::vector<LineTime>& times) {
   return list;
 }
 
+PieceRequest piece_of_output(const http::Request& request, const std::string& stream) {
+  PieceRequest piece;
+  piece.relative = stream;
+  piece.offset = number_of(request, "offset", 0);
+  const std::int64_t length = number_of(request, "length", piece_size_otherwise);
+  piece.length =
+      std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(length, 0)), piece_size_max);
+  piece.absent_is_empty = true;
+  return piece;
+}
+
+Json whose_output(const std::string& task, const FoundSandbox& sandbox) {
+  return Json::object({{"task", task},
+                       {"framework_id", sandbox.framework_id},
+                       {"executor_id", sandbox.executor_id},
+                       {"container_id", sandbox.container_id}});
+}
+
 // What JSON cannot hold: any bytes, and around them what it would say.
 http::Response output_as_it_is(Piece piece, bool running, std::optional<std::int64_t> exit_code) {
   http::Response response;
@@ -119,7 +137,7 @@ void Views::logs(const http::Request& request, http::Responder responder) {
     return responder.respond(http::error_response(400, "expected ?task=ID&stream=stdout|stderr"));
   }
   const std::string framework = text_of(request, "framework");
-  if (framework.find('/') != std::string::npos || framework == "..") {
+  if (framework.find('/') != std::string::npos || framework == "." || framework == "..") {
     return responder.respond(http::error_response(400, "framework is no id"));
   }
   const core::Core& core = *node_.core_;
@@ -136,22 +154,22 @@ void Views::logs(const http::Request& request, http::Responder responder) {
                          containerizer::sandbox_directory(node_.options_.work_dir, sandbox)};
     running = !is_terminal(task.state);
   }
-  PieceRequest piece;
-  piece.relative = stream;
-  piece.offset = number_of(request, "offset", 0);
-  const std::int64_t length = number_of(request, "length", piece_size_otherwise);
-  piece.length =
-      std::min(static_cast<std::uint64_t>(std::max<std::int64_t>(length, 0)), piece_size_max);
-  piece.absent_is_empty = true;
+  PieceRequest piece = piece_of_output(request, stream);
   const bool as_it_is = text_of(request, "format") == "raw";
   piece.whole_characters = !as_it_is;
+  const OpenSandboxes open =
+      node_.fence(request.pass)
+          .sandboxes(known ? core::told_executor(known->executor_id) : task_id);
   answer_from_disk(
       node_.ports_, std::move(responder),
-      [piece, known, running, as_it_is, with_times = text_of(request, "times") == "true", task_id,
-       stream, framework, work_dir = node_.options_.work_dir,
+      [piece, known, open, running, as_it_is, with_times = text_of(request, "times") == "true",
+       task_id, stream, framework, work_dir = node_.options_.work_dir,
        agent_id = core.agent_id()](ports::Disk& disk) mutable -> Result<http::Response> {
         if (!known) {
           SYNOD_TRY_ASSIGN(known, find_sandbox(disk, work_dir, agent_id, framework, task_id));
+        }
+        if (auto why = open.why_not(known->framework_id, core::told_executor(known->executor_id))) {
+          return Error{ErrorCode::permission_denied, *why};
         }
         piece.sandbox = known->directory;
         SYNOD_TRY_ASSIGN(Piece got, read_output(disk, piece));
@@ -160,11 +178,7 @@ void Views::logs(const http::Request& request, http::Responder responder) {
           return output_as_it_is(std::move(got), running, exit_code);
         }
         std::uint64_t replaced = 0;
-        Json out = Json::object();
-        out.set("task", task_id);
-        out.set("framework_id", known->framework_id);
-        out.set("executor_id", known->executor_id);
-        out.set("container_id", known->container_id);
+        Json out = whose_output(task_id, *known);
         out.set("stream", stream);
         out.set("offset", got.offset);
         out.set("next_offset", got.next_offset);
@@ -200,7 +214,7 @@ void Views::runs(const http::Request& request, http::Responder responder) {
       containerizer::sandboxes_directory(node_.options_.work_dir) + "/" + core.agent_id();
   answer_from_disk(
       node_.ports_, std::move(responder),
-      [base, prefix, running,
+      [base, prefix, running, open = node_.fence(request.pass).sandboxes(prefix),
        host = &node_.ports_.host](ports::Disk& disk) -> Result<http::Response> {
         const auto frameworks = disk.list(base + "/frameworks");
         std::multimap<std::int64_t, Json, std::greater<>> found;
@@ -209,7 +223,7 @@ void Views::runs(const http::Request& request, http::Responder responder) {
           const auto tasks = host->list_beneath(base, "frameworks/" + framework + "/executors");
           for (const ports::FileFacts& task :
                tasks.ok() ? *tasks : std::vector<ports::FileFacts>()) {
-            if (task.name.starts_with(prefix)) {
+            if (task.name.starts_with(prefix) && !open.why_not(framework, task.name)) {
               found.emplace(task.modified.millis,
                             Json::object({{"task", task.name},
                                           {"framework_id", framework},
@@ -268,6 +282,9 @@ void Views::processes(const http::Request& request, http::Responder responder) {
   if (!known) {
     return responder.respond(http::error_response(404, "no such container runs here"));
   }
+  if (auto why = node_.fence(request.pass).why_not(access::Action::view_containers, container)) {
+    return responder.respond(http::error_response(403, *why));
+  }
   answer_from_disk(node_.ports_, std::move(responder),
                    [container, executor_pid, processes = &node_.ports_.processes](
                        ports::Disk& disk) -> Result<http::Response> {
@@ -282,11 +299,23 @@ void Views::processes(const http::Request& request, http::Responder responder) {
                    });
 }
 
-void Views::files_read(const http::Request& request, http::Responder responder) {
-  const auto path =
+std::optional<SandboxPath> Views::open_path(const http::Request& request,
+                                            http::Responder& responder) const {
+  auto path =
       split_path(node_.options_.work_dir, node_.core_->agent_id(), text_of(request, "path"));
   if (!path) {
-    return responder.respond(http::text_response(404, "Failed to find path"));
+    responder.respond(http::text_response(404, "Failed to find path"));
+  } else if (const auto why = node_.fence(request.pass).why_not(*path)) {
+    responder.respond(http::text_response(403, *why + "\n"));
+    path.reset();
+  }
+  return path;
+}
+
+void Views::files_read(const http::Request& request, http::Responder responder) {
+  const auto path = open_path(request, responder);
+  if (!path) {
+    return;
   }
   const std::int64_t offset = number_of(request, "offset", -1);
   const std::int64_t length = number_of(request, "length", -1);
@@ -327,9 +356,9 @@ std::string mode_in_words(const ports::FileFacts& file) {
 
 void Views::files_browse(const http::Request& request, http::Responder responder) {
   const std::string asked = text_of(request, "path");
-  const auto path = split_path(node_.options_.work_dir, node_.core_->agent_id(), asked);
+  const auto path = open_path(request, responder);
   if (!path) {
-    return responder.respond(http::text_response(404, "Failed to find path"));
+    return;
   }
   answer_from_disk(
       node_.ports_, std::move(responder),
@@ -404,10 +433,9 @@ void send_on(const NodePorts& ports, const std::shared_ptr<SentFile>& download) 
 }  // namespace
 
 void Views::files_download(const http::Request& request, http::Responder responder) {
-  const auto path =
-      split_path(node_.options_.work_dir, node_.core_->agent_id(), text_of(request, "path"));
+  const auto path = open_path(request, responder);
   if (!path) {
-    return responder.respond(http::text_response(404, "Failed to find path"));
+    return;
   }
   auto download = std::make_shared<SentFile>();
   download->next.sandbox = path->sandbox;

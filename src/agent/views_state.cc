@@ -44,14 +44,16 @@ Json resources_json(const translate::ResourceMessages& messages) {
 }
 
 // By role.
-Json reserved_json(const resources::Resources& total) {
+Json reserved_json(const Fence& fence, const resources::Resources& total) {
   std::map<std::string, resources::Resources> of;
   for (const auto& resource : total.reserved()) {
     of[std::string(resource.reserved_role())].add(resource);
   }
   Json out = Json::object();
   for (const auto& [role, bag] : of) {
-    out.set(role, resources_json(bag));
+    if (fence.shows_role(role)) {
+      out.set(role, resources_json(bag));
+    }
   }
   return out;
 }
@@ -98,7 +100,7 @@ Json task_json(const core::TaskSpec& spec, core::TaskState state,
 
 }  // namespace
 
-Json Views::state() const {
+Json Views::state(const Fence& fence) const {
   const core::Core& core = *node_.core_;
   Json out = Json::object();
   out.set("version", node_.options_.version);
@@ -109,7 +111,7 @@ Json Views::state() const {
   const resources::Resources total = node_.total().value_or(node_.given_);
   out.set("resources", resources_json(total));
   out.set("unreserved_resources", resources_json(total.unreserved()));
-  out.set("reserved_resources", reserved_json(total));
+  out.set("reserved_resources", reserved_json(fence, total));
   Json attributes = Json::object();
   for (const auto& attribute : node_.attributes_) {
     const std::string text = to_string(attribute);
@@ -122,27 +124,32 @@ Json Views::state() const {
   Json flags = Json::object();
   flags.set("work_dir", node_.options_.work_dir);
   flags.set("master", election::without_password(node_.options_.master));
-  out.set("flags", std::move(flags));
+  if (fence.shows_flags()) {
+    out.set("flags", std::move(flags));
+  }
   Json frameworks = Json::array();
   for (const auto& [id, framework] : core.frameworks()) {
+    if (!fence.shows_framework(id)) {
+      continue;
+    }
     Json one = framework_json(id, framework);
     Json executors = Json::array();
     for (const auto& [key, executor] : core.executors()) {
-      if (key.framework == id) {
-        executors.push(executor_state(executor));
+      if (key.framework == id && fence.shows(executor)) {
+        executors.push(executor_state(fence, executor));
       }
     }
     one.set("executors", std::move(executors));
-    one.set("completed_executors", ended_executors(id));
+    one.set("completed_executors", ended_executors(fence, id));
     frameworks.push(std::move(one));
   }
   out.set("frameworks", std::move(frameworks));
   Json ended = Json::array();
   for (const auto& [id, past] : node_.history_.frameworks()) {
-    if (core.frameworks().count(id) == 0) {
+    if (core.frameworks().count(id) == 0 && fence.shows_framework(id)) {
       Json one = framework_json(id, past.framework);
       one.set("executors", Json::array());
-      one.set("completed_executors", ended_executors(id));
+      one.set("completed_executors", ended_executors(fence, id));
       ended.push(std::move(one));
     }
   }
@@ -167,11 +174,11 @@ Json Views::executor_json(const core::ExecutorSpec& spec,
 }
 
 // Those of its tasks that have ended, as far as they are remembered.
-Json Views::ended_tasks(const History::PastExecutor& executor) const {
+Json Views::ended_tasks(const Fence& fence, const History::PastExecutor& executor) const {
   const bool is_command = executor.spec.kind == core::ExecutorKind::command && !executor.spec.group;
   Json tasks = Json::array();
   for (const History::PastTask& task : executor.tasks) {
-    if (is_terminal(task.state)) {
+    if (is_terminal(task.state) && fence.shows(task.spec)) {
       tasks.push(task_json(task.spec, task.state, task.told,
                            is_command ? "" : core::told_executor(task.executor),
                            node_.core_->agent_id()));
@@ -180,23 +187,26 @@ Json Views::ended_tasks(const History::PastExecutor& executor) const {
   return tasks;
 }
 
-Json Views::ended_executors(const std::string& framework) const {
+Json Views::ended_executors(const Fence& fence, const std::string& framework) const {
   Json executors = Json::array();
   const auto past = node_.history_.frameworks().find(framework);
   if (past == node_.history_.frameworks().end()) {
     return executors;
   }
   for (const History::PastExecutor& executor : past->second.executors) {
+    if (!fence.shows(executor)) {
+      continue;
+    }
     Json one = executor_json(executor.spec, executor.container);
     one.set("tasks", Json::array());
     one.set("queued_tasks", Json::array());
-    one.set("completed_tasks", ended_tasks(executor));
+    one.set("completed_tasks", ended_tasks(fence, executor));
     executors.push(std::move(one));
   }
   return executors;
 }
 
-Json Views::executor_state(const core::Executor& executor) const {
+Json Views::executor_state(const Fence& fence, const core::Executor& executor) const {
   const core::Core& core = *node_.core_;
   const core::ExecutorKey& key = executor.spec.key;
   const bool is_command = executor.spec.kind == core::ExecutorKind::command && !executor.spec.group;
@@ -205,7 +215,7 @@ Json Views::executor_state(const core::Executor& executor) const {
   Json queued = Json::array();
   for (const auto& [task_key, task] : core.tasks()) {
     if (task_key.framework != key.framework || task.container != executor.container ||
-        is_terminal(task.state)) {
+        is_terminal(task.state) || !fence.shows(task.spec)) {
       continue;
     }
     const bool begun = task.delivered || task.state != core::TaskState::staging;
@@ -216,7 +226,7 @@ Json Views::executor_state(const core::Executor& executor) const {
   out.set("tasks", std::move(tasks));
   out.set("queued_tasks", std::move(queued));
   const History::PastExecutor* past = node_.history_.running(executor.container);
-  out.set("completed_tasks", past == nullptr ? Json::array() : ended_tasks(*past));
+  out.set("completed_tasks", past == nullptr ? Json::array() : ended_tasks(fence, *past));
   return out;
 }
 

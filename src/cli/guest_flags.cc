@@ -145,23 +145,8 @@ Result<http::Guests> guests_from(const GuestFlags& given,
 
 Result<http::Guests> agent_guests_from(const GuestFlags& given,
                                        const std::map<std::string, std::string>& said) {
-  using access::Action;
   SYNOD_TRY_ASSIGN(http::Guests guests, guests_from(given, said));
   guests.realms = "mesos-agent-";
-  for (const Action action :
-       {Action::view_frameworks, Action::view_tasks, Action::view_executors, Action::view_flags,
-        Action::access_sandboxes, Action::view_containers, Action::attach_containers_input,
-        Action::attach_containers_output, Action::kill_nested_containers,
-        Action::wait_nested_containers, Action::remove_nested_containers,
-        Action::launch_nested_container_sessions_as_user,
-        Action::launch_nested_container_sessions_under_parent_with_user}) {
-    if (guests.acls && guests.acls->speaks_of(action)) {
-      return unusable("--acls: agents cannot honour a rule about " +
-                      std::string(to_string(action)) +
-                      " here, only get_endpoints. Give the rules to the masters, and keep others "
-                      "from agents by --authenticate_http_readonly and _readwrite, or by rights");
-    }
-  }
   return guests;
 }
 

@@ -33,7 +33,7 @@ void add_guest_flags_of_agent(Flags& flags, GuestFlags& out);
 // `said`: Flags::given().
 Result<http::Guests> guests_from(const GuestFlags& given,
                                  const std::map<std::string, std::string>& said);
-// The same of an agent, which can honour fewer rules.
+// The same of an agent, with realms of its own.
 Result<http::Guests> agent_guests_from(const GuestFlags& given,
                                        const std::map<std::string, std::string>& said);
 // Reads the file again whenever it has changed; one that cannot be read changes nothing.

@@ -76,6 +76,9 @@ void ApiServer::pass_to_agent(const http::Request& request, http::Responder resp
   way.target = request.target.substr(end);
   way.target.insert(0, way.target.starts_with('/') ? "" : "/");
   way.shows = {{mesos::master_stream_header, subscriber->id}};
+  if (const std::string_view principal = request.pass.principal(); !principal.empty()) {
+    way.shows.set(access::principal_header, http::percent_encode(principal));
+  }
   if (beside) {
     way.shows.set(access::at_task_header, to_string(beside->at));
     way.why_over = beside->why_over;
