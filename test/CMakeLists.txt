@@ -89,6 +89,8 @@ synod_system_test(system_operator_calls 240 ${system}
 synod_system_test(system_agent_acls 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/agent_acls.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_agent_acls PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_terminals 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/terminals.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_maintenance 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/maintenance.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_residents 240 ${system}

@@ -15,6 +15,7 @@
 #include "executor/node.h"
 #include "executor/shim.h"
 #include "machine/machine.h"
+#include "machine/terminal_socket.h"
 
 namespace synod::cli {
 
@@ -59,11 +60,12 @@ int executor_main(const std::vector<std::string>& arguments) {
   if (const auto code = flags.parse(arguments)) {
     return *code;
   }
-  const auto options = executor::options_from_environment(own_environment());
+  auto options = executor::options_from_environment(own_environment());
   if (!options.ok()) {
     std::fprintf(stderr, "synod executor: %s\n", options.error().message.c_str());
     return exit_usage;
   }
+  options->image.listen_for_terminal = machine::listen_for_terminal;
   if (!options->image.bundle.empty()) {
     // A runtime leaves the container's first process to us, and we hear how it ends.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
@@ -101,6 +103,7 @@ int shim_main(const std::vector<std::string>& arguments) {
   }
   options.environment = own_environment();
   options.image = executor::image_from_environment(options.environment);
+  options.image.listen_for_terminal = machine::listen_for_terminal;
   if (!options.image.bundle.empty()) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);  // as above
   } else if (options.argv.empty() || options.state_directory.empty()) {

@@ -238,6 +238,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   around.environment =
       is_command ? told_to_task(options, request) : told_to_executor(options, plan);
   around.capabilities = options.capabilities;
+  around.terminal = plan.terminal;
   if ((held || !container.is_docker) && !plan.sandbox_owner.empty()) {
     SYNOD_TRY_ASSIGN(around.user, find_user(plan.sandbox_owner, host.passwd, host.group));
   }

@@ -416,7 +416,7 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
     SYNOD_TRY_ASSIGN(const User member, find_user("0:" + group, image.passwd, image.group));
     groups.push(member.gid);
   }
-  const Json process = Json::object(
+  Json process = Json::object(
       {{"user", Json::object({{"uid", user.uid}, {"gid", user.gid}, {"additionalGids", groups}})},
        {"args", strings(arguments)},
        {"env", strings(environment)},
@@ -424,6 +424,11 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
        {"capabilities", capabilities},
        {"noNewPrivileges", container.no_new_privileges},
        {"rlimits", rlimits_of(container.limits)}});
+  if (around.terminal) {
+    process.set("terminal", true);
+    process.set("consoleSize", Json::object({{"height", std::uint32_t{around.terminal->rows}},
+                                             {"width", std::uint32_t{around.terminal->columns}}}));
+  }
   Json annotations = Json::object();
   for (const auto& [name, value] : container.labels) {
     annotations.set(name, value);

@@ -14,6 +14,7 @@
 
 #include "base/result.h"
 #include "containerizer/container.h"
+#include "ports/processes.h"
 
 namespace mesos::v1 {
 class CommandInfo;
@@ -47,6 +48,7 @@ struct Surroundings {
   std::map<std::string, std::string> environment;  // MESOS_TASK_ID and the like
   std::map<std::string, std::string> secrets;      // variables
   std::optional<User> user;                        // this machine's, in place of the image's
+  std::optional<ports::TerminalSize> terminal;     // the runtime makes it
   // What the agent may hand on: bits of capabilities, as the kernel numbers them.
   std::uint64_t capabilities = ~0ULL;
 };

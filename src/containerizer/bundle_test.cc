@@ -279,8 +279,7 @@ INSTANTIATE_TEST_SUITE_P(
                  "address of the framework's choice"},
         NotGiven{"seccomp", R"({"type":"DOCKER","docker":{"image":"a"},
                 "linux_info":{"seccomp":{"profile_name":"p"}}})",
-                 "seccomp"},
-        NotGiven{"tty", R"({"type":"DOCKER","docker":{"image":"a"},"tty_info":{}})", "tty_info"}),
+                 "seccomp"}),
     [](const auto& named) { return named.param.name; });
 
 TEST(Container, volumes_have_names_or_paths) {

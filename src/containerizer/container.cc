@@ -311,9 +311,6 @@ Result<Container> container_from(const v1::ContainerInfo& info,
   if (container.network != Container::Network::bridge && !container.ports.empty()) {
     return refused("a port mapping in a network other than BRIDGE");
   }
-  if (info.has_tty_info()) {
-    return refused("tty_info");
-  }
   SYNOD_TRY(read_linux(info.linux_info(), container));
   SYNOD_TRY(read_limits(info.rlimit_info(), container));
   SYNOD_TRY(check_kernel_settings(container));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 
 #include "access/seal.h"
 #include "containerizer/checks.h"
@@ -54,8 +55,8 @@ std::optional<std::string> unsupported_container(const v1::ContainerInfo& contai
   }
   v1::LinuxInfo linux_info = container.linux_info();
   linux_info.clear_share_cgroups();
-  if (linux_info.ByteSizeLong() > 0 || container.has_rlimit_info() || container.has_tty_info()) {
-    return "linux_info, rlimit_info and tty_info without an image are not supported by this agent";
+  if (linux_info.ByteSizeLong() > 0 || container.has_rlimit_info()) {
+    return "linux_info and rlimit_info without an image are not supported by this agent";
   }
   return std::nullopt;
 }
@@ -329,6 +330,10 @@ std::optional<std::string> unsupported(const v1::ExecutorInfo& executor) {
   } else if (executor.has_container()) {
     // Ours makes one for all tasks of a group.
     const bool is_ours = executor.type() == v1::ExecutorInfo::DEFAULT;
+    if (is_ours && executor.container().has_tty_info()) {
+      return "tty_info of the default executor is not supported by this agent: its tasks may have "
+             "one each";
+    }
     if (auto why = unsupported_container(executor.container(), is_ours)) {
       return why;
     }
@@ -431,6 +436,26 @@ Status add_group_network(const Options& options, const Request& request, Plan& p
   return {};
 }
 
+// Of a command task, or of a framework's own executor: that gives its tasks theirs.
+Status add_terminal(const Options&, const Request& request, Plan& plan) {
+  const bool is_command = request.kind == RunKind::command && !request.tasks.empty();
+  const v1::ContainerInfo& container =
+      is_command ? request.tasks.front().container() : request.executor.container();
+  if (!container.has_tty_info()) {
+    return {};
+  }
+  const v1::TTYInfo::WindowSize& size = container.tty_info().window_size();
+  if (std::max(size.rows(), size.columns()) > std::numeric_limits<std::uint16_t>::max()) {
+    return Error{ErrorCode::invalid_argument,
+                 "tty_info: a terminal has at most 65535 rows and columns"};
+  }
+  plan.terminal = ports::TerminalSize{static_cast<std::uint16_t>(size.rows()),
+                                      static_cast<std::uint16_t>(size.columns())};
+  plan.process.env["SYNOD_TERMINAL"] =
+      std::to_string(size.rows()) + " " + std::to_string(size.columns());
+  return {};
+}
+
 // With the other tasks of its group: then these hold it, and it has none of its own.
 bool shares_limits(const Request& request) {
   if (request.key.parent.empty() || request.tasks.empty()) {
@@ -440,9 +465,7 @@ bool shares_limits(const Request& request) {
   return !linux_info.has_share_cgroups() || linux_info.share_cgroups();
 }
 
-}  // namespace
-
-Result<Plan, Refusal> plan(const Options& options, const Request& request) {
+std::optional<Refusal> refusal_of_messages(const Request& request) {
   if (const auto error = invalid(request)) {
     return Refusal{true, *error};
   }
@@ -453,6 +476,15 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
     if (const auto why = unsupported(task)) {
       return Refusal{false, *why};
     }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+Result<Plan, Refusal> plan(const Options& options, const Request& request) {
+  if (auto refusal = refusal_of_messages(request)) {
+    return *std::move(refusal);
   }
   const bool is_command = request.kind == RunKind::command && !request.tasks.empty();
   const v1::CommandInfo& command =
@@ -494,8 +526,10 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.cgroups = plan_cgroups(options.cgroups, cgroup_name(request.key), made.limits);
   made.process = process_of(options, request, made.sandbox, *user);
   made.process.cgroups = made.cgroups.directories;
-  if (const Status added = add_group_network(options, request, made); !added.ok()) {
-    return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
+  for (const auto add : {add_group_network, add_terminal}) {
+    if (const Status added = add(options, request, made); !added.ok()) {
+      return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
+    }
   }
   made.process.env.merge(rotation_environment(
       options.rotation, command,

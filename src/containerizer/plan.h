@@ -105,9 +105,10 @@ struct Plan {
   std::vector<OutsideLink> links;   // and show them
   std::vector<Artifact> artifacts;  // fetch these into it
   CgroupLimits limits;
-  CgroupPlan cgroups;                   // then these
-  ports::ProcessSpec process;           // then this, at its barrier
-  std::optional<GroupNetwork> network;  // made before it, if it shares one
+  CgroupPlan cgroups;                           // then these
+  ports::ProcessSpec process;                   // then this, at its barrier
+  std::optional<ports::TerminalSize> terminal;  // of what that process starts
+  std::optional<GroupNetwork> network;          // made before it, if it shares one
   // An image must be at hand first: add_image completes the plan with it.
   std::optional<Container> container;
   std::vector<std::string> volume_images;  // ids, of those at hand already

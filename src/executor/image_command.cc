@@ -16,6 +16,8 @@ constexpr char create_script[] =
     "mount -t overlay overlay -o \"lowerdir=$0,upperdir=upper,workdir=work\" rootfs && "
     "{ [ ! -e prepare ] || . ./prepare; } && exec \"$@\"";
 
+constexpr char terminal_socket[] = "terminal";  // in the bundle
+
 // The runtime's own log, a JSON object a line: the last error in it.
 std::string error_in(const std::string& log) {
   std::string error;
@@ -46,10 +48,21 @@ ImageCommand::ImageCommand(ImageCommandOptions options, Output& output,
 
 void ImageCommand::start() {
   // What others mount later is seen, what is mounted here is not.
-  run({"unshare", "--mount", "--propagation=slave", "/bin/sh", "-c", create_script,
-       options_.image_root, options_.runtime, "--root=state", "--log=runtime.log",
-       "--log-format=json", "create", "--bundle=.", "--pid-file=pid", options_.container},
-      Output::descriptors(), [this] { created(); });
+  std::vector<std::string> argv({"unshare", "--mount", "--propagation=slave", "/bin/sh", "-c",
+                                 create_script, options_.image_root, options_.runtime,
+                                 "--root=state", "--log=runtime.log", "--log-format=json", "create",
+                                 "--bundle=.", "--pid-file=pid"});
+  if (output_.wants_terminal()) {
+    auto socket = options_.listen_for_terminal(options_.bundle, terminal_socket);
+    if (!socket.ok()) {
+      lane_.after(Duration(), scope_.wrap([this, why = socket.error().message] { fail(why); }));
+      return;
+    }
+    terminal_ = std::move(*socket);
+    argv.push_back(std::string("--console-socket=") + terminal_socket);
+  }
+  argv.push_back(options_.container);
+  run(std::move(argv), Output::descriptors(), [this] { created(); });
 }
 
 void ImageCommand::run(std::vector<std::string> argv, std::vector<ports::Descriptor> descriptors,
@@ -78,6 +91,13 @@ void ImageCommand::created() {
   const auto process = process_in(disk_, processes_, options_.bundle + "/pid");
   if (!process.ok()) {
     return fail("the runtime left no process");
+  }
+  if (terminal_ != nullptr) {
+    auto terminal = terminal_->receive();
+    if (!terminal.ok()) {
+      return fail(terminal.error().message);
+    }
+    output_.take_terminal(std::move(*terminal));
   }
   watch_ = processes_.watch(lane_, *process, scope_.wrap([this](const ports::ExitStatus& status) {
     running_ ? handler_.exited(status) : static_cast<void>(ended_early_ = status);

@@ -24,6 +24,7 @@
 #include "ports/lane.h"
 #include "ports/processes.h"
 #include "ports/scope.h"
+#include "ports/terminal_socket.h"
 
 namespace synod::executor {
 
@@ -35,6 +36,7 @@ struct ImageCommandOptions {
   int stop_signal = ports::signal_terminate;
   // Its first process has a network of its own, which the bundle's script `connect` joins to ours.
   bool connects = false;
+  ports::ListenForTerminal listen_for_terminal = {};  // needed if the output is a terminal's
 };
 
 // What the agent has put into the environment; without an image nothing.
@@ -71,6 +73,7 @@ class ImageCommand {
   ports::Disk& disk_;
   ports::Processes& processes_;
   ImageCommandHandler handler_;
+  std::unique_ptr<ports::TerminalSocket> terminal_;
   std::unique_ptr<ports::Child> runtime_;
   std::unique_ptr<ports::ProcessWatch> runtime_watch_;
   std::unique_ptr<ports::ProcessWatch> watch_;

@@ -137,7 +137,7 @@ void Node::launch(const v1::TaskInfo& task) {
     return launch_in_image();
   }
   ports::ProcessSpec spec = command_spec(options_, *task_, task_->command());
-  spec.descriptors = Output::descriptors();
+  output_.connect(spec);
   const Status joined = join_network();
   auto child = joined.ok() ? processes_.spawn(lane_, spec)
                            : Result<std::unique_ptr<ports::Child>>(joined.error());

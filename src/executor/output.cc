@@ -1,5 +1,6 @@
 #include "executor/output.h"
 
+#include <sstream>
 #include <utility>
 
 namespace synod::executor {
@@ -40,6 +41,10 @@ OutputOptions take_output_options(std::map<std::string, std::string>* environmen
     options.program = std::move(program);
   }
   options.path = text_of(*environment, "PATH");
+  std::istringstream size(take_text(environment, "SYNOD_TERMINAL"));
+  if (ports::TerminalSize terminal; size >> terminal.rows >> terminal.columns) {
+    options.terminal = terminal;
+  }
   return options;
 }
 
@@ -102,7 +107,21 @@ std::vector<ports::Descriptor> Output::descriptors() {
   return {{1, ports::Descriptor::Kind::pipe_out, ""}, {2, ports::Descriptor::Kind::pipe_out, ""}};
 }
 
+void Output::connect(ports::ProcessSpec& spec) const {
+  spec.terminal = options_.terminal;
+  if (!spec.terminal) {
+    spec.descriptors = descriptors();
+  }
+}
+
+void Output::take_terminal(std::unique_ptr<ports::Stream> terminal) {
+  sources_.push_back(std::make_unique<Source>(*this, 0, std::move(terminal)));
+}
+
 void Output::take(ports::Child& child) {
+  if (auto terminal = wants_terminal() ? child.take_pipe(0) : nullptr) {
+    take_terminal(std::move(terminal));
+  }
   for (const std::size_t which : {0, 1}) {
     if (auto stream = child.take_pipe(static_cast<int>(which) + 1)) {
       sources_.push_back(std::make_unique<Source>(*this, which, std::move(stream)));

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct OutputOptions {
   Rotation errors;
   std::string program = "logrotate";
   std::string path;  // the variable PATH, by which that is found
+  // The task writes to one of this size in place of pipes, and all of that goes to `stdout`.
+  std::optional<ports::TerminalSize> terminal;
 };
 
 // Reads what containerizer wrote into the environment, and takes it out: it is no business of the
@@ -46,6 +49,11 @@ class Output {
   // What a process needs that writes there; then hand over its ends.
   static std::vector<ports::Descriptor> descriptors();
   void take(ports::Child& child);
+  // The same for the task itself: pipes, or its terminal.
+  void connect(ports::ProcessSpec& spec) const;
+  bool wants_terminal() const { return options_.terminal.has_value(); }
+  // Our side of one that somebody else has made.
+  void take_terminal(std::unique_ptr<ports::Stream> terminal);
   // A line of ours among the errors.
   void complain(const std::string& text);
   // Calls when everything that was written by now is in the files: at once, unless a program is

@@ -54,9 +54,9 @@ Status Shim::start() {
   give_secrets(options_.environment, &spec.env);
   spec.user = options_.user;
   spec.is_login = true;
-  // Our session is the executor's, so that what ends us ends it.
+  // Our session is the executor's, so that what ends us ends it; or its terminal hangs up then.
   output_.open();
-  spec.descriptors = Output::descriptors();
+  output_.connect(spec);
   auto child = processes_.spawn(lane_, spec);
   if (!child.ok()) {
     output_.complain("synod: " + child.error().message);
