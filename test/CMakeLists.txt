@@ -91,6 +91,8 @@ synod_system_test(system_agent_acls 240 ${system}
 set_tests_properties(system_agent_acls PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_terminals 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/terminals.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_executor_sockets 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/executor_sockets.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_maintenance 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/maintenance.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_residents 240 ${system}

@@ -17,6 +17,7 @@
 #include "agent/artifacts.h"
 #include "agent/core/core.h"
 #include "agent/executor_api.h"
+#include "agent/executor_socket.h"
 #include "agent/fence.h"
 #include "agent/history.h"
 #include "agent/images.h"
@@ -171,6 +172,7 @@ class Node {
   std::unique_ptr<MasterLink> link_;
   std::unique_ptr<MasterSource> source_;
   std::unique_ptr<http::Server> server_;
+  std::unique_ptr<ExecutorSocket> executor_socket_;
   std::unique_ptr<Views> views_;
   std::shared_ptr<Opened> opened_;
 

@@ -274,6 +274,7 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.is_root = options_.is_root;
   made.own_user = options_.own_user;
   made.agent_endpoint = to_string(advertised_);
+  made.executor_socket = options_.executor_socket;
   made.executor_key = executor_key_;
   made.recovery_timeout = options_.recovery_timeout;
   made.executor_reregistration_timeout =
@@ -424,7 +425,12 @@ Status Node::listen() {
   if (advertised_.port == 0) {
     advertised_.port = server_->address().port;
   }
-  return {};
+  if (options_.executor_socket.empty()) {
+    return {};
+  }
+  executor_socket_ = std::make_unique<ExecutorSocket>(ports_.lane, ports_.network, routes());
+  SYNOD_TRY(executor_socket_->listen(options_.executor_socket));
+  return options_.open_socket_to_all(options_.executor_socket);
 }
 
 // For executors that outlived us, should we come back on another port.

@@ -48,6 +48,9 @@ struct Options {
   http::Guests guests;                           // by Mesos' --http_credentials
   std::optional<access::Credential> credential;  // that masters are shown
   bool asks_executors = false;                   // for their tokens, while rights are open too
+  std::string executor_socket;  // a Unix socket where executors are heard, too; empty: none
+  // Lets all users of the machine connect to it, once it is there.
+  std::function<Status(const std::string& path)> open_socket_to_all;
   std::string advertise_ip;
   std::uint16_t advertise_port = 0;
   std::string hostname;   // empty: the machine's name

@@ -13,6 +13,7 @@
 #include <sstream>
 
 #include "cli/agent_names.h"
+#include "cli/agent_socket.h"
 #include "cli/audit_file.h"
 #include "cli/commands.h"
 #include "cli/container_logger.h"
@@ -56,6 +57,7 @@ struct AgentFlags {
   std::string logging_level = "INFO";
   std::int64_t disk_reserve_mb = 64;
   GuestFlags guests;
+  SocketFlags socket;
   std::string credential;
   std::string authenticatee = "crammd5";
   NamesFlags names;
@@ -112,6 +114,7 @@ void add_flags(Flags& flags, AgentFlags& given) {
                "executors show the token that the agent gives them");
   flags.without_meaning("jwt_secret_key", "the agent makes a key of its own for its executors");
   flags.text("authenticatee", &given.authenticatee, "crammd5 alone");
+  add_socket_flags(flags, given.socket);
   flags.text("isolation", &given.isolation,
              "auto, or a list of posix/cpu, posix/mem, cgroups/cpu, cgroups/mem");
   flags.text("launcher", &given.launcher, "posix: without cgroups");
@@ -412,8 +415,11 @@ bool complete(const Flags& flags, AgentFlags& given) {
     return wrong(tls.error().message);
   }
   options.tls = std::move(*tls);
-  if (const Status guests = complete_guests(flags, given); !guests.ok()) {
-    return wrong(guests.error().message);
+  for (const Status& part :
+       {complete_guests(flags, given), complete_socket(given.socket, options)}) {
+    if (!part.ok()) {
+      return wrong(part.error().message);
+    }
   }
   options.java_library = library_beside(options.program);
   for (const std::string& problem :

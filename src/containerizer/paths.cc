@@ -13,6 +13,8 @@ std::string executor_key_file(const std::string& work_dir) {
 }
 std::string endpoint_file(const std::string& work_dir) { return work_dir + "/meta/endpoint"; }
 
+std::string sockets_directory(const std::string& work_dir) { return work_dir + "/sockets"; }
+
 std::string program_directory(const std::string& work_dir, const std::string& name) {
   return work_dir + "/meta/programs/" + name;
 }

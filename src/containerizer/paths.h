@@ -3,6 +3,7 @@
 //   <work_dir>/
 //     meta/journal/                         what the agent must not forget
 //     meta/endpoint                         "ip:port" that executors of any life connect to
+//     sockets/agent.sock                    where executors may connect, too
 //     slaves/<agent>/frameworks/<framework>/executors/<executor>/runs/<container>/   the sandbox
 //       containers/<container>/             sandboxes of its tasks, if it is the default executor's
 //       stdout, stderr                      of the task's command
@@ -44,6 +45,9 @@ std::string open_to_file(const std::string& work_dir);
 // The key of its executors' tokens, then the containers that began without one, line by line.
 std::string executor_key_file(const std::string& work_dir);
 std::string endpoint_file(const std::string& work_dir);
+// Of the socket for executors, unless that is told to lie elsewhere. Nothing else is in it.
+std::string sockets_directory(const std::string& work_dir);
+inline constexpr char executor_socket_name[] = "/agent.sock";
 // Of a program that the agent runs for itself: what it says goes there.
 std::string program_directory(const std::string& work_dir, const std::string& name);
 std::string sandboxes_directory(const std::string& work_dir);

@@ -456,6 +456,25 @@ Status add_terminal(const Options&, const Request& request, Plan& plan) {
   return {};
 }
 
+// An image gets the socket's folder, for each start of the agent makes the file anew. A folder of
+// the operator's choice may hold what no container is to see: then the port must do.
+Status add_executor_socket(const Options& options, const Request& request, Plan& plan) {
+  constexpr char variable[] = "MESOS_DOMAIN_SOCKET";
+  constexpr char in_image[] = "/run/synod-agent";
+  const std::string own = sockets_directory(options.work_dir);
+  if (request.kind != RunKind::custom || options.executor_socket.empty()) {
+    return {};
+  }
+  if (!plan.container) {
+    plan.process.env.emplace(variable, options.executor_socket);
+  } else if (options.executor_socket == own + executor_socket_name) {
+    plan.container->mounts.push_back(
+        {.source = own, .target = in_image, .read_only = true, .image = std::nullopt});
+    plan.process.env.emplace(variable, std::string(in_image) + executor_socket_name);
+  }
+  return {};
+}
+
 // With the other tasks of its group: then these hold it, and it has none of its own.
 bool shares_limits(const Request& request) {
   if (request.key.parent.empty() || request.tasks.empty()) {
@@ -526,7 +545,7 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.cgroups = plan_cgroups(options.cgroups, cgroup_name(request.key), made.limits);
   made.process = process_of(options, request, made.sandbox, *user);
   made.process.cgroups = made.cgroups.directories;
-  for (const auto add : {add_group_network, add_terminal}) {
+  for (const auto add : {add_group_network, add_terminal, add_executor_socket}) {
     if (const Status added = add(options, request, made); !added.ok()) {
       return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
     }

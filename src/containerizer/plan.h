@@ -41,8 +41,9 @@ struct Options {
   bool switch_user = true;
   bool is_root = false;
   std::string own_user;
-  std::string agent_endpoint;  // ip:port
-  Bytes executor_key = {};     // of which the tokens of executors are made; none: they get none
+  std::string agent_endpoint;        // ip:port
+  std::string executor_socket = {};  // where the agent hears executors, too; empty: nowhere
+  Bytes executor_key = {};  // of which the tokens of executors are made; none: they get none
   Duration recovery_timeout = Duration::seconds(15 * 60);
   Duration executor_reregistration_timeout = Duration::seconds(2);
   Duration executor_shutdown_grace_period = Duration::seconds(5);
