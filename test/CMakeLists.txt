@@ -93,6 +93,8 @@ synod_system_test(system_terminals 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/terminals.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_executor_sockets 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/executor_sockets.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_revocable 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/revocable.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_maintenance 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/maintenance.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_residents 240 ${system}

@@ -85,6 +85,7 @@ containerizer::CgroupLimits group_limits_of(const containerizer::Options& option
     sum.cpus_milli_max += one.cpus_milli_max;
     sum.memory_bytes += one.memory_bytes;
     sum.memory_bytes_max += one.memory_bytes_max;
+    sum.gives_way = sum.gives_way || one.gives_way;
     holds_cpus = holds_cpus && one.cpus_milli_max != 0;
     holds_memory = holds_memory && one.memory_bytes_max != 0;
   }

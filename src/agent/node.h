@@ -23,6 +23,7 @@
 #include "agent/images.h"
 #include "agent/journal.h"
 #include "agent/launcher.h"
+#include "agent/load_watch.h"
 #include "agent/master_link.h"
 #include "agent/master_source.h"
 #include "agent/meter.h"
@@ -167,6 +168,7 @@ class Node {
   std::unique_ptr<TaskCertificates> certificates_;
   std::unique_ptr<Launcher> launcher_;
   std::unique_ptr<Warden> warden_;
+  std::unique_ptr<LoadWatch> load_watch_;
   History history_;
   std::unique_ptr<ExecutorApi> executor_api_;
   std::unique_ptr<MasterLink> link_;

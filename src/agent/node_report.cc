@@ -56,6 +56,10 @@ void Node::subscribe() {
   AgentCall call;
   auto* message = call.mutable_subscribe();
   *message->mutable_agent_info() = agent_info();
+  // The amount is fixed, so it is part of the total that masters of every release book.
+  translate::append_resources(options_.oversubscription.revocable,
+                              translate::Format::post_refinement,
+                              *message->mutable_agent_info()->mutable_resources());
   message->set_ip(advertised_.host);
   message->set_boot_id(boot_id_);
   message->set_pid(static_cast<std::uint64_t>(ports_.processes.self().pid));
@@ -166,6 +170,7 @@ void Node::measured(const Measured& result) {
     sandboxes_->on_space(*last_.disk, !why_disk_low_.empty());
   }
   warden_->look();
+  load_watch_->look();
   set_pressure();
   if (core_->registered() && last_.at - reported_at_ >= options_.report_interval) {
     send_usage();

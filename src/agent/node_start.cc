@@ -270,6 +270,7 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.program = options_.program;
   made.cgroups = cgroups;
   made.cgroups_enable_cfs = options_.cgroups_enable_cfs;
+  made.revocable_cpu_low_priority = options_.oversubscription.cpu_low_priority;
   made.switch_user = options_.switch_user;
   made.is_root = options_.is_root;
   made.own_user = options_.own_user;
@@ -379,6 +380,7 @@ void Node::make_launcher() {
       WardenOptions{options_.enforce_disk_quota, options_.disk_count_interval,
                     environment_of_programs()},
       report);
+  load_watch_ = std::make_unique<LoadWatch>(ports, options_.oversubscription, *core_, report);
 }
 
 void Node::checked(const std::vector<core::ContainerFound>& found) {

@@ -34,6 +34,16 @@ struct SandboxesOptions {
   Duration disk_watch_interval = Duration::seconds(60);
 };
 
+// What is offered beyond what the agent has, and when it is taken back.
+struct Oversubscription {
+  resources::Resources revocable;
+  bool cpu_low_priority = true;
+  // Above either load of the machine all that holds revocable resources is ended.
+  std::optional<double> load_5min_max;
+  std::optional<double> load_15min_max;
+  Duration interval_min;  // between looks at the load
+};
+
 struct Options {
   std::string master;    // host:port or zk://host:port,.../path
   std::string work_dir;  // absolute
@@ -55,6 +65,7 @@ struct Options {
   std::uint16_t advertise_port = 0;
   std::string hostname;   // empty: the machine's name
   std::string resources;  // as --resources; what it does not name is measured
+  Oversubscription oversubscription;
   std::string default_role = "*";
   std::string attributes;  // as --attributes
   std::string region;      // "": none is named

@@ -24,6 +24,18 @@ constexpr char about_path[] = "/synod/v1/agent";
 double seconds_of(Duration duration) { return static_cast<double>(duration.nanos()) / 1e9; }
 double seconds_of(WallTime at) { return static_cast<double>(at.millis) / 1000.0; }
 
+void add_amounts(const char* kind, const resources::Resources& all,
+                 const resources::Resources& used, std::map<std::string, double>& metrics) {
+  for (const char* name : {"cpus", "mem", "disk", "gpus"}) {
+    const double total = translate::milli_to_double(all.scalar(name));
+    const double in_use = translate::milli_to_double(used.scalar(name));
+    const std::string base = std::string("slave/") + name + kind;
+    metrics[base + "_total"] = total;
+    metrics[base + "_used"] = in_use;
+    metrics[base + "_percent"] = total > 0 ? in_use / total : 0;
+  }
+}
+
 }  // namespace
 
 Views::Views(Node& node)
@@ -205,14 +217,9 @@ Json Views::metrics() const {
           : executor.state == core::ExecutorState::ending ? "slave/executors_terminating"
                                                           : "slave/executors_registering");
   }
-  for (const char* name : {"cpus", "mem", "disk", "gpus"}) {
-    const double total = translate::milli_to_double(node_.given_.scalar(name));
-    const double in_use = translate::milli_to_double(used.scalar(name));
-    const std::string base = std::string("slave/") + name;
-    values[base + "_total"] = total;
-    values[base + "_used"] = in_use;
-    values[base + "_percent"] = total > 0 ? in_use / total : 0;
-  }
+  add_amounts("", node_.given_, used.nonrevocable(), values);
+  add_amounts("_revocable", node_.options_.oversubscription.revocable, used.revocable(), values);
+  values["slave/executors_preempted"] = static_cast<double>(node_.load_watch_->executors_ended());
   values["slave/registered"] = core.registered() ? 1 : 0;
   values["slave/frameworks_active"] = static_cast<double>(core.frameworks().size());
   values["slave/uptime_secs"] = seconds_of(node_.ports_.lane.now() - node_.started_at_);

@@ -23,7 +23,8 @@ double seconds_since_1970(WallTime at) { return static_cast<double>(at.millis) /
 std::string range_text(const resources::Ranges& ranges) { return to_string(ranges); }
 
 // Mesos' flat form: scalars as numbers, the four known ones always there, ranges as text.
-Json resources_json(const resources::Resources& bag) {
+Json resources_json(const resources::Resources& all) {
+  const resources::Resources bag = all.nonrevocable();
   Json out = Json::object();
   for (const char* name : {"cpus", "gpus", "mem", "disk"}) {
     out.set(name, translate::milli_to_double(bag.scalar(name)));
@@ -34,6 +35,9 @@ Json resources_json(const resources::Resources& bag) {
     } else if (resource.is_scalar()) {
       out.set(resource.name, translate::milli_to_double(bag.scalar(resource.name)));
     }
+  }
+  for (const auto& resource : all.revocable()) {
+    out.set(resource.name + "_revocable", translate::milli_to_double(resource.scalar()));
   }
   return out;
 }

@@ -22,6 +22,7 @@
 #include "cli/flags.h"
 #include "cli/guest_flags.h"
 #include "cli/member_tls.h"
+#include "cli/oversubscription.h"
 #include "cli/secrets_key.h"
 #include "cli/session.h"
 #include "containerizer/network.h"
@@ -51,6 +52,8 @@ struct AgentFlags {
   std::string gc_disk_headroom = "0.1";
   std::string container_logger;
   std::string modules;
+  std::string resource_estimator;
+  std::string qos_controller;
   std::string domain;
   std::int64_t completed_executors_max = 150;
   std::string log_file;
@@ -85,9 +88,24 @@ void add_sandbox_flags(Flags& flags, AgentFlags& given) {
                  "between counts of what they have written");
   flags.text("container_logger", &given.container_logger,
              "org_apache_mesos_LogrotateContainerLogger: keep stdout and stderr small");
-  flags.text("modules", &given.modules, "JSON; the parameters of that logger");
+  flags.text("modules", &given.modules,
+             "JSON; the parameters of that logger, the estimator and the controller");
   flags.number("max_completed_executors_per_framework", &given.completed_executors_max,
                "that /state remembers");
+}
+
+void add_oversubscription_flags(Flags& flags, AgentFlags& given) {
+  agent::Oversubscription& options = given.options.oversubscription;
+  flags.text("resource_estimator", &given.resource_estimator,
+             std::string(fixed_estimator) + ": offer revocable resources, too");
+  flags.toggle("revocable_cpu_low_priority", &options.cpu_low_priority,
+               "tasks with revocable cpus give way to all others");
+  flags.text("qos_controller", &given.qos_controller,
+             std::string(load_controller) + ": end revocable tasks when the load is high");
+  flags.duration("qos_correction_interval_min", &options.interval_min,
+                 "between its looks at the load; it looks once a second at most");
+  flags.without_meaning("oversubscribed_resources_interval",
+                        "the revocable amount is fixed, and masters are told of it at once");
 }
 
 void add_flags(Flags& flags, AgentFlags& given) {
@@ -132,6 +150,7 @@ void add_flags(Flags& flags, AgentFlags& given) {
   flags.duration("image_unused_max", &options.image_unused_max,
                  "after which an image that no task uses is removed");
   add_sandbox_flags(flags, given);
+  add_oversubscription_flags(flags, given);
   flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
   flags.text("executor_environment_variables", &given.executor_environment_variables,
              "JSON object of what every executor finds in its environment");
@@ -166,7 +185,6 @@ void add_flags_without_meaning(Flags& flags) {
                           "and images need no docker");
   }
   for (const char* name : {"systemd_enable_support",
-                           "revocable_cpu_low_priority",
                            "cgroups_limit_swap",
                            "cgroups_destroy_timeout",
                            "cgroups_cpu_enable_pids_and_tids_count",
@@ -180,10 +198,6 @@ void add_flags_without_meaning(Flags& flags) {
                            "logbufsecs",
                            "log_dir",
                            "external_log_file",
-                           "oversubscribed_resources_interval",
-                           "qos_correction_interval_min",
-                           "resource_estimator",
-                           "qos_controller",
                            "memory_profiling",
                            "agent_features",
                            "version",
@@ -325,7 +339,9 @@ std::string complete_housekeeping(AgentFlags& given) {
     return rotation.error().message;
   }
   options.rotation = std::move(*rotation);
-  return "";
+  const Status lent = read_oversubscription(given.resource_estimator, given.qos_controller,
+                                            given.modules, options.oversubscription);
+  return lent.ok() ? "" : lent.error().message;
 }
 
 Status complete_guests(const Flags& flags, AgentFlags& given) {

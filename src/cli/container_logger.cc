@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "cli/oversubscription.h"
 #include "json/value.h"
 #include "translate/output.h"
 
@@ -57,6 +58,9 @@ Result<containerizer::RotationOptions> rotation_from(const std::string& logger,
   for (const json::Value& library : (*parsed)["libraries"].items()) {
     for (const json::Value& module : library["modules"].items()) {
       const std::string name(module["name"].as_string());
+      if (name == fixed_estimator || name == load_controller) {
+        continue;
+      }
       if (name != logger_name) {
         std::fprintf(stderr, "synod agent: --modules: %s changes nothing here\n", name.c_str());
         continue;

@@ -17,8 +17,8 @@ bool can_make(ports::Disk& disk, const std::string& parent, const std::string& d
   return there.ok() && *there && disk.make_directories(trial).ok() && disk.remove(trial).ok();
 }
 
-std::int64_t shares_of(std::int64_t cpus_milli) {
-  return std::max<std::int64_t>(2, 1024 * cpus_milli / 1000);
+std::int64_t shares_of(const CgroupLimits& limits) {
+  return std::max<std::int64_t>(2, (limits.gives_way ? 10 : 1024) * limits.cpus_milli / 1000);
 }
 
 std::int64_t quota_of(std::int64_t cpus_milli) {
@@ -89,7 +89,7 @@ Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes) {
 CgroupPlan plan_cgroups(const Cgroups& cgroups, const std::string& container_id,
                         const CgroupLimits& limits) {
   CgroupPlan plan;
-  const std::string shares = std::to_string(shares_of(limits.cpus_milli));
+  const std::string shares = std::to_string(shares_of(limits));
   const std::string quota =
       limits.cpus_milli_max > 0 ? std::to_string(quota_of(limits.cpus_milli_max)) : "";
   const std::string memory = std::to_string(std::max(limits.memory_bytes, memory_bytes_min));
@@ -123,7 +123,7 @@ CgroupPlan plan_cgroups(const Cgroups& cgroups, const std::string& container_id,
     plan.directories.push_back(directory);
     if (cgroups.cpu) {
       plan.writes.push_back(
-          {directory + "/cpu.weight", std::to_string(weight_of(shares_of(limits.cpus_milli)))});
+          {directory + "/cpu.weight", std::to_string(weight_of(shares_of(limits)))});
       if (!quota.empty()) {
         plan.writes.push_back(
             {directory + "/cpu.max", quota + " " + std::to_string(period_micros)});

@@ -61,6 +61,7 @@ struct CgroupLimits {
   std::int64_t cpus_milli_max = 0;     // CFS quota; 0: none
   std::uint64_t memory_bytes = 0;      // what it is not pressed below
   std::uint64_t memory_bytes_max = 0;  // above which it ends; 0: none
+  bool gives_way = false;              // its cpus weigh a hundredth of others'
 };
 
 // Below a container's group: what an OCI runtime makes for it.

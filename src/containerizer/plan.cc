@@ -298,6 +298,7 @@ CgroupLimits limits_of(const Options& options, const Request& request) {
   }
   CgroupLimits limits;
   limits.cpus_milli = total.scalar("cpus") + own_cpus;
+  limits.gives_way = options.revocable_cpu_low_priority && total.revocable().scalar("cpus") > 0;
   limits.cpus_milli_max = limits_cpus ? cpus_max.value_or(0) : 0;
   limits.memory_bytes = bytes_of_mebibytes(total.scalar("mem") + own_memory);
   limits.memory_bytes_max = bytes_of_mebibytes(memory_max.value_or(0));

@@ -37,6 +37,7 @@ struct Options {
   std::string program;   // this binary: `PROGRAM executor`, `PROGRAM shim -- ...`
   Cgroups cgroups;
   bool cgroups_enable_cfs = false;
+  bool revocable_cpu_low_priority = true;
   // Run commands as their framework wishes; needs root. Otherwise everything runs as `own_user`.
   bool switch_user = true;
   bool is_root = false;

@@ -47,7 +47,7 @@ void fill(const core::AgentView& agent, AgentMessage& out) {
   auto& info = *out.mutable_agent_info();
   SYNOD_CHECK(mesos::decode_protobuf(agent.info->bytes, info).ok());
   info.mutable_id()->set_value(agent.id.value);
-  translate::append_resources(agent.total, endpoint, *info.mutable_resources());
+  translate::append_resources(agent.total.nonrevocable(), endpoint, *info.mutable_resources());
   out.set_active(agent.state == core::AgentView::State::connected && !agent.drain);
   out.set_deactivated(agent.drain.has_value());
   out.set_version(version_text());

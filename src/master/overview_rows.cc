@@ -21,7 +21,9 @@ double amount(const resources::Resources& resources, std::string_view name) {
   return translate::milli_to_double(resources.scalar(name));
 }
 
-void write_amounts(json::Writer& out, const char* name, const resources::Resources& resources) {
+// Revocable amounts are no room that a machine has, and none that apps could use.
+void write_amounts(json::Writer& out, const char* name, const resources::Resources& all) {
+  const resources::Resources resources = all.nonrevocable();
   out.key(name).begin_object();
   for (const char* scalar : {"cpus", "mem", "disk"}) {
     out.field(scalar, amount(resources, scalar));

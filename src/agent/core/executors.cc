@@ -58,7 +58,10 @@ void Core::on(const LimitReached& event) {
     return;  // it is being ended already, and why is known
   }
   note(NoteLevel::warning, "executor " + words(executor->spec.key) + ": " + event.message);
-  executor->termination = Termination{TaskState::failed, Reason::none, event.message, event.status};
+  const TaskState state = event.is_preempted
+                              ? or_lost(executor->spec.key.framework, TaskState::gone)
+                              : TaskState::failed;
+  executor->termination = Termination{state, Reason::none, event.message, event.status};
   destroy(*executor, std::nullopt);
 }
 
