@@ -285,9 +285,13 @@ class Checks:
         self.page.wait('the same after a reload', holds)
 
     def check_15(self):
-        """What to type to reach an app; and why a name has no address."""
+        """A name in the table puts its app into the middle of "Who calls whom"; and why a name has no address."""
         self.open('#/addresses')
-        self.page.find('table', '^Addresses$')
+        table = self.page.find('table', '^Addresses$')
+        for name, address in (('talker', 'talker.synod'), ('shop/flaky', 'flaky.shop.synod')):
+            link = f'[...this.querySelectorAll("a")].find((one) => one.textContent === "{name}")'
+            wait_for(f'a link {name}', lambda: table.run(f'function () {{ {link}?.click(); return !!{link}; }}'))
+            wait_for(address, lambda: address in (self.page.find('region', '^Who calls whom$').text() or ''))
         talker = 'document.querySelector("table[aria-label=Addresses]")?.innerText'
         self.page.wait('an address', f'/talker\\.synod/.test({talker})')
         self.ask('PUT', '/v2/apps/talker?force=true', {'instances': 0})

@@ -162,6 +162,30 @@ def a_trial_goes_on_or_back(page: Page, mock: Mock) -> None:
             require(f'{label}, in {view}', said == (method, '/v2/deployments/d3', body), said)
 
 
+def calls_are_drawn(page: Page, mock: Mock) -> None:
+    """The busiest app is in the middle until another is picked; what nobody counts is not known."""
+    def side(name: str) -> str:
+        return f'document.querySelector(".loom [aria-label=\'{name}\']")?.innerText'
+    go(page, '#/addresses')
+    page.wait('who calls', f'/others[^]*web-frontend\\s+12 of 7,080 failed; 118 requests/.test({side("Called by")})')
+    page.wait('both kinds', f'/prices\\s+38 requests a second\\s+4 connections a minute/.test({side("Calls")})')
+    widths = page.run('[...document.querySelectorAll(".toward path")].map((one) => +one.getAttribute("stroke-width"))')
+    require('the more often, the thicker', len(widths) == 4 and widths == sorted(set(widths)), widths)
+    page.click('web-frontend', 'document.querySelector(".loom")')
+    page.wait('callers from outside', f'/^the world\\s+90 requests/.test({side("Called by")})')
+    said = page.find('region', '^Who calls whom$').text()
+    require('its addresses', 'web-frontend.synod:8080' in said and 'shop.example.com' in said, said)
+    for calls, words in (([], 'nobody that is known'), (None, 'not known')):
+        mock.calls = calls
+        go(page, '#/apps/auth')
+        page.find('heading', '^auth ')
+        go(page, '#/addresses/auth')
+        page.says('These are the calls' if calls == [] else 'does not count calls')
+        require(words, page.run(side('Called by')) == page.run(side('Calls')) == words, page.text())
+        require('its address', 'auth.synod:8080' in page.find('region', '^Who calls whom$').text())
+    mock.calls = made_up.calls()
+
+
 def last_words_stand_there(page):
     """Nobody should have to look for a log to know why."""
     go(page, '#/')
@@ -401,6 +425,7 @@ def main():
             heads_sort(page)
             actions(page, mock)
             a_trial_goes_on_or_back(page, mock)
+            calls_are_drawn(page, mock)
             last_words_stand_there(page)
             changes_move_nothing(page, mock)
             nobody_presses_its_buttons(page, mock)

@@ -109,6 +109,24 @@ def addresses(of):
     }
 
 
+def calls() -> list[dict[str, object]]:
+    """Who called whom within a minute."""
+    def call(caller: str, app: str, count: int, failed: int = 0, mean_ms: float | None = 4.2) -> dict[str, object]:
+        return {'from': caller, 'to': app, 'kind': 'requests' if mean_ms else 'connections', 'count': count,
+                'failed': failed, 'per_second': count / 60, 'mean_ms': mean_ms, 'p99_ms': mean_ms and 6 * mean_ms}
+    return [
+        call('outside', '/web-frontend', 5400),
+        call('/web-frontend', '/checkout-api', 7080, 12),
+        call('/shop/cart-worker', '/checkout-api', 540),
+        call(f'/{LONG_NAME}', '/checkout-api', 30),
+        call('', '/checkout-api', 3),
+        call('/checkout-api', '/auth', 7620, mean_ms=0.8),
+        call('/checkout-api', '/shop/prices', 2280, mean_ms=38),
+        call('/checkout-api', '/shop/prices', 4, mean_ms=None),
+        call('/checkout-api', '/report-render', 14, 14, mean_ms=None),
+    ]
+
+
 def task(name, on, cpus=0.5, mem=512.0, state='TASK_RUNNING', framework='synod-services', **more):
     own = framework == 'synod-services'
     return {

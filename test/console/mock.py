@@ -84,6 +84,7 @@ class Mock:
         self.line = 'live'
         self.may = dict(MAY)
         self.why_not = ''
+        self.calls = made_up.calls()  # None: as a scheduler of an earlier release
         self.asked = []  # (method, path, headers, body) of what would have changed something
         self.listeners = []
         self.number = 0
@@ -187,6 +188,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             }
         if path == '/synod/v1/endpoints':
             return 200, {'version': '3.17', 'apps': [made_up.addresses(row) for row in rows['apps'].values()]}
+        if path == '/synod/v1/calls' and self.mock.calls is not None:
+            app = query.get('app')
+            calls = [one for one in self.mock.calls if not app or f'/{app}' in (one['from'], one['to'])]
+            return 200, {'seconds': 60, 'calls': calls}
         if path == '/synod/v1/services':
             return 200, details(rows, query.get('app', ''))
         if path.startswith('/v2/apps/'):

@@ -25,7 +25,7 @@ VIEWS = [
     ('task', f'#/tasks/{TASK}', 'loading 500 statements'),
     ('agents', '#/agents', '7 of 9 agents take work'),
     ('agent', '#/agents/5f3a01c2-S4', 'web-frontend.4'),
-    ('addresses', '#/addresses', 'web-frontend.synod:8080'),
+    ('addresses', '#/addresses', '12 of 7,080 failed'),
     ('coordination', '#/coordination/locks/ledger-settlement', 'Who waits'),
     ('jobs', '#/jobs', 'One of 4 jobs failed last time'),
     ('job', '#/jobs/ledger-export', 'its task ended with status 3'),

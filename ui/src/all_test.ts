@@ -1,5 +1,6 @@
 // What of the page needs no browser, in one program of node.
 import './data/addresses_test';
+import './data/calls_test';
 import './data/data_test';
 import './data/draft_test';
 import './data/lines_test';

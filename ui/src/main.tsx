@@ -42,7 +42,7 @@ function View({ store, place }: { store: Store; place: Place }) {
     case 'terminal':
       return <OwnTerminal key={place.id} store={store} code={place.id} />;
     case 'addresses':
-      return <Addresses store={store} />;
+      return <Addresses store={store} picked={place.id} />;
     case 'agents':
       return <Agents store={store} />;
     case 'agent':
@@ -58,7 +58,8 @@ function View({ store, place }: { store: Store; place: Place }) {
   }
 }
 
-const titleOf = (place: Place) => ('id' in place ? place.id : place.view === 'coordination' ? place.path : place.view);
+const titleOf = (place: Place) =>
+  ('id' in place && place.id) || (place.view === 'coordination' ? place.path : place.view);
 
 // Seen among other tabs: what is not as wanted comes first.
 function titled(title: string, troubled: number): string {

@@ -4,9 +4,11 @@ import { Link } from './data/shapes';
 export type Place =
   | { view: 'overview'; folder: string }
   | { view: 'app' | 'change' | 'deployment' | 'agent' | 'job' | 'terminal'; id: string }
+  // `id`: the app in the middle; '' if nobody has picked one.
+  | { view: 'addresses'; id: string }
   | { view: 'new' }
   | { view: 'task'; framework: string; id: string }
-  | { view: 'agents' | 'jobs' | 'addresses' }
+  | { view: 'agents' | 'jobs' }
   | { view: 'coordination'; path: string }
   | { view: 'history'; text: string; half: string };
 
@@ -21,6 +23,7 @@ export const to = {
   jobs: '#/jobs',
   agents: '#/agents',
   addresses: '#/addresses',
+  address: (name: string) => `#/addresses/${encode(name)}`,
   app: (name: string) => `#/apps/${encode(name)}`,
   change: (name: string) => `#/change/${encode(name)}`,
   // An app.
@@ -79,7 +82,7 @@ export function placeOf(hash: string): Place {
     case 'jobs':
       return rest ? { view: 'job', id: rest } : { view: 'jobs' };
     case 'addresses':
-      return { view: 'addresses' };
+      return { view: 'addresses', id: rest };
     case 'coordination':
       return { view: 'coordination', path: `/${rest}` };
     case 'history': {

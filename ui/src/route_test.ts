@@ -8,6 +8,7 @@ test('every address leads back to what it names', () => {
   for (const name of odd) {
     assert.deepEqual(placeOf(to.app(name)), { view: 'app', id: name });
     assert.deepEqual(placeOf(to.deployment(name)), { view: 'deployment', id: name });
+    assert.deepEqual(placeOf(to.address(name)), { view: 'addresses', id: name });
     assert.deepEqual(placeOf(to.terminal(name)), { view: 'terminal', id: name });
     assert.deepEqual(placeOf(to.agent(name)), { view: 'agent', id: name });
     assert.deepEqual(placeOf(to.task('f-1', name)), { view: 'task', framework: 'f-1', id: name });

@@ -23,6 +23,8 @@ interface Props<T> {
   because?: (row: T) => VNode | null;
   // What else the row shows: it is drawn again when that or the row itself changes.
   stamp: (row: T) => string;
+  // The key of the row that is shown beside the table.
+  current?: string;
 }
 
 const shown_at_first = 200;
@@ -82,10 +84,11 @@ export class Table<T> extends Component<Props<T>, { sorting: Sorting; all: boole
 
   private item(ranked: Ranked<T>): VNode {
     const { columns, cells, because, stamp } = this.props;
+    const current = ranked.key === this.props.current;
     const draw = () => {
       const reason = because?.(ranked.row);
       return (
-        <tbody class="item">
+        <tbody class="item" aria-current={current || undefined}>
           <tr>
             {cells(ranked.row).map((cell, at) => (
               <td class={classOf(columns[at] as Column<never>)}>{cell}</td>
@@ -99,7 +102,7 @@ export class Table<T> extends Component<Props<T>, { sorting: Sorting; all: boole
         </tbody>
       );
     };
-    return <Item key={ranked.key} row={ranked.row} stamp={stamp(ranked.row)} draw={draw} />;
+    return <Item key={ranked.key} row={ranked.row} stamp={`${current} ${stamp(ranked.row)}`} draw={draw} />;
   }
 
   render(): VNode {

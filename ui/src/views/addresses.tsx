@@ -1,16 +1,22 @@
-// What to type to reach an app, and why a name has no address: those where nobody answers first.
+// What to type to reach an app, who calls it, and why a name has no address: those where nobody answers first.
 import { Fragment, h } from 'preact';
+import { useRef } from 'preact/hooks';
 import { Addressed, nameOf, outside, serving, typed, whyNobody } from '../data/addresses';
+import { busiest, Calls, fewSaid, peersOf } from '../data/calls';
 import { Store } from '../data/store';
+import { WhoCallsWhom } from '../parts/calls';
 import { Because, Instances, Name, Waiting } from '../parts/marks';
 import { Ranked } from '../parts/order';
-import { desk, useAsked } from '../parts/page';
+import { Asked, desk, useAsked } from '../parts/page';
 import { Column, Table } from '../parts/table';
 import { to } from '../route';
-import { capital, inLetters } from '../words';
+import { age, capital, inLetters, stop } from '../words';
 
 const every_ms = 2000;
+const calls_every_ms = 5000;
 const path = '/synod/v1/endpoints';
+// Of more apps than these, only the calls of the one in the middle are asked for: all pairs would be too many.
+const all_calls_max = 200;
 
 const appOf = (one: Addressed) => one.app.slice(1);
 
@@ -55,9 +61,7 @@ function reasonOf(one: Addressed, store: Store) {
 
 function Outside({ app }: { app: Addressed }) {
   const hosts = outside(app);
-  return hosts.length === 0 ? (
-    <span class="soft">nobody</span>
-  ) : (
+  return (
     <Fragment>
       {hosts.map((host, at) => (
         <Fragment>
@@ -80,9 +84,80 @@ function counts(app: Addressed): Record<string, number> {
   return { healthy: of('healthy'), starting: of('starting'), stopping: of('draining'), failed: of('unhealthy') };
 }
 
-export function Addresses({ store }: { store: Store }) {
+function Answers({ app }: { app: Addressed }) {
+  const [some, all] = [serving(app).length, app.instances.length];
+  return <Instances counts={counts(app)} text={some === all ? String(all) : `${some} of ${all}`} />;
+}
+
+function Middle({ app }: { app: Addressed }) {
+  return (
+    <Fragment>
+      <h2>
+        <a class="link" href={to.app(appOf(app))}>
+          {appOf(app)}
+        </a>
+      </h2>
+      <dl>
+        <dt>inside</dt>
+        <dd>
+          <Address text={typed(app)} />
+        </dd>
+        {outside(app).length > 0 && (
+          <Fragment>
+            <dt>outside</dt>
+            <dd>
+              <Outside app={app} />
+            </dd>
+          </Fragment>
+        )}
+        <dt>answers</dt>
+        <dd>
+          <Answers app={app} />
+        </dd>
+      </dl>
+    </Fragment>
+  );
+}
+
+function noteOf(asked: Asked<Calls>, counted: Calls | null): string {
+  if (counted) {
+    return (
+      `These are the calls of the last ${age(counted.seconds * 1000)} that went to an app’s own address, through ` +
+      'the ingress, or by the balancing of gRPC or Envoy. Calls that go straight to an instance are not counted.'
+    );
+  }
+  if (!asked.trouble) {
+    return 'Asking for the calls …';
+  }
+  const why = asked.status === 404 ? 'this release of the servers does not count calls' : asked.trouble;
+  return stop(`Who calls whom is not known, because ${why}`);
+}
+
+function headingOf(apps: Addressed[]): string {
+  const answer = apps.filter((app) => !whyNobody(app)).length;
+  const all = answer === 1 ? 'it answers' : 'all answer';
+  const some = answer === apps.length ? all : `${inLetters(answer)} ${answer === 1 ? 'answers' : 'answer'}`;
+  return apps.length === 0
+    ? 'No app has a name yet'
+    : `${capital(inLetters(apps.length))} ${apps.length === 1 ? 'app' : 'apps'} can be found, ${some}`;
+}
+
+export function Addresses({ store, picked }: { store: Store; picked: string }) {
   const asked = useAsked<{ apps: Addressed[] }>(path, store.rows.apps.size, every_ms);
   const apps = asked.value?.apps;
+  const whole = store.rows.apps.size <= all_calls_max;
+  // Until somebody picks one: the busiest at the first look. It stays, so that nothing jumps while one reads.
+  const first = useRef<string | null>(null);
+  const find = (name: string | null) => apps?.find((app) => appOf(app) === name);
+  const middleOf = () => (picked ? find(picked) : (find(first.current) ?? apps?.[0]));
+  const one = middleOf();
+  const query = whole ? '' : one && `?app=${encodeURIComponent(appOf(one))}`;
+  const calls = useAsked<Calls>(query === undefined ? '' : `/synod/v1/calls${query}`, 0, calls_every_ms);
+  // Numbers that nobody renews are not those of the last minute.
+  const counted = calls.trouble ? null : calls.value;
+  if (whole && counted) {
+    first.current ??= busiest(counted.calls).slice(1);
+  }
   if (!apps) {
     return (
       <Fragment>
@@ -91,12 +166,15 @@ export function Addresses({ store }: { store: Store }) {
       </Fragment>
     );
   }
-  const answer = apps.filter((app) => !whyNobody(app)).length;
+  const middle = middleOf();
+  const callers = peersOf(counted?.calls ?? [], 'to');
+  const none = counted ? 'nobody that is known' : 'not known';
+  const callersSaid = (app: Addressed) => fewSaid(callers.get(app.app) ?? []);
   const columns: Column<Addressed>[] = [
-    { head: 'App', value: appOf, width: '26%' },
+    { head: 'App', value: appOf, width: '24%' },
     { head: 'Address', value: nameOf },
-    { head: 'Answers', value: (app) => serving(app).length, width: '170px' },
-    { head: 'From outside', width: '24%', hide: true },
+    { head: 'Answers', value: (app) => serving(app).length, width: '150px' },
+    ...(whole ? [{ head: 'Called by', width: '24%', hide: true }] : []),
   ];
   const rows = apps.map(
     (row): Ranked<Addressed> => ({ key: row.app, group: whyNobody(row) ? 0 : 1, name: appOf(row), row }),
@@ -105,13 +183,7 @@ export function Addresses({ store }: { store: Store }) {
     <Fragment>
       <div class="title">
         <div>
-          <h1>
-            {apps.length === 0
-              ? 'No app has a name yet'
-              : `${capital(inLetters(apps.length))} ${apps.length === 1 ? 'app' : 'apps'} can be found, ${
-                  answer === apps.length ? (answer === 1 ? 'it answers' : 'all answer') : `${inLetters(answer)} answer`
-                }`}
-          </h1>
+          <h1>{headingOf(apps)}</h1>
           <div class="soft">
             A name leads to the healthy instances of its app, from every task.{' '}
             {apps.length === 0 && (
@@ -120,8 +192,20 @@ export function Addresses({ store }: { store: Store }) {
               </Fragment>
             )}
           </div>
+          {picked && !middle && <p>No app that you can see is called {picked}.</p>}
         </div>
       </div>
+      {middle && (
+        <WhoCallsWhom
+          key={middle.app}
+          callers={callers.get(middle.app) ?? []}
+          called={peersOf(counted?.calls ?? [], 'from').get(middle.app) ?? []}
+          none={none}
+          note={noteOf(calls, counted)}
+        >
+          <Middle app={middle} />
+        </WhoCallsWhom>
+      )}
       {apps.length > 0 && (
         <Table
           label="Addresses"
@@ -129,19 +213,18 @@ export function Addresses({ store }: { store: Store }) {
           columns={columns}
           rows={rows}
           groups={['Nobody answers', 'Answers']}
-          stamp={(app) => `${JSON.stringify(app)} ${store.rows.apps.get(appOf(app))?.why?.text ?? ''}`}
+          current={middle?.app}
+          stamp={(app) => `${whole} ${callersSaid(app) || none} ${store.rows.apps.get(appOf(app))?.why?.text ?? ''}`}
           cells={(app) => [
-            <Name href={to.app(appOf(app))}>{appOf(app)}</Name>,
-            <Address text={typed(app)} />,
-            <Instances
-              counts={counts(app)}
-              text={
-                serving(app).length === app.instances.length
-                  ? String(app.instances.length)
-                  : `${serving(app).length} of ${app.instances.length}`
-              }
-            />,
-            <Outside app={app} />,
+            <Name href={to.address(appOf(app))}>{appOf(app)}</Name>,
+            <Fragment>
+              <Address text={typed(app)} />
+              <div>
+                <Outside app={app} />
+              </div>
+            </Fragment>,
+            <Answers app={app} />,
+            ...(whole ? [callersSaid(app) || <span class="soft">{none}</span>] : []),
           ]}
           because={(app) => reasonOf(app, store)}
         />

@@ -168,7 +168,11 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
         {calledAt(app.name, more) && (
           <Fragment>
             <dt>Called at</dt>
-            <dd class="mono">{calledAt(app.name, more)}</dd>
+            <dd>
+              <a class="link mono" href={to.address(app.name)} title="Who calls it, and whom it calls">
+                {calledAt(app.name, more)}
+              </a>
+            </dd>
           </Fragment>
         )}
         {checks.length > 0 && (
