@@ -162,6 +162,20 @@ def a_trial_goes_on_or_back(page: Page, mock: Mock) -> None:
             require(f'{label}, in {view}', said == (method, '/v2/deployments/d3', body), said)
 
 
+def a_trial_is_measured(page: Page, mock: Mock) -> None:
+    go(page, '#/deployments/shop/prices')
+    said = ' '.join(page.find('table', '^Old and new').text().split())
+    for words in ('v11 v12', 'Calls 19,300 2,140', 'Failed 0.21 % 1.4 % within the limit of 5.2 %', '2.3 times as slow'):
+        require(words, words in said, said)
+    places = page.run('''['former', 'new', 'limit'].map(
+        (name) => document.querySelector(`.scale .${name}`).getBoundingClientRect().right)''')
+    require('old, new and the limit lie on one scale', places == sorted(set(places)), places)
+    row = mock.rows['apps']['shop/prices']
+    mock.change({'apps': {'shop/prices': {**row, 'answers': None}}})
+    page.says('Nobody has counted calls, so v12 is judged by health and time alone')
+    mock.change({'apps': {'shop/prices': row}})
+
+
 def calls_are_drawn(page: Page, mock: Mock) -> None:
     """The busiest app is in the middle until another is picked; what nobody counts is not known."""
     def side(name: str) -> str:
@@ -425,6 +439,7 @@ def main():
             heads_sort(page)
             actions(page, mock)
             a_trial_goes_on_or_back(page, mock)
+            a_trial_is_measured(page, mock)
             calls_are_drawn(page, mock)
             last_words_stand_there(page)
             changes_move_nothing(page, mock)

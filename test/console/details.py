@@ -84,6 +84,7 @@ def trial_of(instances: list[dict[str, Any]], row: dict[str, Any]) -> dict[str, 
     to, before = (version['version'] for version in versions({})[:2])
     steps = row['canary']['weight']
     canary = {'weight': steps[0], 'step': 1, 'of': len(steps), 'passed': True, 'until_ms': now() - 2 * MINUTE}
+    canary['answers'] = row['answers']
     return {'deployment': row['deployment'], 'held': True, 'canary': canary, 'since_at_ms': now() - 12 * MINUTE,
             'from': before, 'to': to, 'done': 0, 'of': len(pairs), 'serving': len(pairs), 'serving_min': len(pairs),
             'extra_max': len(pairs), 'waits_for': [], 'pairs': pairs}

@@ -471,7 +471,13 @@ def troubled():
             changed_at_ms=now() - 12 * MINUTE,
             since_at_ms=now() - 12 * MINUTE,
             states=states(healthy=4, old=3),
-            canary={'weight': [10, 50], 'seconds': 600, 'hold': True},  # for details.py alone
+            canary={'weight': [10, 50], 'seconds': 600, 'hold': True},  # this and the next for details.py alone
+            answers={
+                'new': {'count': 2140, 'failed': 30, 'mean_ms': 412},
+                'former': {'count': 19_300, 'failed': 41, 'mean_ms': 180},
+                'failed_percent_max': 5,
+                'count_min': 1000,
+            },
             why=why(
                 'waits',
                 'held',

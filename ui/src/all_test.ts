@@ -4,6 +4,7 @@ import './data/calls_test';
 import './data/data_test';
 import './data/draft_test';
 import './data/lines_test';
+import './data/measures_test';
 import './data/room_test';
 import './data/trial_test';
 import './definitions_test';

@@ -199,11 +199,34 @@ export interface Side {
   since_at_ms: number;
 }
 
+export interface Answered {
+  count: number;
+  failed: number;
+  mean_ms: number | null;
+}
+
+// The calls of both versions, since this step of a trial began.
+export interface Answers {
+  new: Answered;
+  former: Answered;
+  // In percentage points above the former version's share.
+  failed_percent_max: number;
+  // The step does not pass before the new version has had so many.
+  count_min: number;
+}
+
 export interface Rollout {
   deployment: string;
   held: boolean;
   // While the new version has a share of the calls, in percent, beside all of the former one.
-  canary?: { weight: number; step: number; of: number; passed: boolean; until_ms: number } | null;
+  canary?: {
+    weight: number;
+    step: number;
+    of: number;
+    passed: boolean;
+    until_ms: number;
+    answers?: Answers | null;
+  } | null;
   since_at_ms: number;
   from: string;
   to: string;

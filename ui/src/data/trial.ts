@@ -1,6 +1,7 @@
 // A change that is tried out on a share of the calls: how far it is, and what follows, in words.
-import { age, moment } from '../words';
-import { App, WholeApp } from './shapes';
+import { age, moment, plural } from '../words';
+import { lacksCalls } from './measures';
+import { App, Rollout, WholeApp } from './shapes';
 
 // What the app's definition says of it (docs/run.md).
 export interface Canary {
@@ -44,6 +45,15 @@ export function wentBack({ notes, versions }: Pick<WholeApp, 'notes' | 'versions
   return why ? `it went back by itself, because ${why}` : '';
 }
 
+// "v41" and "v42"
+export function versionsSaid(app: WholeApp, rollout: Rollout): { from: string; to: string } {
+  const named = (version: string, other: string) => {
+    const number = app.versions?.find((one) => one.version === version)?.number;
+    return number === undefined ? other : `v${number}`;
+  };
+  return { from: named(rollout.from, 'the former version'), to: named(rollout.to, 'the new version') };
+}
+
 // `told` is null as long as nobody has said what the definition is.
 export function trialOf(app: WholeApp, told: Canary | null, now: number): Trial | null {
   const rollout = app.rollout;
@@ -51,12 +61,7 @@ export function trialOf(app: WholeApp, told: Canary | null, now: number): Trial 
   if (!rollout || !canary) {
     return null;
   }
-  const named = (version: string, other: string) => {
-    const number = app.versions?.find((one) => one.version === version)?.number;
-    return number === undefined ? other : `v${number}`;
-  };
-  const from = named(rollout.from, 'the former version');
-  const to = named(rollout.to, 'the new version');
+  const { from, to } = versionsSaid(app, rollout);
   // A definition that was asked for a moment ago may be another one's.
   const weights = told ? [told.weight].flat() : [];
   const definition = weights.length === canary.of && weights[canary.step - 1] === canary.weight ? told : null;
@@ -81,9 +86,13 @@ export function trialOf(app: WholeApp, told: Canary | null, now: number): Trial 
       const long = definition?.seconds === undefined ? '' : ` for ${age(definition.seconds * 1000)}`;
       return `it starts; when it has served well${long}, ${then}`;
     }
-    return until > now
-      ? `it has to prove itself until ${moment(until, now)}, for ${age(until - now + 999)} more; then ${then}`
-      : `it has served well; now ${then}`;
+    const proves = `it has to prove itself until ${moment(until, now)}, for ${age(until - now + 999)} more`;
+    const answers = canary.answers;
+    if (answers && lacksCalls(answers) && !canary.passed) {
+      const calls = `it waits for ${plural(answers.count_min, 'call')} and has had ${answers.new.count.toLocaleString('en')}`;
+      return `${until > now ? `${proves}, and ` : ''}${calls}; then ${then}`;
+    }
+    return until > now ? `${proves}; then ${then}` : `it has served well; now ${then}`;
   };
   return {
     heading: `${to} has ${canary.weight} % of the calls`,

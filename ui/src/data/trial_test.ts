@@ -42,6 +42,17 @@ test('a trial says what share it has, until when, and what comes then', () => {
   );
 });
 
+test('one that needs more calls says so, also when its time is over', () => {
+  const said = (count: number, until_ms: number) => {
+    const answered = { count, failed: 0, mean_ms: null };
+    const answers = { new: answered, former: answered, failed_percent_max: 5, count_min: 100 };
+    return trialOf(app({ until_ms, answers }), wanted, now)?.text ?? '';
+  };
+  assert.equal(said(40, now - 1), 'Step 1 of 2: it waits for 100 calls and has had 40; then it gets 50 %.');
+  assert.match(said(40, now + 9000), /for 9 s more, and it waits for 100 calls and has had 40; then/);
+  assert.equal(said(100, now - 1), 'Step 1 of 2: it has served well; now it gets 50 %.');
+});
+
 test('one that is held says for what it waits, and where it goes on to', () => {
   const until_ms = now - 1000;
   const first = trialOf(app({ passed: true, until_ms }, true), wanted, now);

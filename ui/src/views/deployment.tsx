@@ -5,6 +5,7 @@ import { Rollout, Side, Version, WholeApp } from '../data/shapes';
 import { Store } from '../data/store';
 import { LastChange } from '../parts/last_change';
 import { Act, Because, Hand, Waiting } from '../parts/marks';
+import { Measures } from '../parts/measures';
 import { Output } from '../parts/output';
 import { useAsked } from '../parts/page';
 import { TrialPanel } from '../parts/trial';
@@ -175,6 +176,7 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
         )}
       </div>
       <TrialPanel app={app} now={now} />
+      <Measures app={app} />
       <Pairs app={app} rollout={rollout} framework={framework} />
       <div class="cols" style={{ marginTop: '28px' }}>
         <section class="sheet">
