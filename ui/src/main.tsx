@@ -17,8 +17,9 @@ import { Found } from './views/found';
 import { History } from './views/history';
 import { JobView, Jobs } from './views/jobs';
 import { need, Overview } from './views/overview';
-import { goBack, OwnTerminal, SignIn, signOut } from './views/sign_in';
+import { goBack, OwnTerminal, SignIn } from './views/sign_in';
 import { TaskView } from './views/task';
+import { You } from './views/you';
 import './style/base.css';
 import './style/head.css';
 import './style/tables.css';
@@ -35,6 +36,8 @@ function View({ store, place }: { store: Store; place: Place }) {
       return <Change key={place.id} store={store} name={place.id} />;
     case 'new':
       return <NewApp store={store} />;
+    case 'you':
+      return <You store={store} />;
     case 'deployment':
       return <Deployment key={place.id} store={store} name={place.id} />;
     case 'task':
@@ -161,14 +164,6 @@ function Console() {
         ) : store.heardAt === 0 ? null : text ? <Found store={store} text={text} /> : <View store={store} place={place} />}
       </main>
       <footer>
-        {store.me?.who?.proof.startsWith('the page') && (
-          <span>
-            You are {store.me.who.name}.{' '}
-            <button class="link" onClick={() => void signOut()}>
-              Sign out
-            </button>
-          </span>
-        )}
         <span>
           Keys: <kbd>/</kbd> find, <kbd>j</kbd> <kbd>k</kbd> next and previous, <kbd>Enter</kbd> open, <kbd>Esc</kbd>{' '}
           clear

@@ -6,7 +6,7 @@ export type Place =
   | { view: 'app' | 'change' | 'deployment' | 'agent' | 'job' | 'terminal'; id: string }
   // `id`: the app in the middle; '' if nobody has picked one.
   | { view: 'addresses'; id: string }
-  | { view: 'new' }
+  | { view: 'new' | 'you' }
   | { view: 'task'; framework: string; id: string }
   | { view: 'agents' | 'jobs' }
   | { view: 'coordination'; path: string }
@@ -28,6 +28,7 @@ export const to = {
   change: (name: string) => `#/change/${encode(name)}`,
   // An app.
   new: '#/new',
+  you: '#/you',
   deployment: (name: string) => `#/deployments/${encode(name)}`,
   task: (framework: string, id: string) => `#/tasks/${encodeURIComponent(framework)}/${encodeURIComponent(id)}`,
   agent: (id: string) => `#/agents/${encodeURIComponent(id)}`,
@@ -70,7 +71,8 @@ export function placeOf(hash: string): Place {
     case 'change':
       return rest ? { view: 'change', id: rest } : overview;
     case 'new':
-      return { view: 'new' };
+    case 'you':
+      return { view: first };
     case 'deployments':
       return rest ? { view: 'deployment', id: rest } : overview;
     case 'terminal':
@@ -103,6 +105,7 @@ export function tabOf(place: Place): Tab {
     case 'app':
     case 'change':
     case 'new':
+    case 'you':
     case 'deployment':
     case 'task':
     case 'terminal':

@@ -381,5 +381,12 @@ export interface Me {
   // People may log in elsewhere.
   provider?: boolean;
   // From masters that keep rights.
-  who?: { name: string; groups: string[]; proof: string; rights?: 'open' | 'rehearse' | 'on' };
+  who?: {
+    name: string;
+    groups: string[];
+    proof: string;
+    rights?: 'open' | 'rehearse' | 'on';
+    // The caller's greatest right at each place that has grants.
+    places?: { place: string; right: 'see' | 'read' | 'change' | 'enter' | 'own' }[];
+  };
 }

@@ -1,5 +1,6 @@
 // The head: where you are, and the seam of the two halves through the last half hour.
 import { Fragment, h } from 'preact';
+import { areOn } from '../data/rights';
 import { Happening } from '../data/shapes';
 import { hasQuorum, Store } from '../data/store';
 import { Tab, to } from '../route';
@@ -133,6 +134,11 @@ export function Head({ store, tab, text, find }: Props) {
           />
           <kbd>/</kbd>
         </label>
+        {areOn(store.me) && store.me?.who?.name && (
+          <a class="you cut" href={to.you}>
+            <span class="soft">you are</span> <b>{store.me.who.name}</b>
+          </a>
+        )}
       </div>
       <div class="seam">
         <Halves store={store} />

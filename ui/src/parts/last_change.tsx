@@ -1,6 +1,7 @@
 // What was done to an app last, by whom, and the way back: it sets a version or a number, so it works after weeks.
 import { h } from 'preact';
 import { hold, rollBack, setInstances } from '../actions';
+import { placeOfApp } from '../data/rights';
 import { Version, WholeApp } from '../data/shapes';
 import { wentBack } from '../data/trial';
 import { changesSaid } from '../views/past';
@@ -53,6 +54,7 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
       <Act
         label={label}
         right="change_apps"
+        at={placeOfApp(app.name)}
         text={`${plural(from, 'instance')} wanted again, as before ${fully(last.at_ms)}`}
         now={() => setInstances(app.name, app.instances, from)}
       />
@@ -65,6 +67,7 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
       <Act
         label={held ? 'Go on' : 'Hold that'}
         right="change_apps"
+        at={placeOfApp(app.name)}
         text={held ? 'The rest is replaced, too' : 'Nothing more is replaced until it goes on'}
         now={() => hold(deployment, !held)}
       />
@@ -76,6 +79,7 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
     <Act
       label={`Go back to v${before.number}`}
       right="change_apps"
+      at={placeOfApp(app.name)}
       text={`It becomes what it was before ${fully(last.at_ms)}`}
       now={() => rollBack(app.name, before.version, `v${before.number}`)}
     />

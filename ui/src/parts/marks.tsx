@@ -6,6 +6,7 @@ import { linkTo, to } from '../route';
 import { age, lastOf, stop } from '../words';
 import { namesIn } from './names';
 import { desk, Done, Question, Right, whyNot } from './page';
+import { refuse } from './refusal';
 
 // A sentence in which each name that is known is a link; names that do not occur follow it.
 export function withLinks(text: string, links: Link[]): ComponentChildren[] {
@@ -115,6 +116,8 @@ export function Name({ href, children }: { href: string; children: string }) {
 interface Action {
   label: string;
   right: Right;
+  // The place of the app or job that it is about.
+  at?: string;
   // What will happen, in numbers.
   text: string;
   // What can be taken back happens at once; the rest asks first.
@@ -123,11 +126,11 @@ interface Action {
   small?: boolean;
 }
 
-export function Act({ label, right, text, now, question, small }: Action) {
-  const not = whyNot(right);
+export function Act({ label, right, at, text, now, question, small }: Action) {
+  const not = whyNot(right, at);
   const click = () => {
     if (not) {
-      desk.say({ text: `${label}: ${not}`, bad: true });
+      void refuse(label, right, at);
     } else if (now) {
       void desk.run(label, now);
     } else if (question) {
@@ -151,9 +154,9 @@ export function Act({ label, right, text, now, question, small }: Action) {
 }
 
 // To a view in which something is done: who may not do it is told so here already.
-export function Way({ label, right, text, href }: { label: string; right: Right; text: string; href: string }) {
-  return whyNot(right) ? (
-    <Act label={label} right={right} text={text} />
+export function Way({ label, right, at, text, href }: Action & { href: string }) {
+  return whyNot(right, at) ? (
+    <Act label={label} right={right} at={at} text={text} />
   ) : (
     <a class="button" href={href} title={text}>
       {label}

@@ -1,6 +1,7 @@
 // What all views share: the Store, and what the page wants to tell or to ask.
 import { useEffect, useReducer, useRef, useState } from 'preact/hooks';
 import { ask, inWords, Refused } from '../data/ask';
+import { Granted, lacks } from '../data/rights';
 import { Me } from '../data/shapes';
 import { hasQuorum, Store } from '../data/store';
 
@@ -9,7 +10,7 @@ export const store = new Store();
 export interface Field {
   name: string;
   label: string;
-  kind: 'number' | 'text' | 'area';
+  kind: 'number' | 'text' | 'area' | 'secret';
   value: string;
   min?: number;
   step?: number;
@@ -81,8 +82,21 @@ export function whoSaid(by: string | undefined): string {
 
 export type Right = keyof Me['may'];
 
+export const needs: Record<Right, Granted> = {
+  read_output: 'read',
+  change_apps: 'change',
+  change_cluster: 'own',
+  change_znodes: 'own',
+};
+
+// Why the caller may not do it; '' if he may. `at`: the place of the app or job, if it is about one.
+export function mayNot(right: Right, at = ''): string {
+  const anywhere = store.me && !store.me.may[right] ? store.me.why_not || 'You may look, not change' : '';
+  return (at && lacks(store.me, needs[right], at)) || anywhere;
+}
+
 // Why the caller cannot do it now; '' if he can.
-export function whyNot(right: Right): string {
+export function whyNot(right: Right, at = ''): string {
   // Another site could lay its own buttons over ours.
   if (window.top !== window.self) {
     return 'Nothing can be done from within another page';
@@ -93,10 +107,7 @@ export function whyNot(right: Right): string {
   if (!hasQuorum(store.facts)) {
     return 'Nothing can be changed until coordination has a quorum again';
   }
-  if (store.me && !store.me.may[right]) {
-    return store.me.why_not || 'You may look, not change';
-  }
-  return '';
+  return mayNot(right, at);
 }
 
 export function useRedraw(): () => void {

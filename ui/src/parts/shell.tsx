@@ -1,10 +1,19 @@
 // A terminal beside a task: in its container, or in its folder.
 import { h } from 'preact';
+import { lacks, placeOfApp } from '../data/rights';
 import { Waiting } from './marks';
 import { Source } from './reader';
-import { useAsked, whyNot } from './page';
+import { store, useAsked, whyNot } from './page';
 
-export function TerminalIn({ source, name, runs }: { source: Source; name: string; runs: boolean }) {
+interface Props {
+  source: Source;
+  name: string;
+  // '' for a task of another framework.
+  app: string;
+  runs: boolean;
+}
+
+export function TerminalIn({ source, name, app, runs }: Props) {
   const base = `/synod/v1/agents/${encodeURIComponent(source.agent)}`;
   // For this task alone: whether we may the master judges by where it lies.
   const one = new URLSearchParams({ task: source.task, framework: source.framework }).toString();
@@ -14,7 +23,7 @@ export function TerminalIn({ source, name, runs }: { source: Source; name: strin
   const container = agent.value?.tasks.find(
     (task) => task.id === source.task && task.framework_id === source.framework,
   )?.container_id;
-  const not = whyNot('read_output');
+  const not = (app && lacks(store.me, 'enter', placeOfApp(app))) || whyNot('read_output');
   if (!runs || not) {
     return <p class="nothing">{not || `No terminal, because ${name} does not run.`}</p>;
   }

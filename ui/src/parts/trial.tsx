@@ -2,6 +2,7 @@
 import { ComponentChildren, h } from 'preact';
 import { goBack, hold } from '../actions';
 import { pathOf } from '../data/ask';
+import { placeOfApp } from '../data/rights';
 import { WholeApp } from '../data/shapes';
 import { Canary, Step, trialOf } from '../data/trial';
 import { Act } from './marks';
@@ -49,6 +50,7 @@ export function TrialPanel({ app, now, children }: { app: WholeApp; now: number;
           <Act
             label={other.label}
             right="change_apps"
+            at={placeOfApp(app.name)}
             text={other.text}
             now={() => hold(rollout.deployment, !held)}
           />
@@ -58,6 +60,7 @@ export function TrialPanel({ app, now, children }: { app: WholeApp; now: number;
           <Act
             label={back.label}
             right="change_apps"
+            at={placeOfApp(app.name)}
             text={back.text}
             now={() => goBack(app.name, rollout.deployment)}
           />

@@ -1,6 +1,7 @@
 // What an app was: what each version changed, by whom, how it fared, and the way back to it.
 import { Fragment, h } from 'preact';
 import { goingBack, rollBack } from '../actions';
+import { placeOfApp } from '../data/rights';
 import { Version, WholeApp } from '../data/shapes';
 import { fieldSaid } from '../plan';
 import { age, fully, plural, when } from '../words';
@@ -56,9 +57,23 @@ function WayTo({ app, version }: { app: WholeApp; version: Version }) {
   const [name, failures] = [`v${version.number}`, version.fared?.failures ?? 0];
   const text = `${app.name} becomes what it was since ${fully(version.at_ms)}`;
   return failures > 0 ? (
-    <Act small label="Go back" right="change_apps" text={text} question={() => goingBack(app.name, version, failures)} />
+    <Act
+      small
+      label="Go back"
+      right="change_apps"
+      at={placeOfApp(app.name)}
+      text={text}
+      question={() => goingBack(app.name, version, failures)}
+    />
   ) : (
-    <Act small label="Go back" right="change_apps" text={text} now={() => rollBack(app.name, version.version, name)} />
+    <Act
+      small
+      label="Go back"
+      right="change_apps"
+      at={placeOfApp(app.name)}
+      text={text}
+      now={() => rollBack(app.name, version.version, name)}
+    />
   );
 }
 

@@ -3,6 +3,7 @@ import { Fragment, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { deleting, restart, scaling, setInstances, tryNow } from '../actions';
 import { pathOf } from '../data/ask';
+import { placeOfApp } from '../data/rights';
 import { App, Instance, WholeApp } from '../data/shapes';
 import { appOf, Store } from '../data/store';
 import { calledAt, definitionOf, keepsData } from '../definitions';
@@ -218,17 +219,25 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
   return (
     <div class="acts">
       {tries && (
-        <Act label="Try now" right="change_apps" text="Starts now instead of later" now={() => tryNow(app.name)} />
+        <Act
+          label="Try now"
+          right="change_apps"
+          at={placeOfApp(app.name)}
+          text="Starts now instead of later"
+          now={() => tryNow(app.name)}
+        />
       )}
       <Way
         label="Change"
         right="change_apps"
+        at={placeOfApp(app.name)}
         text="Its fields or all of it as text, with what follows"
         href={to.change(app.name)}
       />
       <Act
         label="Scale"
         right="change_apps"
+        at={placeOfApp(app.name)}
         text={`From ${plural(app.instances, 'instance')} to another number`}
         question={() => scaling(app, store.rows.agents.values())}
       />
@@ -237,12 +246,14 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
           <Act
             label="Restart"
             right="change_apps"
+            at={placeOfApp(app.name)}
             text="Each instance is replaced by a new one that has proven itself"
             now={() => restart(app)}
           />
           <Act
             label="Stop"
             right="change_apps"
+            at={placeOfApp(app.name)}
             text="All its instances end; its definition and its versions stay"
             now={() => setInstances(app.name, app.instances, 0)}
           />
@@ -253,6 +264,7 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
           <Act
             label="Start 1 instance"
             right="change_apps"
+            at={placeOfApp(app.name)}
             text="Nobody knows how many there were before it was stopped"
             now={() => setInstances(app.name, 0, 1)}
           />
@@ -262,6 +274,7 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
         <Act
           label="Delete"
           right="change_apps"
+          at={placeOfApp(app.name)}
           text="The app goes with all its versions"
           question={() => deleting(app, app.versions?.length ?? 1, users, keeps)}
         />

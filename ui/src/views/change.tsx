@@ -3,12 +3,14 @@ import { ComponentChildren, Fragment, h } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ask, inWords, pathOf } from '../data/ask';
 import { Definition, merged, Merged, withField } from '../data/draft';
+import { placeOfApp } from '../data/rights';
 import { App, WholeApp } from '../data/shapes';
 import { Store } from '../data/store';
 import { definitionOf, example, parsed, send, start } from '../definitions';
 import { Crumb, Waiting } from '../parts/marks';
 import { FieldsOf } from '../parts/fields';
 import { desk, useAsked, whoSaid, whyNot } from '../parts/page';
+import { refuse } from '../parts/refusal';
 import { Tabs } from '../parts/tabs';
 import { Outcome, outcomeOf } from '../plan';
 import { goOn, to } from '../route';
@@ -84,16 +86,22 @@ interface Side {
   isNew: boolean;
   outcome: Outcome | null;
   leave: string;
+  // The app's place; a new one has none yet.
+  at?: string;
   go: () => Promise<void>;
   children?: ComponentChildren;
 }
 
-function Comes({ isNew, outcome, leave, go, children }: Side) {
+function Comes({ isNew, outcome, leave, at, go, children }: Side) {
   const [state, setState] = useState({ busy: false, trouble: '' });
-  const not = whyNot('change_apps');
+  const not = whyNot('change_apps', at);
   const press = () => {
-    if (not || !outcome?.go) {
-      desk.say({ text: not || 'Nothing would change', bad: true });
+    if (not) {
+      void refuse(isNew ? 'New app' : 'Change', 'change_apps', at);
+      return;
+    }
+    if (!outcome?.go) {
+      desk.say({ text: 'Nothing would change', bad: true });
       return;
     }
     setState({ busy: true, trouble: '' });
@@ -233,7 +241,7 @@ export function Change({ store, name }: { store: Store; name: string }) {
       ) : (
         <div class="cols even">
           <Editor now={base} draft={draft} set={setDraft} />
-          <Comes isNew={false} outcome={outcome} leave={to.app(name)} go={go}>
+          <Comes isNew={false} outcome={outcome} leave={to.app(name)} at={placeOfApp(name)} go={go}>
             {merge && merge.quicker.length > 0 && (
               <Quicker by={last?.by ? whoSaid(last.by) : 'Somebody'} merge={merge} take={take} />
             )}

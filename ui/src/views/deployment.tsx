@@ -1,6 +1,7 @@
 // One change of an app under way: will it end well?
 import { Fragment, h } from 'preact';
 import { goBack, hold } from '../actions';
+import { placeOfApp } from '../data/rights';
 import { Rollout, Side, Version, WholeApp } from '../data/shapes';
 import { Store } from '../data/store';
 import { LastChange } from '../parts/last_change';
@@ -159,6 +160,7 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
             <Act
               label={rollout.held ? 'Go on' : 'Hold'}
               right="change_apps"
+              at={placeOfApp(app.name)}
               text={
                 rollout.held
                   ? 'The remaining instances are replaced'
@@ -169,6 +171,7 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
             <Act
               label="Go back"
               right="change_apps"
+              at={placeOfApp(app.name)}
               text={`${plural(rollout.done, 'new instance')} replaced by what ran before`}
               now={() => goBack(name, rollout.deployment)}
             />

@@ -1,6 +1,7 @@
 // Jobs: the last failure, the day as a line, the last runs, the next one.
 import { Fragment, h } from 'preact';
 import { deletingJob, endingRun, isPaused, pauseJob, pausing, runJob } from '../actions';
+import { placeOfJob } from '../data/rights';
 import { Job, Run } from '../data/shapes';
 import { Store } from '../data/store';
 import { changingJob, creatingJob } from '../definitions';
@@ -106,6 +107,7 @@ function Action({ job, now, small }: { job: Job; now: number; small?: boolean })
       small={small}
       label="End run"
       right="change_apps"
+      at={placeOfJob(job.job.id)}
       text={`The run that began ${age(now - run.created_ms)} ago ends`}
       question={() => endingRun(job, run.id, age(now - run.created_ms))}
     />
@@ -114,6 +116,7 @@ function Action({ job, now, small }: { job: Job; now: number; small?: boolean })
       small={small}
       label="Run now"
       right="change_apps"
+      at={placeOfJob(job.job.id)}
       text="Runs once more; its schedule stays"
       now={() => runJob(job)}
     />
@@ -241,6 +244,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
             <Act
               label={isPaused(job) ? 'Go on' : 'Pause'}
               right="change_apps"
+              at={placeOfJob(job.job.id)}
               text={isPaused(job) ? 'It runs by its timetable again' : 'Its timetable rests; nothing is lost'}
               {...(isPaused(job) ? { now: () => pauseJob(job, false) } : { question: () => pausing(job) })}
             />
@@ -248,6 +252,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
           <Act
             label="Change"
             right="change_apps"
+            at={placeOfJob(job.job.id)}
             text="Its definition, as text"
             question={() => changingJob(job)}
           />
@@ -255,6 +260,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
             <Act
               label="Delete"
               right="change_apps"
+              at={placeOfJob(job.job.id)}
               text="The job goes with its timetable"
               question={() => deletingJob(job)}
             />

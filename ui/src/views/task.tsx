@@ -1,6 +1,7 @@
 // One task: why, its life, what it prints, its files, a shell, what it uses.
 import { Fragment, h } from 'preact';
 import { ending, tryNow } from '../actions';
+import { placeOfApp } from '../data/rights';
 import { Task, WholeApp, WholeTask } from '../data/shapes';
 import { appOf, lives, Sample, Store } from '../data/store';
 import { Files } from '../parts/files';
@@ -240,6 +241,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
             <Act
               label="Try now"
               right="change_apps"
+              at={placeOfApp(app)}
               text={`${app} is started now instead of later`}
               now={() => tryNow(app)}
             />
@@ -248,6 +250,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
             <Act
               label="End it"
               right={app ? 'change_apps' : 'change_cluster'}
+              at={app ? placeOfApp(app) : ''}
               text="Its process ends"
               question={() => ending(task, app)}
             />
@@ -273,7 +276,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
               ),
             ],
             ['Files', () => <Files source={source} />],
-            ['Terminal', () => <TerminalIn source={source} name={task.name} runs={runs} />],
+            ['Terminal', () => <TerminalIn source={source} name={task.name} app={app} runs={runs} />],
           ]}
         />
         <div>

@@ -1,0 +1,40 @@
+// What a button says to somebody who may not press it: why not, and who may.
+import { ask } from '../data/ask';
+import { areOn, namesSaid, whoMayPath } from '../data/rights';
+import { stop } from '../words';
+import { desk, Done, mayNot, needs, Right, store, whyNot } from './page';
+
+// Browsers hand the clipboard to pages by https and on this machine alone: elsewhere the line is only shown.
+async function copied(line: string): Promise<Done> {
+  try {
+    await navigator.clipboard.writeText(line);
+    return { text: `Copied: ${line}` };
+  } catch {
+    return { text: `Send them this line: ${line}` };
+  }
+}
+
+async function whoMay(right: Right, place: string): Promise<string> {
+  // A new app has no place yet.
+  if (!areOn(store.me) || !place) {
+    return '';
+  }
+  const told = await ask<{ who: string[] }>(whoMayPath(needs[right], place)).catch(() => null);
+  return told?.who.length ? `${namesSaid(told.who)} may, because they have the right to ${needs[right]} ${place}. ` : '';
+}
+
+export async function refuse(label: string, right: Right, at = ''): Promise<void> {
+  const why = mayNot(right, at);
+  // Nobody can at the moment: there is nobody to ask.
+  if (why !== whyNot(right, at)) {
+    desk.say({ text: `${label}: ${whyNot(right, at)}`, bad: true });
+    return;
+  }
+  const line = `Please press “${label}” for me${at && `, at ${at}`}: ${location.href}`;
+  desk.ask({
+    title: `You may not press “${label}”`,
+    text: `${await whoMay(right, needs[right] === 'own' ? '/' : at)}${stop(why)}`,
+    go: 'Copy a line to ask them',
+    run: () => copied(line),
+  });
+}
