@@ -200,6 +200,14 @@ def calls_are_drawn(page: Page, mock: Mock) -> None:
     mock.calls = made_up.calls()
 
 
+def a_folder_tells_of_itself(page: Page) -> None:
+    go(page, '#/in/shop')
+    for region, words in (('Quota', 'Cpus 38 of 40 Gpus at most 2 Memory 19.5 of 128 GiB'),
+                          ('Who may what', 'own olga change @shop and ci see gil'), ('Secrets', '/shop/card-key set')):
+        said = ' '.join(page.find('region', f'^{region}$').text().split())
+        require(region, words in said and '/shopping' not in said, said)
+
+
 def last_words_stand_there(page):
     """Nobody should have to look for a log to know why."""
     go(page, '#/')
@@ -255,6 +263,7 @@ def states(page, mock, pictures):
     require('actions wait', page.run(actions_wait))
     shot('no-quorum')
     mock.change({'facts': {'quorum': quorum}})
+    mock.who = None
     mock.may, mock.why_not = {name: False for name in MAY}, 'only programs on this machine may change anything'
     page.open('about:blank')
     page.open(f'{mock.address}/#/')
@@ -264,6 +273,10 @@ def states(page, mock, pictures):
     page.says('Go on to 50 %')
     refused = page.run('document.querySelectorAll(".ways [aria-disabled=true]").length')
     require('a trial waits for who may', refused == 2, refused)
+    page.click('Go on to 50 %')
+    said = page.find('dialog', '^You may not press').text()
+    require('it says who may', 'only programs on this machine may' in said, said)
+    page.click('Leave it')
     go(page, '#/')
     mock.may, mock.why_not = dict(MAY), ''
     mock.show('empty')
@@ -441,6 +454,7 @@ def main():
             a_trial_goes_on_or_back(page, mock)
             a_trial_is_measured(page, mock)
             calls_are_drawn(page, mock)
+            a_folder_tells_of_itself(page)
             last_words_stand_there(page)
             changes_move_nothing(page, mock)
             nobody_presses_its_buttons(page, mock)

@@ -17,6 +17,7 @@ import time
 import urllib.parse
 
 import made_up
+import made_up_rights
 from details import definition, details, plan
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -77,13 +78,15 @@ ZNODES = {
 
 
 class Mock:
-    """`state`: troubled, large or empty. `line`: live; changing (503); silent (connections are closed unanswered)."""
+    """`state`: troubled, large or empty. `line`: live; changing (503); silent (connections are closed unanswered);
+    stranger (401)."""
 
     def __init__(self, document, state='troubled', port=0):
         self.document = document
         self.line = 'live'
         self.may = dict(MAY)
         self.why_not = ''
+        self.who = made_up_rights.ANN  # None: as a master of an earlier release
         self.calls = made_up.calls()  # None: as a scheduler of an earlier release
         self.asked = []  # (method, path, headers, body) of what would have changed something
         self.listeners = []
@@ -172,6 +175,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return None
         if self.mock.line == 'changing':
             return self.answer(503, 'No leader elected', 'text/plain')
+        if self.mock.line == 'stranger':
+            return self.answer(401, 'Nobody knows who you are', 'text/plain')
         if url.path == '/synod/v1/changes':
             return self.stream()
         return self.answer(*self.page_of(url.path, query))
@@ -185,7 +190,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 'caller': '127.0.0.1',
                 'may': self.mock.may,
                 'why_not': self.mock.why_not,
+                **({'who': self.mock.who} if self.mock.who else {}),
             }
+        if told := made_up_rights.answer(path, query):
+            return 200, told
         if path == '/synod/v1/endpoints':
             return 200, {'version': '3.17', 'apps': [made_up.addresses(row) for row in rows['apps'].values()]}
         if path == '/synod/v1/calls' and self.mock.calls is not None:

@@ -24,6 +24,8 @@ function Input({ field, value, set }: { field: Field; value: string; set: (value
           value={value}
           onInput={input}
         />
+      ) : field.kind === 'secret' ? (
+        <input name={field.name} type="password" autocomplete="new-password" required value={value} onInput={input} />
       ) : (
         <input name={field.name} type="text" required={!field.optional} value={value} onInput={input} />
       )}

@@ -11,6 +11,7 @@ import { LastWords, withoutLastLine } from '../parts/runs';
 import { Column, plain, Table } from '../parts/table';
 import { to } from '../route';
 import { amount, capital, fully, inLetters, mebibytes, partOf, plural, since } from '../words';
+import { OfFolder } from './folder';
 
 // Its last run did.
 export const hasFailed = (job: Job) => job.failures > 0 && !job.last_succeeded;
@@ -349,6 +350,9 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
   if (apps.length === 0 && tasks === 0 && others.length === 0 && !trouble) {
     return <Nothing agents={agents} />;
   }
+  // Who sees one folder alone has none to pick.
+  const first = folderOf(apps[0]?.name ?? '');
+  const shown = folder || (apps.every((app) => folderOf(app.name) === first) ? first : '');
   return (
     <Fragment>
       <div class="title">
@@ -375,6 +379,7 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
           {others.length > 0 && <Others frameworks={others} now={store.now()} />}
         </div>
         <div>
+          {shown && shown !== '/' && <OfFolder key={shown} store={store} folder={shown} />}
           <Room agents={agents} />
           <Lately events={store.events()} now={store.now()} />
           <Hand>synod ps</Hand>
