@@ -105,6 +105,7 @@ void ApiServer::add_routes() {
     router_.add("OPTIONS", pattern, {reads, where}, to(work));
     router_.add("*", pattern, {Right::change, where}, to(work));
   };
+  both("/synod/v1/quotas", Right::see, Where::behind, &ApiServer::pass_to_apps);
   both("/synod/v1/znodes", Right::read, Where::root, &ApiServer::pass_to_znodes);
   for (const char* apps :
        {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services", "/synod/v1/plan",
