@@ -19,10 +19,16 @@ const read_bytes = 65_536;
 const nameOf = (path: string) => path.split('/').pop() ?? path;
 const isFolder = (entry: Entry) => entry.mode.startsWith('d');
 
-function Contents({ base, entry, close }: { base: string; entry: Entry; close: () => void }) {
+// The task is named each time: whether we may the master judges by where it lies.
+function atAgent({ agent, task, framework }: Source, path: string, more: Record<string, string> = {}): string {
+  const query = new URLSearchParams({ ...more, task, framework }).toString();
+  return `/synod/v1/agents/${encodeURIComponent(agent)}${path}?${query}`;
+}
+
+function Contents({ source, entry, close }: { source: Source; entry: Entry; close: () => void }) {
   const from = Math.max(0, entry.size - read_bytes);
-  const query = new URLSearchParams({ path: entry.path, offset: String(from), length: String(read_bytes) });
-  const file = useAsked<{ data: string }>(`${base}/files/read?${query.toString()}`);
+  const query = { path: entry.path, offset: String(from), length: String(read_bytes) };
+  const file = useAsked<{ data: string }>(atAgent(source, '/files/read', query));
   return (
     <Fragment>
       <div class="bar-of">
@@ -32,7 +38,7 @@ function Contents({ base, entry, close }: { base: string; entry: Entry; close: (
         <b>{nameOf(entry.path)}</b>
         <a
           class="link"
-          href={`${base}/files/download?path=${encodeURIComponent(entry.path)}`}
+          href={atAgent(source, '/files/download', { path: entry.path })}
           download={nameOf(entry.path)}
         >
           Save it
@@ -51,20 +57,21 @@ function Contents({ base, entry, close }: { base: string; entry: Entry; close: (
 }
 
 export function Files({ source }: { source: Source }) {
-  const base = `/synod/v1/agents/${encodeURIComponent(source.agent)}`;
-  const agent = useAsked<{ tasks: { id: string; framework_id: string; sandbox: string }[] }>(`${base}/synod/v1/agent`);
+  const agent = useAsked<{ tasks: { id: string; framework_id: string; sandbox: string }[] }>(
+    atAgent(source, '/synod/v1/agent'),
+  );
   const root =
     agent.value?.tasks.find((task) => task.id === source.task && task.framework_id === source.framework)?.sandbox ?? '';
   const [folder, setFolder] = useState('');
   const [file, setFile] = useState<Entry | null>(null);
-  const list = useAsked<Entry[]>(root && `${base}/files/browse?path=${encodeURIComponent(root + folder)}`, 0, 5000);
+  const list = useAsked<Entry[]>(root && atAgent(source, '/files/browse', { path: root + folder }), 0, 5000);
   if (!list.value) {
     const unknown =
       agent.value && !root ? 'the agent has removed the task’s folder, or tells only of tasks that run' : '';
     return <Waiting what="the files" trouble={unknown || agent.trouble || list.trouble} />;
   }
   if (file) {
-    return <Contents base={base} entry={file} close={() => setFile(null)} />;
+    return <Contents source={source} entry={file} close={() => setFile(null)} />;
   }
   const open = (entry: Entry) => (isFolder(entry) ? setFolder(`${folder}/${nameOf(entry.path)}`) : setFile(entry));
   return (
