@@ -118,11 +118,14 @@ function Console() {
     const timer = setInterval(() => document.hidden || redraw(), 1000);
     addEventListener('hashchange', moved);
     addEventListener('keydown', typed);
+    // Which words have room on the lanes depends on the width.
+    addEventListener('resize', redraw);
     return () => {
       leave();
       clearInterval(timer);
       removeEventListener('hashchange', moved);
       removeEventListener('keydown', typed);
+      removeEventListener('resize', redraw);
     };
   }, []);
   const title = titleOf(place);
@@ -159,9 +162,11 @@ function Console() {
         {state && <Elsewhere store={store} />}
       </div>
       <main id="main" tabIndex={-1} aria-busy={store.line === 'loading'}>
-        {store.signIn ? (
-          <SignIn store={store} />
-        ) : store.heardAt === 0 ? null : text ? <Found store={store} text={text} /> : <View store={store} place={place} />}
+        {store.signIn && <SignIn store={store} />}
+        {/* Hidden and not gone: what was typed outlives a log-in that has ended. */}
+        <div hidden={store.signIn !== ''}>
+          {store.heardAt > 0 && (text ? <Found store={store} text={text} /> : <View store={store} place={place} />)}
+        </div>
       </main>
       <footer>
         <span>

@@ -83,9 +83,18 @@ async function poll(store: Store): Promise<void> {
   }
 }
 
+// Who was signed in last.
+let viewer = '';
+
 async function whoAmI(store: Store): Promise<void> {
   try {
     store.me = await ask<Me>('/synod/v1/me');
+    const name = store.me.who?.name || viewer;
+    // All that the page holds was told to, or typed by, somebody else.
+    if (viewer && name !== viewer) {
+      location.reload();
+    }
+    viewer = name;
   } catch (error) {
     // They refuse by themselves what is not allowed.
     store.me = isOlder(error) ? null : store.me;

@@ -1,7 +1,7 @@
 // What all views share: the Store, and what the page wants to tell or to ask.
 import { useEffect, useReducer, useRef, useState } from 'preact/hooks';
 import { ask, inWords, Refused } from '../data/ask';
-import { Granted, lacks } from '../data/rights';
+import { areOn, Granted, lacks } from '../data/rights';
 import { Me } from '../data/shapes';
 import { hasQuorum, Store } from '../data/store';
 
@@ -75,9 +75,11 @@ class Desk {
 
 export const desk = new Desk();
 
-// Who did it, by their own words: this page is known to itself by the address that the masters see.
+// Who did it. Where nobody signs in, this page is known to itself by the address that the masters see.
 export function whoSaid(by: string | undefined): string {
-  return by && by === `the console at ${store.me?.caller}` ? 'you' : by || 'somebody';
+  const own = areOn(store.me) ? store.me?.who?.name : `the console at ${store.me?.caller}`;
+  // Behind a proven name may stand what the request said of itself.
+  return by && by.split(' (says: ')[0] === own ? 'you' : by || 'somebody';
 }
 
 export type Right = keyof Me['may'];
