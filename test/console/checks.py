@@ -17,6 +17,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), 'system')]
 from browser import Browser, BrowserFailed  # noqa: E402
 from cluster import Cluster, Failed, wait_for  # noqa: E402
+import front  # noqa: E402
+from rights_checks import RightsChecks, with_rights  # noqa: E402
 
 FLAKY = {
     'id': '/shop/flaky',
@@ -342,26 +344,33 @@ def main():
     parser.add_argument('--ui', action='store_true')
     parser.add_argument('--only', default='')
     options = parser.parse_args()
-    failed = 0
-    with Browser() as browser, Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
-        address = cluster.addresses('master')[0]
-        if options.ui:
-            import front
-            address = front.serve(address)
-        checks = Checks(browser, cluster, address)
-        checks.begin()
-        for check in checks.all():
-            if options.only and check.__name__ not in options.only.split(','):
-                continue
+    failed = []
+
+    def is_wanted(name: str) -> bool:
+        return not options.only or name in options.only.split(',')
+
+    def go_through(checks: Checks | RightsChecks) -> None:
+        for check in (one for one in checks.all() if is_wanted(one.__name__)):
             begun = time.monotonic()
             try:
                 check()
                 said = 'passes'
             except (Failed, BrowserFailed) as error:
                 said = f'FAILS: {str(error)[:3000]}'
-                failed += 1
+                failed.append(check)
             print(f'{check.__name__} {said} ({time.monotonic() - begun:.1f} s)', flush=True)
         print(checks.page.troubles())
+
+    with Browser() as browser:
+        if any(map(is_wanted, vars(Checks))):
+            with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
+                address = cluster.addresses('master')[0]
+                checks = Checks(browser, cluster, front.serve(address) if options.ui else address)
+                checks.begin()
+                go_through(checks)
+        if any(map(is_wanted, vars(RightsChecks))):
+            with with_rights(browser, options.synod, options.ui) as of_rights:
+                go_through(of_rights)
     return 1 if failed else 0
 
 

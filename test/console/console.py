@@ -23,7 +23,8 @@ import first_view  # noqa: E402
 import made_up  # noqa: E402
 from mock import MAY, Mock  # noqa: E402
 import other_sites  # noqa: E402
-from views import VIEWS, axe_is_there, every_view, go, require  # noqa: E402
+from rights_checks import with_rights  # noqa: E402
+from views import TASK, VIEWS, axe_is_there, every_view, go, require  # noqa: E402
 
 DOCUMENT_BYTES_MAX = 200_000
 
@@ -47,12 +48,14 @@ def readers_hear_everything(page):
                 require(f'{name}: a {role} has a name', node.get('name', {}).get('value'), node.get('domDOMNodeId'))
 
 
-def nobody_is_left_out(page, pictures):
+def nobody_is_left_out(page, mock, pictures):
     def seen(view):
         if pictures:
             page.picture(os.path.join(pictures, f'{view}.png'))
 
-    every_view(page, axe_is_there(page), seen)
+    every_view(page, mock, axe_is_there(page), seen)
+    go(page, f'#/tasks/{TASK}')
+    page.says('<b>not bold</b>')
     require('text of tasks is text', page.run('!document.querySelector("pre b")'))
 
 
@@ -165,7 +168,7 @@ def a_trial_goes_on_or_back(page: Page, mock: Mock) -> None:
 def a_trial_is_measured(page: Page, mock: Mock) -> None:
     go(page, '#/deployments/shop/prices')
     said = ' '.join(page.find('table', '^Old and new').text().split())
-    for words in ('v11 v12', 'Calls 19,300 2,140', 'Failed 0.21 % 1.4 % within the limit of 5.2 %', '2.3 times as slow'):
+    for words in ('v11 v12', '19,300 2,140', 'Failed 0.21 % 1.4 % within the limit of 5.2 %', '2.3 times as slow'):
         require(words, words in said, said)
     places = page.run('''['former', 'new', 'limit'].map(
         (name) => document.querySelector(`.scale .${name}`).getBoundingClientRect().right)''')
@@ -444,10 +447,10 @@ def main():
         require('one small document', len(document.encode()) < DOCUMENT_BYTES_MAX, len(document.encode()))
         other_sites.read_nothing(browser, address)
         page = browser.page()
+        page.look(1280)
         with Mock(document) as mock:
             page.open(f'{mock.address}/')
             readers_hear_everything(page)
-            nobody_is_left_out(page, options.pictures)
             keys_reach_everything(page)
             heads_sort(page)
             actions(page, mock)
@@ -464,16 +467,23 @@ def main():
             checks = Checks(browser, cluster, address)
             checks.begin()
             for check in checks.all():
+                if check == checks.check_5:  # it waits for a minute to pass
+                    with Mock(document) as fresh:
+                        page.open(f'{fresh.address}/')
+                        nobody_is_left_out(page, fresh, options.pictures)
                 check()
             real_cluster(page, cluster, address, options.pictures)
             first_view.is_little_to_send(checks, address)
             elsewhere = {
                 url
                 for url in page.asked()
-                if not url.startswith((mock.address, f'http://{address}', 'about:', 'data:'))
+                if not url.startswith((mock.address, fresh.address, f'http://{address}', 'about:', 'data:'))
             }
         require('nobody else is asked', not elsewhere, elsewhere)
-        troubles = page.troubles() + checks.page.troubles()
+        with with_rights(browser, options.synod) as of_rights:
+            for check in of_rights.all():
+                check()
+        troubles = page.troubles() + checks.page.troubles() + of_rights.page.troubles()
         require('its script never failed', not troubles, troubles)
     print(f'console: all as promised, in {time.monotonic() - begun:.0f} s')
     return 0

@@ -167,7 +167,7 @@ def main():
         with Firefox((host, int(port))) as page:
             page.call('WebDriver:Navigate', url=f'{mock.address}/')
             page.says('Three apps')
-            views.every_view(page, axe=False)
+            views.every_view(page, mock, axe=False)
             lives(page, mock)
     print(f'console in Firefox: all as promised, in {time.monotonic() - begun:.0f} s')
     return 0

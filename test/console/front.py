@@ -6,6 +6,7 @@
 import argparse
 import http.client
 import http.server
+import ssl
 import threading
 
 from mock import bundle
@@ -14,6 +15,7 @@ from mock import bundle
 class Front(http.server.BaseHTTPRequestHandler):
     protocol_version = 'HTTP/1.1'
     master = ''
+    tls: ssl.SSLContext | None = None
 
     def log_message(self, *arguments):
         pass
@@ -32,7 +34,8 @@ class Front(http.server.BaseHTTPRequestHandler):
         if self.path == '/':
             return self.page()
         body = self.rfile.read(int(self.headers.get('Content-Length') or 0))
-        connection = http.client.HTTPConnection(self.master, timeout=60)
+        connection = (http.client.HTTPSConnection(self.master, timeout=60, context=self.tls) if self.tls
+                      else http.client.HTTPConnection(self.master, timeout=60))
         try:
             headers = {name: value for name, value in self.headers.items() if name.lower() != 'connection'}
             connection.request(self.command, self.path, body, {**headers, 'Connection': 'close'})
@@ -54,10 +57,10 @@ class Front(http.server.BaseHTTPRequestHandler):
     do_GET = do_POST = do_PUT = do_DELETE = forward
 
 
-def serve(master, port=0):
-    """Where it is; it ends with this process."""
-    Front.master = master
-    server = http.server.ThreadingHTTPServer(('127.0.0.1', port), Front)
+def serve(master: str, port: int = 0, authority: str = '') -> str:
+    """Where it is; it ends with this process. `authority`: the file by which a master that speaks HTTPS is known."""
+    tls = ssl.create_default_context(cafile=authority) if authority else None
+    server = http.server.ThreadingHTTPServer(('127.0.0.1', port), type('To', (Front,), {'master': master, 'tls': tls}))
     server.daemon_threads = True
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return f'127.0.0.1:{server.server_address[1]}'

@@ -3,11 +3,15 @@
 A page here is what browser.py and firefox.py both have: run(), says(), look().
 """
 
+import itertools
 import json
 import os
+from collections.abc import Iterator
+from typing import Any
 
 import made_up
-from cluster import Failed
+from cluster import Failed, wait_for
+from mock import Mock
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 AXE = os.path.join(HERE, '../../tools/typescript/node_modules/axe-core/axe.min.js')
@@ -15,13 +19,14 @@ TASK = f'{made_up.FRAMEWORK}/payments-worker.1.5f3a-1'
 # Name, address, and words that are there once it is whole.
 VIEWS = [
     ('overview', '#/', 'Three apps are not as wanted, two are changing'),
+    ('folder', '#/in/shop', '/shop/card-key'),
     ('app', '#/apps/payments-worker', 'Go back to v11'),
     ('crashes', '#/apps/shop/cart-worker', 'Run 14 failed'),
     ('change', '#/change/payments-worker', 'Nothing happens'),
     ('new', '#/new', 'Give it a name'),
     ('deployment', '#/deployments/checkout-api', '4 of 6 replaced, 5 serve'),
     ('tried', '#/apps/shop/prices', 'Go on to 50 %'),
-    ('trial', '#/deployments/shop/prices', 'Go on to 50 %'),
+    ('trial', '#/deployments/shop/prices', '2.3 times as slow'),
     ('task', f'#/tasks/{TASK}', 'loading 500 statements'),
     ('agents', '#/agents', '7 of 9 agents take work'),
     ('agent', '#/agents/5f3a01c2-S4', 'web-frontend.4'),
@@ -31,9 +36,23 @@ VIEWS = [
     ('job', '#/jobs/ledger-export', 'its task ended with status 3'),
     ('paused', '#/jobs/month-end', 'until the new tax rates are in'),
     ('history', '#/history', '5 tasks were started elsewhere within 1.4 s'),
+    ('you', '#/you', 'read definitions and output'),
+    ('log-in', '#/terminal/BCDF-GHJK', 'Is this your terminal?'),
+]
+# What has no address of its own: name, address, the buttons that lead there, and words.
+BEHIND_BUTTONS = [
+    ('files', f'#/tasks/{TASK}', ['Files'], '40 KiB'),
+    ('text', '#/change/auth', ['All of it as text'], 'Nothing happens'),
+    ('scale', '#/apps/web-frontend', ['Scale'], '8 instances wanted now'),
+    ('delete', '#/apps/auth', ['More', 'Delete'], 'Leave it'),
+    ('refused', '#/apps/team/search/index', ['Stop'], '@search and olga may'),
+    ('secret', '#/in/shop', ['New secret'], 'keep your own copy'),
 ]
 WIDTHS = (320, 390, 820, 1280)
 
+# A dialog does not widen the page: it would scroll in itself.
+WIDEST = """Math.max(document.documentElement.scrollWidth, ...[...document.querySelectorAll('dialog')].map(
+  (one) => one.scrollWidth > one.clientWidth ? 1e6 : one.getBoundingClientRect().right))"""
 # Words of two heads of a table that lie over one another.
 OVERLAPS = """[...document.querySelectorAll('thead tr')].flatMap((row) => {
   const boxes = [...row.children].filter((head) => head.offsetParent && head.textContent).map((head) => {
@@ -62,27 +81,63 @@ def axe_is_there(page):
     return True
 
 
-def is_open_to_everybody(page, where, rules=()):
-    """What axe-core knows of WCAG; rules: these alone."""
-    only = {'runOnly': {'type': 'rule', 'values': list(rules)}} if rules else {}
-    found = page.run(f'''axe.run(document, {json.dumps(only)}).then((told) => told.violations.map(
-        (one) => `${{one.id}}: ${{one.nodes[0].html}} ${{one.nodes[0].failureSummary}}`))''')
+def is_open_to_everybody(page, where):
+    """All that axe-core knows. To describe what passes as well would take most of its time."""
+    found = page.run('''axe.run(document, {resultTypes: ['violations']}).then((told) => told.violations.map(
+        (one) => `${one.id}: ${one.nodes[0].html} ${one.nodes[0].failureSummary}`))''')
     require(f'{where} is open to everybody', not found, found)
 
 
-def every_view(page, axe, seen=lambda where: None):
+def press(page: Any, label: str) -> None:
+    button = f'[...document.querySelectorAll("main button")].find((one) => one.textContent === {json.dumps(label)})'
+    wait_for(f'a button "{label}"', lambda: page.run(f'[{button}].some((one) => one && !one.click())'), 60)
+
+
+def find(page: Any, text: str) -> None:
+    page.run(f'''Object.assign(document.getElementById('find'), {{value: {json.dumps(text)}}})
+        .dispatchEvent(new Event('input'))''')
+
+
+def walk(page: Any, mock: Mock) -> Iterator[str]:
+    """Shows one view after another: its name, once it is whole."""
+    for name, address, words in VIEWS:
+        go(page, address)
+        page.says(words)
+        yield name
+    for name, address, buttons, words in BEHIND_BUTTONS:
+        # The view before may have a button of the same name.
+        go(page, '#/you')
+        page.says('What you may')
+        go(page, address)
+        for label in buttons:
+            press(page, label)
+        page.says(words)
+        yield name
+        page.run('document.querySelector("dialog")?.close()')
+        wait_for('no dialog', lambda: page.run('!document.querySelector("dialog")'))
+    find(page, 'cart')
+    page.says('matches for')
+    yield 'found'
+    find(page, '')
+    mock.put_line('stranger')
+    page.says('Password or token')
+    yield 'sign-in'
+    mock.put_line('live')
+    page.says('/shop/card-key')
+
+
+def every_view(page, mock, axe, seen=lambda where: None):
     """At every width, light and dark: nothing is over or beyond anything, and axe-core finds nothing."""
-    for width, dark in ((width, dark) for width in WIDTHS for dark in (False, True)):
-        page.look(width, 900 if width > 720 else 844, dark)
-        for name, address, words in VIEWS:
-            go(page, address)
-            page.says(words)
+    for name in walk(page, mock):
+        for width, dark in itertools.product(WIDTHS, (False, True)):
+            page.look(width, 900 if width > 720 else 844, dark)
+            page.run('new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))')
             where = f'{name} at {width} px{", dark" if dark else ""}'
-            wide = page.run('document.documentElement.scrollWidth')
+            require(f'{where} has its colours', page.run('matchMedia("(prefers-color-scheme: dark)").matches') == dark)
+            wide = page.run(WIDEST)
             require(f'{where} fits', wide <= width, wide)
             overlaps = page.run(OVERLAPS)
             require(f'{where}: heads stand apart', not overlaps, overlaps)
             if axe:
-                # All of it is slow, and in the dark only colours are others: the rest is looked at once for each width.
-                is_open_to_everybody(page, where, () if dark == (width == 390) else ('color-contrast',))
+                is_open_to_everybody(page, where)
             seen(f'{name}-{width}{"-dark" if dark else ""}')
