@@ -144,7 +144,7 @@ class Mock:
 
     def tell(self, rows, whole=False, gone=None):
         self.number += 1
-        for listener in self.listeners:
+        for listener in list(self.listeners):
             listener.put(None if rows is None else self.message(rows, whole, gone))
 
 
@@ -178,7 +178,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.mock.line == 'stranger':
             return self.answer(401, 'Nobody knows who you are', 'text/plain')
         if url.path == '/synod/v1/changes':
-            return self.stream()
+            return self.stream(self.as_change, self.mock.past())
+        if url.path == '/synod/v1/endpoints':
+            return self.stream(self.as_addresses, ())
         return self.answer(*self.page_of(url.path, query))
 
     def page_of(self, path, query):
@@ -194,8 +196,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
             }
         if told := made_up_rights.answer(path, query):
             return 200, told
-        if path == '/synod/v1/endpoints':
-            return 200, {'version': '3.17', 'apps': [made_up.addresses(row) for row in rows['apps'].values()]}
         if path == '/synod/v1/calls' and self.mock.calls is not None:
             app = query.get('app')
             calls = [one for one in self.mock.calls if not app or f'/{app}' in (one['from'], one['to'])]
@@ -258,18 +258,33 @@ class Handler(http.server.BaseHTTPRequestHandler):
             ]
         return 404, f'No such path: {path}'
 
-    def stream(self):
+    def as_change(self, message: dict[str, object]) -> str:
+        return f'id: {message["number"]}\ndata: {json.dumps(message)}\n\n'
+
+    def as_addresses(self, _: object) -> str:
+        """The whole table, whatever has changed."""
+        apps = json.dumps({'apps': [made_up.addresses(row) for row in self.mock.rows['apps'].values()]})
+        return f'event: table\ndata: {{}}\n\nevent: apps\ndata: {apps}\n\nevent: complete\ndata: {{}}\n\n'
+
+    def stream(self, text_of, past):
         self.send_response(200)
         self.send_header('Content-Type', 'text/event-stream')
         self.send_header('Connection', 'close')
         self.end_headers()
         mine = queue.Queue()
-        for message in [*self.mock.past(), self.mock.message(self.mock.rows, whole=True)]:
+        for message in [*past, self.mock.message(self.mock.rows, whole=True)]:
             mine.put(message)
         self.mock.listeners.append(mine)
         try:
-            while (message := mine.get()) is not None:
-                self.wfile.write(f'id: {message["number"]}\ndata: {json.dumps(message)}\n\n'.encode())
+            while True:
+                try:
+                    message = mine.get(timeout=5)
+                except queue.Empty:  # as the servers do: the page takes silence for a loss
+                    self.wfile.write(b':\n\n')
+                    continue
+                if message is None:
+                    break
+                self.wfile.write(text_of(message).encode())
         except OSError:
             pass  # the page has gone
         self.mock.listeners.remove(mine)

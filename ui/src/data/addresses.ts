@@ -16,6 +16,45 @@ export interface Addressed {
   instances: Endpoint[];
 }
 
+interface Changed extends Partial<Addressed> {
+  app: string;
+  gone?: boolean;
+  ended?: string[];
+}
+
+// The table, as its stream builds it up. A row that changes is a new object.
+export class Directory {
+  // null until a table is complete.
+  rows: Map<string, Addressed> | null = null;
+  private coming: Map<string, Addressed> | null = null;
+
+  take(event: string, data: string): void {
+    if (event === 'table') {
+      this.coming = new Map();
+    } else if (event === 'complete') {
+      this.rows = this.coming ?? this.rows;
+      this.coming = null;
+    } else if (event === 'apps' || event === 'change') {
+      const rows = this.coming ?? this.rows;
+      (JSON.parse(data) as { apps: Changed[] }).apps.forEach((one) => rows && change(rows, one));
+    }
+  }
+}
+
+function change(rows: Map<string, Addressed>, { gone, ended = [], instances = [], ...told }: Changed): void {
+  if (gone) {
+    rows.delete(told.app);
+  }
+  const before = rows.get(told.app);
+  if (before || told.ports) {
+    const past = new Set([...ended, ...instances.map((one) => one.id)]);
+    const kept = before?.instances.filter((one) => !past.has(one.id)) ?? [];
+    // Changes leave the name out: it is the app's path, read from its end.
+    const name = told.app.slice(1).split('/').reverse().join('.');
+    rows.set(told.app, { name, ports: [], labels: {}, ...before, ...told, instances: [...kept, ...instances] });
+  }
+}
+
 export const nameOf = (app: Addressed) => `${app.name}.synod`;
 
 // What others type: "db.shop.synod:5432". An app without a port has the name alone.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Addressed, Endpoint, outside, typed, whyNobody } from './addresses';
+import { Addressed, Directory, Endpoint, outside, typed, whyNobody } from './addresses';
 
 const app = (more: Partial<Addressed> = {}): Addressed => ({
   app: '/shop/db',
@@ -41,4 +41,27 @@ test('a name without an address has a reason', () => {
     assert.match(whyNobody(app({ instances: [instance(state)] })), why);
   }
   assert.match(whyNobody(app({ instances: [instance('healthy', '')] })), /where/);
+});
+
+test('the table is what its stream has told, and never a part of it', () => {
+  const directory = new Directory();
+  const take = (event: string, ...apps: unknown[]) => directory.take(event, JSON.stringify({ apps }));
+  const said = () =>
+    [...(directory.rows?.values() ?? [])].map((row) => `${typed(row)} ${row.instances.map((one) => one.state).join()}`);
+  take('table');
+  take('apps', { ...app(), instances: [{ id: 'a', state: 'healthy' }] });
+  take('change', { app: '/shop/db', instances: [{ id: 'b', state: 'starting' }] });
+  assert.deepEqual(said(), []);
+  take('complete');
+  assert.deepEqual(said(), ['db.shop.synod:5432 healthy,starting']);
+  take('change', { app: '/shop/db', instances: [{ id: 'b', state: 'draining' }], ended: ['a'] });
+  assert.deepEqual(said(), ['db.shop.synod:5432 draining']);
+  // Another app of that name.
+  take('change', { app: '/shop/db', gone: true, ports: [], labels: {} }, { app: '/a/b', ports: [], labels: {} });
+  assert.deepEqual(said(), ['db.shop.synod ', 'b.a.synod ']);
+  take('change', { app: '/a/b', gone: true });
+  take('table');
+  assert.deepEqual(said(), ['db.shop.synod ']);
+  take('complete');
+  assert.deepEqual(said(), []);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { wordsOf } from './ask';
-import { takeEvents } from './feed';
+import { takeEvents } from './events';
 import { changeOf, View } from './polled';
 import { Change, Task } from './shapes';
 import { appOf, hasQuorum, Store } from './store';
@@ -34,7 +34,7 @@ test('events of a stream are the same however its bytes are cut', () => {
     for (let at = 0; at < stream.length;) {
       const next = at + 1 + roll(12);
       const taken = takeEvents(rest + stream.slice(at, next));
-      events.push(...taken.data);
+      events.push(...taken.events.map((event) => event.data));
       rest = taken.rest;
       at = next;
     }

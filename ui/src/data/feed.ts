@@ -1,68 +1,18 @@
 // Keeps the Store as the masters see the cluster: reads their stream of changes, and begins again where it ended.
-import { ask, inWords, open, Refused, wordsOf } from './ask';
+import { ask, inWords, Refused, wordsOf } from './ask';
+import { listen, pause, untilSeen } from './events';
 import { changeOf, View } from './polled';
 import { Change, Job, Me, WholeApp } from './shapes';
 import { Store } from './store';
 
 const polls_every_ms = 1000;
 const me_every_ms = 15_000;
-// The masters send something every 10 seconds.
-const silence_ms = 15_000;
 
-const pause = (ms: number) => new Promise((done) => setTimeout(done, ms));
-
-// A browser opens only six connections to one server, for all its tabs: who is not looked at holds none.
-async function untilSeen(): Promise<void> {
-  while (document.hidden) {
-    await new Promise((done) => document.addEventListener('visibilitychange', done, { once: true }));
-  }
-}
-
-// Events of a stream as they end; the rest stays for the next piece.
-export function takeEvents(text: string): { data: string[]; rest: string } {
-  const parts = text.replace(/\r\n/g, '\n').split('\n\n');
-  const rest = parts.pop() ?? '';
-  const data = parts
-    .map((part) =>
-      part
-        .split('\n')
-        .filter((line) => line.startsWith('data:'))
-        .map((line) => line.slice(5).trimStart())
-        .join('\n'),
-    )
-    .filter((text) => text !== '');
-  return { data, rest };
-}
-
-async function stream(store: Store): Promise<void> {
-  const abort = new AbortController();
-  const leave = () => document.hidden && abort.abort();
-  document.addEventListener('visibilitychange', leave);
-  let timer = setTimeout(() => abort.abort(), silence_ms);
-  try {
-    const response = await open(`/synod/v1/changes?since=${encodeURIComponent(store.number)}`, {
-      accept: 'text/event-stream',
-      signal: abort.signal,
-    });
+const stream = (store: Store) =>
+  listen(`/synod/v1/changes?since=${encodeURIComponent(store.number)}`, new AbortController(), ({ data }) => {
     store.signIn = '';
-    const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-    for (let text = ''; reader;) {
-      const { done, value } = await reader.read();
-      clearTimeout(timer);
-      if (done) {
-        return;
-      }
-      timer = setTimeout(() => abort.abort(), silence_ms);
-      const { data, rest } = takeEvents(text + value);
-      text = rest;
-      data.forEach((one) => store.apply(JSON.parse(one) as Change));
-    }
-  } finally {
-    clearTimeout(timer);
-    document.removeEventListener('visibilitychange', leave);
-    abort.abort();
-  }
-}
+    store.apply(JSON.parse(data) as Change);
+  });
 
 // Masters of an earlier release have no stream, and send others to the one that leads.
 const isOlder = (error: unknown) => error instanceof Refused && [307, 404].includes(error.status);

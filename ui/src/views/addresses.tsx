@@ -1,24 +1,60 @@
 // What to type to reach an app, who calls it, and why a name has no address: those where nobody answers first.
 import { Fragment, h } from 'preact';
-import { useRef } from 'preact/hooks';
-import { Addressed, nameOf, outside, serving, typed, whyNobody } from '../data/addresses';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { Addressed, Directory, nameOf, outside, serving, typed, whyNobody } from '../data/addresses';
+import { inWords } from '../data/ask';
 import { busiest, Calls, fewSaid, peersOf } from '../data/calls';
+import { listen, pause, untilSeen } from '../data/events';
 import { Store } from '../data/store';
 import { WhoCallsWhom } from '../parts/calls';
 import { Because, Instances, Name, Waiting } from '../parts/marks';
 import { Ranked } from '../parts/order';
-import { Asked, desk, useAsked } from '../parts/page';
+import { Asked, desk, useAsked, useRedraw } from '../parts/page';
 import { Column, Table } from '../parts/table';
 import { to } from '../route';
 import { age, capital, inLetters, stop } from '../words';
 
-const every_ms = 2000;
+const again_after_ms = 1000;
+const drawn_after_ms = 200;
 const calls_every_ms = 5000;
 const path = '/synod/v1/endpoints';
 // Of more apps than these, only the calls of the one in the middle are asked for: all pairs would be too many.
 const all_calls_max = 200;
 
 const appOf = (one: Addressed) => one.app.slice(1);
+
+// As a stream: asked for again and again, the whole table of many apps would hold the scheduler up.
+function useAddresses(): { apps: Addressed[] | undefined; trouble: string } {
+  const [directory] = useState(() => new Directory());
+  const [trouble, setTrouble] = useState('');
+  const redraw = useRedraw();
+  useEffect(() => {
+    let abort = new AbortController();
+    let over = false;
+    let timer = 0;
+    const draw = () => {
+      timer = 0;
+      setTrouble('');
+      redraw();
+    };
+    void (async () => {
+      for (; !over; await pause(again_after_ms).then(untilSeen)) {
+        abort = new AbortController();
+        await listen(path, abort, ({ name, data }) => {
+          directory.take(name, data);
+          // Many changes are drawn together.
+          timer ||= window.setTimeout(draw, name === 'change' ? drawn_after_ms : 0);
+        }).catch((error) => over || document.hidden || setTrouble(inWords(error)));
+      }
+    })();
+    return () => {
+      over = true;
+      abort.abort();
+      clearTimeout(timer);
+    };
+  }, []);
+  return { apps: directory.rows ? [...directory.rows.values()] : undefined, trouble };
+}
 
 // Browsers hand the clipboard to pages by https and on this machine alone: elsewhere the text is marked.
 function copy(event: MouseEvent, text: string): void {
@@ -143,8 +179,7 @@ function headingOf(apps: Addressed[]): string {
 }
 
 export function Addresses({ store, picked }: { store: Store; picked: string }) {
-  const asked = useAsked<{ apps: Addressed[] }>(path, store.rows.apps.size, every_ms);
-  const apps = asked.value?.apps;
+  const { apps, trouble } = useAddresses();
   const whole = store.rows.apps.size <= all_calls_max;
   // Until somebody picks one: the busiest at the first look. It stays, so that nothing jumps while one reads.
   const first = useRef<string | null>(null);
@@ -162,7 +197,7 @@ export function Addresses({ store, picked }: { store: Store; picked: string }) {
     return (
       <Fragment>
         <h1>Addresses</h1>
-        <Waiting what="the addresses" trouble={asked.trouble} />
+        <Waiting what="the addresses" trouble={trouble} />
       </Fragment>
     );
   }
@@ -192,6 +227,7 @@ export function Addresses({ store, picked }: { store: Store; picked: string }) {
               </Fragment>
             )}
           </div>
+          {trouble && <p class="trouble">{stop(`These addresses may be old, because ${trouble}`)}</p>}
           {picked && !middle && <p>No app that you can see is called {picked}.</p>}
         </div>
       </div>
