@@ -174,8 +174,8 @@ function Console() {
           clear
         </span>
       </footer>
-      <Notice />
-      {desk.question && <Dialog key={desk.question.title} question={desk.question} />}
+      {!store.signIn && <Notice />}
+      {!store.signIn && desk.question && <Dialog key={desk.question.title} question={desk.question} />}
     </Fragment>
   );
 }

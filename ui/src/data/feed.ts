@@ -38,12 +38,14 @@ let viewer = '';
 
 async function whoAmI(store: Store): Promise<void> {
   try {
-    store.me = await ask<Me>('/synod/v1/me');
-    const name = store.me.who?.name || viewer;
+    const me = await ask<Me>('/synod/v1/me');
+    const name = me.who?.name || viewer;
     // All that the page holds was told to, or typed by, somebody else.
     if (viewer && name !== viewer) {
       location.reload();
+      return;
     }
+    store.me = me;
     viewer = name;
   } catch (error) {
     // They refuse by themselves what is not allowed.
