@@ -29,7 +29,9 @@ export function withLinks(text: string, links: Link[]): ComponentChildren[] {
 
 // The hook that ties a gap to its reason.
 export function Because({ why, now, children }: { why: Why; now: number; children?: ComponentChildren }) {
-  const soon = why.next_at_ms > now ? ` in ${age(why.next_at_ms - now + 999)}` : '';
+  // What is overdue has not happened yet: "counts as healthy" alone would say that it has.
+  const overdue = why.next_at_ms > 0 && why.next ? ' soon' : '';
+  const soon = why.next_at_ms > now ? ` in ${age(why.next_at_ms - now + 999)}` : overdue;
   return (
     <p class={`why ${why.level === 'bad' ? 'bad' : ''}`}>
       <b>because</b> {withLinks(why.text, why.links ?? [])}
