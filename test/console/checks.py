@@ -101,6 +101,7 @@ class Checks:
         """For a minute the row says "after N failures", N never falls, and it stands below "Not as wanted"."""
         wait_for('a minute of it', lambda: time.monotonic() - self.begun > WATCHED_S, WATCHED_S + 5, 0.2)
         seen = self.watcher.run('window.seen')
+        self.watcher.open('about:blank')  # it has done its work, and would take time from the rest
         counts = [count for count, _ in seen]
         require('N never falls', counts == sorted(counts) and counts[0] > 0, counts)
         require('it has failed at least five times', counts[-1] >= 5, counts[-1])
@@ -331,11 +332,41 @@ class Checks:
         self.ask('PUT', '/v2/apps/tried', {**tried, 'cmd': 'sleep 1; exit 3'})
         self.page.says('it went back by itself, because the new version failed')
 
+    def by_the_page_alone(self) -> None:
+        """Why an app fails, its last words, mended, seen mended, taken back. Commands and the API say the same."""
+        page = self.page
+        command = 'test $REGION = eu || { echo "no prices for $REGION" >&2; exit 3; }; exec sleep 1000'
+        # It is tried again after minutes: so the words stand still while they are compared.
+        app = {'cmd': command, 'cpus': 0.02, 'mem': 16, 'env': {'REGION': 'moon'}, 'backoffSeconds': 240}
+        self.ask('PUT', '/v2/apps/prices', app)
+        self.open('#/')
+        page.wait('why, and its last words', '''[...document.querySelectorAll('table[aria-label=Apps] tbody')]
+            .some((row) => /^prices[^]*because[^]*exit status 3[^]*no prices for moon/.test(row.innerText))''')
+        page.find('link', '^prices$').click()
+        page.find('heading', '^prices ')
+        why = self.whole_app('prices')['why']['text'].removesuffix('; it printed last: no prices for moon')
+        page.says(why)
+        for words, wanted in ((('status',), why), (('explain', 'prices'), why), (('logs', 'prices'), 'for moon')):
+            out = self.cluster.run(*words, check=False)
+            require(f'synod {words[0]} says: {wanted}', wanted in ' '.join((out.stdout + out.stderr).split()), out)
+        self.open('#/apps/prices')
+        page.find('link', '^Change$').click()
+        page.find('textbox', '^REGION$').fill('eu')
+        page.find('button', '^Change 1 instance$').click()
+        page.find('heading', '^prices 1 run$', 60)
+        page.says('As wanted since')
+        page.find('table', '^Versions').run('function () { this.querySelector("tbody button").click(); }')
+        page.says('While it ran it failed')
+        page.find('button', '^Go back to v1$').click()
+        page.wait('what it was', '/exit status 3/.test(document.querySelector(".title .why")?.innerText)')
+        require('it is taken back', self.ask('GET', '/v2/apps/prices')['app']['env'] == {'REGION': 'moon'})
+        self.ask('DELETE', '/v2/apps/prices?force=true')
+
     def all(self):
         """What takes a minute goes on while others are looked at."""
-        return [self.check_2, self.check_3, self.check_4, self.check_9, self.check_10, self.check_1, self.check_8,
-                self.check_5_begins, self.check_11, self.check_14, self.check_15, self.check_16, self.check_5,
-                self.check_6, self.check_7]
+        return [self.check_2, self.check_3, self.check_4, self.check_9, self.check_10, self.by_the_page_alone,
+                self.check_1, self.check_8, self.check_5_begins, self.check_11, self.check_14, self.check_15,
+                self.check_16, self.check_5, self.check_6, self.check_7]
 
 
 def main():

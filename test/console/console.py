@@ -53,7 +53,11 @@ def nobody_is_left_out(page, mock, pictures):
         if pictures:
             page.picture(os.path.join(pictures, f'{view}.png'))
 
+    # To keep its own tree for readers up to date would cost the browser a fifth more.
+    page.call('Accessibility.disable')
     every_view(page, mock, axe_is_there(page), seen)
+    page.call('Accessibility.enable')
+    page.look(1280)
     go(page, f'#/tasks/{TASK}')
     page.says('<b>not bold</b>')
     require('text of tasks is text', page.run('!document.querySelector("pre b")'))
@@ -480,11 +484,12 @@ def main():
                 if not url.startswith((mock.address, fresh.address, f'http://{address}', 'about:', 'data:'))
             }
         require('nobody else is asked', not elsewhere, elsewhere)
-        with with_rights(browser, options.synod) as of_rights:
-            for check in of_rights.all():
-                check()
-        troubles = page.troubles() + checks.page.troubles() + of_rights.page.troubles()
-        require('its script never failed', not troubles, troubles)
+        troubles = page.troubles() + checks.page.troubles()
+    with Browser() as browser, with_rights(browser, options.synod) as of_rights:
+        for check in of_rights.all():
+            check()
+        troubles += of_rights.page.troubles()
+    require('its script never failed', not troubles, troubles)
     print(f'console: all as promised, in {time.monotonic() - begun:.0f} s')
     return 0
 
