@@ -19,6 +19,7 @@ from browser import Browser, BrowserFailed  # noqa: E402
 from cluster import Cluster, Failed, wait_for  # noqa: E402
 import front  # noqa: E402
 from rights_checks import RightsChecks, with_rights  # noqa: E402
+from views import at_every_size, axe_is_there  # noqa: E402
 
 FLAKY = {
     'id': '/shop/flaky',
@@ -254,6 +255,8 @@ class Checks:
         print(f'the terminal answers after {time.monotonic() - begun:.1f} s')
         page.press('F6')
         page.wait('F6 leads to the tab', 'document.activeElement.matches("[role=tab]")')
+        at_every_size(page, 'terminal', axe_is_there(page))  # made-up data has none
+        page.look(1280)
 
     def check_11(self):
         """A job rests: who, since when, why; goes on; and is deleted behind More."""

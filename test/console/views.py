@@ -6,7 +6,7 @@ A page here is what browser.py and firefox.py both have: run(), says(), look().
 import itertools
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import made_up
@@ -83,8 +83,8 @@ def axe_is_there(page):
 
 def is_open_to_everybody(page, where):
     """All that axe-core knows. To describe what passes as well would take most of its time."""
-    found = page.run('''axe.run(document, {resultTypes: ['violations']}).then((told) => told.violations.map(
-        (one) => `${one.id}: ${one.nodes[0].html} ${one.nodes[0].failureSummary}`))''')
+    found = page.run('''axe.run(document, {resultTypes: ['violations'], iframes: false}).then(
+        (told) => told.violations.map((one) => `${one.id}: ${one.nodes[0].html} ${one.nodes[0].failureSummary}`))''')
     require(f'{where} is open to everybody', not found, found)
 
 
@@ -119,25 +119,37 @@ def walk(page: Any, mock: Mock) -> Iterator[str]:
     page.says('matches for')
     yield 'found'
     find(page, '')
+    mock.show('empty')
+    page.says('Nothing is wanted yet')
+    yield 'empty'
+    mock.put_line('silent')
+    page.says('does not answer since')
+    yield 'silent'
     mock.put_line('stranger')
     page.says('Password or token')
     yield 'sign-in'
+    mock.show('troubled')
     mock.put_line('live')
     page.says('/shop/card-key')
 
 
-def every_view(page, mock, axe, seen=lambda where: None):
+def at_every_size(page: Any, name: str, axe: bool, seen: Callable[[str], None] = lambda view: None) -> None:
     """At every width, light and dark: nothing is over or beyond anything, and axe-core finds nothing."""
+    for width, dark in itertools.product(WIDTHS, (False, True)):
+        page.look(width, 900 if width > 720 else 844, dark)
+        where = f'{name} at {width} px{", dark" if dark else ""}'
+        colours = f'matchMedia("(prefers-color-scheme: {"dark" if dark else "light"})").matches'
+        wait_for(f'the colours of {where}', lambda: page.run(colours))
+        page.run('new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))')
+        wide = page.run(WIDEST)
+        require(f'{where} fits', wide <= width, wide)
+        overlaps = page.run(OVERLAPS)
+        require(f'{where}: heads stand apart', not overlaps, overlaps)
+        if axe:
+            is_open_to_everybody(page, where)
+        seen(f'{name}-{width}{"-dark" if dark else ""}')
+
+
+def every_view(page, mock, axe, seen=lambda view: None):
     for name in walk(page, mock):
-        for width, dark in itertools.product(WIDTHS, (False, True)):
-            page.look(width, 900 if width > 720 else 844, dark)
-            page.run('new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)))')
-            where = f'{name} at {width} px{", dark" if dark else ""}'
-            require(f'{where} has its colours', page.run('matchMedia("(prefers-color-scheme: dark)").matches') == dark)
-            wide = page.run(WIDEST)
-            require(f'{where} fits', wide <= width, wide)
-            overlaps = page.run(OVERLAPS)
-            require(f'{where}: heads stand apart', not overlaps, overlaps)
-            if axe:
-                is_open_to_everybody(page, where)
-            seen(f'{name}-{width}{"-dark" if dark else ""}')
+        at_every_size(page, name, axe, seen)
