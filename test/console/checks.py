@@ -140,9 +140,9 @@ class Checks:
         self.page.wait('the run before, by button', f'/^Run 1 failed/.test({panel})')
 
     def check_4(self):
-        """What nobody knows is not drawn as good."""
+        """What nobody knows is not drawn as good, and neither are gaps of a second."""
         self.open('#/apps/shop/flaky')
-        self.page.find('img', 'Not known before \\d\\d:\\d\\d')
+        self.page.find('img', 'too few ran (once|\\d+ times)\\. Not known before \\d\\d:\\d\\d')
 
     def check_5_begins(self):
         self.open('#/apps/shop/flaky')

@@ -112,11 +112,12 @@ export function marksOf(app: Past, from: number, now: number): Mark[] {
   const first = app.notes.length > 0 ? Math.max(from, app.notes[0].at_ms) : now;
   const untold = app.notes.length === 0 && app.running < app.instances && app.since_at_ms;
   const known = shortages(intervals(app.notes, app.tasks), app.instances, versions, first, now);
+  const causeOf = (span: Interval) => ended.find((note) => Math.abs(note.at_ms - span.begin) < 1000);
   const missing = (untold ? [{ begin: app.since_at_ms ?? now, end: now }] : known)
-    // What takes a blink is no gap that anybody felt.
-    .filter((span) => span.end - span.begin > 2000)
+    // The blink that a start takes is no gap. One after a failure is: a crash loop may have no longer ones.
+    .filter((span) => span.end - span.begin > 2000 || causeOf(span))
     .map((span): Mark => {
-      const cause = ended.find((note) => Math.abs(note.at_ms - span.begin) < 1000);
+      const cause = causeOf(span);
       return {
         at_ms: span.begin,
         until_ms: span.end,

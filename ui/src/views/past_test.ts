@@ -68,3 +68,18 @@ test('the time before the first note is told as not known', () => {
     ['unknown', 0, 90_000],
   ]);
 });
+
+test('the short gaps of a crash loop are drawn, and that of a start is not', () => {
+  const notes = [0, 9000, 18_000].flatMap((at, run) =>
+    [
+      { at_ms: at, kind: 'launched' },
+      { at_ms: at + 100, kind: 'running' },
+      { at_ms: at + 8000, kind: 'ended' },
+    ].map((one) => ({ ...one, task: 'web.1', task_id: `run ${run}`, text: 'exit status 1' }) as Note),
+  );
+  const marks = marksOf({ name: 'web', instances: 1, running: 0, notes, tasks: [] }, 0, 26_500);
+  assert.deepEqual(
+    marks.map((mark) => `${mark.kind} ${mark.at_ms} ${mark.until_ms}`),
+    ['miss 8000 9100', 'miss 17000 18100', 'miss 26000 26500'],
+  );
+});
