@@ -390,6 +390,7 @@ def holds_a_change(page, cluster):
             {
                 'protocol': 'COMMAND',
                 'command': {'value': f'test -e {ready}'},
+                'delaySeconds': 0,
                 'intervalSeconds': 1,
                 'gracePeriodSeconds': 300,
             }
