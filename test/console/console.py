@@ -270,6 +270,13 @@ def states(page, mock, pictures):
     require('actions wait', page.run(actions_wait))
     shot('no-quorum')
     mock.change({'facts': {'quorum': quorum}})
+    mock.may, mock.why_not = {**MAY, 'change_apps': False}, 'no scheduler of apps leads'
+    page.open('about:blank')
+    page.open(f'{mock.address}/#/apps/shop/prices')
+    page.wait('a dashed button', '!!document.querySelector(".acts [aria-disabled=true]")')
+    page.click('Stop')
+    page.says('Stop: no scheduler of apps leads')
+    require('what nobody can do is no matter of rights', not page.all('dialog', ''))
     mock.who = None
     mock.may, mock.why_not = {name: False for name in MAY}, 'only programs on this machine may change anything'
     page.open('about:blank')

@@ -1,6 +1,6 @@
 // What a button says to somebody who may not press it: why not, and who may.
 import { ask } from '../data/ask';
-import { areOn, namesSaid, whoMayPath } from '../data/rights';
+import { areOn, lacks, namesSaid, rightAt, whoMayPath } from '../data/rights';
 import { stop } from '../words';
 import { desk, Done, mayNot, needs, Right, store, whyNot } from './page';
 
@@ -20,13 +20,16 @@ async function whoMay(right: Right, place: string): Promise<string> {
     return '';
   }
   const told = await ask<{ who: string[] }>(whoMayPath(needs[right], place)).catch(() => null);
-  return told?.who.length ? `${namesSaid(told.who)} may, because they have the right to ${needs[right]} ${place}. ` : '';
+  const names = namesSaid(told?.who ?? []);
+  return names && `${names} may, because they have the right to ${needs[right]} ${place}. `;
 }
 
 export async function refuse(label: string, right: Right, at = ''): Promise<void> {
   const why = mayNot(right, at);
+  // Who may change znodes may do everything: the master says no to that for lack of rights alone.
+  const hasRight = at && rightAt(store.me, at) ? !lacks(store.me, needs[right], at) : store.me?.may.change_znodes;
   // Nobody can at the moment: there is nobody to ask.
-  if (why !== whyNot(right, at)) {
+  if (hasRight || why !== whyNot(right, at)) {
     desk.say({ text: `${label}: ${whyNot(right, at)}`, bad: true });
     return;
   }
