@@ -165,7 +165,8 @@ function Console() {
         {store.signIn && <SignIn store={store} />}
         {/* Hidden and not gone: what was typed outlives a log-in that has ended. */}
         <div hidden={store.signIn !== ''}>
-          {store.heardAt > 0 && (text ? <Found store={store} text={text} /> : <View store={store} place={place} />)}
+          {store.heardAt > 0 &&
+            (text ? <Found store={store} text={text} /> : <View store={store} place={place} />)}
         </div>
       </main>
       <footer>

@@ -34,8 +34,8 @@ function failures(answers: Answers): Measure {
   const [before, after, most] = [failedPercent(answers.former), failedPercent(answers.new), limitOf(answers)];
   const [former, fresh, limit] = scaled([before, after, most], '%');
   const worse = after !== null && after > most;
-  const verdict = after === null ? `the limit is ${limit.said}` : `${worse ? 'above' : 'within'} the limit of ${limit.said}`;
-  return { what: 'Failed', former, new: fresh, limit: limit.at, verdict, worse };
+  const where = after === null ? 'the limit is' : worse ? 'above the limit of' : 'within the limit of';
+  return { what: 'Failed', former, new: fresh, limit: limit.at, verdict: `${where} ${limit.said}`, worse };
 }
 
 // Less than this is what two versions differ by chance.
@@ -51,7 +51,8 @@ function time({ former: { mean_ms: before }, new: { mean_ms: after } }: Answers)
 }
 
 function calls(answers: Answers): Measure {
-  const [former, fresh] = [answers.former, answers.new].map((of) => ({ said: of.count.toLocaleString('en'), at: null }));
+  const counted = (of: Answered) => ({ said: of.count.toLocaleString('en'), at: null });
+  const [former, fresh] = [answers.former, answers.new].map(counted);
   const needed = answers.count_min.toLocaleString('en');
   const verdict = answers.count_min === 0 ? '' : lacksCalls(answers) ? `it needs ${needed}` : `${needed} are enough`;
   return { what: 'Calls', former, new: fresh, limit: null, verdict, worse: false };

@@ -29,7 +29,8 @@ test('without calls nothing is drawn as good', () => {
 });
 
 test('times are compared where both are known', () => {
-  const verdict = (before: number | null, after: number | null) => measures(of(9, 0, before), of(9, 0, after))[2].verdict;
+  const verdict = (before: number | null, after: number | null) =>
+    measures(of(9, 0, before), of(9, 0, after))[2].verdict;
   assert.equal(verdict(180, 412), '2.3 times as slow');
   assert.equal(verdict(3.9, 4.2), 'as before');
   assert.equal(verdict(10, 5), '2 times as fast');

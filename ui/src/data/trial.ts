@@ -89,7 +89,8 @@ export function trialOf(app: WholeApp, told: Canary | null, now: number): Trial 
     const proves = `it has to prove itself until ${moment(until, now)}, for ${age(until - now + 999)} more`;
     const answers = canary.answers;
     if (answers && lacksCalls(answers) && !canary.passed) {
-      const calls = `it waits for ${plural(answers.count_min, 'call')} and has had ${answers.new.count.toLocaleString('en')}`;
+      const had = answers.new.count.toLocaleString('en');
+      const calls = `it waits for ${plural(answers.count_min, 'call')} and has had ${had}`;
       return `${until > now ? `${proves}, and ` : ''}${calls}; then ${then}`;
     }
     return until > now ? `${proves}; then ${then}` : `it has served well; now ${then}`;
