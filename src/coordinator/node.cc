@@ -6,6 +6,7 @@
 
 #include "coordinator/config/reconfig.h"
 #include "coordinator/edge/admin.h"
+#include "coordinator/edge/door.h"
 #include "coordinator/edge/edge.h"
 #include "coordinator/journal/journal.h"
 #include "ports/post.h"
@@ -70,7 +71,8 @@ struct Node::Parts {
       : lanes(std::move(the_ports)),
         options(std::move(the_options)),
         shared(lanes.gate, lanes.edges.size()),
-        edges(lanes.edges.size()) {
+        edges(lanes.edges.size()),
+        zookeeper_doors(lanes.edges.size()) {
     shared.switches = switches_of(options.config);
     if (!options.config.state_limit_bytes.has_value()) {
       options.config.state_limit_bytes = options.memory_bytes / state_part_of_memory;
@@ -111,6 +113,7 @@ struct Node::Parts {
         edge.machine = options.machine;
         edge.kerberos = options.kerberos;
         edges[i] = std::make_unique<Edge>(*lanes.edges[i], shared, to_engine, std::move(edge));
+        zookeeper_doors[i] = std::make_unique<ZooKeeperDoor>(*edges[i]);
       });
     }
     post(*lanes.edges[0], [this] {
@@ -302,12 +305,12 @@ struct Node::Parts {
     const EdgeIndex to = next_edge;
     next_edge = static_cast<EdgeIndex>((next_edge + 1) % edges.size());
     if (to == 0) {
-      edges[0]->accept(std::move(stream));
+      zookeeper_doors[0]->accept(std::move(stream));
       return;
     }
     post(*lanes.edges[to], [this, to, stream = std::move(stream)]() mutable {
       if (edges[to] != nullptr) {
-        edges[to]->accept(std::move(stream));
+        zookeeper_doors[to]->accept(std::move(stream));
       }
     });
   }
@@ -373,6 +376,7 @@ struct Node::Parts {
         admin.reset();
       }
       edges[i].reset();
+      zookeeper_doors[i].reset();
       stop_edge(*lanes.edges[i], static_cast<EdgeIndex>(i + 1));
     });
   }
@@ -394,6 +398,7 @@ struct Node::Parts {
   std::unique_ptr<Journal> journal;
   std::unique_ptr<Engine> engine;
   std::vector<std::unique_ptr<Edge>> edges;
+  std::vector<std::unique_ptr<ZooKeeperDoor>> zookeeper_doors;  // one for each edge
   std::vector<std::unique_ptr<ports::Listener>> listeners;
   bool failure_told = false;
   std::unique_ptr<Admin> admin;  // on the first edge's Lane; nullptr: none is configured

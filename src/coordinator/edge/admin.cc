@@ -10,6 +10,7 @@
 
 #include "coordinator/edge/admin_access.h"
 #include "coordinator/edge/admin_commands.h"
+#include "coordinator/edge/zookeeper_metrics.h"
 #include "json/value.h"
 
 namespace synod::coordinator {
@@ -300,7 +301,7 @@ void add_summary(std::string& text, const NamedSummary& summary) {
 
 }  // namespace
 
-std::string metrics_text(const FourLetterView& facts, const EdgeOptions& options) {
+std::string metrics_text(const EdgeFacts& facts, const EdgeOptions& options) {
   std::string text;
   for (const NamedCounter& counter : counters_of(facts)) {
     add_counter(text, counter);

@@ -81,6 +81,6 @@ class Admin {
 };
 
 // Prometheus' text of what mntr says.
-std::string metrics_text(const FourLetterView& facts, const EdgeOptions& options);
+std::string metrics_text(const EdgeFacts& facts, const EdgeOptions& options);
 
 }  // namespace synod::coordinator

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "coordinator/config/zoo_config.h"
+#include "coordinator/edge/client_lines.h"
 
 namespace synod::coordinator {
 namespace {
@@ -50,9 +51,9 @@ std::string zxid_text(Zxid zxid) {
   return fmt::format("0x{:x}", static_cast<std::uint64_t>(zxid.value()));
 }
 
-void write_nothing(Json&, const FourLetterView&, const EdgeOptions&) {}
+void write_nothing(Json&, const EdgeFacts&, const EdgeOptions&) {}
 
-void write_monitor(Json& json, const FourLetterView& facts, const EdgeOptions& options) {
+void write_monitor(Json& json, const EdgeFacts& facts, const EdgeOptions& options) {
   constexpr std::string_view prefix = "zk_";
   for (const auto& [key, value] : mntr_values(facts, options)) {
     // A digest may happen to look like a number.
@@ -61,7 +62,7 @@ void write_monitor(Json& json, const FourLetterView& facts, const EdgeOptions& o
   }
 }
 
-void write_configuration(Json& json, const FourLetterView&, const EdgeOptions& options) {
+void write_configuration(Json& json, const EdgeFacts&, const EdgeOptions& options) {
   for (const auto& [key, value] : options.configuration) {
     json.set(snake_case(key), number_or_text(value));
   }
@@ -89,7 +90,7 @@ Json client_of(const ClientFacts& client, bool brief) {
   return json;
 }
 
-void add_clients(Json& json, const FourLetterView& facts, bool brief) {
+void add_clients(Json& json, const EdgeFacts& facts, bool brief) {
   Json list = Json::array();
   for (const ClientFacts& client : facts.clients) {
     list.push(client_of(client, brief));
@@ -97,7 +98,7 @@ void add_clients(Json& json, const FourLetterView& facts, bool brief) {
   json.set("connections", std::move(list)).set("secure_connections", Json::array());
 }
 
-void write_connections(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_connections(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   add_clients(json, facts, false);
 }
 
@@ -105,7 +106,7 @@ std::uint64_t size_of(const EdgeOptions& options, const std::string& directory) 
   return options.machine.size_bytes ? options.machine.size_bytes(directory) : 0;
 }
 
-void write_server_stats(Json& json, const FourLetterView& facts, const EdgeOptions& options) {
+void write_server_stats(Json& json, const EdgeFacts& facts, const EdgeOptions& options) {
   const EdgeStats& s = facts.stats;
   // What answers measure is not kept: ZooKeeper says -1 until it has sent one.
   const Json sizes =
@@ -127,21 +128,21 @@ void write_server_stats(Json& json, const FourLetterView& facts, const EdgeOptio
   json.set("node_count", facts.counts.nodes);
 }
 
-void write_stats(Json& json, const FourLetterView& facts, const EdgeOptions& options) {
+void write_stats(Json& json, const EdgeFacts& facts, const EdgeOptions& options) {
   write_server_stats(json, facts, options);
   add_clients(json, facts, true);
 }
 
-void write_is_read_only(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_is_read_only(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   json.set("read_only", !facts.cluster.serving);
 }
 
-void write_dirs(Json& json, const FourLetterView&, const EdgeOptions& options) {
+void write_dirs(Json& json, const EdgeFacts&, const EdgeOptions& options) {
   json.set("datadir_size", size_of(options, options.data_dir));
   json.set("logdir_size", size_of(options, options.data_log_dir));
 }
 
-void write_dump(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_dump(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   Json ephemerals = Json::object();
   Json timeouts = Json::object();
   for (const SessionFacts& session : facts.sessions) {
@@ -158,37 +159,37 @@ void write_dump(Json& json, const FourLetterView& facts, const EdgeOptions&) {
   json.set("session_id_to_timeout", std::move(timeouts));
 }
 
-void write_environment(Json& json, const FourLetterView&, const EdgeOptions& options) {
+void write_environment(Json& json, const EdgeFacts&, const EdgeOptions& options) {
   json.set("zookeeper.version", options.version);
   json.set("java.version", "none (synod is no Java program)");
 }
 
-void write_hash(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_hash(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   Json digests = Json::array();
   digests.push(Json::object(
       {{"zxid", facts.zxid.value()}, {"digest", facts.digest}, {"digest_version", 0}}));
   json.set("digests", std::move(digests));
 }
 
-void write_initial_configuration(Json& json, const FourLetterView&, const EdgeOptions& options) {
+void write_initial_configuration(Json& json, const EdgeFacts&, const EdgeOptions& options) {
   json.set("initial_configuration", options.config_text);
 }
 
-void write_trace_mask(Json& json, const FourLetterView&, const EdgeOptions&) {
+void write_trace_mask(Json& json, const EdgeFacts&, const EdgeOptions&) {
   json.set("tracemask", 0);
 }
 
-void write_last_snapshot(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_last_snapshot(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   const std::int64_t at_ms = facts.cluster.snapshot_at_ms;
   json.set("zxid", zxid_text(facts.cluster.snapshot_zxid));
   json.set("timestamp", at_ms < 0 ? at_ms : at_ms / 1000);
 }
 
-void write_observers(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_observers(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   json.set("synced_observers", facts.cluster.synced_observers);
 }
 
-void write_watches(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_watches(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   std::map<std::string, Json> paths;
   for (const auto& [session, path] : facts.watch_pairs) {
     paths.try_emplace(decimal(session), Json::array()).first->second.push(path);
@@ -200,7 +201,7 @@ void write_watches(Json& json, const FourLetterView& facts, const EdgeOptions&) 
   json.set("session_id_to_watched_paths", std::move(all));
 }
 
-void write_watches_by_path(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_watches_by_path(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   std::map<std::string, Json> sessions;
   for (const auto& [session, path] : facts.watch_pairs) {
     sessions.try_emplace(path, Json::array()).first->second.push(session.value());
@@ -212,7 +213,7 @@ void write_watches_by_path(Json& json, const FourLetterView& facts, const EdgeOp
   json.set("path_to_session_ids", std::move(all));
 }
 
-void write_watch_summary(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_watch_summary(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   json.set("num_connections", std::uint64_t{facts.watching});
   json.set("num_paths", std::uint64_t{facts.paths_watched});
   json.set("num_total_watches", std::uint64_t{facts.data_watches});
@@ -220,7 +221,7 @@ void write_watch_summary(Json& json, const FourLetterView& facts, const EdgeOpti
 
 // ---- the ensemble
 
-ZooConfig listed_members(const FourLetterView& facts) {
+ZooConfig listed_members(const EdgeFacts& facts) {
   const std::string text = facts.members.substr(0, facts.members.rfind("version="));
   return parse_server_lines(text).value_or(ZooConfig());
 }
@@ -233,7 +234,7 @@ std::string client_address(const ServerLine& line) {
   return line.client.has_value() ? ports::to_string(*line.client) : "";
 }
 
-void write_leader(Json& json, const FourLetterView& facts, const EdgeOptions& options) {
+void write_leader(Json& json, const EdgeFacts& facts, const EdgeOptions& options) {
   const ZooConfig members = listed_members(facts);
   const ServerLine* line = members.find_server(facts.cluster.leader);
   json.set("is_leader", options.standalone || facts.cluster.role == paxos::Role::leader);
@@ -241,7 +242,7 @@ void write_leader(Json& json, const FourLetterView& facts, const EdgeOptions& op
   json.set("leader_ip", line == nullptr ? "" : line->peer.host);
 }
 
-void write_voting_view(Json& json, const FourLetterView& facts, const EdgeOptions&) {
+void write_voting_view(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
   Json all = Json::object();
   for (const ServerLine& line : listed_members(facts).servers) {
     if (line.observer) {
@@ -256,7 +257,7 @@ void write_voting_view(Json& json, const FourLetterView& facts, const EdgeOption
   json.set("current_config", std::move(all));
 }
 
-void write_zabstate(Json& json, const FourLetterView& facts, const EdgeOptions& options) {
+void write_zabstate(Json& json, const EdgeFacts& facts, const EdgeOptions& options) {
   const ZooConfig members = listed_members(facts);
   const ServerLine* line = members.find_server(options.self);
   const std::int64_t zxid = facts.zxid.value();
@@ -341,8 +342,7 @@ std::string_view why_no_admin_command(std::string_view name) {
   return "";
 }
 
-Json admin_answer(const AdminCommand& command, const FourLetterView& facts,
-                  const EdgeOptions& options) {
+Json admin_answer(const AdminCommand& command, const EdgeFacts& facts, const EdgeOptions& options) {
   Json json = Json::object();
   command.write(json, facts, options);
   return json.set("command", command.name).set("error", nullptr);

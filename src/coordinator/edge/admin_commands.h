@@ -21,7 +21,7 @@ struct AdminCommand {
   FactsWanted wanted;
   Resets resets = Resets::nothing;
   // Its own fields.
-  void (*write)(json::Value& answer, const FourLetterView& facts, const EdgeOptions& options);
+  void (*write)(json::Value& answer, const EdgeFacts& facts, const EdgeOptions& options);
 };
 
 const std::vector<AdminCommand>& admin_commands();
@@ -31,7 +31,7 @@ const AdminCommand* find_admin_command(std::string_view name);
 std::string_view why_no_admin_command(std::string_view name);
 
 // The whole answer: {..., "command": name, "error": null}.
-json::Value admin_answer(const AdminCommand& command, const FourLetterView& facts,
+json::Value admin_answer(const AdminCommand& command, const EdgeFacts& facts,
                          const EdgeOptions& options);
 
 }  // namespace synod::coordinator

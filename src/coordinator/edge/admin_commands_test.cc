@@ -48,7 +48,7 @@ class AdminCommands : public testing::Test {
   std::string text(const char* name) { return json::to_string(ask(name)); }
 
   EdgeOptions options_;
-  FourLetterView facts_;
+  EdgeFacts facts_;
 };
 
 // Whatever the turns: all sessions with all their paths, once.

@@ -1,5 +1,4 @@
-// One client's connection as monitors are told of it: the lines of stat and cons, and the admin
-// server's objects.
+// One client's connection as monitors are told of it.
 //
 // Source  Apache ZooKeeper 3.9.5, ServerCnxn and NIOServerCnxn.
 // Purity  Values.
@@ -41,12 +40,5 @@ struct ClientFacts {
   std::uint32_t latency_min() const { return std::min(latency.min, latency.max); }
   std::uint64_t latency_average() const { return sent == 0 ? 0 : latency.sum / sent; }
 };
-
-// " /127.0.0.1:4711[1](queued=0,recved=1,sent=1)"
-std::string stat_line(const ClientFacts& client);
-// The same with what is known of the session.
-std::string cons_line(const ClientFacts& client);
-// "GETD", "NA".
-const char* operation_tag(std::int32_t op);
 
 }  // namespace synod::coordinator

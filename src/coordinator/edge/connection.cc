@@ -29,77 +29,77 @@ std::size_t size_of_frame(ByteView bytes) {
 
 }  // namespace
 
-EdgeConnection::EdgeConnection(Edge& edge, Id id, std::unique_ptr<ports::Stream> stream)
-    : edge_(edge),
+EdgeConnection::EdgeConnection(ZooKeeperDoor& door, Id id, std::unique_ptr<ports::Stream> stream)
+    : door_(door),
       id_(id),
       stream_(std::move(stream)),
-      taken_at_(edge.lane().now()),
+      taken_at_(door.edge().lane().now()),
       established_(taken_at_),
       heard_(established_) {
-  identities_ = first_identities(stream_->peer(), edge.options().auth);
+  identities_ = first_identities(stream_->peer(), edge().options().auth);
 }
 
-void EdgeConnection::start() { stream_->attach(edge_.lane(), *this); }
+void EdgeConnection::start() { stream_->attach(edge().lane(), *this); }
 
 void EdgeConnection::on_bytes(ByteView bytes) {
   if (phase_ == Phase::closing) {
     return;
   }
-  heard_ = edge_.lane().now();
-  edge_.stats().received_bytes += bytes.size();
+  heard_ = edge().lane().now();
+  edge().stats().received_bytes += bytes.size();
   begin_work();
   work_->frames.feed(bytes);
-  edge_.make_ready(id_);
-  edge_.wake();
+  edge().make_ready(id_);
+  edge().wake();
 }
 
 void EdgeConnection::on_eof() { close("the client has gone"); }
 
 void EdgeConnection::on_drained() {
   if (paused_) {
-    edge_.make_ready(id_);
-    edge_.wake();
+    edge().make_ready(id_);
+    edge().wake();
   }
 }
 
 void EdgeConnection::on_closed(const Error&) {
   phase_ = Phase::closing;
   leave_shares();
-  edge_.remove(id_);
+  edge().remove(id_);
 }
 
 void EdgeConnection::close(const char* why) {
   if (phase_ == Phase::closing) {
     return;
   }
-  edge_.lane().log().debug("edge", "closing {} session=0x{:x}: {}", ports::to_string(address()),
-                           static_cast<std::uint64_t>(session_.value()), why);
+  edge().lane().log().debug("edge", "closing {} session=0x{:x}: {}", ports::to_string(address()),
+                            static_cast<std::uint64_t>(session_.value()), why);
   if (!out_.empty()) {
     write_out();
   }
   phase_ = Phase::closing;
-  edge_.watches().drop(id_);
-  edge_.unbind(session_, id_);
+  edge().watches().drop(id_);
+  edge().unbind(session_, id_);
   leave_shares();
   stream_->close();
 }
 
 void EdgeConnection::leave_shares() {
   if (work_ != nullptr) {
-    edge_.shares().leave(work_->share);
-    work_->writes.leave(edge_.write_turns());
+    edge().shares().leave(work_->share);
+    work_->writes.leave(edge().write_turns());
   }
 }
 
 void EdgeConnection::begin_work() {
   if (work_ == nullptr) {
-    work_ = edge_.lend_work();
+    work_ = door_.lend_work();
   }
 }
 
 void EdgeConnection::end_work() {
   if (work_ != nullptr && phase_ == Phase::open && work_->is_done()) {
-    edge_.take_back(std::move(work_));
+    door_.take_back(std::move(work_));
   }
 }
 
@@ -111,14 +111,14 @@ void EdgeConnection::put(ByteView frame) {
 void EdgeConnection::mark_dirty() {
   if (!std::exchange(dirty_, true)) {
     out_.reserve(out_begun_bytes);
-    edge_.mark_dirty(id_);
+    edge().mark_dirty(id_);
   }
 }
 
 void EdgeConnection::put_event(ByteView frame) {
   out_.append(frame);
   if (!dirty_ && !std::exchange(told_, true)) {
-    edge_.mark_told(id_);
+    edge().mark_told(id_);
   }
 }
 
@@ -126,9 +126,9 @@ void EdgeConnection::touch() {
   if (reads_only()) {
     return;
   }
-  if (touched_ != edge_.touch_number()) {
-    touched_ = edge_.touch_number();
-    edge_.touch(session_);
+  if (touched_ != edge().touch_number()) {
+    touched_ = edge().touch_number();
+    edge().touch(session_);
   }
 }
 
@@ -141,7 +141,7 @@ void EdgeConnection::flush_events() {
 
 // All at once; by TLS frame by frame (ports::Stream::by_tls).
 void EdgeConnection::write_out() {
-  edge_.stats().sent_bytes += out_.size();
+  edge().stats().sent_bytes += out_.size();
   if (stream_->by_tls() && phase_ == Phase::open) {
     for (ByteView rest = out_; !rest.empty();) {
       const std::size_t size = std::min(size_of_frame(rest), rest.size());
@@ -167,12 +167,12 @@ void EdgeConnection::flush() {
 }
 
 bool EdgeConnection::must_wait() const {
-  const EdgeOptions& options = edge_.options();
+  const EdgeOptions& options = edge().options();
   return phase_ == Phase::opening || work_->logs_in ||
          work_->pending.size() >= options.requests_outstanding_max ||
          work_->share.held_bytes >= options.connection_buffer_bytes_max ||
          unread_bytes() >= options.connection_buffer_bytes_max ||
-         edge_.shares().must_wait(work_->share);
+         edge().shares().must_wait(work_->share);
 }
 
 void EdgeConnection::run() {
@@ -204,7 +204,7 @@ void EdgeConnection::run_requests() {
     if (!frame.has_value()) {
       if (work_->frames.bad()) {
         close("a frame has an impossible length");
-      } else if (edge_.draining()) {
+      } else if (edge().draining()) {
         leave();
       } else if (paused_) {
         paused_ = false;
@@ -234,7 +234,7 @@ void EdgeConnection::leave() {
 
 void EdgeConnection::take_frame(ByteView frame) {
   ++received_;
-  ++edge_.stats().received;
+  ++edge().stats().received;
   if (phase_ == Phase::fresh) {
     connect(frame);
     return;
@@ -250,7 +250,7 @@ void EdgeConnection::take_frame(ByteView frame) {
     last_xid_ = header->xid;
   }
   last_op_ = header->type;
-  edge_.stats().operations.add(header->type);
+  edge().stats().operations.add(header->type);
   take_request(header.value(), body);
 }
 
@@ -269,7 +269,7 @@ void EdgeConnection::push_ready(const zkwire::RequestHeader& header, std::int64_
 void EdgeConnection::push(Pending pending, std::size_t held_bytes) {
   pending.held_bytes = held_bytes;
   if (phase_ != Phase::closing) {
-    edge_.shares().hold(work_->share, held_bytes);
+    edge().shares().hold(work_->share, held_bytes);
   }
   work_->pending.push_back(std::move(pending));
 }
@@ -286,7 +286,7 @@ EdgeConnection::Pending EdgeConnection::pop() {
   work_->pending.pop_front();
   work_->ready_ahead -= work_->ready_ahead > 0 ? 1 : 0;
   if (phase_ != Phase::closing) {
-    edge_.shares().let_go(work_->share, done.held_bytes);
+    edge().shares().let_go(work_->share, done.held_bytes);
   }
   return done;
 }
@@ -300,7 +300,7 @@ void EdgeConnection::advance() {
     }
     const bool makes_reply =
         head.kind == Pending::Kind::early || head.kind == Pending::Kind::deferred;
-    if (makes_reply && unread_bytes() >= edge_.options().connection_buffer_bytes_max) {
+    if (makes_reply && unread_bytes() >= edge().options().connection_buffer_bytes_max) {
       break;  // on_drained goes on: replies are not made faster than they are taken
     }
     if (head.kind == Pending::Kind::early) {
@@ -321,9 +321,9 @@ void EdgeConnection::advance() {
     }
     sent_reply(done.since);
     if (done.kind == Pending::Kind::deferred) {
-      edge_.stats().read.add(edge_.turn() - done.since);
-      if (edge_.is_slow(done.since)) {
-        edge_.say_slow(done.since, slow_read_text(session_, done.header, done.payload));
+      edge().stats().read.add(edge().turn() - done.since);
+      if (edge().is_slow(done.since)) {
+        edge().say_slow(done.since, slow_read_text(session_, done.header, done.payload));
       }
     }
     if (done.close_after) {
@@ -336,7 +336,7 @@ void EdgeConnection::advance() {
 // At the head, where everything before it is answered; then it is ready.
 void EdgeConnection::run_early() {
   bool overtaken = false;
-  edge_.with_state([&](const znode::State& state) {
+  edge().with_state([&](const znode::State& state) {
     // The inbox may have answered it.
     if (phase_ != Phase::open || work_->pending.front().kind != Pending::Kind::early) {
       return;
@@ -347,8 +347,8 @@ void EdgeConnection::run_early() {
     }
     if (!overtaken) {
       Pending& read = work_->pending.front();
-      settle_early(read,
-                   answer_early(state, read.header, read.payload, {identities_, edge_.switches()}));
+      settle_early(
+          read, answer_early(state, read.header, read.payload, {identities_, edge().switches()}));
     }
   });
   if (overtaken) {
@@ -357,9 +357,9 @@ void EdgeConnection::run_early() {
 }
 
 void EdgeConnection::settle_early(Pending& read, Bytes answer) {
-  edge_.stats().read.add(edge_.turn() - read.since);
-  if (edge_.is_slow(read.since)) {
-    edge_.say_slow(read.since, slow_read_text(session_, read.header, read.payload));
+  edge().stats().read.add(edge().turn() - read.since);
+  if (edge().is_slow(read.since)) {
+    edge().say_slow(read.since, slow_read_text(session_, read.header, read.payload));
   }
   work_->last_early_answered = read.number;
   read.kind = Pending::Kind::ready;
@@ -384,13 +384,13 @@ void EdgeConnection::answered(ReadsAnswered& item) {
     }
     ++number;
   }
-  edge_.make_ready(id_);
+  edge().make_ready(id_);
 }
 
 // With the state as it is now, at the head: earlier replies cannot show more.
 void EdgeConnection::answer_sync(const Pending& done) {
   std::int64_t zxid = 0;
-  edge_.with_state([&](const znode::State& state) { zxid = state.last_zxid().value(); });
+  edge().with_state([&](const znode::State& state) { zxid = state.last_zxid().value(); });
   if (phase_ == Phase::open) {
     last_zxid_ = zxid;
     zkwire::append_reply(out_, {done.header.xid, zxid, 0}, zkwire::PathReply{done.payload});
@@ -399,9 +399,9 @@ void EdgeConnection::answer_sync(const Pending& done) {
 }
 
 void EdgeConnection::sent_reply(Instant since) {
-  EdgeStats& stats = edge_.stats();
+  EdgeStats& stats = edge().stats();
   const auto us =
-      static_cast<std::uint64_t>(std::max<std::int64_t>(0, (edge_.turn() - since).micros()));
+      static_cast<std::uint64_t>(std::max<std::int64_t>(0, (edge().turn() - since).micros()));
   stats.latency_min_us = stats.latency_count == 0 ? us : std::min(stats.latency_min_us, us);
   stats.latency_max_us = std::max(stats.latency_max_us, us);
   stats.latency_sum_us += us;
@@ -424,12 +424,12 @@ void EdgeConnection::synced(const Synced& item) {
   }
   if (!item.ok) {
     // The number is kept: whichever answer comes first counts.
-    edge_.lane().after(Duration::millis(50),
-                       edge_.scope().wrap([this, &edge = edge_, id = id_, ticket = item.ticket] {
-                         if (edge.has(id)) {
-                           send_sync(ticket);
-                         }
-                       }));
+    edge().lane().after(Duration::millis(50),
+                        edge().scope().wrap([this, &edge = edge(), id = id_, ticket = item.ticket] {
+                          if (edge.has(id)) {
+                            send_sync(ticket);
+                          }
+                        }));
     return;
   }
   for (Pending& pending : work_->pending) {
@@ -437,8 +437,8 @@ void EdgeConnection::synced(const Synced& item) {
       pending.kind = pending.kind == Kind::sync ? Kind::synced : Kind::deferred;
     }
   }
-  edge_.forget_ticket(item.ticket);
-  edge_.make_ready(id_);
+  edge().forget_ticket(item.ticket);
+  edge().make_ready(id_);
 }
 
 void EdgeConnection::changed(const znode::SessionEffect& effect) {
@@ -455,10 +455,10 @@ void EdgeConnection::changed(const znode::SessionEffect& effect) {
 
 void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) {
   if (phase_ != Phase::open ||
-      !znode::permits(*trigger.acl, zkwire::perm::read, identities_, edge_.switches())) {
+      !znode::permits(*trigger.acl, zkwire::perm::read, identities_, edge().switches())) {
     return;
   }
-  if (edge_.options().planted == PlantedBug::watch_after_reply) {
+  if (edge().options().planted == PlantedBug::watch_after_reply) {
     begin_work();
     work_->late.append(frame);
     mark_dirty();
@@ -466,8 +466,8 @@ void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) 
     put_event(frame);
   }
   ++sent_;
-  ++edge_.stats().sent;
-  if (stream_->buffered() + out_.size() > edge_.options().events_unread_bytes_max) {
+  ++edge().stats().sent;
+  if (stream_->buffered() + out_.size() > edge().options().events_unread_bytes_max) {
     cut("the client does not read its events");
   }
 }
@@ -477,7 +477,7 @@ void EdgeConnection::sweep(Instant now, bool serving_lost) {
     return;
   }
   if (phase_ != Phase::open) {
-    if (now - established_ > edge_.options().handshake_timeout || serving_lost) {
+    if (now - established_ > edge().options().handshake_timeout || serving_lost) {
       close("no session was established in time");
     } else {
       sweep_opening(now);
@@ -511,10 +511,10 @@ bool EdgeConnection::takes_output(Instant now) {
 }
 
 void EdgeConnection::cut(const char* why) {
-  edge_.lane().log().warning("edge", "cuts {} session=0x{:x}: {}, {} bytes wait for it",
-                             ports::to_string(address()),
-                             static_cast<std::uint64_t>(session_.value()), why, unread_bytes());
-  ++edge_.stats().clients_cut;
+  edge().lane().log().warning("edge", "cuts {} session=0x{:x}: {}, {} bytes wait for it",
+                              ports::to_string(address()),
+                              static_cast<std::uint64_t>(session_.value()), why, unread_bytes());
+  ++edge().stats().clients_cut;
   close(why);
 }
 

@@ -1,4 +1,4 @@
-// One client's connection, as its Edge sees it. Private to the edge.
+// The connection of one client that speaks ZooKeeper's protocol. Private to its door.
 //
 // Phases  fresh (nothing yet: a four-letter word or a ConnectRequest comes), opening (the session's
 //         creation or attach is in the log's hands), open, closing.
@@ -16,17 +16,18 @@
 #include <optional>
 #include <string>
 
-#include "coordinator/edge/client_facts.h"
+#include "coordinator/edge/client.h"
+#include "coordinator/edge/door.h"
 #include "coordinator/edge/edge.h"
 #include "coordinator/edge/work.h"
 
 namespace synod::coordinator {
 
-class EdgeConnection final : public ports::StreamHandler {
+class EdgeConnection final : public Client {
  public:
   using Id = Edge::ConnectionId;
 
-  EdgeConnection(Edge& edge, Id id, std::unique_ptr<ports::Stream> stream);
+  EdgeConnection(ZooKeeperDoor& door, Id id, std::unique_ptr<ports::Stream> stream);
 
   // --- ports::StreamHandler
   void on_bytes(ByteView bytes) override;
@@ -34,50 +35,39 @@ class EdgeConnection final : public ports::StreamHandler {
   void on_drained() override;
   void on_closed(const Error& reason) override;
 
-  // --- from the Edge
-  void start();
-  void run();
-  // The next part of what run_later() was asked for.
-  void go_on();
-  // Hands gathered output to the stream.
-  void flush();
-  void flush_events();  // unless flush() is still to come
-  void opened(const znode::Outcome& outcome);
-  // The log's word about one of its writes.
-  void decided(const Applied& item);
-  void answered(ReadsAnswered& item);
-  void synced(const Synced& item);
-  void changed(const znode::SessionEffect& effect);
-  // An event that the connection's identities may see; `frame` is shared by all receivers.
-  void deliver(const znode::Trigger& trigger, const Bytes& frame);
-  // Everything unanswered is to be submitted again.
-  void path_renewed();
-  void submit_more();
-  // Its turn to submit has come.
-  void take_turn();
-  void sweep(Instant now, bool serving_lost);
-  // Sends what is gathered, then closes.
-  void close(const char* why);
-  // The same of a client that others suffer from: into the log.
-  void cut(const char* why);
+  // --- Client
+  void start() override;
+  void run() override;
+  void go_on() override;
+  void flush() override;
+  void flush_events() override;
+  void submit_more() override;
+  void take_turn() override;
+  void sweep(Instant now, bool serving_lost) override;
+  void opened(const znode::Outcome& outcome) override;
+  void decided(const Applied& item) override;
+  void answered(ReadsAnswered& item) override;
+  void synced(const Synced& item) override;
+  void changed(const znode::SessionEffect& effect) override;
+  void deliver(const znode::Trigger& trigger, const Bytes& frame) override;
+  void path_renewed() override;
+  void close(const char* why) override;
+  void cut(const char* why) override;
 
-  bool closing() const { return phase_ == Phase::closing; }
-  bool is_open() const { return phase_ == Phase::open; }
-  // Served without a quorum: the log has not heard of it, so it has no generation.
-  bool reads_only() const { return is_open() && generation_ == Generation(); }
-  bool has_unanswered_writes() const { return work_ != nullptr && !work_->writes.empty(); }
-  SessionId session() const { return session_; }
-  Generation generation() const { return generation_; }
-  const ports::Address& address() const { return stream_->peer().address; }
-  // 0: its session is not being opened.
-  std::uint64_t nonce() const { return work_ == nullptr ? 0 : work_->opening.nonce; }
-  ClientFacts facts(Instant now, WallTime wall) const;
-  void reset_facts();  // counts and latencies
-  std::size_t outstanding() const { return work_ == nullptr ? 0 : work_->pending.size(); }
-  // Not taken by the client.
-  std::size_t unread_bytes() const { return stream_->buffered() + out_.size(); }
-  bool paused() const { return paused_; }
-  bool at_work() const { return work_ != nullptr; }
+  bool closing() const override { return phase_ == Phase::closing; }
+  bool is_open() const override { return phase_ == Phase::open; }
+  bool reads_only() const override { return is_open() && generation_ == Generation(); }
+  bool paused() const override { return paused_; }
+  bool at_work() const override { return work_ != nullptr; }
+  bool has_unanswered_writes() const override { return work_ != nullptr && !work_->writes.empty(); }
+  SessionId session() const override { return session_; }
+  Generation generation() const override { return generation_; }
+  const ports::Address& address() const override { return stream_->peer().address; }
+  std::uint64_t nonce() const override { return work_ == nullptr ? 0 : work_->opening.nonce; }
+  std::size_t outstanding() const override { return work_ == nullptr ? 0 : work_->pending.size(); }
+  std::size_t unread_bytes() const override { return stream_->buffered() + out_.size(); }
+  ClientFacts facts(Instant now, WallTime wall) const override;
+  void reset_facts() override;
 
  private:
   enum class Phase : std::uint8_t { fresh, opening, open, closing };
@@ -85,6 +75,7 @@ class EdgeConnection final : public ports::StreamHandler {
   using Pending = EdgeWork::Pending;
   using Restore = EdgeWork::Restore;
 
+  Edge& edge() const { return door_.edge(); }
   void begin_work();
   void end_work();  // if all is done
   void leave_shares();
@@ -147,7 +138,7 @@ class EdgeConnection final : public ports::StreamHandler {
   bool takes_output(Instant now);
   void sweep_writes(Instant now);
 
-  Edge& edge_;
+  ZooKeeperDoor& door_;
   const Id id_;
   std::unique_ptr<ports::Stream> stream_;
   std::unique_ptr<EdgeWork> work_;  // nullptr: nothing is under way

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "coordinator/edge/door.h"
 #include "coordinator/edge/edge.h"
 #include "coordinator/edge/world_test.h"
 #include "zkwire/frame.h"
@@ -20,15 +21,16 @@ class CrowdedEdge {
     edge_ = std::make_unique<Edge>(
         lane_, shared_,
         ports::Sender<EdgeMessage>(lane_, [this](EdgeMessage m) { hear(std::move(m)); }), options);
+    door_ = std::make_unique<ZooKeeperDoor>(*edge_);
   }
   ~CrowdedEdge() {
     edge_.reset();
     lane_.drain();
   }
 
-  Client& connect() {
-    Client& client = clients_.emplace_back();
-    edge_->accept(std::make_unique<FakeStream>(client, ports::Peer{{"10.0.0.1", 4711}, ""}));
+  FakeClient& connect() {
+    FakeClient& client = clients_.emplace_back();
+    door_->accept(std::make_unique<FakeStream>(client, ports::Peer{{"10.0.0.1", 4711}, ""}));
     zkwire::ConnectRequest request;
     request.timeout_ms = 10'000;
     request.password = Bytes(16, '\0');
@@ -37,7 +39,7 @@ class CrowdedEdge {
     EXPECT_EQ(frames(client), 1U);
     return client;
   }
-  void ask(Client& client, zkwire::OpCode op, const zkwire::Request& request) {
+  void ask(FakeClient& client, zkwire::OpCode op, const zkwire::Request& request) {
     give(client, zkwire::encode_request({++client.xid, static_cast<std::int32_t>(op)}, request));
   }
   void settle() {
@@ -66,7 +68,7 @@ class CrowdedEdge {
   const std::deque<Submit>& submitted() const { return submitted_; }
 
   // Frames that came since they were last counted.
-  static std::size_t frames(Client& client) {
+  static std::size_t frames(FakeClient& client) {
     zkwire::FrameReader reader(1 << 20);
     reader.feed(std::exchange(client.unread, {}));
     std::size_t count = 0;
@@ -77,7 +79,7 @@ class CrowdedEdge {
   }
 
  private:
-  static void give(Client& client, const Bytes& body) {
+  static void give(FakeClient& client, const Bytes& body) {
     client.handler->on_bytes(zkwire::frame(body));
   }
   // Sessions are made even while writes are held.
@@ -106,10 +108,11 @@ class CrowdedEdge {
   OpenGate gate_;
   ManualLane lane_;
   Shared shared_;
-  std::deque<Client> clients_;
+  std::deque<FakeClient> clients_;
   std::deque<Submit> submitted_;
   bool applies_ = true;
   std::unique_ptr<Edge> edge_;
+  std::unique_ptr<ZooKeeperDoor> door_;
 };
 
 }  // namespace synod::coordinator

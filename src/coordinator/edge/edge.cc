@@ -3,9 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "coordinator/edge/connection.h"
-#include "coordinator/edge/four_letter.h"
 #include "ports/entropy.h"
+#include "zkwire/frame.h"
 
 namespace synod::coordinator {
 namespace {
@@ -21,9 +20,6 @@ constexpr Duration drain_max = Duration::seconds(1);
 
 // Connections that are told of an event in one turn: a quarter of a millisecond's work.
 constexpr std::size_t told_in_a_turn = 64;
-
-// What idle connections have given back and others will need soon.
-constexpr std::size_t spare_work_max = 64;
 
 // Lines a second about slow requests; all are counted.
 constexpr std::uint64_t slow_said_max = 10;
@@ -54,7 +50,7 @@ Edge::Edge(ports::Lane& lane, Shared& shared, ports::Sender<EdgeMessage> engine,
 
 Edge::~Edge() = default;
 
-void Edge::accept(std::unique_ptr<ports::Stream> stream) {
+void Edge::accept(std::unique_ptr<ports::Stream> stream, const MakeClient& make) {
   if (draining_) {
     return;  // the stream closes
   }
@@ -72,14 +68,13 @@ void Edge::accept(std::unique_ptr<ports::Stream> stream) {
   }
   ++stats_.connections_accepted;
   ++per_address_[host];
-  EdgeConnection& connection = connections_.add([&](ConnectionId id) {
-    return std::make_unique<EdgeConnection>(*this, id, std::move(stream));
-  });
+  Client& connection =
+      connections_.add([&](ConnectionId id) { return make(id, std::move(stream)); });
   connection.start();
 }
 
 void Edge::remove(ConnectionId id) {
-  EdgeConnection* connection = find(id);
+  Client* connection = find(id);
   if (connection == nullptr) {
     return;
   }
@@ -112,7 +107,7 @@ void Edge::drain(std::function<void()> drained) {
     end_drain();
     return;
   }
-  connections_.each([&](ConnectionId id, EdgeConnection&) { make_ready(id); });
+  connections_.each([&](ConnectionId id, Client&) { make_ready(id); });
   lane_.after(drain_max, scope_.wrap([this] {
     if (drained_) {
       lane_.log().warning("edge", "{} connections are cut: not answered within {} ms",
@@ -129,13 +124,13 @@ void Edge::end_drain() {
   }
 }
 
-EdgeConnection* Edge::find_session(SessionId session) {
+Client* Edge::find_session(SessionId session) {
   const auto found = sessions_.find(session);
   return found == sessions_.end() ? nullptr : find(found->second);
 }
 
 void Edge::bind(SessionId session, ConnectionId connection) {
-  EdgeConnection* other = find_session(session);
+  Client* other = find_session(session);
   sessions_[session] = connection;
   if (other != nullptr) {
     other->close("the session was attached again");
@@ -237,7 +232,7 @@ void Edge::pump() {
       std::vector<ConnectionId> ready;
       ready.swap(ready_);
       for (const ConnectionId id : ready) {
-        if (EdgeConnection* connection = find(id)) {
+        if (Client* connection = find(id)) {
           connection->run();
         }
       }
@@ -247,7 +242,7 @@ void Edge::pump() {
   } while (!ready_.empty());
   const std::vector<ConnectionId> dirty = std::exchange(dirty_, {});
   for (const ConnectionId id : dirty) {
-    if (EdgeConnection* connection = find(id)) {
+    if (Client* connection = find(id)) {
       connection->flush();
     }
   }
@@ -258,29 +253,13 @@ void Edge::pump() {
 std::size_t Edge::at_work() const {
   std::size_t count = 0;
   connections_.each(
-      [&](ConnectionId, EdgeConnection& connection) { count += connection.at_work() ? 1 : 0; });
+      [&](ConnectionId, Client& connection) { count += connection.at_work() ? 1 : 0; });
   return count;
-}
-
-std::unique_ptr<EdgeWork> Edge::lend_work() {
-  if (spare_work_.empty()) {
-    return std::make_unique<EdgeWork>(options_.frame_size_bytes_max);
-  }
-  std::unique_ptr<EdgeWork> work = std::move(spare_work_.back());
-  spare_work_.pop_back();
-  return work;
-}
-
-void Edge::take_back(std::unique_ptr<EdgeWork> work) {
-  if (spare_work_.size() < spare_work_max) {
-    work->renew();
-    spare_work_.push_back(std::move(work));
-  }
 }
 
 void Edge::run_later(ConnectionId id) {
   lane_.after(Duration(), scope_.wrap([this, id] {
-    if (EdgeConnection* connection = find(id)) {
+    if (Client* connection = find(id)) {
       connection->go_on();
     }
     pump();
@@ -292,7 +271,7 @@ void Edge::flush_told() {
   for (std::size_t i = 0; i < told_in_a_turn && !told_.empty(); ++i) {
     const ConnectionId id = told_.front();
     told_.pop_front();
-    if (EdgeConnection* connection = find(id)) {
+    if (Client* connection = find(id)) {
       connection->flush_events();
     }
   }
@@ -328,19 +307,19 @@ void Edge::process(const Applied& item) {
   if (item.sequence == Sequence()) {
     const auto opening = openings_.find(item.nonce);
     if (opening != openings_.end()) {
-      if (EdgeConnection* connection = find(opening->second)) {
+      if (Client* connection = find(opening->second)) {
         connection->opened(item.outcome);
       }
     }
     return;
   }
-  if (EdgeConnection* connection = find_session(item.session)) {
+  if (Client* connection = find_session(item.session)) {
     connection->decided(item);
   }
 }
 
 void Edge::process(ReadsAnswered& item) {
-  if (EdgeConnection* connection = find_session(item.session)) {
+  if (Client* connection = find_session(item.session)) {
     connection->answered(item);
   }
 }
@@ -357,7 +336,7 @@ void Edge::process(const Fired& item) {
       item.zxid.value(),
       {item.trigger.type, zkwire::KeeperState::sync_connected, item.trigger.path}));
   for (const znode::Watcher watcher : receivers) {
-    if (EdgeConnection* connection = find(watcher)) {
+    if (Client* connection = find(watcher)) {
       connection->deliver(item.trigger, frame);
       if (options_.planted == PlantedBug::watch_fires_twice) {
         connection->deliver(item.trigger, frame);
@@ -367,19 +346,19 @@ void Edge::process(const Fired& item) {
 }
 
 void Edge::process(const SessionChanged& item) {
-  if (EdgeConnection* connection = find_session(item.effect.session)) {
+  if (Client* connection = find_session(item.effect.session)) {
     connection->changed(item.effect);
   }
 }
 
 void Edge::process(const PathRenewed&) {
-  connections_.each([&](ConnectionId, EdgeConnection& connection) { connection.path_renewed(); });
+  connections_.each([&](ConnectionId, Client& connection) { connection.path_renewed(); });
 }
 
 void Edge::process(const Synced& item) {
   const auto found = tickets_.find(item.ticket);
   if (found != tickets_.end()) {
-    if (EdgeConnection* connection = find(found->second)) {
+    if (Client* connection = find(found->second)) {
       connection->synced(item);
     }
   }
@@ -389,10 +368,10 @@ void Edge::process(const StateReplaced&) {
   // Which changes lie between is unknown. Whoever watches or waits is closed: clients come back and
   // restore their watches relative to what they have seen, which is exact. The others stay if their
   // session is still theirs.
-  std::vector<EdgeConnection*> doomed;
+  std::vector<Client*> doomed;
   {
     const ports::ReadHold hold(shared_.gate, options_.index);
-    connections_.each([&](ConnectionId id, EdgeConnection& connection) {
+    connections_.each([&](ConnectionId id, Client& connection) {
       if (!connection.is_open()) {
         return;
       }
@@ -403,7 +382,7 @@ void Edge::process(const StateReplaced&) {
       }
     });
   }
-  for (EdgeConnection* connection : doomed) {
+  for (Client* connection : doomed) {
     connection->close("the state was replaced by a snapshot");
   }
 }
@@ -435,7 +414,7 @@ void Edge::tick() {
 }
 
 void Edge::resubmit() {
-  connections_.each([&](ConnectionId, EdgeConnection& connection) { connection.submit_more(); });
+  connections_.each([&](ConnectionId, Client& connection) { connection.submit_more(); });
 }
 
 void Edge::send_touches() {
@@ -467,7 +446,7 @@ void Edge::look_at_service(Instant now) {
 
 // Its clients come back as those of the ensemble.
 void Edge::end_read_only() {
-  connections_.each([](ConnectionId, EdgeConnection& connection) {
+  connections_.each([](ConnectionId, Client& connection) {
     if (connection.reads_only()) {
       connection.close("the quorum is back");
     }
@@ -475,7 +454,7 @@ void Edge::end_read_only() {
 }
 
 void Edge::sweep(Instant now) {
-  connections_.each([&](ConnectionId, EdgeConnection& connection) {
+  connections_.each([&](ConnectionId, Client& connection) {
     connection.sweep(now, serving_lost_ && !reads_only_);
   });
   sweep_output();
@@ -492,8 +471,8 @@ void Edge::say_slow(Instant since, const std::string& request) {
   }
 }
 
-FourLetterView Edge::facts(const FactsWanted& wanted) {
-  FourLetterView facts;
+EdgeFacts Edge::facts(const FactsWanted& wanted) {
+  EdgeFacts facts;
   facts.now = lane_.now();
   facts.started = started_;
   {
@@ -519,7 +498,7 @@ FourLetterView Edge::facts(const FactsWanted& wanted) {
   facts.data_watches = watches_.data_count();
   facts.watching = watches_.watchers();
   facts.paths_watched = watches_.paths_watched();
-  connections_.each([&](ConnectionId, EdgeConnection& connection) {
+  connections_.each([&](ConnectionId, Client& connection) {
     facts.outstanding += connection.outstanding();
     if (wanted.clients) {
       facts.clients.push_back(connection.facts(facts.now, lane_.wall()));
@@ -527,7 +506,7 @@ FourLetterView Edge::facts(const FactsWanted& wanted) {
   });
   if (wanted.watches) {
     watches_.each_data_watch([&](const std::string& path, znode::Watcher watcher) {
-      if (EdgeConnection* connection = find(watcher)) {
+      if (Client* connection = find(watcher)) {
         facts.watch_pairs.emplace_back(connection->session(), path);
       }
     });
@@ -537,7 +516,7 @@ FourLetterView Edge::facts(const FactsWanted& wanted) {
 
 std::size_t Edge::shed(unsigned percent) {
   std::size_t count = 0;
-  connections_.each([&](ConnectionId, EdgeConnection& connection) {
+  connections_.each([&](ConnectionId, Client& connection) {
     if (connection.is_open() && lane_.entropy().next() % 100 < percent) {
       connection.close("the admin server was asked to shed connections");
       ++count;
@@ -547,25 +526,7 @@ std::size_t Edge::shed(unsigned percent) {
 }
 
 void Edge::reset_connection_stats() {
-  connections_.each([](ConnectionId, EdgeConnection& connection) { connection.reset_facts(); });
-}
-
-std::optional<std::string> Edge::four_letter_word(std::string_view word) {
-  if (!is_four_letter_word(word)) {
-    return std::nullopt;
-  }
-  FactsWanted wanted;
-  if (four_letter_allowed(word, options_)) {
-    wanted.clients = word == "stat" || word == "cons";
-    wanted.watches = word == "wchc" || word == "wchp";
-    wanted.ephemerals = word == "dump";
-    if (word == "srst") {
-      reset_stats();
-    } else if (word == "crst") {
-      reset_connection_stats();
-    }
-  }
-  return answer_four_letter(word, facts(wanted), options_);
+  connections_.each([](ConnectionId, Client& connection) { connection.reset_facts(); });
 }
 
 }  // namespace synod::coordinator

@@ -1,11 +1,11 @@
 // One reader Lane's half of the coordination server: its client connections.
 //
-// Takes accepted Streams, decodes, authenticates, keeps each connection's requests in one FIFO,
-// answers reads from the shared state at once, submits writes to the Engine, fires watches, and
-// lets each reply leave only when it is at the head.
+// Owns the clients that doors make of accepted Streams (client.h), gives them turns to read the
+// shared state and to submit writes to the Engine, brings them the outcomes, and fires watches.
 //
 //   Edge edge(lane, shared, engine_sender, options);
-//   network.listen(lane, at, ..., [&](auto stream) { edge.accept(std::move(stream)); });
+//   ZooKeeperDoor door(edge);
+//   network.listen(lane, at, ..., [&](auto stream) { door.accept(std::move(stream)); });
 //   ports::Sender<Wake> waker(lane, [&](Wake) { edge.wake(); });   // given to the Engine
 //
 // Source      Apache ZooKeeper 3.9.5: ZooKeeperServer.processConnectRequest and processPacket,
@@ -28,17 +28,18 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/fifo.h"
 #include "base/handle_table.h"
+#include "coordinator/edge/client.h"
+#include "coordinator/edge/facts.h"
 #include "coordinator/edge/options.h"
 #include "coordinator/edge/shares.h"
 #include "coordinator/edge/write_turns.h"
-#include "coordinator/edge/zookeeper_metrics.h"
 #include "coordinator/messages/edge.h"
 #include "coordinator/messages/latency.h"
 #include "coordinator/messages/shared.h"
@@ -50,52 +51,19 @@
 
 namespace synod::coordinator {
 
-class EdgeConnection;
-struct EdgeWork;
-struct FourLetterView;
-
-// What costs more than a glance: asked for by who tells it.
-struct FactsWanted {
-  bool clients = false;
-  bool watches = false;
-  bool ephemerals = false;  // and the sessions' timeouts
-};
-
-// Since start; latencies in microseconds.
-struct EdgeStats {
-  std::uint64_t received = 0;  // frames
-  std::uint64_t sent = 0;
-  std::uint64_t latency_min_us = 0;
-  std::uint64_t latency_max_us = 0;
-  std::uint64_t latency_sum_us = 0;
-  std::uint64_t latency_count = 0;
-  std::uint64_t connections_accepted = 0;
-  std::uint64_t connections_refused = 0;
-  std::uint64_t connections_closed = 0;
-  std::uint64_t sessions_created = 0;
-  std::uint64_t received_bytes = 0;
-  std::uint64_t sent_bytes = 0;
-  OperationCounts operations;
-  std::uint64_t auth_failed = 0;
-  std::uint64_t writes_refused = 0;  // they would have made the state larger, which is at its limit
-  std::uint64_t clients_cut = 0;     // they did not read what they were sent
-  std::uint64_t slow_requests = 0;   // slower than EdgeOptions::slow_request
-  Histogram reply;                   // applied -> taken here
-  Histogram write;                   // a write read -> its reply written
-  Histogram read;                    // the same of a read
-};
-
 class Edge {
  public:
   using ConnectionId = znode::Watcher;
+  using MakeClient =
+      std::function<std::unique_ptr<Client>(ConnectionId, std::unique_ptr<ports::Stream>)>;
 
   Edge(ports::Lane& lane, Shared& shared, ports::Sender<EdgeMessage> engine, EdgeOptions options);
   ~Edge();
   Edge(const Edge&) = delete;
   Edge& operator=(const Edge&) = delete;
 
-  // A client's connection, not attached yet.
-  void accept(std::unique_ptr<ports::Stream> stream);
+  // A client's connection, not attached yet. Unless there are too many, its door makes a Client.
+  void accept(std::unique_ptr<ports::Stream> stream, const MakeClient& make);
   // The inbox has something.
   void wake();
   // This process is told to stop: nothing more is read or accepted, what was read is answered, and
@@ -111,7 +79,7 @@ class Edge {
   // For tests of the memory: connections that have something under way.
   std::size_t at_work() const;
 
-  // --- for connections (connection.h)
+  // --- for clients (client.h)
   ports::Lane& lane() { return lane_; }
   Shared& shared() { return shared_; }
   const EdgeOptions& options() const { return options_; }
@@ -165,9 +133,6 @@ class Edge {
   void make_ready(ConnectionId connection) { ready_.push_back(connection); }
   // Goes on with what it has begun, in another turn.
   void run_later(ConnectionId connection);
-  // For a connection that begins something, until all of it is done.
-  std::unique_ptr<EdgeWork> lend_work();
-  void take_back(std::unique_ptr<EdgeWork> work);
   // Has output to be handed to its stream. Once until its flush().
   void mark_dirty(ConnectionId connection) { dirty_.push_back(connection); }
   // Has events and no reply: others' replies go first, and of many such a few in each turn.
@@ -175,15 +140,13 @@ class Edge {
   // Its stream has ended. The connection is destroyed on the next turn.
   void remove(ConnectionId connection);
   // What the words and the admin server tell of.
-  FourLetterView facts(const FactsWanted& wanted);
+  EdgeFacts facts(const FactsWanted& wanted);
   // Closes about so many of a hundred connections: their clients go to other servers. How many.
   std::size_t shed(unsigned percent);
   // The counts that monitors see begin anew: the server's, or those of its connections.
   void reset_stats() { stats_ = EdgeStats{}; }
   void reset_connection_stats();
   ClusterView view();
-  // The answer to a four-letter word; nullopt if it is none that is known.
-  std::optional<std::string> four_letter_word(std::string_view word);
 
  private:
   void pump();
@@ -206,8 +169,8 @@ class Edge {
   void end_read_only();
   void sweep(Instant now);
   void end_drain();
-  EdgeConnection* find(ConnectionId id) const { return connections_.find(id); }
-  EdgeConnection* find_session(SessionId session);
+  Client* find(ConnectionId id) const { return connections_.find(id); }
+  Client* find_session(SessionId session);
 
   ports::Lane& lane_;
   Shared& shared_;
@@ -219,9 +182,8 @@ class Edge {
   EdgeStats stats_;
   Instant started_;
 
-  HandleTable<ConnectionId, EdgeConnection> connections_;
-  std::vector<std::unique_ptr<EdgeConnection>> ended_;  // destroyed on the next turn
-  std::vector<std::unique_ptr<EdgeWork>> spare_work_;
+  HandleTable<ConnectionId, Client> connections_;
+  std::vector<std::unique_ptr<Client>> ended_;  // destroyed on the next turn
   std::map<SessionId, ConnectionId> sessions_;  // established, here
   std::map<std::string, std::uint32_t> per_address_;
   std::map<std::uint64_t, ConnectionId> openings_;  // by nonce

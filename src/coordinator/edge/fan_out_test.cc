@@ -12,24 +12,24 @@ using zkwire::OpCode;
 TEST(EdgeFanOut, NobodyWaitsUntilAllHaveBeenTold) {
   constexpr std::size_t crowd = 300;
   CrowdedEdge edge;
-  Client& writer = edge.connect();
-  Client& reader = edge.connect();
+  FakeClient& writer = edge.connect();
+  FakeClient& reader = edge.connect();
   edge.ask(writer, OpCode::create,
            zkwire::CreateRequest{"/w", Bytes("0"), zkwire::open_acl(), 0, -1});
   edge.settle();
   EXPECT_EQ(CrowdedEdge::frames(writer), 1U);
-  std::vector<Client*> watching;
+  std::vector<FakeClient*> watching;
   for (std::size_t i = 0; i < crowd; ++i) {
     watching.push_back(&edge.connect());
     edge.ask(*watching.back(), OpCode::get_data, zkwire::PathWatchRequest{"/w", true});
   }
   edge.settle();
-  for (Client* client : watching) {
+  for (FakeClient* client : watching) {
     EXPECT_EQ(CrowdedEdge::frames(*client), 1U);
   }
   const auto told = [&] {
     std::size_t count = 0;
-    for (const Client* client : watching) {
+    for (const FakeClient* client : watching) {
       count += client->unread.empty() ? 0 : 1;
     }
     return count;
@@ -53,15 +53,15 @@ TEST(EdgeFanOut, NobodyWaitsUntilAllHaveBeenTold) {
 
   edge.settle();
   watching.pop_back();
-  for (Client* client : watching) {
+  for (FakeClient* client : watching) {
     EXPECT_EQ(CrowdedEdge::frames(*client), 1U);
   }
 }
 
 TEST(EdgeFanOut, NobodyWaitsUntilAllWatchesAreRestored) {
   CrowdedEdge edge;
-  Client& returned = edge.connect();
-  Client& reader = edge.connect();
+  FakeClient& returned = edge.connect();
+  FakeClient& reader = edge.connect();
   edge.ask(reader, OpCode::create,
            zkwire::CreateRequest{"/w", Bytes("0"), zkwire::open_acl(), 0, -1});
   edge.settle();

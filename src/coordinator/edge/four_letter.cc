@@ -7,34 +7,12 @@
 #include <set>
 
 #include "coordinator/config/zoo_config.h"
+#include "coordinator/edge/client_lines.h"
+#include "coordinator/edge/zookeeper_metrics.h"
 
 namespace synod::coordinator {
-namespace {}  // namespace
 
-bool list_more(const std::map<SessionId, znode::Session>& sessions,
-               std::vector<SessionFacts>* listed, std::size_t most) {
-  // Goes on within the last one that is listed, if it is still there.
-  auto it = listed->empty() ? sessions.begin() : sessions.lower_bound(listed->back().id);
-  for (std::size_t count = 0; it != sessions.end(); ++it) {
-    const auto& [id, session] = *it;
-    if (listed->empty() || listed->back().id != id) {
-      listed->push_back({id, session.timeout_ms, {}});
-      ++count;
-    }
-    std::set<std::string>& paths = listed->back().ephemerals;
-    auto path = paths.empty() ? session.ephemerals.begin()
-                              : session.ephemerals.upper_bound(*paths.rbegin());
-    for (; path != session.ephemerals.end() && count < most; ++path, ++count) {
-      paths.insert(paths.end(), *path);
-    }
-    if (count >= most) {
-      return true;
-    }
-  }
-  return false;
-}
-
-const char* mode_of(const FourLetterView& facts, const EdgeOptions& options) {
+const char* mode_of(const EdgeFacts& facts, const EdgeOptions& options) {
   if (facts.reads_only) {
     return "read-only";
   }
@@ -71,7 +49,7 @@ std::string average_ms(const EdgeStats& stats) {
 
 namespace {
 
-std::string server_lines(const FourLetterView& facts, const EdgeOptions& options) {
+std::string server_lines(const EdgeFacts& facts, const EdgeOptions& options) {
   const EdgeStats& s = facts.stats;
   std::string text = fmt::format(
       "Latency min/avg/max: {}/{}/{}\nReceived: {}\nSent: {}\nConnections: {}\nOutstanding: {}\n"
@@ -85,12 +63,12 @@ std::string server_lines(const FourLetterView& facts, const EdgeOptions& options
   return text;
 }
 
-std::string version_lines(const FourLetterView& facts, const EdgeOptions& options) {
+std::string version_lines(const EdgeFacts& facts, const EdgeOptions& options) {
   return "Zookeeper version: " + options.version + "\n" +
          (facts.reads_only ? "READ-ONLY mode; serving only read-only clients\n" : "");
 }
 
-std::string stat(const FourLetterView& facts, const EdgeOptions& options) {
+std::string stat(const EdgeFacts& facts, const EdgeOptions& options) {
   std::string text = version_lines(facts, options) + "Clients:\n";
   for (const ClientFacts& client : facts.clients) {
     text += stat_line(client) + "\n";
@@ -98,7 +76,7 @@ std::string stat(const FourLetterView& facts, const EdgeOptions& options) {
   return text + "\n" + server_lines(facts, options);
 }
 
-std::string cons(const FourLetterView& facts) {
+std::string cons(const EdgeFacts& facts) {
   std::string text;
   for (const ClientFacts& client : facts.clients) {
     text += cons_line(client) + "\n";
@@ -106,7 +84,7 @@ std::string cons(const FourLetterView& facts) {
   return text + "\n";
 }
 
-std::string conf(const FourLetterView& facts, const EdgeOptions& options) {
+std::string conf(const EdgeFacts& facts, const EdgeOptions& options) {
   std::string text;
   for (const auto& [key, value] : options.configuration) {
     text += key + "=" + value + "\n";
@@ -128,7 +106,7 @@ std::string dirs(const EdgeOptions& options) {
                      size(options.data_log_dir));
 }
 
-std::string dump(const FourLetterView& facts) {
+std::string dump(const EdgeFacts& facts) {
   std::string text =
       fmt::format("SessionTracker dump:\nGlobal Sessions({}):\n", facts.sessions.size());
   std::string ephemerals;
@@ -153,7 +131,7 @@ std::string envi(const EdgeOptions& options) {
          "\njava.version=none (synod is no Java program)\n";
 }
 
-std::string mntr(const FourLetterView& facts, const EdgeOptions& options) {
+std::string mntr(const EdgeFacts& facts, const EdgeOptions& options) {
   std::string text;
   for (const auto& [key, value] : mntr_values(facts, options)) {
     text += key + "\t" + value + "\n";
@@ -165,7 +143,7 @@ std::string sid(SessionId session) {
   return fmt::format("0x{:x}", static_cast<std::uint64_t>(session.value()));
 }
 
-std::string watches_by_session(const FourLetterView& facts) {
+std::string watches_by_session(const EdgeFacts& facts) {
   std::map<SessionId, std::set<std::string>> by_session;
   for (const auto& [session, path] : facts.watch_pairs) {
     by_session[session].insert(path);
@@ -180,7 +158,7 @@ std::string watches_by_session(const FourLetterView& facts) {
   return text + "\n";
 }
 
-std::string watches_by_path(const FourLetterView& facts) {
+std::string watches_by_path(const EdgeFacts& facts) {
   std::map<std::string, std::set<SessionId>> by_path;
   for (const auto& [session, path] : facts.watch_pairs) {
     by_path[path].insert(session);
@@ -197,7 +175,7 @@ std::string watches_by_path(const FourLetterView& facts) {
 
 }  // namespace
 
-std::vector<NamedHistogram> histograms_of(const FourLetterView& facts) {
+std::vector<NamedHistogram> histograms_of(const EdgeFacts& facts) {
   const StageLatencies& stages = facts.cluster.stages;
   return {{"stage_queue", &stages.queue},        {"stage_propose", &stages.propose},
           {"stage_flush", &stages.flush},        {"stage_quorum", &stages.quorum},
@@ -228,7 +206,7 @@ void add_lease(Values& values, const ClusterView& cluster) {
   }
 }
 
-void add_limits(Values& values, const FourLetterView& facts) {
+void add_limits(Values& values, const EdgeFacts& facts) {
   add_value(values, "synod_state_bytes", size_bytes(facts.counts));
   add_value(values, "synod_state_limit_bytes", facts.cluster.state_limit_bytes);
   add_value(values, "synod_state_full", facts.cluster.state_full ? 1 : 0);
@@ -238,7 +216,7 @@ void add_limits(Values& values, const FourLetterView& facts) {
   add_value(values, "synod_clients_cut", facts.stats.clients_cut);
 }
 
-void add_stages(Values& values, const FourLetterView& facts) {
+void add_stages(Values& values, const EdgeFacts& facts) {
   const auto ms = [](std::int64_t us) { return fmt::format("{}.{:03}", us / 1000, us % 1000); };
   for (const NamedHistogram& stage : histograms_of(facts)) {
     const std::string key = fmt::format("synod_{}_ms", stage.name);
@@ -251,7 +229,7 @@ void add_stages(Values& values, const FourLetterView& facts) {
 
 }  // namespace
 
-Values gauge_values(const FourLetterView& facts, const EdgeOptions& options) {
+Values gauge_values(const EdgeFacts& facts, const EdgeOptions& options) {
   Values values;
   const auto add = [&values](const char* key, const auto& value) { add_value(values, key, value); };
   const EdgeStats& s = facts.stats;
@@ -338,7 +316,7 @@ void add_summary_lines(Values& values, const NamedSummary& summary) {
 
 }  // namespace
 
-Values mntr_values(const FourLetterView& facts, const EdgeOptions& options) {
+Values mntr_values(const EdgeFacts& facts, const EdgeOptions& options) {
   Values values = gauge_values(facts, options);
   for (const NamedCounter& counter : counters_of(facts)) {
     values.emplace_back(fmt::format("zk_{}", counter.name), std::to_string(counter.value));
@@ -363,7 +341,7 @@ bool four_letter_allowed(std::string_view word, const EdgeOptions& options) {
   return told || words.count("*") != 0 || words.count(std::string(word)) != 0;
 }
 
-std::string answer_four_letter(std::string_view word, const FourLetterView& facts,
+std::string answer_four_letter(std::string_view word, const EdgeFacts& facts,
                                const EdgeOptions& options) {
   if (!four_letter_allowed(word, options)) {
     return std::string(word) + " is not executed because it is not in the whitelist.\n";

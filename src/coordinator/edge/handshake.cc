@@ -56,7 +56,7 @@ bool EdgeConnection::answer_four_letter_word() {
     close("HTTP/2 was spoken at a port for ZooKeeper's clients");
     return true;
   }
-  const std::optional<std::string> answer = edge_.four_letter_word(word);
+  const std::optional<std::string> answer = door_.four_letter_word(word);
   if (!answer.has_value()) {
     return false;
   }
@@ -75,7 +75,7 @@ void EdgeConnection::connect(ByteView frame) {
   bool behind = false;
   bool known = false;
   bool wrong_password = false;
-  edge_.with_state([&](const znode::State& state) {
+  edge().with_state([&](const znode::State& state) {
     behind = request->last_zxid_seen > state.last_zxid().value();
     const znode::Session* session = state.find_session(SessionId(request->session_id));
     known = session != nullptr;
@@ -90,14 +90,14 @@ void EdgeConnection::connect(ByteView frame) {
     return;
   }
   const bool attaches = request->session_id != 0;
-  if (edge_.reads_only() &&
+  if (edge().reads_only() &&
       (!request->read_only.value_or(false) || (attaches && (!known || wrong_password)))) {
     close("without a quorum this server answers those alone who ask for no more than reads");
     return;
   }
   phase_ = Phase::opening;
   open_session(request.value());
-  if (edge_.reads_only()) {
+  if (edge().reads_only()) {
     answer_opened();
     return;
   }
@@ -109,21 +109,21 @@ void EdgeConnection::connect(ByteView frame) {
 }
 
 void EdgeConnection::open_session(const zkwire::ConnectRequest& request) {
-  const EdgeOptions& options = edge_.options();
+  const EdgeOptions& options = edge().options();
   timeout_ms_ = std::clamp(request.timeout_ms, options.session_timeout_ms_min,
                            options.session_timeout_ms_max);
   EdgeWork::Opening& opening = work_->opening;
   opening.attaching = request.session_id != 0;
-  opening.nonce = edge_.open_nonce(id_);
+  opening.nonce = edge().open_nonce(id_);
   if (opening.attaching) {
     session_ = SessionId(request.session_id);
     opening.password = request.password;
     return;
   }
-  session_ = edge_.mint_session();
+  session_ = edge().mint_session();
   opening.password.clear();
   while (opening.password.size() < password_size) {
-    const std::uint64_t word = edge_.lane().entropy().next();
+    const std::uint64_t word = edge().lane().entropy().next();
     for (int shift = 0; shift < 64; shift += 8) {
       opening.password.push_back(static_cast<char>(word >> shift));
     }
@@ -138,15 +138,15 @@ void EdgeConnection::send_session_request() {
     command.request = znode::AttachSession{opening.password, timeout_ms_, opening.nonce};
   } else {
     command.request =
-        znode::CreateSession{edge_.minter(), timeout_ms_, opening.password, opening.nonce};
+        znode::CreateSession{edge().minter(), timeout_ms_, opening.password, opening.nonce};
   }
-  opening.sent_at = edge_.lane().now();
-  opening.request_sent = edge_.write_turns().submit({.session = session_,
-                                                     .generation = {},
-                                                     .sequence = {},
-                                                     .nonce = opening.nonce,
-                                                     .command = znode::encode_command(command),
-                                                     .reads = nullptr});
+  opening.sent_at = edge().lane().now();
+  opening.request_sent = edge().write_turns().submit({.session = session_,
+                                                      .generation = {},
+                                                      .sequence = {},
+                                                      .nonce = opening.nonce,
+                                                      .command = znode::encode_command(command),
+                                                      .reads = nullptr});
 }
 
 void EdgeConnection::sweep_opening(Instant now) {
@@ -160,7 +160,7 @@ void EdgeConnection::opened(const znode::Outcome& outcome) {
     return;
   }
   if (outcome.kind == znode::Outcome::Kind::stale) {
-    session_ = edge_.mint_session();
+    session_ = edge().mint_session();
     send_session_request();
     return;
   }
@@ -174,9 +174,9 @@ void EdgeConnection::opened(const znode::Outcome& outcome) {
 
 void EdgeConnection::answer_opened() {
   phase_ = Phase::open;
-  edge_.close_nonce(work_->opening.nonce);
-  edge_.bind(session_, id_);
-  edge_.stats().sessions_created += work_->opening.attaching ? 0 : 1;
+  edge().close_nonce(work_->opening.nonce);
+  edge().bind(session_, id_);
+  edge().stats().sessions_created += work_->opening.attaching ? 0 : 1;
   touch();
   zkwire::ConnectResponse response{0, timeout_ms_, session_.value(), work_->opening.password,
                                    std::nullopt};
@@ -185,8 +185,8 @@ void EdgeConnection::answer_opened() {
   }
   put(zkwire::frame(zkwire::encode(response)));
   ++sent_;
-  ++edge_.stats().sent;
-  edge_.make_ready(id_);
+  ++edge().stats().sent;
+  edge().make_ready(id_);
 }
 
 void EdgeConnection::refuse() {
@@ -194,7 +194,7 @@ void EdgeConnection::refuse() {
   if (work_->opening.mirrors_read_only) {
     response.read_only = false;
   }
-  edge_.close_nonce(work_->opening.nonce);
+  edge().close_nonce(work_->opening.nonce);
   put(zkwire::frame(zkwire::encode(response)));
   close("the session is unknown, expired, or its password is wrong");
 }

@@ -10,7 +10,7 @@ using zkwire::OpCode;
 
 TEST(EdgeIdle, OnlyWhatIsUnderWayTakesRoom) {
   CrowdedEdge edge;
-  Client& client = edge.connect();
+  FakeClient& client = edge.connect();
   edge.connect();
   EXPECT_EQ(edge.edge().at_work(), 0U);  // the handshakes are over
 
@@ -30,9 +30,9 @@ TEST(EdgeIdle, OnlyWhatIsUnderWayTakesRoom) {
 
 TEST(EdgeIdle, WhatOneHasGivenBackKnowsNothingOfIt) {
   CrowdedEdge edge;
-  Client& one = edge.connect();
-  Client& other = edge.connect();
-  const auto write = [&](Client& client) {
+  FakeClient& one = edge.connect();
+  FakeClient& other = edge.connect();
+  const auto write = [&](FakeClient& client) {
     edge.ask(client, OpCode::create2,
              zkwire::CreateRequest{"/n", Bytes(), zkwire::open_acl(), 2, -1});
     edge.settle();

@@ -33,41 +33,41 @@ void EdgeConnection::take_auth(const zkwire::RequestHeader& header, ByteView bod
   const Result<zkwire::Request> request = zkwire::decode_request_body(zkwire::OpCode::auth, body);
   std::optional<std::vector<zkwire::Id>> ids;
   const auto* asked = request.ok() ? &std::get<zkwire::AuthRequest>(request.value()) : nullptr;
-  if (const std::string& rights = edge_.options().auth.rights;
+  if (const std::string& rights = edge().options().auth.rights;
       asked != nullptr && asked->scheme == "synod" && !rights.empty()) {
-    edge_.with_state([&](const znode::State& state) {
-      ids = rights_identities(state.tree(), rights, asked->auth.value_or(""), edge_.lane().wall());
+    edge().with_state([&](const znode::State& state) {
+      ids = rights_identities(state.tree(), rights, asked->auth.value_or(""), edge().lane().wall());
     });
     if (phase_ != Phase::open) {
       return;
     }
   } else if (asked != nullptr) {
     ids = authenticate(*asked, address_identity(address().host).id,
-                       {edge_.options().digest_enabled, edge_.options().super_digest,
-                        edge_.options().auth.digest_algorithm});
+                       {edge().options().digest_enabled, edge().options().super_digest,
+                        edge().options().auth.digest_algorithm});
   }
   const bool added = ids.has_value() && add_identities(*std::move(ids));
-  edge_.stats().auth_failed += added ? 0 : 1;
+  edge().stats().auth_failed += added ? 0 : 1;
   push_ready(header, 0, added ? zkwire::Code::ok : zkwire::Code::auth_failed, zkwire::EmptyReply{},
              !added);
 }
 
 // An empty token asks for a challenge, the next one answers it.
 void EdgeConnection::take_sasl(const zkwire::RequestHeader& header, ByteView body) {
-  const ClientAuth& auth = edge_.options().auth;
+  const ClientAuth& auth = edge().options().auth;
   const Result<zkwire::Request> request = zkwire::decode_request_body(zkwire::OpCode::sasl, body);
   const Bytes token =
       request.ok() ? std::get<zkwire::SaslRequest>(request.value()).token.value_or("") : "";
-  if (request.ok() && edge_.options().kerberos != nullptr) {
+  if (request.ok() && edge().options().kerberos != nullptr) {
     take_kerberos(header, token);
     return;
   }
   if (request.ok() && token.empty() && !auth.logins.empty()) {
     push_ready(header, 0, zkwire::Code::ok,
-               zkwire::SaslReply{digest_challenge(edge_.open_challenge(id_))}, false);
+               zkwire::SaslReply{digest_challenge(edge().open_challenge(id_))}, false);
     return;
   }
-  const std::string nonce = edge_.close_challenge(id_);
+  const std::string nonce = edge().close_challenge(id_);
   const auto login = nonce.empty() ? std::nullopt : check_digest(token, nonce, auth.logins);
   if (login.has_value() && add_identities(login_identities(login->user, auth))) {
     push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{login->proof}, false);
@@ -79,10 +79,10 @@ void EdgeConnection::take_sasl(const zkwire::RequestHeader& header, ByteView bod
 // What the client says is worked on elsewhere; nothing that stands behind it is read meanwhile.
 void EdgeConnection::take_kerberos(const zkwire::RequestHeader& header, Bytes token) {
   work_->logs_in = true;
-  edge_.kerberos_login(id_).hear(std::move(token),
-                                 [this, header](Result<ports::KerberosStep> step) {
-                                   answer_kerberos(header, std::move(step));
-                                 });
+  edge().kerberos_login(id_).hear(std::move(token),
+                                  [this, header](Result<ports::KerberosStep> step) {
+                                    answer_kerberos(header, std::move(step));
+                                  });
 }
 
 void EdgeConnection::answer_kerberos(const zkwire::RequestHeader& header,
@@ -91,15 +91,15 @@ void EdgeConnection::answer_kerberos(const zkwire::RequestHeader& header,
     return;
   }
   work_->logs_in = false;
-  edge_.make_ready(id_);
+  edge().make_ready(id_);
   if (step.ok() && step->principal.empty()) {
     push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{std::move(step->token)}, false);
   } else {
-    const ClientAuth& auth = edge_.options().auth;
-    const auto ended = edge_.end_kerberos_login(id_);
+    const ClientAuth& auth = edge().options().auth;
+    const auto ended = edge().end_kerberos_login(id_);
     const auto user = !step.ok() ? std::nullopt
                                  : kerberos_user(step->principal,
-                                                 edge_.options().kerberos->default_realm(), auth);
+                                                 edge().options().kerberos->default_realm(), auth);
     if (user.has_value() && add_identities(login_identities(*user, auth))) {
       push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{}, false);  // by none it knows
     } else {
@@ -107,14 +107,14 @@ void EdgeConnection::answer_kerberos(const zkwire::RequestHeader& header,
                                      : ": " + step.error().message);
     }
   }
-  edge_.wake();
+  edge().wake();
 }
 
 void EdgeConnection::refuse_login(const zkwire::RequestHeader& header, const std::string& why) {
-  const ClientAuth& auth = edge_.options().auth;
-  ++edge_.stats().auth_failed;
-  edge_.lane().log().warning("edge", "{} failed to log in by SASL{}", ports::to_string(address()),
-                             why);
+  const ClientAuth& auth = edge().options().auth;
+  ++edge().stats().auth_failed;
+  edge().lane().log().warning("edge", "{} failed to log in by SASL{}", ports::to_string(address()),
+                              why);
   const bool required = auth.required.count("sasl") != 0;
   if (auth.keeps_failed_sasl && !required) {
     push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{}, false);

@@ -1,7 +1,6 @@
 // What an Edge does when its clients ask for more than it gets done: turns, pauses, cuts.
 #include <utility>
 
-#include "coordinator/edge/connection.h"
 #include "coordinator/edge/edge.h"
 
 namespace synod::coordinator {
@@ -14,7 +13,7 @@ constexpr Duration crowded_said_interval = Duration::seconds(10);
 // Connections whose writes wait hand them over in turn, while the engine takes any.
 void Edge::take_turns() {
   while (write_turns_.has_turn()) {
-    if (EdgeConnection* connection = find(write_turns_.next_turn())) {
+    if (Client* connection = find(write_turns_.next_turn())) {
       connection->take_turn();
     }
   }
@@ -32,7 +31,7 @@ void Edge::wake_those_who_waited() {
     }
   }
   if (shares_.settled()) {
-    connections_.each([&](ConnectionId id, EdgeConnection& connection) {
+    connections_.each([&](ConnectionId id, Client& connection) {
       if (connection.paused()) {
         make_ready(id);
       }
@@ -43,11 +42,10 @@ void Edge::wake_those_who_waited() {
 // Readers that do not read share what there is for output, too: the worst of them goes first.
 void Edge::sweep_output() {
   std::size_t total = 0;
-  connections_.each(
-      [&](ConnectionId, EdgeConnection& connection) { total += connection.unread_bytes(); });
+  connections_.each([&](ConnectionId, Client& connection) { total += connection.unread_bytes(); });
   while (total > options_.output_bytes_max) {
-    EdgeConnection* worst = nullptr;
-    connections_.each([&](ConnectionId, EdgeConnection& connection) {
+    Client* worst = nullptr;
+    connections_.each([&](ConnectionId, Client& connection) {
       if (!connection.closing() &&
           (worst == nullptr || connection.unread_bytes() > worst->unread_bytes())) {
         worst = &connection;

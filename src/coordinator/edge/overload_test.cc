@@ -15,7 +15,7 @@ zkwire::SetDataRequest set_root(std::size_t size_bytes = 1) {
 }
 
 // As a socket does: nothing comes in while it is not read from.
-std::size_t ask_while_read(CrowdedEdge& edge, Client& client, std::size_t count,
+std::size_t ask_while_read(CrowdedEdge& edge, FakeClient& client, std::size_t count,
                            std::size_t size_bytes = 1) {
   std::size_t asked = 0;
   for (; asked < count && !client.paused; ++asked) {
@@ -24,7 +24,7 @@ std::size_t ask_while_read(CrowdedEdge& edge, Client& client, std::size_t count,
   return asked;
 }
 
-void make_node(CrowdedEdge& edge, Client& client) {
+void make_node(CrowdedEdge& edge, FakeClient& client) {
   edge.ask(client, OpCode::create,
            zkwire::CreateRequest{"/w", Bytes("0"), zkwire::open_acl(), 0, -1});
   edge.settle();
@@ -33,7 +33,7 @@ void make_node(CrowdedEdge& edge, Client& client) {
 
 TEST(EdgeOverload, OneConnectionHasAWindowAtTheEngineAndABoundBehindIt) {
   CrowdedEdge edge;
-  Client& hog = edge.connect();
+  FakeClient& hog = edge.connect();
   make_node(edge, hog);
   edge.hold();
   EXPECT_EQ(ask_while_read(edge, hog, 10'000), EdgeOptions{}.requests_outstanding_max);
@@ -54,7 +54,7 @@ TEST(EdgeOverload, OneConnectionHasAWindowAtTheEngineAndABoundBehindIt) {
 
 TEST(EdgeOverload, LargeWritesGoOneByOne) {
   CrowdedEdge edge;
-  Client& hog = edge.connect();
+  FakeClient& hog = edge.connect();
   make_node(edge, hog);
   edge.hold();
   EXPECT_EQ(ask_while_read(edge, hog, 100, 1'000'000), 5U);  // 4 MiB of them are held
@@ -69,10 +69,10 @@ TEST(EdgeOverload, ASingleWriteGoesNextHoweverManyWaitForTheirTurn) {
   EdgeOptions options;
   options.shares.total_in_flight_bytes_max = 2U << 20;
   CrowdedEdge edge(options);
-  Client& small = edge.connect();
+  FakeClient& small = edge.connect();
   make_node(edge, small);
   edge.hold();
-  std::vector<Client*> hogs;
+  std::vector<FakeClient*> hogs;
   for (int i = 0; i < 20; ++i) {
     hogs.push_back(&edge.connect());
     ask_while_read(edge, *hogs.back(), 4, 1'000'000);
@@ -96,11 +96,11 @@ TEST(EdgeOverload, WhoHoldsMostIsNotReadFromAndOthersAre) {
   EdgeOptions options;
   options.shares.held_bytes_max = 3'000'000;
   CrowdedEdge edge(options);
-  Client& small = edge.connect();
+  FakeClient& small = edge.connect();
   make_node(edge, small);
   edge.hold();
-  Client& one = edge.connect();
-  Client& two = edge.connect();
+  FakeClient& one = edge.connect();
+  FakeClient& two = edge.connect();
   // Within its own bound, but all together hold too much.
   std::size_t asked = 0;
   for (int i = 0; i < 4; ++i) {
@@ -132,11 +132,11 @@ TEST(EdgeOverload, GlobalOutstandingLimitCountsRequests) {
   EdgeOptions options;
   options.shares.requests_max = 10;
   CrowdedEdge edge(options);
-  Client& hog = edge.connect();
+  FakeClient& hog = edge.connect();
   make_node(edge, hog);
   edge.hold();
   EXPECT_EQ(ask_while_read(edge, hog, 100), 11U);
-  Client& other = edge.connect();
+  FakeClient& other = edge.connect();
   edge.ask(other, OpCode::set_data, set_root());
   EXPECT_FALSE(other.paused);
   edge.post();
@@ -149,7 +149,7 @@ TEST(EdgeOverload, GlobalOutstandingLimitCountsRequests) {
 // Reads that wait behind a write are held, too.
 TEST(EdgeOverload, LargeReadsBehindAWriteAreHeld) {
   CrowdedEdge edge;
-  Client& hog = edge.connect();
+  FakeClient& hog = edge.connect();
   make_node(edge, hog);
   edge.hold();
   edge.ask(hog, OpCode::set_data, set_root());
@@ -165,13 +165,13 @@ TEST(EdgeOverload, AReaderThatTakesNothingIsCut) {
   EdgeOptions options;
   options.connection_buffer_bytes_max = 10'000;
   CrowdedEdge edge(options);
-  Client& reader = edge.connect();
-  Client& slow = edge.connect();
+  FakeClient& reader = edge.connect();
+  FakeClient& slow = edge.connect();
   make_node(edge, reader);
   edge.ask(reader, OpCode::set_data, set_root(4000));
   edge.settle();
   (void)CrowdedEdge::frames(reader);
-  for (Client* client : {&reader, &slow}) {
+  for (FakeClient* client : {&reader, &slow}) {
     client->reads = false;
     for (int i = 0; i < 10; ++i) {
       edge.ask(*client, OpCode::get_data, zkwire::PathWatchRequest{"/w", false});
@@ -192,11 +192,11 @@ TEST(EdgeOverload, ReadersThatDoNotReadShareWhatThereIsForOutput) {
   EdgeOptions options;
   options.output_bytes_max = 20'000;
   CrowdedEdge edge(options);
-  Client& writer = edge.connect();
+  FakeClient& writer = edge.connect();
   make_node(edge, writer);
   edge.ask(writer, OpCode::set_data, set_root(3000));
   edge.settle();
-  std::vector<Client*> readers;
+  std::vector<FakeClient*> readers;
   for (int i = 0; i < 5; ++i) {
     readers.push_back(&edge.connect());
     readers.back()->reads = false;

@@ -228,7 +228,7 @@ void EdgeConnection::take_request(const zkwire::RequestHeader& header, ByteView 
     take_auth(header, body);
   } else if (op == OpCode::sasl) {
     take_sasl(header, body);
-  } else if (!is_proved(identities_, edge_.options().auth)) {
+  } else if (!is_proved(identities_, edge().options().auth)) {
     push_ready(header, 0, Code::session_closed_require_sasl_auth, zkwire::EmptyReply{}, true);
   } else if (!zkwire::is_known_request(header.type)) {
     constexpr std::int64_t no_zxid = -1;
@@ -239,13 +239,13 @@ void EdgeConnection::take_request(const zkwire::RequestHeader& header, ByteView 
     take_write(header, body);
   } else if (op == OpCode::sync) {
     take_sync(header, body);
-  } else if (edge_.options().linearizable_reads && reads_tree(op) && !reads_only()) {
+  } else if (edge().options().linearizable_reads && reads_tree(op) && !reads_only()) {
     take_barred(header, body);
   } else if (work_->pending.empty()) {
     run_read(header, body);  // it is the head
     sent_reply(heard_);
-    edge_.stats().read.add(edge_.turn() - heard_);
-  } else if (edge_.options().planted == PlantedBug::read_before_own_write) {
+    edge().stats().read.add(edge().turn() - heard_);
+  } else if (edge().options().planted == PlantedBug::read_before_own_write) {
     Bytes before;
     std::swap(before, out_);
     run_read(header, body);
@@ -263,7 +263,7 @@ void EdgeConnection::take_request(const zkwire::RequestHeader& header, ByteView 
 // The end of a session that only this connection has is no change.
 void EdgeConnection::refuse_change(const zkwire::RequestHeader& header) {
   std::int64_t zxid = 0;
-  edge_.with_state([&](const znode::State& state) { zxid = state.last_zxid().value(); });
+  edge().with_state([&](const znode::State& state) { zxid = state.last_zxid().value(); });
   if (phase_ != Phase::open) {
     return;
   }
@@ -274,7 +274,7 @@ void EdgeConnection::refuse_change(const zkwire::RequestHeader& header) {
 // Behind something that is not answered.
 void EdgeConnection::defer_read(const zkwire::RequestHeader& header, ByteView body) {
   std::size_t answer_size_bytes = 0;
-  edge_.with_state([&](const znode::State& state) {
+  edge().with_state([&](const znode::State& state) {
     answer_size_bytes = early_answer_size(state, header, body);
   });
   if (phase_ != Phase::open) {
@@ -307,7 +307,7 @@ void EdgeConnection::take_write(const zkwire::RequestHeader& header, ByteView bo
   } else if (op == OpCode::close_session) {
     push_write(header, op, znode::CloseSession{});
   } else if (op == OpCode::reconfig) {
-    if (const Code code = edge_.options().reconfig; code != Code::ok) {
+    if (const Code code = edge().options().reconfig; code != Code::ok) {
       push_write(header, op, znode::FailWrite{code});
     } else {
       push_write(header, op,
@@ -322,14 +322,14 @@ void EdgeConnection::take_write(const zkwire::RequestHeader& header, ByteView bo
 void EdgeConnection::take_client_write(const zkwire::RequestHeader& header,
                                        znode::ClientWrite write, std::size_t size_bytes) {
   std::int64_t growth = 0;
-  if (edge_.near_state_limit(size_bytes)) {
-    edge_.with_state([&](const znode::State& state) { growth = growth_of(state, write); });
+  if (edge().near_state_limit(size_bytes)) {
+    edge().with_state([&](const znode::State& state) { growth = growth_of(state, write); });
     if (phase_ != Phase::open) {
       return;
     }
   }
   if (growth > 0) {
-    ++edge_.stats().writes_refused;
+    ++edge().stats().writes_refused;
     push_write(header, write.op, znode::FailWrite{state_limit_code});
   } else {
     const OpCode op = write.op;
@@ -347,7 +347,7 @@ void EdgeConnection::take_sync(const zkwire::RequestHeader& header, ByteView bod
   pending.kind = Pending::Kind::sync;
   pending.header = header;
   pending.payload = std::move(std::get<zkwire::PathRequest>(request.value()).path);
-  pending.number = edge_.open_ticket(id_);
+  pending.number = edge().open_ticket(id_);
   pending.since = heard_;
   const std::uint64_t ticket = pending.number;
   push_blocking(std::move(pending), body.size());
@@ -358,7 +358,7 @@ void EdgeConnection::take_sync(const zkwire::RequestHeader& header, ByteView bod
 void EdgeConnection::take_barred(const zkwire::RequestHeader& header, ByteView body) {
   const bool asks = work_->shared_ticket == 0;
   if (asks) {
-    work_->shared_ticket = edge_.open_ticket(id_);
+    work_->shared_ticket = edge().open_ticket(id_);
   }
   Pending pending;
   pending.kind = Pending::Kind::barred;
@@ -373,7 +373,7 @@ void EdgeConnection::take_barred(const zkwire::RequestHeader& header, ByteView b
 }
 
 void EdgeConnection::send_sync(std::uint64_t ticket) {
-  if (phase_ == Phase::open && !edge_.submit(SyncRequest{edge_.options().index, ticket})) {
+  if (phase_ == Phase::open && !edge().submit(SyncRequest{edge().options().index, ticket})) {
     synced({ticket, false});  // asks again a little later
   }
 }
@@ -383,11 +383,11 @@ bool EdgeConnection::run_plain_read(const zkwire::RequestHeader& header, ByteVie
   if (!path.has_value() || znode::says_usage(*path)) {
     return false;
   }
-  edge_.with_state([&](const znode::State& state) {
+  edge().with_state([&](const znode::State& state) {
     if (phase_ == Phase::open) {
       last_zxid_ = state.last_zxid().value();
       mark_dirty();
-      append_plain_read(out_, state, header, body, {identities_, edge_.switches()});
+      append_plain_read(out_, state, header, body, {identities_, edge().switches()});
     }
   });
   return true;
@@ -408,14 +408,14 @@ void EdgeConnection::run_read(const zkwire::RequestHeader& header, ByteView body
   }
   ReadResult result = failed(Code::marshalling_error);
   std::int64_t zxid = 0;
-  edge_.with_state([&](const znode::State& state) {
+  edge().with_state([&](const znode::State& state) {
     if (phase_ != Phase::open) {
       return;
     }
     zxid = state.last_zxid().value();
     if (request.ok()) {
       ReadContext context{
-          state, {identities_, edge_.switches()}, edge_.watches(), id_, session_, identities_};
+          state, {identities_, edge().switches()}, edge().watches(), id_, session_, identities_};
       result = read(context, op, request.value());
     }
   });
@@ -437,18 +437,18 @@ void EdgeConnection::reply_now(std::int32_t xid, std::int64_t zxid, Code code,
 void EdgeConnection::restore_some() {
   const zkwire::SetWatchesRequest& request = work_->restore->request;
   const std::size_t total = watches_in(request);
-  const std::int64_t seen = edge_.options().planted == PlantedBug::watch_lost_on_reconnect
+  const std::int64_t seen = edge().options().planted == PlantedBug::watch_lost_on_reconnect
                                 ? std::numeric_limits<std::int64_t>::max()
                                 : request.relative_zxid;
   Bytes events;
   std::int64_t zxid = 0;
-  edge_.with_state([&](const znode::State& state) {
+  edge().with_state([&](const znode::State& state) {
     if (phase_ != Phase::open) {
       return;
     }
     zxid = state.last_zxid().value();
     Restoration restoration{
-        state.tree(), edge_.watches(), id_, {identities_, edge_.switches()}, seen, {}};
+        state.tree(), edge().watches(), id_, {identities_, edge().switches()}, seen, {}};
     const std::size_t end = std::min(work_->restore->done + restored_in_a_turn, total);
     for (; work_->restore->done < end; ++work_->restore->done) {
       restore_watch(restoration, request, work_->restore->done);
@@ -461,7 +461,7 @@ void EdgeConnection::restore_some() {
   }
   put(events);
   if (work_->restore->done < total) {
-    edge_.run_later(id_);
+    edge().run_later(id_);
     return;
   }
   const std::int32_t xid = work_->restore->xid;

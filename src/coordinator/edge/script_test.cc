@@ -22,6 +22,7 @@
 #include <map>
 
 #include "coordinator/edge/digest_md5.h"
+#include "coordinator/edge/door.h"
 #include "coordinator/edge/edge.h"
 #include "coordinator/edge/world_test.h"
 #include "test/script/script.h"
@@ -139,6 +140,7 @@ class Conversation final : public script::Handler {
     edge_ = std::make_unique<Edge>(
         lane_, shared_,
         ports::Sender<EdgeMessage>(lane_, [this](EdgeMessage m) { hear(std::move(m)); }), options_);
+    door_ = std::make_unique<ZooKeeperDoor>(*edge_);
   }
 
   // --- the engine
@@ -223,7 +225,7 @@ class Conversation final : public script::Handler {
 
   // --- clients
   void client_command(const script::Command& c) {
-    Client& client = clients_[c.word(0)];
+    FakeClient& client = clients_[c.word(0)];
     client.name = c.word(0);
     const std::string& verb = c.verb();
     if (verb == "connect") {
@@ -249,18 +251,18 @@ class Conversation final : public script::Handler {
     }
   }
 
-  void dial(Client& client, const std::string& host, const std::string& subject = "") {
+  void dial(FakeClient& client, const std::string& host, const std::string& subject = "") {
     const std::string name = client.name;
     const std::int64_t session = client.session;
     const Bytes password = client.password;
-    client = Client{};
+    client = FakeClient{};
     client.name = name;
     client.session = session;
     client.password = password;
-    edge_->accept(std::make_unique<FakeStream>(client, ports::Peer{{host, 4711}, subject}));
+    door_->accept(std::make_unique<FakeStream>(client, ports::Peer{{host, 4711}, subject}));
   }
 
-  void connect(const script::Command& c, Client& client) {
+  void connect(const script::Command& c, FakeClient& client) {
     dial(client, c.text("host", "10.0.0.1"), c.has("cert") ? "CN=" + c.text("cert") : "");
     zkwire::ConnectRequest request;
     request.timeout_ms = static_cast<std::int32_t>(c.number("timeout", 10000));
@@ -280,7 +282,7 @@ class Conversation final : public script::Handler {
     send(client, zkwire::frame(zkwire::encode(request)));
   }
 
-  void request(const script::Command& c, Client& client) {
+  void request(const script::Command& c, FakeClient& client) {
     zkwire::RequestHeader header;
     header.xid = static_cast<std::int32_t>(c.number("xid", ++client.xid));
     zkwire::Request body = zkwire::EmptyRequest{};
@@ -347,7 +349,7 @@ class Conversation final : public script::Handler {
   }
 
   // As a client answers the challenge that it was given last.
-  static Bytes login_of(const Client& client, const std::string& user,
+  static Bytes login_of(const FakeClient& client, const std::string& user,
                         const std::string& password) {
     constexpr std::string_view before = "nonce=\"";
     const std::size_t at = client.challenge.find(before) + before.size();
@@ -381,12 +383,12 @@ class Conversation final : public script::Handler {
     return bytes;
   }
 
-  void send(Client& client, const Bytes& bytes) {
+  void send(FakeClient& client, const Bytes& bytes) {
     client.held += bytes;
     feed(client);
   }
 
-  static bool feed(Client& client) {
+  static bool feed(FakeClient& client) {
     if (client.held.empty() || client.paused || client.handler == nullptr) {
       return false;
     }
@@ -429,7 +431,7 @@ class Conversation final : public script::Handler {
     return text;
   }
 
-  static void read_frames(Client& client) {
+  static void read_frames(FakeClient& client) {
     zkwire::FrameReader frames(64U << 20);
     const bool text = client.old && !client.connected && !client.received.empty() &&
                       static_cast<std::uint8_t>(client.received[0]) >= 32;
@@ -444,7 +446,7 @@ class Conversation final : public script::Handler {
     client.received = Bytes(frames.peek());
   }
 
-  static std::string handshake(Client& client, ByteView frame) {
+  static std::string handshake(FakeClient& client, ByteView frame) {
     const zkwire::ConnectResponse r = zkwire::decode_connect_response(frame).value();
     client.connected = true;
     if (r.timeout_ms <= 0) {
@@ -456,7 +458,7 @@ class Conversation final : public script::Handler {
                        r.read_only.value_or(false) ? "read-only " : "", r.timeout_ms, frame.size());
   }
 
-  static std::string reply(Client& client, ByteView rest) {
+  static std::string reply(FakeClient& client, ByteView rest) {
     const zkwire::ReplyHeader h = zkwire::decode_reply_header(rest).value();
     if (h.xid == zkwire::xid_notification) {
       const zkwire::WatcherEvent e = zkwire::decode_event_body(rest).value();
@@ -510,8 +512,9 @@ class Conversation final : public script::Handler {
   FakeKerberos kerberos_;
   Shared shared_;
   EdgeOptions options_;
-  std::map<std::string, Client> clients_;
+  std::map<std::string, FakeClient> clients_;
   std::unique_ptr<Edge> edge_;
+  std::unique_ptr<ZooKeeperDoor> door_;
   std::string mode_ = "go";
   std::deque<Submit> waiting_;
   std::vector<std::uint64_t> syncs_;

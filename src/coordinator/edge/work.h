@@ -1,7 +1,7 @@
 // What a client's connection has only while something is under way: bytes that are no whole frame
-// yet, requests without an answer, a handshake. Private to the edge.
+// yet, requests without an answer, a handshake. Private to the door.
 //
-// Most of ten thousand connections are idle, and an idle one has none of this. The Edge lends the
+// Most of ten thousand connections are idle, and an idle one has none of this. The door lends the
 // same few again and again: their buffers are there already, and in the processor's cache.
 #pragma once
 

@@ -99,12 +99,12 @@ class OpenGate final : public ports::Gate {
   int readers_ = 0;
 };
 
-struct Client;
+struct FakeClient;
 
 // The server's end of a connection, and what the client has got.
 class FakeStream final : public ports::Stream {
  public:
-  FakeStream(Client& client, ports::Peer peer) : client_(client), peer_(std::move(peer)) {}
+  FakeStream(FakeClient& client, ports::Peer peer) : client_(client), peer_(std::move(peer)) {}
   ~FakeStream() override;
   void attach(ports::Lane& lane, ports::StreamHandler& handler) override;
   void write(Bytes bytes) override;
@@ -116,11 +116,11 @@ class FakeStream final : public ports::Stream {
   const ports::Peer& peer() const override { return peer_; }
 
  private:
-  Client& client_;
+  FakeClient& client_;
   ports::Peer peer_;
 };
 
-struct Client {
+struct FakeClient {
   std::string name;
   ports::Lane* lane = nullptr;
   ports::StreamHandler* handler = nullptr;

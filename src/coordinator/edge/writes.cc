@@ -43,13 +43,13 @@ void EdgeConnection::submit_more() {
   if (phase_ == Phase::opening && !work_->opening.request_sent) {
     send_session_request();
   } else if (phase_ == Phase::open && work_ != nullptr) {
-    work_->writes.submit(edge_.write_turns(), writer());
+    work_->writes.submit(edge().write_turns(), writer());
   }
 }
 
 void EdgeConnection::take_turn() {
   if (phase_ == Phase::open) {
-    work_->writes.take_turn(edge_.write_turns(), writer());
+    work_->writes.take_turn(edge().write_turns(), writer());
     end_work();
   }
 }
@@ -59,7 +59,7 @@ void EdgeConnection::decided(const Applied& item) {
     return;
   }
   SessionWrites& writes = work_->writes;
-  const SessionWrites::Decision decision = writes.decide(item, edge_.write_turns(), writer());
+  const SessionWrites::Decision decision = writes.decide(item, edge().write_turns(), writer());
   if (decision.broken != nullptr) {
     close(decision.broken);
   } else if (decision.of_first) {
@@ -71,8 +71,8 @@ void EdgeConnection::decided(const Applied& item) {
     SYNOD_CHECK(entry.kind == Pending::Kind::write &&
                 entry.number == writes.first().sequence.value());
     answer_write(entry, item.outcome);
-    writes.pop_first(edge_.write_turns());
-    edge_.make_ready(id_);
+    writes.pop_first(edge().write_turns());
+    edge().make_ready(id_);
   }
 }
 
@@ -86,14 +86,14 @@ void EdgeConnection::answer_write(Pending& entry, const znode::Outcome& outcome)
       {entry.header.xid, outcome.zxid.value(), static_cast<std::int32_t>(outcome.code)},
       outcome.reply);
   entry.close_after = write.op == zkwire::OpCode::close_session;
-  if (edge_.options().audit) {
+  if (edge().options().audit) {
     for (const std::string& line : audit_lines(write.op, write.command, outcome)) {
-      edge_.lane().log().info("audit", "{}", line);
+      edge().lane().log().info("audit", "{}", line);
     }
   }
-  edge_.stats().write.add(edge_.turn() - entry.since);
-  if (edge_.is_slow(entry.since)) {
-    edge_.say_slow(entry.since, slow_write_text(write.command));
+  edge().stats().write.add(edge().turn() - entry.since);
+  if (edge().is_slow(entry.since)) {
+    edge().say_slow(entry.since, slow_write_text(write.command));
   }
 }
 
@@ -102,7 +102,7 @@ void EdgeConnection::path_renewed() {
     return;
   }
   work_->opening.request_sent = false;
-  work_->writes.forget_behind(Sequence(), edge_.write_turns());
+  work_->writes.forget_behind(Sequence(), edge().write_turns());
   submit_more();
   std::uint64_t sent = 0;
   for (const Pending& p : work_->pending) {
@@ -114,7 +114,7 @@ void EdgeConnection::path_renewed() {
 }
 
 void EdgeConnection::sweep_writes(Instant now) {
-  if (work_ != nullptr && work_->writes.lost_patience(now, edge_.write_turns())) {
+  if (work_ != nullptr && work_->writes.lost_patience(now, edge().write_turns())) {
     submit_more();
   }
 }
