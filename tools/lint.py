@@ -50,7 +50,7 @@ THIRD_PARTY = [
     (r'boost/asio', set()),
     (r'boost/json', {'json'}),
     (r'boost/', {'http'}),
-    (r'openssl/', {'machine', 'access', 'coordinator/edge'}),
+    (r'openssl/', {'machine', 'access', 'coordinator/zookeeper'}),
     (r'nghttp2/', {'http'}),
     (r'spdlog/', {'machine'}),
     (r'(gssapi|krb5|cjose)/', {'machine'}),

@@ -20,7 +20,7 @@
 #include "cli/secrets_key.h"
 #include "cli/typed.h"
 #include "cli/word.h"
-#include "coordinator/edge/authentication.h"
+#include "coordinator/zookeeper/authentication.h"
 #include "http/members.h"
 #include "machine/key_store.h"
 #include "machine/socket_address.h"

@@ -6,7 +6,7 @@
 #include <cctype>
 
 #include "cli/secrets_key.h"
-#include "coordinator/edge/authentication.h"
+#include "coordinator/zookeeper/authentication.h"
 
 namespace synod::cli {
 namespace {

@@ -4,11 +4,11 @@
 #include <deque>
 #include <utility>
 
+#include "coordinator/admin/admin.h"
 #include "coordinator/config/reconfig.h"
-#include "coordinator/edge/admin.h"
-#include "coordinator/edge/door.h"
 #include "coordinator/edge/edge.h"
 #include "coordinator/journal/journal.h"
+#include "coordinator/zookeeper/door.h"
 #include "ports/post.h"
 #include "ports/resolve.h"
 #include "ports/scope.h"

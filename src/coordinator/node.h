@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "base/planted.h"
+#include "coordinator/admin/admin.h"
 #include "coordinator/config/zoo_config.h"
-#include "coordinator/edge/admin.h"
 #include "coordinator/edge/options.h"
 #include "coordinator/engine/engine.h"
 #include "ports/disk.h"

@@ -7,8 +7,8 @@
 #include <sstream>
 
 #include "agent/node.h"
-#include "coordinator/edge/admin.h"
-#include "coordinator/edge/crowded_edge_test.h"
+#include "coordinator/admin/admin.h"
+#include "coordinator/zookeeper/crowded_edge_test.h"
 #include "http/client.h"
 #include "master/api_server.h"
 #include "services/node.h"

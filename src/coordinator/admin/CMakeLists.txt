@@ -1,0 +1,3 @@
+synod_folder(coordinator/admin
+  LINKS synod_coordinator_zookeeper synod_coordinator_edge synod_coordinator_config synod_coordinator_messages synod_http
+    synod_access synod_json synod_znode synod_zkwire synod_ports synod_base)

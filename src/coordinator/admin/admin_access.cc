@@ -1,0 +1,52 @@
+#include "coordinator/admin/admin_access.h"
+
+#include <algorithm>
+
+#include "coordinator/zookeeper/authentication.h"
+
+namespace synod::coordinator {
+namespace {
+
+constexpr int unauthorized = 401;
+constexpr int forbidden = 403;
+
+std::optional<std::vector<zkwire::Id>> identities_of(const Edge& edge, const http::Request& request,
+                                                     std::string_view field) {
+  const std::size_t end = std::min(field.find(' '), field.size());
+  const std::string scheme(field.substr(0, end));
+  const std::string_view data = field.substr(std::min(end + 1, field.size()));
+  const EdgeOptions& options = edge.options();
+  if (scheme == "x509") {
+    std::vector<zkwire::Id> ids = first_identities(request.peer, options.auth);
+    std::erase_if(ids, [](const zkwire::Id& id) { return id.scheme == "ip"; });
+    return ids.empty() ? std::nullopt : std::optional(std::move(ids));
+  }
+  return authenticate(
+      {0, scheme, Bytes(data)}, address_identity(request.peer.address.host).id,
+      {options.digest_enabled, options.super_digest, options.auth.digest_algorithm});
+}
+
+}  // namespace
+
+std::optional<AdminRefusal> refuse_admin(Edge& edge, const http::Request& request) {
+  const std::string_view field = request.headers.get("authorization");
+  if (field.empty()) {
+    return AdminRefusal{unauthorized, "Authorization: SCHEME DATA is missing"};
+  }
+  const auto ids = identities_of(edge, request, field);
+  if (!ids.has_value()) {
+    ++edge.stats().auth_failed;
+    return AdminRefusal{unauthorized, "this Authorization proves nothing"};
+  }
+  bool may = true;
+  edge.with_state([&](const znode::State& state) {
+    const znode::AclRef& acl = state.tree().acl_of(state.tree().root());
+    for (std::int32_t one = 1; one <= zkwire::perm::admin; one *= 2) {
+      may = may && znode::permits(*acl, one, *ids, edge.switches());
+    }
+  });
+  return may ? std::nullopt
+             : std::optional(AdminRefusal{forbidden, "it takes every permission on the root"});
+}
+
+}  // namespace synod::coordinator
