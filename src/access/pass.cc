@@ -1,5 +1,7 @@
 #include "access/pass.h"
 
+#include <algorithm>
+
 namespace synod::access {
 
 std::string to_string(const Need& need) {
@@ -91,6 +93,26 @@ std::optional<Walls> Pass::walls_once_on(const std::string& place) const {
 bool Pass::sees_within(std::string_view place) const {
   return opens_all_ ||
          (book_ && (!book_->judges(who_) || book_->sees_within(who_, place, now_ms_)));
+}
+
+std::vector<std::string> Pass::places_of_theirs() const {
+  std::vector<std::string> found;
+  if (!book_) {
+    return found;
+  }
+  for (const auto& [place, grants] : book_->places) {
+    if (std::any_of(grants.begin(), grants.end(),
+                    [this](const Grant& grant) { return fits(grant.who, who_); })) {
+      found.push_back(place);
+    }
+  }
+  if (who_.only) {
+    found.push_back(who_.only->place);
+  }
+  if (!who_.task_of.empty()) {
+    found.push_back(who_.task_of.substr(0, who_.task_of.find('/', 1)));
+  }
+  return found;
 }
 
 }  // namespace synod::access

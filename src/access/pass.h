@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "access/acls.h"
 #include "access/rights.h"
@@ -75,7 +76,7 @@ class Pass {
   bool is_to_all() const { return opens_all_; }
   // nullopt: the caller may.
   std::optional<Refusal> judge(Right right, std::string_view place) const;
-  // The same without words: lists ask it for each row.
+  // The same without words. Lists ask an Area (area.h).
   bool may(Right right, std::string_view place) const;
   // Nothing is left out of what they see.
   bool sees_everything() const;
@@ -89,6 +90,8 @@ class Pass {
   std::optional<Walls> walls_once_on(const std::string& place) const;
   // Whether a folder has anything for them.
   bool sees_within(std::string_view place) const;
+  // The only places at which they can have more than in the folder above.
+  std::vector<std::string> places_of_theirs() const;
 
  private:
   Who who_;

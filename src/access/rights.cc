@@ -98,14 +98,15 @@ const char* to_string(State state) {
 }
 
 bool fits(const std::string& whom, const Who& who) {
+  if (whom.starts_with('@')) {
+    const std::string_view group = std::string_view(whom).substr(1);
+    return std::find(who.groups.begin(), who.groups.end(), group) != who.groups.end();
+  }
   if (whom == "anyone") {
     return true;
   }
   if (whom == "known") {
     return !who.name.empty() || !who.task_of.empty();
-  }
-  if (whom.starts_with('@')) {
-    return std::find(who.groups.begin(), who.groups.end(), whom.substr(1)) != who.groups.end();
   }
   if (whom.starts_with('/')) {
     return !who.task_of.empty() && is_within(who.task_of, whom);

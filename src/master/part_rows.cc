@@ -2,35 +2,14 @@
 
 #include <algorithm>
 
+#include "access/area.h"
+
 namespace synod::master {
 
 namespace {
 
 using access::Right;
 using Json = json::Value;
-
-// Rows come in the order of their names: a folder is judged once for all that lie in it together.
-class Judge {
- public:
-  Judge(const access::Pass& pass, Right right) : pass_(pass), right_(right) {}
-
-  bool may(const std::string& place) {
-    const std::string folder = place.substr(0, std::max<std::size_t>(place.rfind('/'), 1));
-    if (folder != folder_) {
-      folder_ = folder;
-      may_all_ = pass_.may(right_, folder);
-      may_some_ = may_all_ || pass_.sees_within(folder);
-    }
-    return may_all_ || (may_some_ && pass_.may(right_, place));
-  }
-
- private:
-  const access::Pass& pass_;
-  const Right right_;
-  std::string folder_;
-  bool may_all_ = false;
-  bool may_some_ = false;
-};
 
 Json without(const Json& object, std::initializer_list<std::string_view> names) {
   Json left = Json::object();
@@ -72,23 +51,23 @@ std::string job_without_definition(const std::string& row) {
   return json::to_string(whole.set("job", job.set("run", std::move(run))));
 }
 
-bool sees_subject(const access::Pass& pass, const Json& event) {
-  return pass.may(Right::see, access::place_of_app(event["subject"]["id"].as_string()));
+bool sees_subject(const access::Area& sees, const Json& event) {
+  return sees.holds(access::place_of_app(event["subject"]["id"].as_string()));
 }
 
 }  // namespace
 
 void AppsSeen::take(const access::Pass& pass, const json::Rows& all, json::Rows& to) {
+  const access::Area sees(pass, Right::see);
+  const access::Area reads(pass, Right::read);
   const auto take_kind = [&](const char* kind, const auto& place_of, const auto& what_is_left) {
     json::Rows::Texts seen;
-    Judge sees(pass, Right::see);
-    Judge reads(pass, Right::read);
     all.each(kind, [&](const std::string& key, const std::string& text, std::uint64_t number) {
       const std::string place = place_of(key);
-      if (!sees.may(place)) {
+      if (!sees.holds(place)) {
         return;
       }
-      if (reads.may(place)) {
+      if (reads.holds(place)) {
         seen.emplace(key, text);
         return;
       }
@@ -109,7 +88,7 @@ void AppsSeen::take(const access::Pass& pass, const json::Rows& all, json::Rows&
   json::Rows::Texts events;
   all.each("app_events", [&](const std::string& key, const std::string& text, std::uint64_t) {
     const auto event = json::parse(text);
-    if (event.ok() && sees_subject(pass, *event)) {
+    if (event.ok() && sees_subject(sees, *event)) {
       events.emplace(key, text);
     }
   });
@@ -129,9 +108,10 @@ Json events_seen(const access::Pass& pass, Json page) {
   if (pass.may_everywhere(Right::see)) {
     return page;
   }
+  const access::Area sees(pass, Right::see);
   Json seen = Json::array();
   for (const Json& event : page["events"].items()) {
-    if (sees_subject(pass, event)) {
+    if (sees_subject(sees, event)) {
       seen.push(event);
     }
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "access/area.h"
 #include "json/value.h"
 #include "master/fence.h"
 #include "mesos/encoding.h"
@@ -109,7 +110,7 @@ core::TaskView without_definition(core::TaskView task) {
 class Filter {
  public:
   Filter(const access::Pass& pass, const core::View& view)
-      : pass_(pass), places_(view), fence_(pass, view) {}
+      : sees_(pass, Right::see), reads_(pass, Right::read), places_(view), fence_(pass, view) {}
 
   core::View seen(const core::View& view);
 
@@ -122,13 +123,7 @@ class Filter {
     bool see = false;
     bool read = false;
   };
-  const May& at(const std::string& place) {
-    const auto [known, is_new] = may_.try_emplace(place);
-    if (is_new) {
-      known->second = {pass_.may(Right::see, place), pass_.may(Right::read, place)};
-    }
-    return known->second;
-  }
+  May at(const std::string& place) const { return {sees_.holds(place), reads_.holds(place)}; }
   bool sees_role(std::string_view role) {
     return role.empty() || role == "*" ||
            (at(access::place_of_role(role)).see && fence_.shows_role(role));
@@ -140,17 +135,17 @@ class Filter {
   // nullptr: they see nothing of it.
   std::shared_ptr<const core::FrameworkView> framework(const core::FrameworkView& whole);
 
-  const access::Pass& pass_;
+  const access::Area sees_;
+  const access::Area reads_;
   const Places places_;
   FencedView fence_;
-  std::map<std::string, May> may_;
   std::map<core::FrameworkId, Held> held_;  // of what they see
 };
 
 core::TaskViews Filter::tasks(const core::TaskViews& all) {
   core::TaskViews seen;
   for (const core::TaskViews::Shared& task : all.shared()) {
-    const May& may = at(places_.of(*task));
+    const May may = at(places_.of(*task));
     const bool shows = may.see && fence_.shows(*task);
     if (shows && may.read) {
       seen.push_back(task);

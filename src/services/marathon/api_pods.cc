@@ -51,17 +51,16 @@ json::Value Api::pod_status(const http::Request& request, const Entry& entry) co
 
 void Api::list_pods(const http::Request& request, http::Responder responder) {
   const bool of_status = pod_asked(request).what == "status";
-  auto text_of = [this, request, of_status](const Entry& entry) -> std::string {
-    if (!core::is_shown(entry) || !is_pod(entry.app) ||
-        !request.pass.may(access::Right::see, place_of(entry))) {
+  auto text_of = [this, request, of_status,
+                  reach = Reach(request.pass)](const Entry& entry) mutable -> std::string {
+    if (!core::is_shown(entry) || !is_pod(entry.app) || !reach.sees(entry)) {
       return "";
     }
     if (of_status) {
       return json::to_string(pod_status(request, entry));
     }
     const Json pod = pod_view(entry.app);
-    const bool reads = request.pass.may(access::Right::read, place_of(entry));
-    return json::to_string(reads ? pod : pod_as_seen(pod));
+    return json::to_string(reach.reads(entry) ? pod : pod_as_seen(pod));
   };
   answer_in_turns({"[", ",", "]", std::move(text_of)}, http::json_response(200, ""),
                   std::move(responder));

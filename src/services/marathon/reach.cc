@@ -36,31 +36,22 @@ std::optional<http::Response> refused_dependencies(const access::Pass& pass,
 Reach::Reach(access::Pass pass)
     : pass_(std::move(pass)), reads_all_(pass_.may_everywhere(Right::read)) {}
 
-bool Reach::may_at(Right right, const std::string& place) {
-  const std::string_view folder =
-      std::string_view(place).substr(0, std::max<std::size_t>(place.rfind('/'), 1));
-  auto at = folders_.find(folder);
-  if (at == folders_.end()) {
-    Folder one;
-    one.is_read = pass_.may(Right::read, folder);
-    one.is_seen = one.is_read || pass_.may(Right::see, folder);
-    one.holds_some = one.is_seen || pass_.sees_within(folder);
-    at = folders_.emplace(folder, one).first;
+bool Reach::may(Right right, std::string_view app) {
+  std::optional<access::Area>& area = right == Right::see ? seen_ : read_;
+  if (!area) {
+    area.emplace(pass_, right);
   }
-  const Folder& known = at->second;
-  return known.is_read || (known.is_seen && right == Right::see) ||
-         (known.holds_some && pass_.may(right, place));
+  return area->holds(app);
 }
 
-bool Reach::may(Right right, std::string_view app) { return may_at(right, place_named(app)); }
-
-bool Reach::sees(const core::Core::Entry& entry) {
-  return reads_all_ || may_at(Right::see, place_of(entry));
+bool Reach::may(Right right, const core::Core::Entry& entry) {
+  return entry.app.name.starts_with(core::run_prefix) ? may(right, place_of(entry))
+                                                      : may(right, entry.app.name);
 }
 
-bool Reach::reads(const core::Core::Entry& entry) {
-  return reads_all_ || may_at(Right::read, place_of(entry));
-}
+bool Reach::sees(const core::Core::Entry& entry) { return reads_all_ || may(Right::see, entry); }
+
+bool Reach::reads(const core::Core::Entry& entry) { return reads_all_ || may(Right::read, entry); }
 
 std::string place_of(const core::Core::Entry& entry) {
   if (!entry.app.name.starts_with(core::run_prefix)) {

@@ -1,19 +1,18 @@
 // How far one caller reaches among apps: which of them they are told of, how much of each, and why
 // they may not change one.
 //
-// A folder is judged once, and its apps only where that does not say enough: there may be thousands
-// in it. What carries a run of a job lies where the job does.
+// Places are judged, not apps (access/area.h): once, when the first app is asked about. What
+// carries a run of a job lies where the job does.
 //
 // Threads  plain values.
-// Memory   A few words for each folder that was asked about.
+// Memory   A few words for each place where the caller has a grant.
 #pragma once
 
-#include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "access/area.h"
 #include "access/pass.h"
 #include "http/message.h"
 #include "json/value.h"
@@ -35,17 +34,13 @@ class Reach {
   bool reads(const core::Core::Entry& entry);
 
  private:
-  struct Folder {
-    bool is_seen = false;
-    bool is_read = false;
-    bool holds_some = false;  // that they see
-  };
   bool may(access::Right right, std::string_view app);
-  bool may_at(access::Right right, const std::string& place);
+  bool may(access::Right right, const core::Core::Entry& entry);
 
   access::Pass pass_;
   bool reads_all_ = false;
-  std::map<std::string, Folder, std::less<>> folders_;
+  std::optional<access::Area> seen_;
+  std::optional<access::Area> read_;
 };
 
 // "/shop/web"; of a run, that of its job.

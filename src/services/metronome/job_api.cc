@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "access/area.h"
 #include "services/metronome/job_json.h"
 #include "services/metronome/job_limits.h"
 #include "services/metronome/run_app.h"
@@ -231,9 +232,10 @@ Json JobApi::embedding(const jobs::Record& record, const http::Request& request)
 }
 
 void JobApi::list_jobs(const http::Request& request, http::Responder responder) {
+  const access::Area sees(request.pass, access::Right::see);
   Json jobs = Json::array();
   for (const auto& [id, record] : keeper_.core().jobs()) {
-    if (!record.removed && request.pass.may(access::Right::see, access::place_of_job(id))) {
+    if (!record.removed && sees.holds(access::place_of_job(id))) {
       jobs.push(job_for(request.pass, embedding(record, request)));
     }
   }
@@ -518,6 +520,7 @@ void JobApi::stop_run(const http::Request& request, http::Responder responder) {
 
 // Runs whose tasks wait for room.
 void JobApi::list_queue(const http::Request& request, http::Responder responder) {
+  const access::Area sees(request.pass, access::Right::see);
   Json queue = Json::array();
   for (const auto& [id, record] : keeper_.core().jobs()) {
     Json runs = Json::array();
@@ -526,7 +529,7 @@ void JobApi::list_queue(const http::Request& request, http::Responder responder)
         runs.push(Json::object({{"runId", run.id}}));
       }
     }
-    if (!runs.items().empty() && request.pass.may(access::Right::see, access::place_of_job(id))) {
+    if (!runs.items().empty() && sees.holds(access::place_of_job(id))) {
       queue.push(Json::object({{"jobId", id}, {"runs", runs}}));
     }
   }
@@ -547,11 +550,12 @@ Json JobApi::for_commands(const jobs::Record& record) const {
 }
 
 void JobApi::for_commands(const http::Request& request, http::Responder responder) {
+  const access::Area sees(request.pass, access::Right::see);
   const auto only = request.query.find("job");
   Json jobs = Json::array();
   for (const auto& [id, record] : keeper_.core().jobs()) {
     if (!record.removed && (only == request.query.end() || only->second == id) &&
-        request.pass.may(access::Right::see, access::place_of_job(id))) {
+        sees.holds(access::place_of_job(id))) {
       Json job = for_commands(record);
       jobs.push(job.set("job", job_for(request.pass, job["job"])));
     }
