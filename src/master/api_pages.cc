@@ -35,14 +35,21 @@ std::string text_of(const http::Request& request, const char* name) {
   return it == request.query.end() ? "" : it->second;
 }
 
-http::Response json(const http::Request& request, std::string body) {
-  const std::string callback = text_of(request, "jsonp");
-  if (callback.empty()) {
-    return http::json_response(200, std::move(body));
+std::string wrapped(const std::string& callback, const std::string& text) {
+  return callback.empty() ? text : callback + "(" + text + ");";
+}
+
+// `body`: wrapped already, if the request asks for that.
+http::Response json_as_asked(const http::Request& request, std::string body) {
+  http::Response response = http::json_response(200, std::move(body));
+  if (!text_of(request, "jsonp").empty()) {
+    response.headers.set("Content-Type", "text/javascript");
   }
-  http::Response response = http::json_response(200, callback + "(" + body + ");");
-  response.headers.set("Content-Type", "text/javascript");
   return response;
+}
+
+http::Response json(const http::Request& request, const std::string& text) {
+  return json_as_asked(request, wrapped(text_of(request, "jsonp"), text));
 }
 
 // nullopt: no such document.
@@ -257,29 +264,61 @@ void ApiServer::serve(LeaderPage page) {
     answer_page(page, rendered->second, picture_at_);
     return;
   }
-  const auto make = writer_of(page.request);
+  auto make = writer_of(page.request);
+  if (const std::string callback = text_of(page.request, "jsonp");
+      !callback.empty() && page.request.path != "/metrics") {
+    make = [make, callback] { return wrapped(callback, make()); };
+  }
   std::vector<LeaderPage>& waiting = rendering_[target];
   waiting.push_back(std::move(page));
   if (waiting.size() > 1) {
     return;  // it is being written
   }
-  render(make, [this, target, of = picture_, at = picture_at_](const std::string& text) {
-    for (LeaderPage& asked : std::exchange(rendering_[target], {})) {
+  render(make, [this, target, of = picture_, at = picture_at_](std::string text) {
+    std::vector<LeaderPage> pages = std::move(rendering_[target]);
+    rendering_.erase(target);
+    if (text.size() > rendered_size_max) {
+      answer_long_pages(std::move(pages), std::move(text), at);
+      return;
+    }
+    for (LeaderPage& asked : pages) {
       answer_page(asked, text, at);
     }
-    rendering_.erase(target);
-    if (of == picture_ && text.size() <= rendered_size_max) {
+    if (of == picture_) {
       if (rendered_.size() >= rendered_max) {
         rendered_.clear();
       }
-      rendered_.emplace(target, text);
+      rendered_.emplace(target, std::move(text));
     }
   });
 }
 
-void ApiServer::answer_page(LeaderPage& page, const std::string& text, Instant made_at) {
-  http::Response response =
-      page.request.path == "/metrics" ? http::text_response(200, text) : json(page.request, text);
+// To copy ten megabytes takes as long as others may wait. Who asked alone gets the text itself;
+// for several the readers' Lane makes the copies.
+void ApiServer::answer_long_pages(std::vector<LeaderPage> pages, std::string text,
+                                  Instant made_at) {
+  if (pages.size() == 1) {
+    answer_page(pages.front(), std::move(text), made_at);
+    return;
+  }
+  const auto shared = std::make_shared<const std::string>(std::move(text));
+  for (LeaderPage& page : pages) {
+    // Among those who wait, so that it is turned away with them if this master leads no more.
+    const std::string key = std::to_string(++texts_wanted_);
+    rendering_[key].push_back(std::move(page));
+    render([shared] { return *shared; },
+           [this, key, made_at](std::string copy) {
+             if (auto waiting = rendering_.extract(key)) {
+               answer_page(waiting.mapped().front(), std::move(copy), made_at);
+             }
+           });
+  }
+}
+
+void ApiServer::answer_page(LeaderPage& page, std::string body, Instant made_at) {
+  http::Response response = page.request.path == "/metrics"
+                                ? http::text_response(200, std::move(body))
+                                : json_as_asked(page.request, std::move(body));
   response.headers.set("X-Synod-Age-Ms", std::to_string((lane_.now() - made_at).millis()));
   const std::string origin(page.request.headers.get("Origin"));
   if (is_our_page(origin, options_.tls, *picture_)) {

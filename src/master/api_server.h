@@ -255,7 +255,8 @@ class ApiServer {
   // `packed`: the same in fewer bytes, for who takes it so; or nullptr.
   static void tell_asset(const Asset& asset, const Bytes* packed, http::Responder responder);
   void serve(LeaderPage page);
-  void answer_page(LeaderPage& page, const std::string& text, Instant made_at);
+  void answer_long_pages(std::vector<LeaderPage> pages, std::string text, Instant made_at);
+  void answer_page(LeaderPage& page, std::string body, Instant made_at);
   std::function<std::string()> writer_of(const http::Request& request);
   bool has_fresh_picture() const;
   // By the last picture; a new one is asked for, so that who asks again is judged by that.

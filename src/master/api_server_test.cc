@@ -331,6 +331,38 @@ TEST_F(OriginTest, the_page_that_a_dead_master_served_may_read_it_too) {
   EXPECT_EQ(allowed("http://127.0.0.1:5052"), "http://127.0.0.1:5052");
 }
 
+TEST_F(OriginTest, a_long_document_comes_whole_to_all_who_asked_together) {
+  auto framework = std::make_shared<core::FrameworkView>();
+  framework->info.name = std::string(2 << 20, 'n');
+  mesos::v1::FrameworkInfo message;
+  message.set_user("u");
+  message.set_name(framework->info.name);
+  framework->info.bytes = mesos::encode_protobuf(message);
+  auto view = std::make_shared<core::View>();
+  view->frameworks.push_back(framework);
+  auto picture = std::make_shared<Picture>(*picture_);
+  picture->view = view;
+  const auto ask = [this](const std::string& target) {
+    return &say("GET " + target + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+  };
+  const std::vector<Raw*> callers = {ask("/frameworks"), ask("/frameworks"), ask("/frameworks"),
+                                     ask("/frameworks?jsonp=take")};
+  // The answer to a later connection shows that they all wait for the picture.
+  EXPECT_EQ(status_of("GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n"), "200");
+  ASSERT_TRUE(real.eventually([&] {
+    api_server->receive(NewPicture{picture});
+    return std::all_of(callers.begin(), callers.end(), [](const Raw* raw) { return raw->ended; });
+  }));
+  const auto body_of = [](const Raw* raw) {
+    return raw->heard.substr(raw->heard.find("\r\n\r\n") + 4);
+  };
+  const std::string text = body_of(callers[0]);
+  EXPECT_GT(text.size(), framework->info.name.size());
+  EXPECT_TRUE(text.ends_with("[]}"));
+  EXPECT_TRUE(body_of(callers[1]) == text && body_of(callers[2]) == text);
+  EXPECT_TRUE(body_of(callers[3]) == "take(" + text + ");");
+}
+
 TEST_F(OriginTest, no_other_site_may_read_it) {
   for (const char* origin :
        {"", "null", "http://evil.example", "http://127.0.0.1:50510", "http://127.0.0.1:505",
