@@ -189,7 +189,8 @@ class Core {
     FrameworkId framework;
     std::vector<Reconcile::Item> tasks;
     bool about_all = false;
-    std::size_t answered = 0;
+    std::size_t answered = 0;  // of `tasks`
+    TaskId last = {};          // of all, the last one that was told of
   };
   struct RecoveredAgent {
     AgentRecord record;
@@ -431,6 +432,9 @@ class Core {
   void on(const MessageExecutor& event);
   void on(const Reconcile& event);
   void answer_some();
+  // True once all is answered. `left`: so many more may be in this step.
+  bool answer_about_all(const Framework& framework, Questions& asked, std::size_t& left);
+  bool answer_about_named(Questions& asked, std::size_t& left);
   void answer_questions(const FrameworkId& id, const std::vector<Reconcile::Item>& items);
   void answer_confirmed(const Framework& framework, const std::vector<Reconcile::Item>& items);
   bool say_known(const Framework& framework, const Reconcile::Item& item);

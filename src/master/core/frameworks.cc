@@ -196,9 +196,19 @@ void Core::connect(Framework& framework, const Subscribe& event, const Framework
 }
 
 void Core::tell_agents(Framework& framework) {
+  // By whichever there are fewer of: one framework may have twenty tasks on each agent.
   std::set<AgentKey> agents;
-  for (const auto& [task, agent] : framework.tasks) {
-    agents.insert(agent);
+  if (framework.tasks.size() <= agents_.size()) {
+    for (const auto& [task, agent] : framework.tasks) {
+      agents.insert(agent);
+    }
+  } else {
+    for (const auto& [key, agent] : agents_) {
+      const auto first = agent.tasks.lower_bound({framework.key, {}});
+      if (first != agent.tasks.end() && first->first.first == framework.key) {
+        agents.insert(agents.end(), key);
+      }
+    }
   }
   for (const AgentKey agent : agents) {
     tell(at(agent), UpdateFramework{framework.id, framework.info});

@@ -84,5 +84,27 @@ TEST(MasterCore, whoever_asks_about_many_tasks_is_answered_a_few_at_a_time) {
   EXPECT_LE(framework.most, asked / 4);
 }
 
+TEST(MasterCore, whoever_asks_about_all_its_tasks_hears_of_each_once) {
+  Questioner framework;
+  AgentSubscribe agent;
+  agent.stream = Stream(2);
+  agent.info.hostname = "a1";
+  agent.id.value = "old-S0";
+  for (std::size_t i = 0; i < asked; ++i) {
+    ReportedTask& task = agent.tasks.emplace_back();
+    task.framework = framework.id;
+    task.id.value = "t" + std::to_string(i);
+  }
+  framework.send(agent);
+  framework.answers.clear();
+  framework.most = 0;
+  framework.send(Reconcile{framework.id, {}});
+  EXPECT_EQ(framework.answers.size(), asked);
+  for (const auto& [task, times] : framework.answers) {
+    EXPECT_EQ(times, 1U) << task.value;
+  }
+  EXPECT_LE(framework.most, asked / 4);
+}
+
 }  // namespace
 }  // namespace synod::master::core

@@ -259,18 +259,10 @@ void Core::on(const MessageExecutor& event) {
 }
 
 void Core::on(const Reconcile& event) {
-  const Framework* framework = find(event.framework);
-  if (framework == nullptr) {
+  if (find(event.framework) == nullptr) {
     return;
   }
-  Questions asked{event.framework, event.tasks, event.tasks.empty()};
-  for (const auto& [id, agent] : framework->tasks) {
-    if (!asked.about_all) {
-      break;
-    }
-    asked.tasks.push_back({id, {}});
-  }
-  questions_.push_back(std::move(asked));
+  questions_.push_back({event.framework, event.tasks, event.tasks.empty()});
   answer_some();
 }
 
@@ -280,26 +272,35 @@ void Core::answer_some() {
   std::size_t left = answers_max;
   while (!questions_.empty() && left > 0) {
     Questions& asked = questions_.front();
-    const std::size_t count = std::min(left, asked.tasks.size() - asked.answered);
-    const auto first = asked.tasks.begin() + static_cast<std::ptrdiff_t>(asked.answered);
-    const std::vector<Reconcile::Item> some(first, first + static_cast<std::ptrdiff_t>(count));
     const Framework* framework = find(asked.framework);
-    if (framework != nullptr && asked.about_all) {
-      for (const Reconcile::Item& item : some) {
-        say_known(*framework, item);  // one that has ended since is told of already
-      }
-    } else if (framework != nullptr) {
-      answer_questions(asked.framework, some);
-    }
-    left -= count;
-    asked.answered += count;
-    if (asked.answered == asked.tasks.size()) {
+    if (framework == nullptr || (asked.about_all ? answer_about_all(*framework, asked, left)
+                                                 : answer_about_named(asked, left))) {
       questions_.pop_front();
     }
   }
   if (!questions_.empty()) {
     effects_->push_back(Continue{});
   }
+}
+
+// In the order of their ids, of those that are there when their turn comes: one that has ended
+// since the question is told of already.
+bool Core::answer_about_all(const Framework& framework, Questions& asked, std::size_t& left) {
+  auto next = framework.tasks.upper_bound(asked.last);
+  for (; next != framework.tasks.end() && left > 0; ++next, --left) {
+    asked.last = next->first;
+    say_known(framework, {next->first, {}});
+  }
+  return next == framework.tasks.end();
+}
+
+bool Core::answer_about_named(Questions& asked, std::size_t& left) {
+  const std::size_t count = std::min(left, asked.tasks.size() - asked.answered);
+  const auto first = asked.tasks.begin() + static_cast<std::ptrdiff_t>(asked.answered);
+  answer_questions(asked.framework, {first, first + static_cast<std::ptrdiff_t>(count)});
+  left -= count;
+  asked.answered += count;
+  return asked.answered == asked.tasks.size();
 }
 
 // What is known is said at once. That something is not known ends it for its framework, and a
