@@ -66,13 +66,17 @@ void RecordStore::read_framework_id() {
 
 void RecordStore::list_names() {
   client_.get_children(options_.path, nullptr,
-                       scope_.wrap([this](const zkclient::Answer<zkclient::Children>& children) {
+                       scope_.wrap([this](zkclient::Answer<zkclient::Children> children) {
                          if (!children.ok()) {
                            retry(&RecordStore::read_names, children.error());
                            return;
                          }
-                         to_read_ = children->names;
-                         std::sort(to_read_.begin(), to_read_.end());
+                         to_read_ = std::move(children->names);
+                         if (!std::is_sorted(to_read_.begin(), to_read_.end())) {
+                           std::sort(to_read_.begin(), to_read_.end());
+                         }
+                         // A list that grows moves all records that it has, in one step.
+                         content_.records.reserve(to_read_.size());
                          read_more();
                        }));
 }
@@ -170,6 +174,9 @@ void RecordStore::take_whole() {
 
 // An app of which some instances are missing would launch them again.
 void RecordStore::take_blocks(std::set<std::string>* used) {
+  if (to_join_.empty()) {
+    return;
+  }
   std::erase_if(content_.records, [&](core::Record& record) {
     const auto blocks = to_join_.find(record.app.name);
     for (const std::string& node :
