@@ -144,6 +144,8 @@ synod_system_test(system_wanted 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/wanted.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_quotas 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/quotas.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_quota_of_role 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/quota_of_role.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_canary 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/canary.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_whole_changes 240 ${system}

@@ -70,6 +70,8 @@ class Allocator {
   // What is on offer, to whomever, counts as free. O(agents).
   Explanation explain(FrameworkKey framework, const std::string& role, const Shape& shape,
                       const OnOffer& on_offer) const;
+  // Whether a role without a parent holds, and is charged, more than one of its limits.
+  bool is_above_limit(const std::string& role);
 
   // What is free there; nullptr if the agent is unknown.
   const Resources* free(AgentKey agent) const;
@@ -188,6 +190,7 @@ class Allocator {
 
   // by_quota.cc
   void on(const SetQuota& event);
+  void on(const Charge& event);
   void count_for_quotas();
   const QuotaBook* quota_of(Client& client) const;
   void count_into(Quotas& books) const;
@@ -225,7 +228,8 @@ class Allocator {
   Instant next_interval_ = Instant::max();  // interval mode
   std::set<FilterEnd> filter_ends_;
   Quotas quotas_{options_.min_allocatable};
-  bool quotas_are_stale_ = true;  // since something else than a turn happened
+  std::map<std::string, Quantities> charged_;  // by role; never empty amounts
+  bool quotas_are_stale_ = true;               // since something else than a turn happened
 
   bool continue_asked_ = false;
   Instant wake_asked_ = Instant::max();

@@ -11,6 +11,24 @@ void Allocator::on(const SetQuota& event) {
   queue_round();
 }
 
+// No round follows one that is over: what was held is recovered next.
+void Allocator::on(const Charge& event) {
+  Quantities& sum = charged_[event.role];
+  event.is_over ? sum.subtract(event.amount) : sum.add(event.amount);
+  if (sum.empty()) {
+    charged_.erase(event.role);
+  }
+}
+
+bool Allocator::is_above_limit(const std::string& role) {
+  count_for_quotas();
+  const QuotaBook* const book = quotas_.find(role);
+  return book != nullptr &&
+         std::any_of(book->quota.limits.begin(), book->quota.limits.end(), [&](const auto& limit) {
+           return book->consumed.of(limit.first) > limit.second;
+         });
+}
+
 // Once for all turns between which nothing else has happened.
 void Allocator::count_for_quotas() {
   if (!std::exchange(quotas_are_stale_, false)) {
@@ -21,6 +39,7 @@ void Allocator::count_for_quotas() {
 
 void Allocator::count_into(Quotas& books) const {
   books.begin();
+  books.count_charged(charged_);
   for (const auto& [key, agent] : agents_) {
     books.count_total(agent.total);
     for (const auto& [id, holding] : agent.holdings) {

@@ -128,12 +128,20 @@ struct SetQuota {
   resources::Quota quota;
 };
 
+// What others hold for a role without a parent counts for its quota from now on, or no longer. It
+// changes no share. The role need not exist, nor have a quota.
+struct Charge {
+  std::string role;
+  resources::Quantities amount;
+  bool is_over = false;
+};
+
 struct Wake {};  // the instant of WakeAt has come
 struct Turn {};  // the answer to Continue
 
 SYNOD_ONE_OF(EventBody, AddFramework, UpdateFramework, RemoveFramework, SetFrameworkActive,
              AddAgent, UpdateAgent, RemoveAgent, SetAgentActive, Found, Convert, Recover, Suppress,
-             Revive, SetWeight, SetQuota, Wake, Turn);
+             Revive, SetWeight, SetQuota, Charge, Wake, Turn);
 
 struct Event {
   Instant now;

@@ -56,6 +56,9 @@ struct PrintEvent {
   void operator()(const SetWeight& e) {
     out << "weight " << e.role << "=" << resources::milli_to_string(e.weight);
   }
+  void operator()(const Charge& e) {
+    out << (e.is_over ? "discharge " : "charge ") << e.role << " " << to_string(e.amount);
+  }
   void operator()(const SetQuota& e) {
     out << "quota " << e.role;
     for (const auto& [name, amount] : e.quota.guarantees) {

@@ -108,6 +108,16 @@ void Quotas::count_held(std::string_view role, const Resources& held) {
   }
 }
 
+void Quotas::count_charged(const std::map<std::string, Quantities>& charged) {
+  for (const auto& [role, book] : books_) {
+    if (const auto found = charged.find(role); found != charged.end()) {
+      for (const resources::Quantity& item : found->second.items()) {
+        consume(role, item.name, item.amount);
+      }
+    }
+  }
+}
+
 void Quotas::count_free(const Resources& free) {
   for (const resources::Resource& item : free) {
     if (is_common(item)) {

@@ -5,7 +5,7 @@
 //             guarantees first, then the rest in the order of fairness, never beyond a limit and
 //             never of what other roles are still promised.
 // Invariants  N1 consumed = what is reserved to the role or below it, plus what its frameworks hold
-//                of the unreserved.
+//                of the unreserved, plus what it is charged.
 //             N2 owed = what all roles together still miss of what they are guaranteed.
 //             N3 lacks and is_spent follow from the rest of a book.
 // Purity      Plain arithmetic.
@@ -52,6 +52,7 @@ class Quotas {
   void begin();
   void count_total(const Resources& total);
   void count_held(std::string_view role, const Resources& held);
+  void count_charged(const std::map<std::string, Quantities>& charged);
   void count_free(const Resources& free);
 
   // The part of `wish` that a framework of the role may have; reserved things always. `promised`:

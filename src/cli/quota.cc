@@ -79,7 +79,7 @@ Result<std::string> role_of(const std::string& folder) {
 }
 
 std::string as_amount(const std::string& name, double value) {
-  const std::string number = fmt::format("{}", value);
+  const std::string number = fmt::format("{:.12g}", value);  // 0.1 and 0.2 make 0.3
   return is_size(name) ? (value >= 1024 ? fmt::format("{:.4g} GB", value / 1024) : number + " MB")
                        : number;
 }
@@ -103,9 +103,11 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target)
   for (const Json& folder : (*json)["quotas"].items()) {
     for (const auto& [name, limit] : folder["limits"].members()) {
       const Json* wanted = folder["wanted"].find(name);
+      const double used = folder["frameworks"][name].as_double(0);
       rows.push_back({std::string(folder["folder"].as_string()), name,
-                      wanted == nullptr ? "-" : as_amount(name, wanted->as_double(0)),
-                      "of " + as_amount(name, limit.as_double(0))});
+                      wanted == nullptr ? "-" : as_amount(name, wanted->as_double(0) + used),
+                      "of " + as_amount(name, limit.as_double(0)) +
+                          (used > 0 ? "; frameworks use " + as_amount(name, used) : "")});
     }
   }
   if (rows.empty()) {

@@ -56,6 +56,7 @@ Result<core::ReportedTask> task_of(const mesos::v1::Task& message) {
   out.framework.value = message.framework_id().value();
   out.id.value = message.task_id().value();
   out.name = message.name();
+  out.job = job_in(message.labels());
   out.executor.value = message.executor_id().value();
   out.state = translate::task_state_from(message.state());
   auto resources = translate::resources_from(message.resources());

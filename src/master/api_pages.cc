@@ -7,6 +7,7 @@
 #include "master/api_server.h"
 #include "master/documents.h"
 #include "master/overview.h"
+#include "master/role_use.h"
 #include "master/visible.h"
 
 namespace synod::master {
@@ -79,6 +80,9 @@ std::optional<std::string> document(const std::string& path, const http::Request
   }
   if (path == "/roles") {
     return roles_page(facts);
+  }
+  if (path == "/synod/v1/roles") {
+    return role_use_page(*facts.picture.view);
   }
   if (path == "/metrics/snapshot") {
     return metrics_page(facts);

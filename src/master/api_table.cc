@@ -179,8 +179,8 @@ void ApiServer::add_leader_routes() {
   on("/synod/v1/task", {Right::see, Where::behind}, &ApiServer::tell_task);
   on("/synod/v1/history", {Right::see, Where::behind}, &ApiServer::tell_history);
   on("/synod/v1/cluster", {Right::see, Where::behind}, &ApiServer::tell_cluster);
-  for (const char* document :
-       {"/state", "/state-summary", "/slaves", "/frameworks", "/tasks", "/roles"}) {
+  for (const char* document : {"/state", "/state-summary", "/slaves", "/frameworks", "/tasks",
+                               "/roles", "/synod/v1/roles"}) {
     router_.add(
         "*", document, {Right::see, Where::behind},
         by_way_to_leader([this, document](http::Request request, http::Responder responder) {

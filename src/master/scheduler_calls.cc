@@ -92,6 +92,7 @@ core::TaskSpec task_of(const mesos::v1::TaskInfo& task) {
   core::TaskSpec out;
   out.id.value = task.task_id().value();
   out.name = task.name();
+  out.job = job_in(task.labels());
   out.agent.value = task.agent_id().value();
   out.malformed = translate::task_error(task).value_or("");
   out.resources = resources_of(task.resources(), out.malformed);
@@ -276,6 +277,15 @@ std::optional<std::string> call_error(const Call& call) {
     }
   }
   return std::nullopt;
+}
+
+std::string job_in(const mesos::v1::Labels& labels) {
+  for (const auto& label : labels.labels()) {
+    if (label.key() == "synod.job") {
+      return label.value();
+    }
+  }
+  return "";
 }
 
 core::FrameworkInfo framework_info_of(const mesos::v1::FrameworkInfo& info) {

@@ -10,6 +10,7 @@
 
 namespace mesos::v1 {
 class FrameworkInfo;
+class Labels;
 namespace scheduler {
 class Call;
 }
@@ -30,5 +31,8 @@ std::optional<core::EventBody> event_of(const ::mesos::v1::scheduler::Call& call
 bool is_known(const ::mesos::v1::scheduler::Call& call);
 
 core::FrameworkInfo framework_info_of(const ::mesos::v1::FrameworkInfo& info);
+
+// The job of which a task with these labels says that it is a run; "" if none.
+std::string job_in(const ::mesos::v1::Labels& labels);
 
 }  // namespace synod::master

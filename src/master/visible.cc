@@ -6,6 +6,7 @@
 #include "access/area.h"
 #include "json/value.h"
 #include "master/fence.h"
+#include "master/scheduler_calls.h"
 #include "mesos/encoding.h"
 #include "mesos/last_line.h"
 #include "mesos/v1.h"
@@ -18,9 +19,7 @@ using access::Action;
 using access::Right;
 
 // As services/scheduler_link.h and services/core/names.h have them.
-constexpr char scheduler_of_apps[] = "synod-services";
 constexpr std::string_view run_prefix = "job.";
-constexpr char job_label[] = "synod.job";
 
 // Changes a message in its bytes; what is empty stays so.
 template <typename Message, typename Change>
@@ -30,15 +29,6 @@ void rewrite(Bytes& bytes, const Change& change) {
     change(message);
     bytes = message.SerializeAsString();
   }
-}
-
-std::string job_in(const mesos::v1::Labels& labels) {
-  for (const auto& label : labels.labels()) {
-    if (label.key() == job_label) {
-      return label.value();
-    }
-  }
-  return "";
 }
 
 std::string job_of(const Bytes& spec, const Bytes& reported) {
@@ -311,13 +301,6 @@ Places::Places(const core::View& view) {
       }
     }
   }
-}
-
-bool starts_apps(const core::FrameworkInfo& info) {
-  // Who may subscribe to "*" owns everything: nobody else can pass for it.
-  const std::vector<std::string> roles = info.roles();
-  return info.name == scheduler_of_apps &&
-         std::find(roles.begin(), roles.end(), "*") != roles.end();
 }
 
 std::string Places::of(const core::TaskView& task) const {

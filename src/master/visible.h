@@ -46,10 +46,6 @@ class Places {
   std::set<core::FrameworkId> apps_;
 };
 
-// Whether it is our own scheduler of apps: who may subscribe to "*" owns everything, so that nobody
-// else can pass for it.
-bool starts_apps(const core::FrameworkInfo& info);
-
 // One that is known, if only since it ended a while ago; nullptr if there is none. `framework`: ""
 // for any.
 const core::TaskView* find_task(const core::View& view, const core::FrameworkId& framework,

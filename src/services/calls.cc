@@ -110,10 +110,6 @@ struct Fill {
     call.set_type(Call::SUPPRESS);
     return true;
   }
-  bool operator()(const core::Revive&) const {
-    call.set_type(Call::REVIVE);
-    return true;
-  }
   bool operator()(const core::Kill& e) const {
     call.set_type(Call::KILL);
     call.mutable_kill()->mutable_task_id()->set_value(e.task_id);
@@ -223,13 +219,10 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
 }
 
 std::optional<Bytes> call_of(const core::Effect& effect, const std::string& framework_id,
-                             const std::string& host, const std::string& role) {
+                             const std::string& host) {
   Call call;
   if (!std::visit(Fill{call, host, framework_id}, effect)) {
     return std::nullopt;
-  }
-  if (call.type() == Call::REVIVE && role != "*") {
-    call.mutable_revive()->add_roles(role);  // the other one stays suppressed
   }
   call.mutable_framework_id()->set_value(framework_id);
   return mesos::encode_protobuf(call);

@@ -22,9 +22,9 @@ core::Offer offer_from(const ::mesos::v1::Offer& offer);
 
 core::Update update_from(const ::mesos::v1::TaskStatus& status, Instant now);
 
-// The serialized Call of an effect for the master; nullopt if it is none. `host` is $HOST of tasks,
-// `role` the one in which it is to have offers.
+// The serialized Call of an effect for the master; nullopt if it is none. `host` is $HOST of tasks.
+// REVIVE names roles, which the SchedulerLink alone knows.
 std::optional<Bytes> call_of(const core::Effect& effect, const std::string& framework_id,
-                             const std::string& host, const std::string& role = "*");
+                             const std::string& host);
 
 }  // namespace synod::services

@@ -371,11 +371,11 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
                     history_.newest_ms(),
                     std::move(content.unreadable),
                     std::move(content.intents)});
-  quotas_ =
-      std::make_unique<QuotaKeeper>(lane_, election_->client(), options_.zk.path + ".synod",
-                                    [this](std::map<std::string, core::Quotas::Limits> limits) {
-                                      submit(core::SetQuotas{lane_.now(), std::move(limits)});
-                                    });
+  quotas_ = std::make_unique<QuotaFeed>(
+      lane_, network_, election_->client(),
+      QuotaFeedOptions{options_.zk.path + ".synod", options_.tls, doors_.voucher(),
+                       [this] { return master_address_; },
+                       [this](const core::Event& event) { submit(event); }});
   quotas_->start();
   jobs_.lead(*store_, token);
   names_.lead(leadership, unreadable);

@@ -37,8 +37,8 @@
 #include "services/metronome/job_api.h"
 #include "services/metronome/job_keeper.h"
 #include "services/names_feed.h"
+#include "services/quota_feed.h"
 #include "services/records/history.h"
-#include "services/records/quota_keeper.h"
 #include "services/records/record_move.h"
 #include "services/records/record_store.h"
 #include "services/scheduler_link.h"
@@ -136,7 +136,7 @@ class Node : public election::ElectionHandler {
   std::unique_ptr<RecordStore> store_;
   std::unique_ptr<RecordMove> move_;
   std::unique_ptr<SchedulerLink> link_;
-  std::unique_ptr<QuotaKeeper> quotas_;
+  std::unique_ptr<QuotaFeed> quotas_;
   std::optional<Instant> between_since_;  // a large change is half done
   std::unique_ptr<election::Detector> detector_;
   std::string stored_framework_id_;

@@ -90,6 +90,37 @@ void SchedulerLink::set_role(const std::string& role) {
   }
 }
 
+template <typename Message>
+void SchedulerLink::describe(Message* message) const {
+  v1::FrameworkInfo* info = message->mutable_framework_info();
+  info->set_user(options_.user);
+  info->set_name(options_.framework_name);
+  info->set_failover_timeout(static_cast<double>(options_.failover_timeout.seconds()));
+  info->set_checkpoint(true);
+  if (role_ == "*" && folders_.empty()) {
+    info->set_role(role_);
+  } else {
+    // By `*` the masters know who launches the apps, and what runs there from before.
+    info->add_capabilities()->set_type(v1::FrameworkInfo::Capability::MULTI_ROLE);
+    info->add_roles("*");
+  }
+  if (role_ != "*") {
+    info->add_roles(role_);
+    message->add_suppressed_roles("*");
+  }
+  for (const std::string& folder : folders_) {
+    info->add_roles(folder);
+    message->add_suppressed_roles(folder);
+  }
+  info->set_hostname(options_.hostname);
+  if (!options_.web_url.empty()) {
+    info->set_webui_url(options_.web_url);
+  }
+  if (!framework_id_.empty()) {
+    info->mutable_id()->set_value(framework_id_);
+  }
+}
+
 void SchedulerLink::subscribe() {
   if (!master_) {
     return;
@@ -100,27 +131,9 @@ void SchedulerLink::subscribe() {
   }
   Call call;
   call.set_type(Call::SUBSCRIBE);
-  v1::FrameworkInfo* info = call.mutable_subscribe()->mutable_framework_info();
-  info->set_user(options_.user);
-  info->set_name(options_.framework_name);
-  info->set_failover_timeout(static_cast<double>(options_.failover_timeout.seconds()));
-  info->set_checkpoint(true);
-  if (role_ == "*") {
-    info->set_role(role_);
-  } else {
-    // By `*` the masters know who launches the apps, and what runs there from before.
-    info->add_capabilities()->set_type(v1::FrameworkInfo::Capability::MULTI_ROLE);
-    info->add_roles("*");
-    info->add_roles(role_);
-    call.mutable_subscribe()->add_suppressed_roles("*");
-  }
-  info->set_hostname(options_.hostname);
-  if (!options_.web_url.empty()) {
-    info->set_webui_url(options_.web_url);
-  }
+  describe(call.mutable_subscribe());
   if (!framework_id_.empty()) {
     call.mutable_framework_id()->set_value(framework_id_);
-    info->mutable_id()->set_value(framework_id_);
   }
   http::Request request;
   request.method = "POST";
@@ -241,7 +254,10 @@ void SchedulerLink::on_record(ByteView record) {
       for (const v1::Offer& offer : event.offers().offers()) {
         hosts_[offer.agent_id().value()] = offer.hostname();
         offers.offers.push_back(offer_from(offer));
-        offers.offers.back().may_reserve = role_ != "*";
+        const std::string& role = offer.allocation_info().role();
+        const bool is_own = role.empty() || role == "*" || role == role_;
+        offers.offers.back().may_reserve = is_own && role_ != "*";
+        offers.offers.back().folder = is_own ? "" : role;
       }
       offers.at_ms = lane_.wall().millis;
       callbacks_.hear(std::move(offers));
@@ -293,6 +309,10 @@ void SchedulerLink::lose(const std::string& why) {
   const bool was = subscribed();
   stream_id_.clear();
   queue_.clear();
+  folders_.clear();
+  refused_folders_.clear();
+  wanted_folders_.reset();
+  joining_.reset();
   posting_.reset();
   heard_.clear();
   paused_ = false;
@@ -315,11 +335,20 @@ void SchedulerLink::perform(const core::Effect& effect) {
   if (!subscribed()) {
     return;
   }
+  if (const auto* revive = std::get_if<core::Revive>(&effect)) {
+    wanted_folders_ = revive->folders;
+    wanted_folders_->erase(role_);
+    revive_roles();
+    return;
+  }
+  if (std::holds_alternative<core::Suppress>(effect)) {
+    wanted_folders_.reset();
+  }
   std::string host;
   if (const auto* accept = std::get_if<core::Accept>(&effect)) {
     host = hosts_[accept->agent_id];
   }
-  auto call = call_of(effect, framework_id_, host, role_);
+  auto call = call_of(effect, framework_id_, host);
   if (!call) {
     return;
   }
@@ -337,6 +366,57 @@ void SchedulerLink::perform(const core::Effect& effect) {
     queue_.push_back(std::move(*call));
     post_next();
   }
+}
+
+// Roles that it does not name stay suppressed. One that the framework does not have would void the
+// whole call.
+void SchedulerLink::revive_roles() {
+  Call call;
+  call.set_type(Call::REVIVE);
+  call.mutable_framework_id()->set_value(framework_id_);
+  if (role_ != "*" || !folders_.empty()) {
+    call.mutable_revive()->add_roles(role_);
+  }
+  std::string missing;
+  for (const std::string& folder : *wanted_folders_) {
+    if (folders_.contains(folder)) {
+      call.mutable_revive()->add_roles(folder);
+    } else if (!refused_folders_.contains(folder)) {
+      missing = folder;
+    }
+  }
+  declined_for_.reset();
+  queue_.push_back(mesos::encode_protobuf(call));
+  post_next();
+  if (!missing.empty() && joining_ == nullptr) {
+    join_role(missing);
+  }
+}
+
+// One at a time, and not by the subscription: where --acls refuse a role, all else goes on.
+void SchedulerLink::join_role(const std::string& folder) {
+  Call call;
+  call.set_type(Call::UPDATE_FRAMEWORK);
+  call.mutable_framework_id()->set_value(framework_id_);
+  folders_.insert(folder);
+  describe(call.mutable_update_framework());
+  folders_.erase(folder);
+  const auto answered = [this, folder](const Result<http::Response>& result) {
+    const std::unique_ptr<http::Call> over = std::move(joining_);
+    if (result.ok() && (result->status == 400 || result->status == 403)) {
+      lane_.log().warning("services", "the guarantee of /{} does not serve its apps: {}", folder,
+                          result->body);
+      refused_folders_.insert(folder);
+    } else if (is_taken(result)) {
+      folders_.insert(folder);
+    } else {
+      return;
+    }
+    // The update has replaced what was suppressed.
+    wanted_folders_ ? revive_roles() : perform(core::Suppress{});
+  };
+  joining_ = client_.request(leader(), request_of(mesos::encode_protobuf(call)), {},
+                             scope_.wrap(answered));
 }
 
 http::Request SchedulerLink::request_of(Bytes call) const {

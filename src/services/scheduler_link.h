@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "access/seal.h"
@@ -70,6 +71,9 @@ class SchedulerLink {
  private:
   struct Posting;
 
+  // The framework and its suppressed roles, into a SUBSCRIBE or an UPDATE_FRAMEWORK.
+  template <typename Message>
+  void describe(Message* message) const;
   void subscribe();
   void look_for_former();
   void looked(const Result<http::Response>& answer);
@@ -82,6 +86,8 @@ class SchedulerLink {
   void retry();
   http::Request request_of(Bytes call) const;
   const ports::HostPort& leader() const { return redirected_ ? *redirected_ : *master_; }
+  void revive_roles();
+  void join_role(const std::string& folder);
   void post_next();
   void acknowledge_next();
   // False, and the subscription is over, if nobody knows what became of the call.
@@ -97,6 +103,12 @@ class SchedulerLink {
   std::optional<ports::HostPort> follow_;      // whom the next one goes to
   std::string framework_id_;
   std::string role_ = "*";
+  // Roles of folders with a guarantee, during this subscription: those that the framework has,
+  // those that it was refused, and those in which offers are wanted.
+  std::set<std::string> folders_;
+  std::set<std::string> refused_folders_;
+  std::optional<std::set<std::string>> wanted_folders_;  // nullopt: none are, in any role
+  std::unique_ptr<http::Call> joining_;
   std::string stream_id_;
   std::unique_ptr<http::Call> stream_;
   std::unique_ptr<http::Call> looking_;  // for our framework of before

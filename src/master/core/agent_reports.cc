@@ -104,6 +104,7 @@ void Core::take_task(Agent& agent, Framework& framework, const ReportedTask& rep
     const Resources amount = bookable(*ledger_.find(agent.key), report.resources);
     ledger_.found(agent.key, Holder::of_task(framework.key, report.id), amount);
     allocate(allocator::Found{agent.key, {framework.key, task.view.role, amount}});
+    charge(framework, task, report.job);
     framework.allocated.add(amount.quantities());
   }
   framework.unreachable.erase(report.id);

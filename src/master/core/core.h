@@ -101,7 +101,8 @@ class Core {
     TaskView view;                    // what everybody may see
     mutable TaskViews::Shared shown;  // the same for pictures; nullptr: changed since it was made
     FrameworkKey framework;
-    bool holds = true;  // its amount is still held in the ledger
+    bool holds = true;    // its amount is still held in the ledger
+    std::string charged;  // the role for whose quota it counts, if that is not its own
     // Of the newest update forwarded to the framework; the uuid only while it is unacknowledged.
     std::optional<TaskState> update_state;
     std::optional<Uuid> update_uuid;
@@ -370,7 +371,8 @@ class Core {
   void on(const UpdateQuotas& event);
   void on(const UpdateWeights& event);
   struct QuotaUse {
-    // Of top-level roles: what is reserved, and what of the rest their frameworks use.
+    // Of top-level roles: what is reserved, what of the rest their frameworks use, and the apps of
+    // their folders.
     std::map<std::string, resources::Quantities> of_role;
     resources::Quantities free;  // and not reserved
     resources::Quantities total;
@@ -379,6 +381,10 @@ class Core {
   std::optional<OperatorError> quota_refusal(const UpdateQuotas& event) const;
   void quotas_changed(const std::vector<QuotaRecord>& quotas);
   void take_back_for_quotas();
+  // Of a task that begins to hold something, and ends to. `job`: as in TaskSpec.
+  void charge(const Framework& framework, Task& task, const std::string& job);
+  void discharge(Task& task);
+  void take_back_for_charges();
   std::optional<OperatorError> weights_refusal(const UpdateWeights& event) const;
   void recount_asked();
   void weights_changed(const std::vector<WeightRecord>& weights);
@@ -472,6 +478,7 @@ class Core {
   std::map<Stream, FrameworkKey> framework_streams_;
   std::deque<std::shared_ptr<const FrameworkView>> completed_;
   std::map<AgentKey, Agent> agents_;
+  std::set<std::string> charged_lately_;  // in this step: roles with a quota
   std::map<AgentId, AgentKey> agent_keys_;
   std::map<Stream, AgentKey> agent_streams_;
   std::map<AgentId, RecoveredAgent> recovered_agents_;

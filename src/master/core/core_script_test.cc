@@ -424,7 +424,8 @@ class World : public script::Handler {
     const std::size_t colon = text.find(':');
     TaskSpec task;
     task.id.value = text.substr(0, colon);
-    task.name = task.id.value;
+    task.name = command.text("name", task.id.value);
+    task.job = command.text("job");
     if (colon != std::string::npos) {
       task.resources = amount(text.substr(colon + 1)).allocated_to(command.text("allocated"));
     }

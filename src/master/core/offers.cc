@@ -302,6 +302,7 @@ void Core::book_task(Framework& framework, Agent& agent, const Accept& event, co
   task.view.role = offers_.at(pool).role;
   task.view.resources = spec.resources;
   task.view.spec = spec.bytes;
+  charge(framework, task, spec.job);
   framework.tasks[spec.id] = agent.key;
   ++counters_.tasks_launched;
   changed(framework);

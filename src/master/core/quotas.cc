@@ -60,6 +60,9 @@ Core::QuotaUse Core::quota_use() const {
       if (task.holds) {
         add_common(task.view.resources, use.of_role[top(task.view.role)]);
       }
+      if (!task.charged.empty()) {
+        use.of_role[task.charged].add(task.view.resources.quantities());
+      }
     }
     for (const auto& [executor_key, executor] : agent.executors) {
       add_common(executor.spec.resources.unallocated(), use.of_role[top(executor.role)]);

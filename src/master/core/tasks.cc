@@ -124,6 +124,7 @@ void Core::release_task(Agent& agent, Task& task) {
     return;
   }
   task.holds = false;
+  discharge(task);
   Framework& framework = at(task.framework);
   Resources amount = ledger_.release(agent.key, Holder::of_task(task.framework, task.view.id));
   framework.allocated.subtract(amount.quantities());

@@ -1,5 +1,7 @@
 #include "master/core/types.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "resources/role.h"
 
@@ -36,6 +38,14 @@ std::vector<std::string> FrameworkInfo::roles() const {
     return multi_roles;
   }
   return {role.value_or(std::string(resources::default_role))};
+}
+
+bool starts_apps(const FrameworkInfo& info) {
+  if (info.name != "synod-services") {
+    return false;
+  }
+  const std::vector<std::string> roles = info.roles();
+  return std::find(roles.begin(), roles.end(), "*") != roles.end();
 }
 
 }  // namespace synod::master::core

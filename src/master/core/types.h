@@ -155,6 +155,10 @@ struct FrameworkInfo {
   friend bool operator==(const FrameworkInfo&, const FrameworkInfo&) = default;
 };
 
+// Whether it is our own scheduler of apps: who may subscribe to "*" owns everything, so that nobody
+// else can pass for it.
+bool starts_apps(const core::FrameworkInfo& info);
+
 // mesos.v1.AgentInfo, as far as rules read it.
 struct AgentInfo {
   std::string hostname;
@@ -198,6 +202,7 @@ struct TaskSpec {
   std::string malformed;
   std::string unauthorized;  // why its framework may not run it; "" if it may
   Bytes bytes;               // TaskInfo
+  std::string job = {};      // of which its labels say that it is a run
 
   friend bool operator==(const TaskSpec&, const TaskSpec&) = default;
 };
@@ -240,8 +245,9 @@ struct ReportedTask {
   Resources resources;
   std::optional<TaskState> update_state;  // of the oldest unacknowledged update
   std::optional<Uuid> update_uuid;
-  Bytes bytes;   // mesos.v1.Task
-  Bytes status;  // mesos.v1.TaskStatus: the newest of those in it
+  Bytes bytes;           // mesos.v1.Task
+  Bytes status;          // mesos.v1.TaskStatus: the newest of those in it
+  std::string job = {};  // of which its labels say that it is a run
 
   friend bool operator==(const ReportedTask&, const ReportedTask&) = default;
 };

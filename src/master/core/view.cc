@@ -40,7 +40,7 @@ std::shared_ptr<const AgentView> Core::make_piece(const Agent& agent) const {
   }
   for (const auto& [key, executor] : agent.executors) {
     piece->executors.push_back({executor.spec.id, executor.spec.framework, agent.id,
-                                executor.spec.resources, executor.spec.bytes});
+                                executor.spec.resources, executor.spec.bytes, executor.role});
   }
   for (const OfferKey key : agent.offers) {
     const OutstandingOffer& offer = offers_.at(key);

@@ -96,6 +96,7 @@ struct ExecutorView {
   AgentId agent;
   Resources resources;
   Bytes bytes;  // mesos.v1.ExecutorInfo
+  std::string role = {};
 };
 
 struct OfferView {

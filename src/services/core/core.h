@@ -170,6 +170,8 @@ struct Leave {
 struct SetQuotas {
   Instant now;
   std::map<std::string, Quotas::Limits> limits;
+  std::set<std::string> guaranteed = {};  // folders for whose roles the masters keep room
+  std::map<std::string, Quotas::Amounts> of_frameworks = {};  // what these use, by role
 };
 // What callers of apps were answered.
 struct Answered {
@@ -223,7 +225,9 @@ struct Decline {
   Duration refuse;
 };
 struct Suppress {};
-struct Revive {};
+struct Revive {
+  std::set<std::string> folders = {};  // offers are wanted in their roles as well
+};
 struct Kill {
   std::string task_id;
   std::string agent_id;
@@ -543,6 +547,9 @@ class Core {
   void on(const SetQuotas& event, Effects& effects);
   void count_wanted(const App& app, bool is_wanted);
   Quotas counted() const;
+  // The folder whose guarantee it may use; "" if there is none.
+  std::string guarantee_for(const Entry& entry) const;
+  std::set<std::string> guarantees_wanted() const;  // by those who wait
   std::string excess_in_words(const Quotas::Excess& excess) const;
 
   // instances.cc: their phases and ends
@@ -643,6 +650,8 @@ class Core {
   std::map<std::string, GroupVersions> past_groups_;
   std::set<std::pair<std::int64_t, std::string>> groups_gone_;  // by when
   Quotas quotas_;
+  std::set<std::string> guaranteed_;  // folders
+  std::set<std::string> revived_;     // of these, by the last Revive
   std::deque<Wish> wishes_;
   std::optional<Taking> taking_;
   std::deque<Taking> undone_;                    // by the leader before

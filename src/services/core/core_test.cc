@@ -152,6 +152,17 @@ class CoreScript : public script::Handler {
     if (verb == "offers") {
       return offers(c);
     }
+    if (verb == "quota") {  // quota shop cpus_milli=1000 frameworks=500 guaranteed=true
+      SetQuotas set{now_, {}};
+      if (c.has("cpus_milli")) {
+        set.limits[c.word(0)]["cpus"] = c.number("cpus_milli", 0);
+      }
+      set.of_frameworks[c.word(0)][0] = c.number("frameworks", 0);
+      if (c.has("guaranteed")) {
+        set.guaranteed = {c.word(0)};
+      }
+      return set;
+    }
     if (verb == "rescind") {
       return Rescind{now_, c.word(0)};
     }
@@ -288,6 +299,7 @@ class CoreScript : public script::Handler {
       offer.mem_milli = c.number("mem_milli", 1'024'000);
       offer.ports = ports_of(c.text("ports"));
       offer.host = offer.agent_name;
+      offer.folder = c.text("folder");
       offer.traits["hostname"] = offer.host;
       offer.disk_milli = c.number("disk_milli", 1'000'000);
       offer.may_reserve = c.has("role");  // role=1, and kept=db.1,db.2: what is reserved there

@@ -32,6 +32,8 @@ void Core::on(const Subscribed& event, Effects& effects) {
   suppressed_ = false;
   offered_ = false;
   refused_ = false;
+  revived_.clear();
+  hopeful_ = hopeful_ || !guaranteed_.empty();  // a subscription has no roles of folders
   asked_ = "";
   swept_.clear();
   sweep_at_ = event.now + sweep_first;

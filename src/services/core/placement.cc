@@ -65,21 +65,28 @@ void count_all(const Core::Entry& entry, const App& app, InLine* in_line) {
   }
 }
 
+// What came since the last round began is one with it: so the load is spread over more machines.
+Round& next_round(const std::string& folder, std::deque<Round>* rounds) {
+  for (auto it = rounds->rbegin(); it != rounds->rend() && !it->is_open; ++it) {
+    if (it->folder == folder) {
+      return *it;
+    }
+  }
+  rounds->emplace_back().folder = folder;
+  return rounds->back();
+}
+
 }  // namespace
 
 void Core::on(const Offers& event, Effects& effects) {
   (void)effects;
   offered_ = true;
   refused_ = true;
-  // What came since the last round began is one with it: so the load is spread over more machines.
-  if (rounds_.empty() || rounds_.back().is_open) {
-    rounds_.emplace_back();
-  }
-  Round& round = rounds_.back();
-  round.at_ms = event.at_ms;
-  round.waits_max = queued_;
   for (const Offer& offer : event.offers) {
     machines_.offered(offer);
+    Round& round = next_round(offer.folder, &rounds_);
+    round.at_ms = event.at_ms;
+    round.waits_max = queued_;
     round.rooms.push_back(Room{std::make_shared<Offer>(offer), Space(offer), Space(offer)});
   }
 }
@@ -125,7 +132,8 @@ void Core::carry_on(Instant now, Effects& effects) {
 
 void Core::open(Round* round, Effects& effects) {
   round->is_open = true;
-  round->is_wanted = !hungry_.empty() || !releasing_.empty();
+  round->is_wanted = round->folder.empty() ? !hungry_.empty() || !releasing_.empty()
+                                           : guarantees_wanted().contains(round->folder);
   if (!round->is_wanted) {
     return;
   }
@@ -191,7 +199,8 @@ void Core::join(Round* round, Instant now, Reconcile* asked) {
   InLine in_line;
   in_line.app = round->joined;
   in_line.looked_at = next_waiting(entry, 0, *round);
-  if (in_line.looked_at == 0 || !waits_for_quota(entry).empty()) {
+  const bool is_for_others = !round->folder.empty() && guarantee_for(entry) != round->folder;
+  if (in_line.looked_at == 0 || is_for_others || !waits_for_quota(entry).empty()) {
     return;
   }
   in_line.takes_any =
@@ -568,8 +577,11 @@ void Core::want_offers(Effects& effects) {
     return;  // what is held comes back with the launch
   }
   hopeful_ = false;
-  if (suppressed_ || refused_) {
-    effects.push_back(Revive{});
+  std::set<std::string> folders = guarantees_wanted();
+  if (suppressed_ || refused_ ||
+      !std::includes(revived_.begin(), revived_.end(), folders.begin(), folders.end())) {
+    effects.push_back(Revive{folders});
+    revived_ = std::move(folders);
     suppressed_ = false;
     refused_ = false;
   }

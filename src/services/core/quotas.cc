@@ -22,6 +22,26 @@ void Quotas::set(std::map<std::string, Limits> limits) {
   }
 }
 
+bool Quotas::has(const std::map<std::string, Limits>& limits) const {
+  return std::equal(folders_.begin(), folders_.end(), limits.begin(), limits.end(),
+                    [](const auto& own, const auto& other) {
+                      return own.first == other.first && own.second.limits == other.second;
+                    });
+}
+
+void Quotas::set_of_frameworks(const std::map<std::string, Amounts>& used) {
+  for (auto& [name, folder] : folders_) {
+    const auto found = used.find(name);
+    folder.of_frameworks = found == used.end() ? Amounts() : found->second;
+  }
+}
+
+void Quotas::forget_wanted() {
+  for (auto& [name, folder] : folders_) {
+    folder.wanted = {};
+  }
+}
+
 void Quotas::add(const std::string& place, const Amounts& amounts) {
   for (auto& [name, folder] : folders_) {
     for (std::size_t i = 0; i < names.size() && is_within(place, name); ++i) {
@@ -38,10 +58,14 @@ void Quotas::subtract(const std::string& place, const Amounts& amounts) {
 
 std::optional<Quotas::Excess> Quotas::excess(const std::map<std::string, Amounts>& more) const {
   for (const auto& [name, amounts] : more) {
-    const Folder& folder = folders_.at(name);
+    const auto found = folders_.find(name);
+    if (found == folders_.end()) {
+      continue;  // taken away while a large change was read
+    }
+    const Folder& folder = found->second;
     for (std::size_t i = 0; i < names.size(); ++i) {
       const auto limit = folder.limits.find(names[i]);
-      const std::int64_t would = folder.wanted[i] + amounts[i];
+      const std::int64_t would = folder.wanted[i] + folder.of_frameworks[i] + amounts[i];
       if (limit != folder.limits.end() && amounts[i] > 0 && would > limit->second) {
         return Excess{name, i, would, limit->second};
       }
@@ -111,9 +135,31 @@ std::string taken_in_words(std::vector<std::pair<std::int64_t, std::string>> tak
 
 void Core::on(const SetQuotas& event, Effects& effects) {
   (void)effects;
-  quotas_.set(event.limits);
-  quotas_ = counted();
+  if (!quotas_.has(event.limits)) {  // what frameworks use may change each second
+    quotas_.set(event.limits);
+    quotas_ = counted();
+  }
+  quotas_.set_of_frameworks(event.of_frameworks);
+  guaranteed_ = event.guaranteed;
   hopeful_ = true;  // runs of jobs may have waited for it
+}
+
+// Volumes are reserved for the scheduler's own role, which no offer to another one allows.
+std::string Core::guarantee_for(const Entry& entry) const {
+  std::string top = folder_of(entry.app);
+  top.erase(std::min(top.find('/'), top.size()));
+  return entry.app.volumes.empty() && guaranteed_.contains(top) ? top : "";
+}
+
+std::set<std::string> Core::guarantees_wanted() const {
+  std::set<std::string> folders;
+  for (auto it = hungry_.begin(); it != hungry_.end() && folders.size() < guaranteed_.size();
+       ++it) {
+    if (std::string folder = guarantee_for(apps_.at(*it)); !folder.empty()) {
+      folders.insert(std::move(folder));
+    }
+  }
+  return folders;
 }
 
 void Core::count_wanted(const App& app, bool is_wanted) {
@@ -129,12 +175,8 @@ void Core::count_wanted(const App& app, bool is_wanted) {
 }
 
 Quotas Core::counted() const {
-  Quotas anew;
-  std::map<std::string, Quotas::Limits> limits;
-  for (const auto& [name, folder] : quotas_.folders()) {
-    limits[name] = folder.limits;
-  }
-  anew.set(std::move(limits));
+  Quotas anew = quotas_;
+  anew.forget_wanted();
   for (const auto& [name, entry] : apps_) {
     const bool is_run = name.starts_with(run_prefix);
     if (!anew.empty() && (is_run ? !entry.tasks_on.empty() : !entry.removed)) {
@@ -170,6 +212,9 @@ std::string Core::excess_in_words(const Quotas::Excess& excess) const {
   }
   if (of_jobs != 0) {
     taken.emplace_back(of_jobs, "runs of jobs");
+  }
+  if (const auto used = quotas_.folders().at(excess.folder).of_frameworks[excess.which]) {
+    taken.emplace_back(used, "frameworks");
   }
   return "/" + excess.folder + " would want " + in_words(excess) +
          (taken.empty() ? "" : "; " + taken_in_words(std::move(taken)));

@@ -1,6 +1,6 @@
 // What folders may want at most, and what is wanted there: instances times their size, and the runs
 // of jobs that have begun. What runs does not count, so that a change may be rolled out where
-// everything is wanted that may be.
+// everything is wanted that may be. What frameworks use in the role of the same name counts too.
 //
 // Invariant  Equal to what all apps would make anew (Core::check).
 // Purity     Same calls, same answers.
@@ -27,14 +27,19 @@ class Quotas {
   struct Folder {
     Limits limits;
     Amounts wanted = {};
+    Amounts of_frameworks = {};
 
     friend bool operator==(const Folder&, const Folder&) = default;
   };
 
   bool empty() const { return folders_.empty(); }
   const std::map<std::string, Folder>& folders() const { return folders_; }
+  bool has(const std::map<std::string, Limits>& limits) const;
   // Nothing is counted yet.
   void set(std::map<std::string, Limits> limits);
+  // By role; replaces what was told before.
+  void set_of_frameworks(const std::map<std::string, Amounts>& used);
+  void forget_wanted();
   // `place`: "shop/web"; of a run of the job shop.web as well.
   void add(const std::string& place, const Amounts& amounts);
   void subtract(const std::string& place, const Amounts& amounts);

@@ -100,6 +100,7 @@ struct InLine {
 };
 
 struct Round {
+  std::string folder;  // of all its offers (Offer::folder)
   std::int64_t at_ms = 0;
   std::uint64_t waits_max = 0;  // who began to wait later is no part of it
   bool is_open = false;         // it has begun, and takes no more offers

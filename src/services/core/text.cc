@@ -44,7 +44,12 @@ struct Print {
     out << "decline " << e.offer_id << " for=" << e.refuse.seconds() << "s";
   }
   void operator()(const Suppress&) const { out << "suppress"; }
-  void operator()(const Revive&) const { out << "revive"; }
+  void operator()(const Revive& e) const {
+    out << "revive";
+    for (const std::string& folder : e.folders) {
+      out << " /" << folder;
+    }
+  }
   void operator()(const Kill& e) const {
     out << "kill " << e.task_id << " agent=" << e.agent_id << " grace=" << e.grace.seconds() << "s";
   }

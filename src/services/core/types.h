@@ -260,6 +260,7 @@ struct Offer {
   bool may_reserve = false;                        // it was made to a role of our own
   std::map<std::string, Kept> kept = {};           // by the instance's name: "web.1"
   std::string address = {};                        // of its agent, as numbers
+  std::string folder = {};  // made to the role of this one, and for its apps alone
 };
 
 }  // namespace synod::services::core

@@ -17,10 +17,15 @@ void Api::quotas(const http::Request& request, http::Responder responder) {
       limits.append_member(what, number(limit));
     }
     Json wanted = Json::object();
+    Json used = Json::object();
     for (std::size_t i = 0; i < core::Quotas::names.size(); ++i) {
       wanted.append_member(core::Quotas::names[i], number(folder.wanted[i]));
+      if (folder.of_frameworks[i] != 0) {
+        used.append_member(core::Quotas::names[i], number(folder.of_frameworks[i]));
+      }
     }
-    all.push(Json::object({{"folder", "/" + name}, {"limits", limits}, {"wanted", wanted}}));
+    all.push(Json::object(
+        {{"folder", "/" + name}, {"limits", limits}, {"wanted", wanted}, {"frameworks", used}}));
   }
   responder.respond(answer(200, Json::object({{"quotas", all}})));
 }

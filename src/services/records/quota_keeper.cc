@@ -38,13 +38,16 @@ void QuotaKeeper::read() {
                        look_later();
                        return;
                      }
-                     std::map<std::string, core::Quotas::Limits> limits;
+                     core::SetQuotas read;
                      for (const auto& quota : quotas.quotas()) {
                        for (const auto& limit : quota.limits()) {
-                         limits[quota.role()][limit.name()] = limit.milli();
+                         read.limits[quota.role()][limit.name()] = limit.milli();
+                       }
+                       if (!quota.guarantees().empty()) {
+                         read.guaranteed.insert(quota.role());
                        }
                      }
-                     told_(std::move(limits));
+                     told_(std::move(read));
                    }));
 }
 

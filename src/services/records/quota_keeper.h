@@ -6,7 +6,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <string>
 
 #include "ports/lane.h"
@@ -18,7 +17,7 @@ namespace synod::services {
 
 class QuotaKeeper {
  public:
-  using Told = std::function<void(std::map<std::string, core::Quotas::Limits>)>;
+  using Told = std::function<void(core::SetQuotas)>;  // its limits and guarantees
 
   // `registry`: the path of the masters' records. `told` comes whenever they have changed.
   QuotaKeeper(ports::Lane& lane, zkclient::Client& client, const std::string& registry, Told told);
