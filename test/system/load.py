@@ -105,7 +105,8 @@ class Parts:
         self.directory = tempfile.mkdtemp(prefix='synod_load_')
         base = free_base_port()
         self.coordinator = Server(options.synod, self.directory, base, 1, 1, tick_ms=100, snapshots=50000)
-        self.zk = f'zk://{self.coordinator.client}/mesos'
+        self.zk = f'zk://load:of-a-test@{self.coordinator.client}/mesos'  # rights want a registry with a key
+        self.proof = {}  # headers, once rights are on
         self.master_port, self.ports = base + 31, [base + 32, base + 33]
 
     def __enter__(self):
@@ -153,7 +154,7 @@ class Parts:
         return child
 
     def metrics(self, port, path, seconds):
-        answer = Client(port).ask('GET', f'{path}?seconds={seconds}')
+        answer = Client(port).ask('GET', f'{path}?seconds={seconds}', **self.proof)
         return answer[1].decode() if answer and answer[0] == 200 else ''
 
     def leads(self):
@@ -244,6 +245,7 @@ def measure(parts, options):
     pages(parts, options, table)
     lists(parts, table)
     successor(parts, table)
+    lists_with_rights(parts, options, table)
 
 
 def heard_by_all(told, count):
@@ -309,6 +311,30 @@ def successor(parts, table):
 
     wait_for('a successor', answers, timeout=120, interval=0.01)
     table.add('the scheduler is killed', f'its successor answers after {(time.monotonic() - began) * 1000:.0f} ms')
+
+
+def lists_with_rights(parts, options, table):
+    """The same list for who owns everything, for who may read the folder of all apps, and for who may read one."""
+    def token_of(path, body):
+        answer = Client(parts.master_port).ask('POST', f'/synod/v1/{path}', body, **parts.proof)
+        if answer is None or answer[0] != 200:
+            raise Failed(f'{path} was answered {answer}')
+        return {'Authorization': f'Bearer {json.loads(answer[1])["token"]}'}
+
+    parts.proof = token_of('rights/state', {'state': 'on', 'admin': 'olga'})
+    scheduler = Client(parts.leading_port)
+    wait_for('rights to be on', lambda: scheduler.ask('GET', '/v2/apps/none')[0] == 401)
+    for place, count in (('/', options.apps), ('/load', options.apps), (app(0, 2)['id'], 1)):
+        proof = token_of('tokens', {'name': 'olga', 'only': {'who': 'olga', 'right': 'read', 'place': place}})
+        wait_for('the token', lambda proof=proof: scheduler.ask('GET', '/v2/apps', **proof)[0] == 200)
+        table.begin()
+        before, times = cpu_seconds(parts.schedulers[1]), 20
+        for _ in range(times):
+            text = scheduler.ask('GET', '/v2/apps', **proof)[1]
+        cost = (cpu_seconds(parts.schedulers[1]) - before) / times
+        table.add(f'GET /v2/apps by who may read {place}', f'{cost * 1000:.0f} ms of processor time')
+        if len(json.loads(text)['apps']) != count:
+            raise Failed(f'who may read {place} is not told of {count} apps')
 
 
 def main():
