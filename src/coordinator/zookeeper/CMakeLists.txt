@@ -1,4 +1,3 @@
 synod_folder(coordinator/zookeeper
   LINKS synod_coordinator_edge synod_coordinator_config synod_coordinator_messages synod_access synod_znode synod_zkwire
-    synod_ports synod_base OpenSSL::Crypto
-  TEST_LINKS synod_sim)
+    synod_ports synod_base OpenSSL::Crypto)
