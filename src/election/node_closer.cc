@@ -1,11 +1,14 @@
 #include "election/node_closer.h"
 
+#include <algorithm>
+
 namespace synod::election {
 namespace {
 
 using zkwire::Code;
 
 constexpr Duration refused_pause = Duration::seconds(10);
+constexpr std::size_t closed_at_once = 100;
 
 // What anybody may do.
 std::int32_t world_permissions(const zkwire::AclList& acl) {
@@ -52,16 +55,31 @@ void NodeCloser::change(const std::string& path) {
 }
 
 void NodeCloser::look_below(const std::string& path) {
-  client_.get_children(path, nullptr,
-                       scope_.wrap([this, path](const zkclient::Answer<zkclient::Children>& found) {
-                         if (!found.ok()) {
-                           failed(path, found.error());
-                           return;
-                         }
-                         for (const std::string& name : found->names) {
-                           close(path + "/" + name);
-                         }
-                       }));
+  client_.get_children(
+      path, nullptr, scope_.wrap([this, path](zkclient::Answer<zkclient::Children> found) {
+        if (!found.ok()) {
+          failed(path, found.error());
+          return;
+        }
+        close_some(path, std::make_shared<const Names>(std::move(found->names)), 0);
+      }));
+}
+
+// Twenty thousand questions at once would keep the Lane, and all others who use the client,
+// waiting. Answers come in order: so that to one more question says when the next ones may go.
+void NodeCloser::close_some(const std::string& path, const std::shared_ptr<const Names>& names,
+                            std::size_t first) {
+  const std::size_t end = std::min(first + closed_at_once, names->size());
+  for (std::size_t i = first; i < end; ++i) {
+    close(path + "/" + (*names)[i]);
+  }
+  if (end < names->size()) {
+    client_.exists(
+        path, nullptr,
+        scope_.wrap([this, path, names, end](const zkclient::Answer<std::optional<zkwire::Stat>>&) {
+          close_some(path, names, end);
+        }));
+  }
 }
 
 void NodeCloser::failed(const std::string& path, const zkclient::Failure& failure) {

@@ -9,7 +9,9 @@
 // Memory   Borrows the client. Destroying it abandons what is under way.
 #pragma once
 
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "ports/lane.h"
 #include "ports/scope.h"
@@ -26,7 +28,11 @@ class NodeCloser {
   void close(const std::string& path);
 
  private:
+  using Names = std::vector<std::string>;
+
   void look_below(const std::string& path);
+  void close_some(const std::string& path, const std::shared_ptr<const Names>& names,
+                  std::size_t first);
   void change(const std::string& path);
   // Asks again later, unless the node is gone or not ours.
   void failed(const std::string& path, const zkclient::Failure& failure);

@@ -26,6 +26,29 @@ TEST(NodeCloser, nodes_made_without_credentials_are_closed_to_strangers) {
   EXPECT_EQ(service.read(stranger, "/beside"), "old");
 }
 
+TEST(NodeCloser, hundreds_of_children_are_all_closed) {
+  test::Coordination service;
+  zkclient::Client& stranger = service.client();
+  zkclient::Client& owner = service.client("user:pw");
+  std::vector<std::string> paths = {"/a"};
+  for (int i = 100; i < 350; ++i) {
+    paths.push_back("/a/" + std::to_string(i));
+  }
+  for (const std::string& path : paths) {
+    ASSERT_EQ(service.create(stranger, path, "old"), "OK");
+  }
+  std::unique_ptr<NodeCloser> closer;
+  service.on_lane([&] {
+    closer = std::make_unique<NodeCloser>(service.lane(), owner,
+                                          private_acl_for(service.connect("user:pw")));
+    closer->close("/a");
+  });
+  for (const std::string& path : paths) {
+    ASSERT_TRUE(service.eventually([&] { return service.read(stranger, path) == "NOAUTH"; }))
+        << path;
+  }
+}
+
 TEST(NodeCloser, what_everybody_may_read_stays_readable) {
   test::Coordination service;
   zkclient::Client& stranger = service.client();
