@@ -420,9 +420,9 @@ void RecordStore::doubt_size(std::size_t count) {
 // deleted nodes.
 void RecordStore::look_again() {
   client_.get_children(options_.path, nullptr,
-                       scope_.wrap([this](const zkclient::Answer<zkclient::Children>& children) {
+                       scope_.wrap([this](zkclient::Answer<zkclient::Children> children) {
                          if (children.ok()) {
-                           compare(children->names);
+                           compare(std::move(children->names));
                          } else if (children.error().code == Code::no_node) {
                            make_parent();
                          } else {
@@ -456,7 +456,9 @@ void RecordStore::look_later() {
 
 // Both lists are gone through in their order, while nothing is written.
 void RecordStore::compare(std::vector<std::string> names) {
-  std::sort(names.begin(), names.end());
+  if (!std::is_sorted(names.begin(), names.end())) {  // our own servers tell them in order
+    std::sort(names.begin(), names.end());
+  }
   turns_.run([this, names = std::move(names), next = std::size_t{0}, last = options_.path,
               lost = 0]() mutable {
     lane_.working_on("the list of records");
