@@ -60,7 +60,7 @@ std::optional<std::string> document(const std::string& path, const http::Request
     return state_page(facts);
   }
   if (path == "/state-summary") {
-    return state_summary_page(facts);
+    return state_summary_page(facts, text_of(request, "agents") == "names");
   }
   if (path == "/slaves") {
     return slaves_page(facts, text_of(request, "slave_id"));

@@ -229,13 +229,17 @@ void write_domain(JsonWriter& out, const std::string& region, const std::string&
   out.end_object().end_object();
 }
 
-void write_agent_members(JsonWriter& out, const core::AgentView& agent, bool full) {
+void write_agent_names(JsonWriter& out, const core::AgentView& agent) {
   const core::AgentInfo& info = *agent.info;
   out.field("id", agent.id.value).field("hostname", info.hostname).field("port", info.port);
   write_attributes(out, info);
   write_domain(out, info.region, info.zone);
-  out.field("pid", "slave(1)@" + info.ip + ':' + std::to_string(info.port))
-      .field("registered_time", seconds_of(agent.registered_at));
+  out.field("pid", "slave(1)@" + info.ip + ':' + std::to_string(info.port));
+}
+
+void write_agent_members(JsonWriter& out, const core::AgentView& agent, bool full) {
+  write_agent_names(out, agent);
+  out.field("registered_time", seconds_of(agent.registered_at));
   if (agent.reregistered_at.millis != 0) {
     out.field("reregistered_time", seconds_of(agent.reregistered_at));
   }

@@ -17,7 +17,9 @@ double seconds_of(WallTime time);
 void write_resources(json::Writer& out, const char* name, const resources::Resources& resources);
 // The member `domain`; nothing without a region.
 void write_domain(json::Writer& out, const std::string& region, const std::string& zone);
-// Members of an object that is open. `full` adds the arrays of whole resources.
+// Members of an object that is open: who and where the agent is.
+void write_agent_names(json::Writer& out, const core::AgentView& agent);
+// These and all others. `full` adds the arrays of whole resources.
 void write_agent_members(json::Writer& out, const core::AgentView& agent, bool full);
 void write_framework_summary(json::Writer& out, const core::FrameworkView& framework);
 // The statuses of a task: those this master heard, else those that its agent reported.

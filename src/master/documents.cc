@@ -238,7 +238,7 @@ std::string state_page(const Facts& facts) {
   return out.take();
 }
 
-std::string state_summary_page(const Facts& facts) {
+std::string state_summary_page(const Facts& facts, bool names_only) {
   const core::View& view = *facts.picture.view;
   Tally tally = tally_of(view);
   JsonWriter out;
@@ -248,7 +248,11 @@ std::string state_summary_page(const Facts& facts) {
   }
   out.key("slaves").begin_array();
   for (const auto& agent : view.agents) {
-    if (is_back(*agent)) {
+    if (is_back(*agent) && names_only) {
+      out.begin_object();
+      write_agent_names(out, *agent);
+      out.end_object();
+    } else if (is_back(*agent)) {
       out.begin_object();
       write_agent_members(out, *agent, false);
       write_counts(out, tally.of_agent[agent->id]);

@@ -30,7 +30,8 @@ struct Facts {  // what pages tell beside the picture; borrowed for the call
 };
 
 std::string state_page(const Facts& facts);
-std::string state_summary_page(const Facts& facts);
+// `names_only`: of agents no more than who and where they are.
+std::string state_summary_page(const Facts& facts, bool names_only = false);
 // `only`: the id of one agent or framework, "" for all.
 std::string slaves_page(const Facts& facts, const std::string& only);
 std::string frameworks_page(const Facts& facts, const std::string& only);

@@ -86,7 +86,10 @@ void OtherNames::look() {
   put_servers("coordinators", sources_.coordinators());
   if (lane_.now() >= ask_again_at_) {
     calls_.clear();
-    ask("/state-summary", [this](const json::Value& summary) { heard_summary(summary); });
+    // The whole of a thousand agents takes longer to read than others may wait. Masters that do not
+    // know the parameter tell the whole.
+    ask("/state-summary?agents=names",
+        [this](const json::Value& summary) { heard_summary(summary); });
   }
   timer_ = lane_.after(other_names_interval, scope_.wrap([this] { look(); }));
 }

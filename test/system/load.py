@@ -244,6 +244,7 @@ def measure(parts, options):
               in_batches(parts, [app(n, 2) for n in range(apps)], lambda: parts.running() >= 2 * apps))
     pages(parts, options, table)
     lists(parts, table)
+    names_of_agents(parts, options)
     successor(parts, table)
     lists_with_rights(parts, options, table)
 
@@ -296,6 +297,15 @@ def lists(parts, table):
         if answer is None or answer[0] != 200:
             raise Failed(f'{path} was answered {answer and answer[0]}')
         table.add(what, f'{(time.monotonic() - began) * 1000:.0f} ms, {len(answer[1]) / 1e6:.1f} MB')
+
+
+def names_of_agents(parts, options):
+    """What the scheduler reads of all agents in one step is a small part of their summary."""
+    master = Client(parts.master_port)
+    whole, names = (master.ask('GET', f'/state-summary{query}')[1] for query in ('', '?agents=names'))
+    if len({agent['id'] for agent in json.loads(names)['slaves'] if agent['pid']}) != options.agents or \
+            len(names) * 3 > len(whole):
+        raise Failed(f'the names of agents take {len(names)} bytes of {len(whole)}: {names[:300]}')
 
 
 def successor(parts, table):
