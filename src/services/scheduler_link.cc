@@ -26,6 +26,7 @@ constexpr std::size_t acknowledging_max = 8;
 constexpr std::size_t declined_size_max = 32 << 10;
 // Events that wait; more are left to the connection.
 constexpr std::size_t heard_max = 10'000;
+constexpr std::size_t taken_at_once_max = 16;  // pieces
 constexpr char scheduler_path[] = "/api/v1/scheduler";
 
 }  // namespace
@@ -214,11 +215,23 @@ void SchedulerLink::on_body(ByteView piece) {
   take_heard();
 }
 
-// A piece may hold hundreds of events: users are answered between them.
+// What one step reads may be a thousand pieces with an event each: users are answered between them.
+// The first ones are taken at once, since the end of the stream may follow and drop what waits.
 void SchedulerLink::take_heard() {
   if (std::exchange(taking_, true)) {
     return;
   }
+  if (taken_at_once_++ == 0) {
+    lane_.after(Duration(), scope_.wrap([this] { taken_at_once_ = 0; }));
+  }
+  if (taken_at_once_ <= taken_at_once_max) {
+    take_in_turns();
+  } else {
+    lane_.after(Duration(), scope_.wrap([this] { take_in_turns(); }));
+  }
+}
+
+void SchedulerLink::take_in_turns() {
   turns_.run([this] {
     if (heard_.empty()) {  // or the subscription is over
       taking_ = false;

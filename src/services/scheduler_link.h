@@ -80,6 +80,7 @@ class SchedulerLink {
   void on_head(const http::Response& head);
   void on_body(ByteView piece);
   void take_heard();
+  void take_in_turns();
   void on_record(ByteView record);
   void on_end(const Status& end);
   void lose(const std::string& why);
@@ -117,6 +118,7 @@ class SchedulerLink {
   std::unique_ptr<Decoder> decoder_;
   std::deque<Bytes> heard_;  // events that are still to be taken
   bool taking_ = false;
+  std::size_t taken_at_once_ = 0;  // pieces, in this turn of the Lane
   bool paused_ = false;
   std::deque<Bytes> queue_;
   std::optional<Duration> declined_for_;  // by the last call in the queue, if that is a DECLINE
