@@ -2,12 +2,13 @@
 // thousands asks no rule for any of its rows.
 //
 // Invariant  holds(place) is what Pass::may says of the place, at the time of the Pass.
-// Threads    plain values.
+// Threads    Confined to who asks: it remembers its last answer.
 // Memory     The names of the places where the right begins.
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "access/pass.h"
@@ -22,8 +23,14 @@ class Area {
   bool holds(std::string_view place) const;
 
  private:
+  // How much of the place decides, and what.
+  std::pair<std::string_view, bool> look_up(std::string_view place) const;
+
   bool is_all_ = false;
   std::vector<std::string> tops_;  // in order, without their first "/"
+  // Rows come in the order of their names: a folder, and what holds for all in it.
+  mutable std::string last_;
+  mutable bool holds_last_ = false;
 };
 
 }  // namespace synod::access
