@@ -341,7 +341,7 @@ class Checks:
         command = 'test $REGION = eu || { echo "no prices for $REGION" >&2; exit 3; }; exec sleep 1000'
         # It is tried again after minutes: so the words stand still while they are compared.
         app = {'cmd': command, 'cpus': 0.02, 'mem': 16, 'env': {'REGION': 'moon'}, 'backoffSeconds': 240}
-        self.ask('PUT', '/v2/apps/prices', app)
+        self.ask('PUT', '/v2/apps/prices', {**app, 'portDefinitions': [], 'backoffFactor': 2})  # as by `synod run`
         self.open('#/')
         page.wait('why, and its last words', '''[...document.querySelectorAll('table[aria-label=Apps] tbody')]
             .some((row) => /^prices[^]*because[^]*exit status 3[^]*no prices for moon/.test(row.innerText))''')
@@ -358,6 +358,8 @@ class Checks:
         page.find('button', '^Change 1 instance$').click()
         page.find('heading', '^prices 1 run$', 60)
         page.says('As wanted since')
+        changed = [one['field'] for one in self.whole_app('prices')['versions'][0]['changes']]
+        require('nothing else has changed', changed == ['env.REGION'], changed)
         page.find('table', '^Versions').run('function () { this.querySelector("tbody button").click(); }')
         page.says('While it ran it failed')
         page.find('button', '^Go back to v1$').click()

@@ -30,8 +30,8 @@ const usual: Definition = {
   executor: '',
   requirePorts: false,
   backoffSeconds: 1,
-  backoffFactor: 2,
-  maxLaunchDelaySeconds: 60,
+  backoffFactor: 1.15,
+  maxLaunchDelaySeconds: 300,
   taskKillGracePeriodSeconds: 3,
   killSelection: 'YOUNGEST_FIRST',
   networks: [{ mode: 'host' }],
@@ -39,10 +39,12 @@ const usual: Definition = {
   upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 1 },
 };
 
-// What somebody chose.
+// What somebody chose. It is sent back as the whole app, so whatever is left out here must be what the API takes
+// for it: Marathon's values, which are not those of `synod run`, and one port.
 export function definitionOf(app: Definition): Definition {
   const says = (name: string, value: unknown) =>
-    value !== null && !['[]', '{}', JSON.stringify(usual[name])].includes(JSON.stringify(value));
+    name === 'portDefinitions' ||
+    (value !== null && !['[]', '{}', JSON.stringify(usual[name])].includes(JSON.stringify(value)));
   return Object.fromEntries(Object.entries(app).filter(([name, value]) => !told.has(name) && says(name, value)));
 }
 
@@ -83,7 +85,7 @@ export function start(definition: Definition): Promise<Done> {
 }
 
 // What a new app begins with.
-export const example: Definition = { id: '', instances: 1, cpus: 0.1, mem: 64 };
+export const example: Definition = { id: '', instances: 1, cpus: 0.1, mem: 64, portDefinitions: [] };
 
 const jobExample = `{
   "id": "cleanup",

@@ -14,7 +14,7 @@ test('of a definition only what somebody chose is shown', () => {
     labels: null,
     constraints: [],
     networks: [{ mode: 'host' }],
-    backoffFactor: 2,
+    backoffFactor: 1.15,
     killSelection: 'OLDEST_FIRST',
     ports: [10000],
     tasks: [{}],
@@ -30,6 +30,8 @@ test('of a definition only what somebody chose is shown', () => {
     'portDefinitions',
   ]);
   assert.deepEqual(definitionOf({ instances: 0 }), { instances: 0 });
+  const byCommand = { backoffFactor: 2, maxLaunchDelaySeconds: 60, portDefinitions: [] };
+  assert.deepEqual(definitionOf(byCommand), byCommand);
 });
 
 test('an app is called by its name and the ports that never change', () => {

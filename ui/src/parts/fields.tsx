@@ -49,7 +49,7 @@ function withPorts(draft: Definition, count: number): Definition {
   const ports = (draft.portDefinitions ?? []) as Ports;
   const more = Array.from({ length: Math.max(0, Math.min(count, 100) - ports.length) }, () => ({ port: 0 }));
   const all = [...ports.slice(0, count), ...more];
-  return withField(draft, ['portDefinitions'], all.length > 0 ? all : undefined);
+  return withField(draft, ['portDefinitions'], all);
 }
 
 // An image of its own brings its container; without one that goes, unless it says more.
