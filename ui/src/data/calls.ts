@@ -70,10 +70,10 @@ export function rateSaid(call: Call): string {
   return `${number} ${number === '1' ? call.kind.replace(/s$/, '') : call.kind} a ${unit}`;
 }
 
-// "4.2 ms, 99 % within 25 ms"; '' where nobody knows.
+// "mean 4.2 ms, 99 % within 25 ms"; '' where nobody knows.
 export function timeSaid({ mean_ms, p99_ms }: Call): string {
   const most = p99_ms === null ? '' : `99 % within ${amount(p99_ms)} ms`;
-  return [mean_ms === null ? '' : `${amount(mean_ms)} ms`, most].filter(Boolean).join(', ');
+  return [mean_ms === null ? '' : `mean ${amount(mean_ms)} ms`, most].filter(Boolean).join(', ');
 }
 
 // In px. Ten times as often is a step thicker, so that one a minute and thousands a second have room in one picture.

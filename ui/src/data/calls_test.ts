@@ -48,8 +48,8 @@ test('rates and times are said as people read them, and not made up', () => {
   assert.equal(rateSaid(call('', '/a', 1180.4)), '1,180 requests a second');
   assert.equal(rateSaid(call('', '/a', 2.5)), '2.5 requests a second');
   assert.equal(rateSaid(call('', '/a', 1 / 60, { kind: 'connections' })), '1 connection a minute');
-  assert.equal(timeSaid(call('', '/a', 1, { mean_ms: 4.21, p99_ms: 25 })), '4.2 ms, 99 % within 25 ms');
-  assert.equal(timeSaid(call('', '/a', 1, { mean_ms: 4.21 })), '4.2 ms');
+  assert.equal(timeSaid(call('', '/a', 1, { mean_ms: 4.21, p99_ms: 25 })), 'mean 4.2 ms, 99 % within 25 ms');
+  assert.equal(timeSaid(call('', '/a', 1, { mean_ms: 4.21 })), 'mean 4.2 ms');
   assert.equal(timeSaid(call('', '/a', 1)), '');
 });
 

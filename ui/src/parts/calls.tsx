@@ -35,6 +35,7 @@ function Counted({ call, alone }: { call: Call; alone: boolean }) {
       <small title={[rateSaid(call), failed, time].filter(Boolean).join(', ')}>
         {failed && <span class="trouble">{failed}; </span>}
         {rateSaid(call)}
+        {alone && !failed && ', none failed'}
       </small>
       {alone && time && <small>{time}</small>}
     </Fragment>

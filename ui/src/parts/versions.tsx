@@ -49,7 +49,7 @@ const Changes = ({ version }: { version: Version }) => (
 function WayTo({ app, version }: { app: WholeApp; version: Version }) {
   const current = app.versions?.find((one) => one.runs);
   if (version.runs) {
-    return <span class="soft">{app.instances > 0 ? 'runs now' : 'stopped'}</span>;
+    return <span class="soft">{app.instances === 0 ? 'stopped' : app.changing ? 'wanted now' : 'runs now'}</span>;
   }
   if (version.fared?.ran === false || version.number === current?.number || onlyScales(version)) {
     return <span class="soft">-</span>;

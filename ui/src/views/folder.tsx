@@ -26,7 +26,7 @@ function Quota({ place }: { place: string }) {
   return limits.length === 0 ? null : (
     <section class="quota" aria-label="Quota">
       <h2>
-        Quota <small>what is wanted, of what may be</small>
+        Quota of {place.slice(1)} <small>what is wanted, of what may be</small>
       </h2>
       <dl>
         {limits.map(([what, limit]) => {
