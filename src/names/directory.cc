@@ -1,6 +1,24 @@
 #include "names/directory.h"
 
+#include <memory>
+
 namespace synod::names {
+namespace {
+
+// To free ten thousand apps at once would keep everybody else waiting.
+void drop_in_turns(ports::Lane& lane, std::shared_ptr<core::Table> table) {
+  constexpr std::size_t rows_in_a_turn = 250;
+  if (table->rows().size() <= rows_in_a_turn) {
+    return;
+  }
+  for (std::size_t i = 0; i < rows_in_a_turn; ++i) {
+    table->remove(std::string(table->rows().begin()->first));
+  }
+  table->take_change();
+  lane.after(Duration(), [&lane, table = std::move(table)] { drop_in_turns(lane, table); });
+}
+
+}  // namespace
 
 std::int64_t Directory::age_ms() const { return leads_ ? 0 : (lane_.now() - heard_at_).millis(); }
 
@@ -41,7 +59,7 @@ bool Directory::replace(core::Table table, const std::string& cluster,
   if (leads_ || (cluster == cluster_ && table.version() < table_.version())) {
     return false;
   }
-  table_ = std::move(table);
+  drop_in_turns(lane_, std::make_shared<core::Table>(std::exchange(table_, std::move(table))));
   only_ = std::move(only);
   cluster_ = cluster;
   is_known_ = true;

@@ -123,14 +123,20 @@ void NamesFeed::lead(const election::Leadership& leadership, std::set<std::strin
   leads_ = true;
   unreadable_ = std::move(unreadable);
   directory_.lead(leadership.epoch.value(), to_string(leadership.lineage));
+  // Both are in order, and nearly the same: nothing has to be searched for.
+  for (const auto& [name, entry] : core_.apps()) {
+    stale_.insert(stale_.end(), name);
+  }
+  auto known = stale_.begin();
   for (const auto& [name, row] : directory_.table().rows()) {
-    if (!names::core::is_other(name)) {
-      changed(name);
+    while (known != stale_.end() && *known < name) {
+      ++known;
+    }
+    if (!names::core::is_other(name) && (known == stale_.end() || *known != name)) {
+      stale_.insert(known, name);
     }
   }
-  for (const auto& [name, entry] : core_.apps()) {
-    changed(name);
-  }
+  changed("");
   look_around();
 }
 
