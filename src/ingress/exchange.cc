@@ -82,12 +82,20 @@ Exchange::Exchange(Means& means, Asked asked, Answered& hears)
   if (const names::core::Row* row = means_.directory.table().find(asked_.route.app)) {
     until_ = began_ + names::wait_of(row->app);
   }
+  overdue_timer_ = means_.lane.after(names::calls::overdue_after, scope_.wrap([this] {
+    if (means_.reports != nullptr && !is_reported_) {
+      means_.reports->add(
+          {{names::calls::outside, asked_.route.app, names::calls::Kind::overdue}, to_.trial},
+          {.count = 1, .failed = 1});
+    }
+  }));
   // Later: our owner does not have us yet.
   timer_ = means_.lane.after(Duration(), scope_.wrap([this] { connect(); }));
 }
 
 Exchange::~Exchange() {
   means_.lane.cancel(timer_);
+  means_.lane.cancel(overdue_timer_);
   if (!is_over_) {
     means_.counts.add("ingress", "/" + asked_.route.app, 0, means_.lane.now() - began_);
   }

@@ -120,6 +120,7 @@ class Exchange final : public http::WireUser {
   bool is_over_ = false;
   bool is_reported_ = false;
   ports::TimerId timer_;
+  ports::TimerId overdue_timer_;
   ports::Scope scope_;
 };
 

@@ -122,7 +122,9 @@ void CallCounts::add(const calls::Key& key, const calls::Numbers& numbers) {
       (caller == core_.apps().end() || !core::is_shown(caller->second))) {
     pair.from.clear();
   }
-  if (!traffic_->add(pair, numbers, lane_.now()) && !std::exchange(is_full_, true)) {
+  // A long poll is overdue too, and no failure.
+  const bool is_listed = pair.kind != calls::Kind::overdue;
+  if (is_listed && !traffic_->add(pair, numbers, lane_.now()) && !std::exchange(is_full_, true)) {
     lane_.log().warning("services", "calls of more than {} pairs of apps are not counted",
                         calls::pairs_max);
   }
@@ -140,7 +142,7 @@ void CallCounts::add(const calls::Key& key, const calls::Numbers& numbers) {
 }
 
 bool CallCounts::counts_for_trial(const calls::Key& key, const core::Core::Entry& entry) const {
-  if (key.pair.kind != calls::Kind::requests || !core::Core::canary_share(entry)) {
+  if (key.pair.kind == calls::Kind::connections || !core::Core::canary_share(entry)) {
     return false;
   }
   if (!key.is_said) {

@@ -17,10 +17,11 @@ from names_clients import ask
 
 # Its health check is always answered well.
 SERVER = '''exec /usr/bin/python3 -c "
-import http.server, os
+import http.server, os, time
 class Page(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         is_broken = self.path == '/broken' or (self.path != '/health' and os.environ['EDITION'] == 'wrong')
+        if self.path != '/health' and os.environ['EDITION'] == 'hangs': time.sleep(1000)
         if self.path != '/silent':
             self.send_response(500 if is_broken else 200); self.end_headers()
     def log_message(self, *_): pass
@@ -116,6 +117,22 @@ class Calls:
                  lambda: self.app()['env'] == {'EDITION': 'one'} and not self.app()['deployments'])
         demand('calls failed' in self.told('/synod/v1/services?app=shop/web'), 'the reason is told')
 
+    def and_so_does_one_that_hangs(self):
+        """Its callers never give up."""
+        change = put(self.c, web('hangs', weight=50, seconds=3600), wait=False)
+        wait_for('its turn', lambda: 'serves well until' in self.c.run('explain', 'shop/web', check=False).stdout)
+        callers = []
+
+        def has_ended():
+            callers.append(socket.create_connection((self.host, PORT), timeout=10))
+            callers[-1].sendall(b'GET / HTTP/1.1\r\n\r\n')
+            return change.poll() is not None
+        wait_for('the end of the change', has_ended, 60, 0.2)
+        for caller in callers:
+            caller.close()
+        demand(change.returncode == 1, f'apply ends with {change.returncode}')
+        wait_for('the former version', lambda: not self.app()['deployments'])
+
     def a_trial_waits_for_enough_calls(self):
         change = put(self.c, web('two', weight=50, seconds=0, calls=20), wait=False)
         wait_for('a reason',
@@ -131,7 +148,8 @@ def main():
     with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=2) as cluster:
         calls = Calls(cluster)
         for step in (calls.requests_and_connections_are_counted, calls.callers_have_names, calls.the_way_in_counts_too,
-                     calls.a_version_that_answers_badly_goes_back, calls.a_trial_waits_for_enough_calls):
+                     calls.a_version_that_answers_badly_goes_back, calls.and_so_does_one_that_hangs,
+                     calls.a_trial_waits_for_enough_calls):
             step()
             print(f' {step.__name__.replace("_", " ")}', flush=True)
     return 0

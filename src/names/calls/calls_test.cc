@@ -102,6 +102,9 @@ TEST(HttpWatch, TheTimeEndsWithTheHeadAndSilenceIsAFailure) {
   seen.now = seen.now + Duration::millis(7);
   seen.instance("HTTP/1.1 200 OK\r\n\r\ndata: without end");
   EXPECT_EQ(seen.took, Duration::millis(7));
+  EXPECT_EQ(seen.watch.take_older(seen.now - Duration::millis(8)), 0U);
+  EXPECT_EQ(seen.watch.take_older(seen.now), 1U);
+  EXPECT_EQ(seen.watch.take_older(seen.now), 0U) << "it is told once";
   seen.watch.end(seen.now);
   EXPECT_THAT(seen.statuses, ElementsAre(200, 0));
 }

@@ -12,7 +12,10 @@ Carried::Carried(ports::Lane& lane, Sink& sink, std::string to)
         count(Kind::requests, Numbers::of_request(status, took));
       }) {}
 
-Carried::~Carried() { lane_.cancel(timer_); }
+Carried::~Carried() {
+  lane_.cancel(timer_);
+  lane_.cancel(overdue_timer_);
+}
 
 void Carried::called_by(const std::string& from) {
   from_ = from;
@@ -33,6 +36,20 @@ void Carried::count(Kind kind, const Numbers& numbers) {
 void Carried::from_caller(ByteView bytes) {
   watch_.from_caller(bytes, lane_.now());
   look();
+  if (overdue_timer_ == ports::TimerId()) {
+    look_for_overdue();
+  }
+}
+
+// Callers without a timeout never give up: a version that hangs would have no failure.
+void Carried::look_for_overdue() {
+  overdue_timer_ = {};
+  if (const std::uint64_t late = watch_.take_older(lane_.now() - overdue_after); late != 0) {
+    count(Kind::overdue, {.count = late, .failed = late});
+  }
+  if (watch_.awaits_answer()) {
+    overdue_timer_ = lane_.after(overdue_after / 5, scope_.wrap([this] { look_for_overdue(); }));
+  }
 }
 
 void Carried::from_instance(ByteView bytes) {

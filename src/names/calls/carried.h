@@ -36,6 +36,7 @@ class Carried {
  private:
   void count(Kind kind, const Numbers& numbers);
   void look();
+  void look_for_overdue();
 
   ports::Lane& lane_;
   Sink& sink_;
@@ -46,6 +47,7 @@ class Carried {
   bool is_counted_ = false;  // as a connection
   Tally waiting_;
   ports::TimerId timer_;
+  ports::TimerId overdue_timer_;
   ports::Scope scope_;
 };
 

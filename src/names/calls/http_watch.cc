@@ -100,6 +100,14 @@ void HttpWatch::answer(int status, Instant now) {
   answered_(status, took);
 }
 
+std::uint64_t HttpWatch::take_older(Instant time) {
+  std::uint64_t count = 0;
+  for (Open& one : open_) {
+    count += one.since <= time && !std::exchange(one.is_told_old, true) ? 1 : 0;
+  }
+  return count;
+}
+
 void HttpWatch::end(Instant now) {
   while (!open_.empty()) {
     answer(0, now);

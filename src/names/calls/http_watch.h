@@ -8,6 +8,7 @@
 // Memory   A head that is not whole yet, of each way; some bytes for each request without answer.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -30,6 +31,8 @@ class HttpWatch {
   // Nobody gets an answer any more.
   void end(Instant now);
 
+  // How many requests of before that time have no answer; each is told once.
+  std::uint64_t take_older(Instant time);
   bool has_seen_request() const { return has_seen_request_; }
   bool awaits_answer() const { return !open_.empty(); }
   bool is_over() const { return is_over_; }
@@ -39,6 +42,7 @@ class HttpWatch {
     Instant since;
     bool wants_no_body = false;
     bool wants_upgrade = false;
+    bool is_told_old = false;
   };
 
   // How much of it was read; nothing more can be read of it now if that is 0.

@@ -76,7 +76,9 @@ Result<Tally> tally_of(ByteView report) {
   for (const json::Value& row : rows.items()) {
     const std::string_view kind = row["kind"].as_string();
     const Key key{{std::string(row["from"].as_string()), std::string(row["to"].as_string()),
-                   kind == "requests" ? Kind::requests : Kind::connections},
+                   kind == "requests"  ? Kind::requests
+                   : kind == "overdue" ? Kind::overdue
+                                       : Kind::connections},
                   row["trial"].as_unsigned(),
                   row["said"].as_bool(),
                   row["proven"].as_bool()};

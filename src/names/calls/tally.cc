@@ -5,7 +5,9 @@
 
 namespace synod::names::calls {
 
-const char* to_string(Kind kind) { return kind == Kind::requests ? "requests" : "connections"; }
+const char* to_string(Kind kind) {
+  return kind == Kind::requests ? "requests" : kind == Kind::overdue ? "overdue" : "connections";
+}
 
 Numbers Numbers::of_request(int status, Duration took) {
   Numbers one;

@@ -17,7 +17,10 @@ namespace synod::names::calls {
 enum class Kind : std::uint8_t {
   requests,     // failed: the status was 5xx, or there was no answer
   connections,  // of any other protocol than HTTP/1; failed: no instance took it
+  // Requests that have waited for `overdue_after`, and may yet be answered: for trials alone.
+  overdue,
 };
+inline constexpr Duration overdue_after = Duration::seconds(10);
 const char* to_string(Kind kind);
 
 // Who calls by `synod ingress`. No app has such a name.

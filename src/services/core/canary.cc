@@ -96,7 +96,11 @@ void Core::end_trial(Entry& entry, Instant now, Effects& effects) {
 
 void Core::pass_canary(Entry& entry, Effects& effects) {
   const auto plan = plans_.find(entry.deployment);
-  const std::string share = std::to_string(*canary_share(entry)) + " % of the calls";
+  const bool was_passed_by = entry.trial.next().count == 0 && entry.trial.former().count != 0;
+  const std::string share = std::to_string(*canary_share(entry)) + " % of the calls" +
+                            (was_passed_by ? " (it was never called, so health and time alone have "
+                                             "decided; `calls` makes it wait for callers)"
+                                           : "");
   if (entry.app.canary_holds && !entry.canary_passed && plan != plans_.end()) {
     entry.canary_passed = true;
     store(entry);

@@ -240,7 +240,9 @@ Why why_tried(const Entry& entry, const std::string& share, const Surroundings& 
   const core::Answers& answers = entry.trial.next();
   if (answers.count != 0) {
     tried.text += ", and " + std::to_string(answers.failed) + " of its " +
-                  std::to_string(answers.count) + " calls have failed";
+                  std::to_string(answers.count) + " calls have failed (of the former version " +
+                  std::to_string(entry.trial.former().failed) + " of " +
+                  std::to_string(entry.trial.former().count) + ")";
   }
   const auto end = core::Core::canary_end(entry);
   if (end && answers.count < entry.app.canary_calls) {
