@@ -68,7 +68,7 @@ std::string as_typed(const std::string& text) {
     }
     out += text.substr(at, found - at);
     at = found + word.size();
-    if (found > 0 && within_word(text[found - 1])) {
+    if (found > 0 && (within_word(text[found - 1]) || text[found - 1] == '.')) {
       out += word;
       continue;
     }

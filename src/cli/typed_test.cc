@@ -19,6 +19,7 @@ TEST_F(Typed, advice_names_the_program_as_it_was_called) {
   set_typed_name("build/synod");
   EXPECT_EQ(as_typed("synod logs web.1 | synod kill web"),
             "build/synod logs web.1 | build/synod kill web");
+  EXPECT_EQ(as_typed("db.synod has no address"), "db.synod has no address");
   EXPECT_EQ(as_typed("start one with `synod up`, or"), "start one with `build/synod up`, or");
 }
 
