@@ -2,6 +2,7 @@
 // of the role of that name, which frameworks have as well.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <optional>
 
@@ -23,6 +24,7 @@ constexpr char form[] = "synod quota /shop cpus=40 mem=128GB instances=500";
 struct QuotaFlags {
   TargetOptions target;
   std::vector<std::string> words;
+  bool force = false;
 };
 
 struct Amount {
@@ -84,6 +86,47 @@ std::string as_amount(const std::string& name, double value) {
                        : number;
 }
 
+Result<http::Response> call_about_quotas(Session& session, const Target& target, const Json& call) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/api/v1";
+  request.headers.set("content-type", "application/json");
+  request.headers.set("accept", "application/json");
+  request.body = json::to_string(call);
+  return call_master(session, target, request);
+}
+
+Result<Json> quotas_of_roles(Session& session, const Target& target) {
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   call_about_quotas(session, target, Json::object({{"type", "GET_QUOTA"}})));
+  if (answer.status != 200) {
+    return Error{ErrorCode::refused, sentence_of(answer)};
+  }
+  SYNOD_TRY_ASSIGN(const Json known, json::parse(answer.body));
+  return known["get_quota"]["status"]["configs"];
+}
+
+// {"/shop": {"cpus": 10}}: the masters keep them, and the scheduler knows no amounts.
+Json guarantees_of_folders(Session& session, const Target& target) {
+  Json all = Json::object();
+  const auto configs = quotas_of_roles(session, target);
+  if (!configs.ok()) {
+    std::fprintf(stderr, "synod quota: guarantees are not known: %s\n",
+                 configs.error().message.c_str());
+    return all;
+  }
+  for (const Json& one : configs->items()) {
+    Json amounts = Json::object();
+    for (const auto& [name, amount] : one["guarantees"].members()) {
+      amounts.append_member(name, amount["value"]);
+    }
+    if (!amounts.members().empty()) {
+      all.append_member("/" + std::string(one["role"].as_string()), amounts);
+    }
+  }
+  return all;
+}
+
 int list_quotas(Session& session, const QuotaFlags& flags, const Target& target) {
   http::Request request;
   request.target = "/synod/v1/quotas";
@@ -95,8 +138,9 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target)
   if (!json.ok()) {
     return fail("quota", Error{ErrorCode::refused, message_of(*answer)});
   }
+  const Json guarantees = guarantees_of_folders(session, target);
   if (flags.target.output == "json") {
-    print_json(*json);
+    print_json(Json(*json).set("guarantees", guarantees));
     return exit_success;
   }
   std::vector<std::vector<std::string>> rows;
@@ -110,6 +154,12 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target)
                           (used > 0 ? "; frameworks use " + as_amount(name, used) : "")});
     }
   }
+  for (const auto& [folder, amounts] : guarantees.members()) {
+    for (const auto& [name, amount] : amounts.members()) {
+      rows.push_back(
+          {folder, "guaranteed." + name, as_amount(name, amount.as_double(0)), "are kept for it"});
+    }
+  }
   if (rows.empty()) {
     std::printf(" no folder has a quota; one gets it by %s\n", form);
   } else {
@@ -121,20 +171,10 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target)
 // What the role has, with the amounts that were named changed.
 Result<Json> changed(Session& session, const Target& target, const std::string& role,
                      const std::vector<Amount>& amounts) {
-  http::Request ask;
-  ask.method = "POST";
-  ask.target = "/api/v1";
-  ask.headers.set("content-type", "application/json");
-  ask.headers.set("accept", "application/json");
-  ask.body = R"({"type":"GET_QUOTA"})";
-  SYNOD_TRY_ASSIGN(const http::Response answer, call_master(session, target, ask));
-  if (answer.status != 200) {
-    return Error{ErrorCode::refused, sentence_of(answer)};
-  }
-  SYNOD_TRY_ASSIGN(const Json known, json::parse(answer.body));
+  SYNOD_TRY_ASSIGN(const Json configs, quotas_of_roles(session, target));
   Json limits = Json::object();
   Json guarantees = Json::object();
-  for (const Json& one : known["get_quota"]["status"]["configs"].items()) {
+  for (const Json& one : configs.items()) {
     if (one["role"].as_string() == role) {
       limits = one["limits"].is_null() ? limits : one["limits"];
       guarantees = one["guarantees"].is_null() ? guarantees : one["guarantees"];
@@ -154,6 +194,33 @@ Result<Json> changed(Session& session, const Target& target, const std::string& 
     all = std::move(others);
   }
   return Json::object({{"role", role}, {"limits", limits}, {"guarantees", guarantees}});
+}
+
+// A limit below what is wanted is always set: nothing ends for it. Guarantees that the agents
+// cannot keep would stop all other folders.
+Status send_quota(Session& session, const Target& target, const Json& quota, bool must_fit) {
+  SYNOD_TRY_ASSIGN(
+      const http::Response answer,
+      call_about_quotas(
+          session, target,
+          Json::object(
+              {{"type", "UPDATE_QUOTA"},
+               {"update_quota", Json::object({{"force", !must_fit},
+                                              {"quota_configs", Json::array().push(quota)}})}})));
+  if (answer.status / 100 == 2) {
+    return {};
+  }
+  const std::string why = sentence_of(answer);
+  const std::size_t advice = why.find("; 'force'");
+  if (advice == std::string::npos) {
+    return Error{answer.status == 400 ? ErrorCode::invalid_argument : ErrorCode::refused, why};
+  }
+  if (why.find("together guarantee") == std::string::npos) {
+    return send_quota(session, target, quota, false);
+  }
+  return Error{ErrorCode::invalid_argument,
+               why.substr(0, advice) +
+                   ". No other folder could start anything; --force sets it all the same"};
 }
 
 int set_quota(Session& session, const QuotaFlags& flags, const Target& target) {
@@ -178,23 +245,17 @@ int set_quota(Session& session, const QuotaFlags& flags, const Target& target) {
   if (!quota.ok()) {
     return fail("quota", quota.error());
   }
-  http::Request request;
-  request.method = "POST";
-  request.target = "/api/v1";
-  request.headers.set("content-type", "application/json");
-  // What is wanted already stays: nothing ends for a quota.
-  request.body = json::to_string(Json::object(
-      {{"type", "UPDATE_QUOTA"},
-       {"update_quota",
-        Json::object({{"force", true}, {"quota_configs", Json::array().push(*quota)}})}}));
-  const auto answer = call_master(session, target, request);
-  if (!answer.ok()) {
-    return fail("quota", answer.error());
+  const bool guarantees_more = std::any_of(amounts.begin(), amounts.end(), [](const Amount& one) {
+    return one.is_guaranteed && one.value;
+  });
+  if (const Status sent = send_quota(session, target, *quota, guarantees_more && !flags.force);
+      !sent.ok()) {
+    return fail("quota", sent.error());
   }
-  if (answer->status / 100 != 2) {
-    return fail("quota", Error{ErrorCode::refused, sentence_of(*answer)});
-  }
-  std::printf(" /%s has its quota; what runs there goes on\n", role->c_str());
+  const bool has_any =
+      !(*quota)["limits"].members().empty() || !(*quota)["guarantees"].members().empty();
+  std::printf(has_any ? " /%s has its quota; what runs there goes on\n" : " /%s has no quota\n",
+              role->c_str());
   return exit_success;
 }
 
@@ -204,6 +265,7 @@ int quota_main(const std::vector<std::string>& arguments) {
   QuotaFlags quota;
   Flags flags("quota", "what the apps and jobs of a folder may want, and what they want");
   add_target_flags(flags, &quota.target);
+  flags.toggle("force", &quota.force, "also a guarantee that is more than the agents have");
   flags.rest("FOLDER", &quota.words,
              "/shop cpus=40 mem=128GB instances=500; without any: all quotas");
   if (const auto exit = flags.parse(arguments)) {

@@ -79,11 +79,16 @@ class Team(Shop):
 
     def a_guarantee_serves_its_apps_alone(self):
         total = self.of_master('/slaves')['slaves'][0]['resources']['cpus']
+        too_much = self.c.run('quota', '/shpo', f'guaranteed.cpus={total + 1}', check=False)
+        demand(too_much.returncode == 2 and '--force' in too_much.stderr, f'more than there is: {too_much}')
         self.c.run('quota', '/shop', 'cpus=none', 'mem=none', 'disk=none', f'guaranteed.cpus={total}')
         wait_for('no limits', lambda: not self.quota())
         self.put('pay/db')
         self.runs('shop/api', 1)
         demand(self.app('pay/db')['tasksRunning'] == 0, 'another folder has taken of the guarantee')
+        demand('guaranteed.cpus' in self.c.run('quota').stdout, 'the guarantee is not listed')
+        explained = self.c.run('explain', 'pay/db', check=False).stdout
+        demand('guaranteed to other folders' in explained, explained)
 
     def and_does_so_under_the_next_leader(self):
         before = self.app('shop/api')['tasks'][0]['id']

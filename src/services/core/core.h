@@ -405,6 +405,8 @@ class Core {
   // Why a run of a job does not begin though there may be room: its folder has what it may have.
   // "": that is not so.
   std::string waits_for_quota(const Entry& entry) const;
+  // Whether the masters keep room for a guarantee that does not serve this app.
+  bool is_room_kept_from(const Entry& entry) const;
 
   // What the instance at `index` is to run: the former version in places whose next one is not
   // there yet.

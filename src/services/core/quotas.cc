@@ -186,6 +186,10 @@ Quotas Core::counted() const {
   return anew;
 }
 
+bool Core::is_room_kept_from(const Entry& entry) const {
+  return guaranteed_.size() > (guarantee_for(entry).empty() ? 0U : 1U);
+}
+
 std::string Core::waits_for_quota(const Entry& entry) const {
   if (quotas_.empty() || !entry.app.name.starts_with(run_prefix) || !entry.tasks_on.empty()) {
     return "";

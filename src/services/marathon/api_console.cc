@@ -38,6 +38,7 @@ void Api::look_around(std::function<void()> then) {
   around_.subscribed = leader_status.subscribed;
   around_.matches = core_.matches();
   around_.waits_for_quota = [this](const Entry& entry) { return core_.waits_for_quota(entry); };
+  around_.is_room_kept_from = [this](const Entry& entry) { return core_.is_room_kept_from(entry); };
   around_.now = lane_.now();
   around_.machines = &core_.machines();
   const std::int64_t ahead = lane_.wall().millis - lane_.now().millis();

@@ -151,6 +151,11 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
             "starts on another machine, or on " + names_in_words(avoided) +
                 " again if no other has room"};
   }
+  if (around.is_room_kept_from && around.is_room_kept_from(entry)) {
+    return {"no_offer", false,
+            "it waits for an offer, and what is guaranteed to other folders is not offered to it",
+            "starts once there is room beside their guarantees, which `synod quota` lists"};
+  }
   return {"no_offer", false,
           room == around.rooms.end() ? "it waits for an offer of room"
                                      : room->second.text + ", and the next offer is awaited",

@@ -75,6 +75,7 @@ struct Surroundings {
   const core::Machines* machines = nullptr;  // on which starts have failed of late
   // Why a run waits for its folder's quota; "": it does not.
   std::function<std::string(const core::Core::Entry&)> waits_for_quota = {};
+  std::function<bool(const core::Core::Entry&)> is_room_kept_from = {};
 
   // The names of those that the app is tried on only where nothing else has room.
   std::vector<std::string> avoided_by(const std::string& app) const;
