@@ -95,7 +95,7 @@ def a_version_that_answers_badly_goes_back(cluster, caller, app):
 
 def changes_and_leaders_are_not_noticed(cluster, calls, app):
     """All instances are replaced, and more are started, while the leading master and scheduler are killed.
-    SYNOD_CHANGES: so many times."""
+    SYNOD_CHANGES: so many times, each forced as soon as the instances of the last one serve."""
     before = wait_for('instances that serve', lambda: len(healthy(cluster, app['id'])) == app['instances'] and
                       healthy(cluster, app['id']), 60)
     print(f'  all {len(before)} answer {calls.wait_for_all(before):.2f} s after they are known')
