@@ -58,7 +58,8 @@ class World {
         continue;
       }
       const bool over = name == "job" && job_ended_;
-      EXPECT_FALSE(entry.former.has_value() && !entry.removed) << name << " still changes";
+      EXPECT_FALSE(entry.former.has_value() && !entry.removed)
+          << name << " still changes: " << told_of(entry);
       EXPECT_EQ(running, entry.removed || over ? 0 : entry.app.instances) << name;
       EXPECT_TRUE(entry.after.empty()) << name << " still waits for others";
     }

@@ -46,7 +46,9 @@ void Core::try_out(Entry& entry, Instant now, Effects& effects) {
       continue;
     }
     const Instance& instance = next->second;
-    if (instance.phase == Phase::failed || instance.failures > 0 || instance.healthy == false) {
+    const bool fails =
+        instance.phase == Phase::failed || instance.failures > 0 || instance.healthy == false;
+    if (fails && instance.version == entry.app.version) {
       give_back(entry, instance,
                 instance.healthy == false ? "its health checks fail" : instance.last, now, effects);
       return;

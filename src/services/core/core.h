@@ -348,6 +348,9 @@ class Core {
     App app;
     // What serves while a change is rolled out, until `app` has proven itself.
     std::optional<App> former;
+    // Other versions that still run, since changes came before the last one was done. No record has
+    // them: the next leader takes their instances for some of the former one.
+    std::map<std::uint64_t, App> overtaken;
     bool removed = false;
     // The change waits until these apps are there; so many instances run on meanwhile.
     std::set<std::string> after;
@@ -587,6 +590,16 @@ class Core {
   void begin_next(Entry& entry, std::uint32_t place, Instant now);
   void drop_next(Entry& entry, Instance& next, Instant now, Effects& effects);
   void take_place(Entry& entry, std::uint32_t place);
+  using Unplaced = std::map<std::uint32_t, Instance>::node_type;
+  Unplaced take_out(Entry& entry, std::uint32_t index);
+  void put_in(Entry& entry, Unplaced unplaced, std::uint32_t index);
+
+  // overtaking.cc: a change that comes while another one is rolled out
+  bool may_serve(const Entry& entry, const Instance& instance) const;
+  std::map<std::uint64_t, std::uint32_t> places_served(const Entry& entry) const;
+  void overtake(Entry& entry, const App& before) const;
+  void go_back(Entry& entry, const App& before) const;
+  bool stands_in(Entry& entry, Instance& next);
 
   // canary.cc: a share of the calls first
   void on(const Answered& event, Effects& effects);

@@ -130,11 +130,13 @@ void Core::restart(const std::string& name, const Deploy& event, Instant now, Ef
   Entry& entry = apps_.at(name);
   const App before = entry.app;
   entry.held = entry.after.empty() ? before.instances : entry.held;
-  if (!entry.former) {
+  ++entry.app.version;
+  if (entry.former) {
+    overtake(entry, before);
+  } else {
     entry.former = before;
     entry.canary_step = without_canary;
   }
-  ++entry.app.version;
   entry.app.changed_ms = entry.app.configured_ms = event.at_ms;
   entry.app.changed_by = event.by;
   remember(name, &before, event.at_ms, &entry.app, event.request, effects);

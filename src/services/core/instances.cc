@@ -225,13 +225,20 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
     drop_task(entry, instance);
     erase(entry, instance.index);
   } else if (alive && (surplus || outdated)) {
-    stop(entry, instance, now, effects);
+    if (!stands_in(entry, instance)) {
+      stop(entry, instance, now, effects);
+    }
   } else if (surplus && instance.task_id.empty()) {
     if (has_volumes(entry, instance)) {
       rest(entry, instance, now);
     } else {
       erase(entry, instance.index);
     }
+  } else if (is_next(instance.index) && outdated && instance.task_id.empty()) {
+    // How another version has fared says nothing of this one.
+    instance.failures = 0;
+  } else if (!is_next(instance.index) && entry.instances.contains(instance.index + next_place)) {
+    unsettled_.insert({entry.app.name, instance.index + next_place});  // it may stand in
   }
 }
 

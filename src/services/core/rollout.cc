@@ -71,7 +71,13 @@ const App& Core::definition(const Entry& entry, std::uint32_t index) {
 }
 
 const App& Core::ran(const Entry& entry, const Instance& instance) {
-  const bool older = entry.former && instance.version == entry.former->version;
+  if (!entry.former || instance.version == entry.app.version) {
+    return entry.app;
+  }
+  if (const auto it = entry.overtaken.find(instance.version); it != entry.overtaken.end()) {
+    return it->second;
+  }
+  const bool older = instance.version == entry.former->version || !instance.task_id.empty();
   return older ? *entry.former : entry.app;
 }
 
@@ -113,17 +119,11 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   entry.trial = {};
   if (is_new) {
     entry.former.reset();
+    entry.overtaken.clear();
   } else if (!entry.former) {
     entry.former = before;
-  } else if (runs_the_same(app, *entry.former)) {
-    // Back to what still serves: that stays.
-    for (auto& [index, instance] : entry.instances) {
-      if (instance.version == entry.former->version) {
-        instance.version = entry.app.version;
-        mark(entry, index);
-      }
-    }
-    entry.former.reset();
+  } else {
+    go_back(entry, before);
   }
 }
 
@@ -139,19 +139,23 @@ void Core::take(const Leave& event, Effects& effects) {
     if (!leaves(entry, event.agent_id)) {
       continue;
     }
-    const std::uint64_t before = entry.app.version;
-    if (!entry.former) {
-      entry.former = entry.app;
+    const App before = entry.app;
+    const bool overtakes = entry.former.has_value();
+    if (!overtakes) {
+      entry.former = before;
       entry.canary_step = without_canary;
     }
     ++entry.app.version;
     for (auto& [index, instance] : entry.instances) {
       const bool stays = instance.task_id.empty() || instance.agent_id != event.agent_id;
-      if (instance.version == before && stays) {
-        instance.proven = is_good(entry, instance);
+      if (instance.version == before.version && stays) {
         instance.version = entry.app.version;
+        instance.proven = is_good(entry, instance);
         mark(entry, index);
       }
+    }
+    if (overtakes) {
+      overtake(entry, before);
     }
     answer_with(store(entry), event.request);
     effects.push_back(Note{name, 0, "wanted", "to leave an agent that is drained", "", ""});
@@ -187,6 +191,7 @@ void Core::begin_next(Entry& entry, std::uint32_t place, Instant now) {
 void Core::drop_next(Entry& entry, Instance& next, Instant now, Effects& effects) {
   if (next.task_id.empty()) {
     erase(entry, next.index);
+    unsettled_.insert({entry.app.name, 0});  // another place may have waited for the room
   } else if (next.phase == Phase::launching || next.phase == Phase::running) {
     stop(entry, next, now, effects);
   }
@@ -195,18 +200,26 @@ void Core::drop_next(Entry& entry, Instance& next, Instant now, Effects& effects
 // Precondition: the place's own instance has no task, its next one has.
 void Core::take_place(Entry& entry, std::uint32_t place) {
   erase(entry, place);
-  auto next = entry.instances.extract(place + next_place);
-  if (next.mapped().alarm != Instant::max()) {
-    alarms_.erase({next.mapped().alarm, entry.app.name, next.key()});
-    next.mapped().alarm = Instant::max();
-  }
-  mark(entry, next.key());
-  mark(entry, place);
-  next.key() = next.mapped().index = place;
-  Instance& instance = entry.instances.insert(std::move(next)).position->second;
-  tasks_[instance.task_id] = {entry.app.name, place};
+  put_in(entry, take_out(entry, place + next_place), place);
+}
+
+// Precondition: it has a task, and is put in again at once.
+Core::Unplaced Core::take_out(Entry& entry, std::uint32_t index) {
+  Unplaced unplaced = entry.instances.extract(index);
+  const Instant alarm = std::exchange(unplaced.mapped().alarm, Instant::max());
+  alarms_.erase({alarm, entry.app.name, index});
+  mark(entry, index);
+  return unplaced;
+}
+
+void Core::put_in(Entry& entry, Unplaced unplaced, std::uint32_t index) {
+  unplaced.key() = unplaced.mapped().index = index;
+  Instance& instance = entry.instances.insert(std::move(unplaced)).position->second;
+  tasks_[instance.task_id] = {entry.app.name, index};
+  mark(entry, index);
   watch(entry, instance);
   store(entry);
+  unsettled_.insert({entry.app.name, index});  // and another place may have waited for the room
 }
 
 // Precondition: a change is under way.
@@ -224,8 +237,11 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
                                           : is_good(entry, i);
   };
   std::uint32_t serving = 0;
+  std::uint32_t twice = 0;  // places in which two serve: the next change would end one of them
   for (const auto& [index, instance] : entry.instances) {
     serving += serves(instance) ? 1 : 0;
+    const auto own = is_next(index) ? entry.instances.find(place_of(index)) : entry.instances.end();
+    twice += own != entry.instances.end() && serves(instance) && serves(own->second) ? 1 : 0;
   }
   const std::uint32_t one_less = wanted == 0 ? 0 : wanted - 1;
   const bool in_turn = entry.app.keeps != Keeps::nothing || entry.former->keeps != Keeps::nothing;
@@ -251,7 +267,8 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
       done = false;
       const bool alive = old.phase == Phase::launching || old.phase == Phase::running;
       const std::uint32_t less = serves(old) ? 1 : 0;
-      if (!alive || entry.on_hold) {
+      // What the leader before has left may serve well: nobody has told yet.
+      if (!alive || entry.on_hold || untold_.contains(old.task_id)) {
         continue;
       }
       const bool begins =
@@ -259,14 +276,16 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
       const bool holds_port =
           next != entry.instances.end() && waits_for_port(entry, next->second, old, now);
       const std::uint32_t least = holds_port ? std::min(serving_min, one_less) : serving_min;
+      const std::uint32_t left = serving - less - (replaced || less == 0 ? 0 : twice);
       if (begins && less != 0) {
         begin_next(entry, place, now);
       } else if ((replaced || next == entry.instances.end() || in_vain(entry, next->second)) &&
-                 (serving - less >= least || (in_turn && less == 0))) {
+                 (left >= least || (in_turn && less == 0))) {
         if (next != entry.instances.end() && !replaced) {
           erase(entry, next->first);  // it may need what the old one holds: a port, or the room
         }
         serving -= less;
+        twice -= replaced ? less : 0;
         stop(entry, old, now, effects);
       } else if (begins && old.phase == Phase::running) {
         begin_next(entry, place, now);  // it runs and does not serve: what replaces it may
@@ -275,6 +294,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
   }
   if (done) {
     entry.former.reset();
+    entry.overtaken.clear();
     store(entry);
     effects.push_back(Note{entry.app.name, 0, "changed", "the change is rolled out", "", ""});
   }
