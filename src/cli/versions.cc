@@ -89,6 +89,13 @@ int print_whole_versions(Session& session, const Target& target, const std::stri
 Result<std::string> version_of(const Json& app, const std::string& typed) {
   const auto& versions = app["versions"].items();
   const std::string name(app["name"].as_string());
+  if (typed.empty() && versions.size() > 1 && versions[0]["by"].as_string() == "synod") {
+    return Error{
+        ErrorCode::invalid_argument,
+        fmt::format("{0} has gone back already, since version {1} failed with its share of "
+                    "the calls; name {1} if you want it all the same",
+                    name, versions[1]["number"].as_int())};
+  }
   if (typed.empty()) {
     return versions.size() < 2
                ? Result<std::string>(Error{ErrorCode::not_found, name + " has never been another"})

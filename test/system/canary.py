@@ -91,6 +91,8 @@ class Canary:
         wait_for('the former one to be wanted again', lambda: self.app()['env'] == {'EDITION': 'two'} and
                  not self.app()['deployments'])
         demand(self.share('two') == 100, 'it serves')
+        again = self.c.run('rollback', 'shop/web', check=False)
+        demand(again.returncode != 0 and 'has gone back already' in again.stderr, again.stdout + again.stderr)
 
 
 def main():

@@ -40,9 +40,10 @@ export function trialWord(app: Pick<App, 'why'>): string {
 // Why the app is again what it was before its last trial; '' if that is not its last change.
 export function wentBack({ notes, versions }: Pick<WholeApp, 'notes' | 'versions'>): string {
   const last = versions?.[0];
-  const note = notes.find((one) => one.kind === 'went_back' && last?.by === 'synod' && one.at_ms >= last.at_ms);
-  const why = note?.text.replace(/: the former one is wanted again$/, '');
-  return why ? `it went back by itself, because ${why}` : '';
+  const note = notes.find((one) => one.kind === 'went_back' && one.at_ms >= (last?.at_ms ?? 0));
+  // Notes end with their scheduler; who made a version is stored.
+  const why = note?.text.replace(/: the former one is wanted again$/, '') ?? 'the new version failed its trial';
+  return last?.by === 'synod' ? `it went back by itself, because ${why}` : '';
 }
 
 // "v41" and "v42"

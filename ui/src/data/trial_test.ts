@@ -93,9 +93,10 @@ test('one that failed says why it went back, until something else is changed', (
   ] as Note[];
   const versions = [{ at_ms: 2000, by: 'synod' }, { at_ms: 1000, by: 'ann@desk' }] as Version[];
   assert.equal(wentBack({ notes, versions }), `it went back by itself, because ${failed}`);
-  assert.equal(wentBack({ notes, versions: [{ at_ms: 3000, by: 'synod' } as Version, ...versions] }), '');
+  const untold = 'it went back by itself, because the new version failed its trial';
+  assert.equal(wentBack({ notes, versions: [{ at_ms: 3000, by: 'synod' } as Version, ...versions] }), untold);
   assert.equal(wentBack({ notes, versions: [{ at_ms: 2000, by: 'ann@desk' } as Version] }), '');
-  assert.equal(wentBack({ notes: [], versions }), '');
+  assert.equal(wentBack({ notes: [], versions }), untold);
 });
 
 test('a list has a word for it', () => {

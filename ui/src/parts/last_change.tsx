@@ -74,7 +74,7 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
     );
   }
   // Nobody who is well again wants back to what failed; the versions below have that way, too.
-  const failed = (before?.fared?.failures ?? 0) > 0 && !app.why;
+  const failed = last.by === 'synod' || ((before?.fared?.failures ?? 0) > 0 && !app.why);
   return last.changes.length === 0 || !before || failed ? null : (
     <Act
       label={`Go back to v${before.number}`}
