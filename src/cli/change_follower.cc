@@ -22,8 +22,9 @@ using Json = json::Value;
 
 // Ends that say nothing of the app: its agent is gone or drained, or somebody ended that task.
 bool is_end_from_outside(std::string_view text) {
-  constexpr std::array<std::string_view, 5> states = {"TASK_LOST", "TASK_GONE", "TASK_DROPPED",
-                                                      "TASK_UNREACHABLE", "TASK_KILLED"};
+  constexpr std::array<std::string_view, 8> states = {
+      "TASK_LOST",   "TASK_GONE",      "TASK_DROPPED",         "TASK_UNREACHABLE",
+      "TASK_KILLED", ": its machine ", ": its launch did not", ": it ended unseen"};
   const bool by_checks = text.find("ealth") != std::string_view::npos;
   return !by_checks && std::any_of(states.begin(), states.end(), [text](std::string_view state) {
     return text.find(state) != std::string_view::npos;
