@@ -261,12 +261,9 @@ Json instance_row(const Entry& entry, const core::Instance& instance, const Surr
                     {"next_try_at_ms", tries_again ? around.wall_of(instance.until) : 0},
                     {"last", instance.last}});
   Json health;
-  const auto heard = around.heard.find({entry.app.name, instance.index});
-  if (heard != around.heard.end() && heard->second.health_at_ms != 0 &&
-      heard->second.task_id == instance.task_id) {
-    health = Json::object({{"healthy", healthy},
-                           {"text", heard->second.health},
-                           {"at_ms", heard->second.health_at_ms}});
+  if (const Heard* heard = heard_of(entry, instance, around)) {
+    health = Json::object(
+        {{"healthy", healthy}, {"text", heard->health}, {"at_ms", heard->health_at_ms}});
   }
   const PastRun* failed = around.runs.last_failure(place_in(entry, instance));
   const std::string lines = failed == nullptr ? "" : failed->last_lines;

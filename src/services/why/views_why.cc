@@ -184,10 +184,8 @@ Why why_recovering(const Entry& entry, const core::Instance& instance, const Sur
 
 std::optional<Why> why_running(const Entry& entry, const core::Instance& instance,
                                const Surroundings& around) {
-  const auto heard = around.heard.find({entry.app.name, instance.index});
-  const std::string said = heard != around.heard.end() && heard->second.task_id == instance.task_id
-                               ? heard->second.health
-                               : "";
+  const Heard* heard = heard_of(entry, instance, around);
+  const std::string said = heard == nullptr ? "" : heard->health;
   if (instance.healthy == false) {
     return Why{"unhealthy", true, said.empty() ? "its health checks fail" : said, ""};
   }
@@ -287,6 +285,19 @@ Need need_of(const core::App& app) {
   return {app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size()};
 }
 
+// One that has taken its place in a change was heard when it was the next one.
+const Heard* heard_of(const Entry& entry, const core::Instance& instance,
+                      const Surroundings& around) {
+  for (const std::uint32_t index : {instance.index, instance.index ^ core::next_place}) {
+    const auto heard = around.heard.find({entry.app.name, index});
+    if (heard != around.heard.end() && heard->second.task_id == instance.task_id &&
+        (heard->second.health_at_ms != 0 || !heard->second.health.empty())) {
+      return &heard->second;
+    }
+  }
+  return nullptr;
+}
+
 PastRuns::Place place_in(const Entry& entry, const core::Instance& instance) {
   return {entry.app.name, core::place_of(instance.index)};
 }
@@ -357,7 +368,8 @@ std::optional<Why> why_of(const Entry& entry, const Surroundings& around) {
           return one.second.version != entry.app.version && core::Core::is_good(entry, one.second);
         });
     if (serves) {  // first of all: whether anybody is hit
-      why->text = "the new version fails, what ran before serves on: " + why->text;
+      why->text = std::string("the new version ") + (is_of_all(*why) ? "waits" : "fails") +
+                  ", what ran before serves on: " + why->text;
     }
     return why;
   }

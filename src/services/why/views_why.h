@@ -87,6 +87,9 @@ std::optional<Why> why_of(const core::Core::Entry& entry, const core::Instance& 
 // That of its worst instance, or of the change under way.
 std::optional<Why> why_of(const core::Core::Entry& entry, const Surroundings& around);
 
+// Null if nothing was heard of its present task.
+const Heard* heard_of(const core::Core::Entry& entry, const core::Instance& instance,
+                      const Surroundings& around);
 PastRuns::Place place_in(const core::Core::Entry& entry, const core::Instance& instance);
 // "web.3", whatever runs beside it while a change is rolled out.
 std::string name_of(const core::Core::Entry& entry, const core::Instance& instance);

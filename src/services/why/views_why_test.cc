@@ -144,6 +144,9 @@ TEST_F(WhyTest, health_is_told_in_the_words_of_the_check_that_failed) {
   EXPECT_EQ(why(), "unhealthy: web.2: HTTP status 503 | ");
   around_.heard[{"web", 2}].task_id = "former";
   EXPECT_EQ(why(), "unhealthy: web.2: its health checks fail | ");
+  around_.heard[{"web", 2 + core::next_place}] = {"t2", "no answer",
+                                                  6};  // before it took the place
+  EXPECT_EQ(why(), "unhealthy: web.2: no answer | ");
 }
 
 TEST_F(WhyTest, while_a_change_is_rolled_out_its_failures_come_first) {
@@ -158,8 +161,12 @@ TEST_F(WhyTest, while_a_change_is_rolled_out_its_failures_come_first) {
   EXPECT_EQ(why(),
             "gave_up: the new version fails, what ran before serves on: web.1: exit status 1 | is "
             "not tried again, unless you ask for it or change the app");
+  wait(1 + core::next_place);
+  around_.rooms[need_of(entry_.app)] = {false, "no agent has 9 cpus", ""};
+  EXPECT_EQ(why(),
+            "no_room: the new version waits, what ran before serves on: no agent has 9 cpus | ");
+  around_.rooms.clear();
   entry_.after = {"db"};
-  next.phase = Phase::waiting;
   EXPECT_EQ(why(), "waits_for: it waits for db | changes once they serve");
 }
 
