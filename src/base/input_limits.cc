@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "base/names_limits.h"
 #include "base/service_limits.h"
 
 namespace synod::limits {
@@ -30,6 +31,7 @@ std::vector<Part> table() {
        {&rights_name, &rights_names, &rights_groups, &rights_place, &rights_levels, &rights_grants,
         &rights_limits, &rights_paths, &rights_tokens, &password_size, &token_life, &audit_lines}},
       {"Secrets", {&secret_size, &secret_variable, &folder_secrets, &app_secrets}},
+      {"Names", {&followed_names, &report_rows}},
       {"Resources and attributes",
        {&resource_count, &resource_ranges, &resource_names, &attribute_count, &id_size}},
       {"Files of settings",

@@ -129,15 +129,11 @@ void Api::tell_machine(const http::Request& request, http::Responder responder) 
   if (request.method != "POST") {
     return streams_.follow(request, std::move(responder), true);
   }
-  constexpr std::size_t name_bytes_max = 260;
-  const bool is_short = request.body.size() <= followed_names_max * name_bytes_max;
-  const auto asked = json::parse(is_short ? ByteView(request.body) : "");
-  if (!asked.ok() || !(*asked)["only"].is_array() ||
-      (*asked)["only"].items().size() > followed_names_max) {
-    return responder.respond(http::error_response(
-        400, "\"only\" is a list of at most " + std::to_string(followed_names_max) + " names"));
+  auto names = names_to_follow(request.body);
+  if (!names.ok()) {
+    return responder.respond(http::error_response(400, names.error().message));
   }
-  streams_.follow_only(std::move(responder), names_of((*asked)["only"]));
+  streams_.follow_only(std::move(responder), std::move(*names));
 }
 
 void Api::serve_mesos_dns(http::Router& router) {

@@ -22,8 +22,6 @@ namespace synod::names {
 // Dotted, as core::Table::called() takes them; or `all_names`.
 using NameSet = std::set<std::string, std::less<>>;
 inline constexpr char all_names[] = "*";
-// Who needs more follows the whole table.
-inline constexpr std::size_t followed_names_max = 2000;
 
 class DirectoryListener {
  public:

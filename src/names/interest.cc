@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/names_limits.h"
+
 namespace synod::names {
 namespace {
 
@@ -50,7 +52,8 @@ void Interest::tell_follower() {
   for (const auto& [name, order] : wanted_) {
     names.insert(name);
   }
-  follower_.follow_only(names.size() > followed_names_max ? NameSet{all_names} : std::move(names));
+  const bool are_many = names.size() > limits::followed_names.value;
+  follower_.follow_only(are_many ? NameSet{all_names} : std::move(names));
 }
 
 void Interest::on_replaced() {

@@ -1,5 +1,7 @@
 #include "names/table_json.h"
 
+#include "base/names_limits.h"
+
 namespace synod::names {
 namespace {
 
@@ -189,6 +191,22 @@ std::optional<core::Change> change_of(const Value& json) {
     change.apps.push_back(std::move(app));
   }
   return change;
+}
+
+Result<std::set<std::string, std::less<>>> names_to_follow(ByteView body) {
+  constexpr std::size_t name_bytes_max = 260;
+  const Error too_many{ErrorCode::invalid_argument, limits::past(limits::followed_names)};
+  if (body.size() > limits::followed_names.value * name_bytes_max) {
+    return too_many;
+  }
+  const auto asked = json::parse(body);
+  if (!asked.ok() || !(*asked)["only"].is_array()) {
+    return Error{ErrorCode::invalid_argument, "\"only\" is a list of names"};
+  }
+  if ((*asked)["only"].items().size() > limits::followed_names.value) {
+    return too_many;
+  }
+  return names_of((*asked)["only"]);
 }
 
 }  // namespace synod::names

@@ -23,5 +23,7 @@ std::optional<core::Change> change_of(const json::Value& json);
 
 json::Value names_json(const std::set<std::string, std::less<>>& names);
 std::set<std::string, std::less<>> names_of(const json::Value& json);
+// Of a request's body: {"only": ["web.shop"]}.
+Result<std::set<std::string, std::less<>>> names_to_follow(ByteView body);
 
 }  // namespace synod::names

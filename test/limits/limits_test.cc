@@ -42,6 +42,7 @@
 #include "services/records/record_json.h"
 #include "services/wishes/app_json.h"
 #include "services/wishes/app_limits.h"
+#include "test/limits/names_for_tests.h"
 #include "test/limits/rights_for_tests.h"
 #include "test/real/real.h"
 #include "translate/ids.h"
@@ -551,6 +552,8 @@ const std::map<std::string, Try>& tries() {
          return taken ? "" : limits::past(limits::audit_lines);
        }},
       {"secret_size", [](std::size_t n) { return secret_of(n, access::Book()); }},
+      {"followed_names", following_of},
+      {"report_rows", report_of},
       {"secret_variable", secret_in_variable},
       {"folder_secrets",
        [](std::size_t n) {

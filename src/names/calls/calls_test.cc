@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/names_limits.h"
 #include "base/prng.h"
 #include "names/calls/http_watch.h"
 #include "names/calls/report_json.h"
@@ -129,7 +130,7 @@ TEST(HttpWatch, OtherProtocolsAreLeftAlone) {
 
 TEST(Report, ComesBackAsItWasInPartsOfItsLimit) {
   Tally tally;
-  for (std::size_t i = 0; i <= report_rows_max; ++i) {
+  for (std::size_t i = 0; i <= limits::report_rows.value; ++i) {
     const std::string name = std::string(170, 'a') + std::to_string(i);
     tally[{{name, name}, i, i % 2 == 0, i % 4 == 0}] =
         Numbers::of_request(503, Duration::millis(3));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/input_limits.h"
+#include "base/names_limits.h"
 #include "json/value.h"
 #include "json/writer.h"
 
@@ -10,7 +11,7 @@ namespace synod::names::calls {
 namespace {
 
 // A row has two names and some twenty numbers.
-constexpr std::size_t report_bytes_max = report_rows_max * 1024;
+constexpr std::size_t report_bytes_max = limits::report_rows.value * 1024;
 
 Error bad_report(const std::string& why) {
   return Error{ErrorCode::invalid_argument, "a report of calls " + why};
@@ -38,7 +39,7 @@ Result<Numbers> numbers_of(const json::Value& row) {
 std::string take_report(Tally* tally) {
   json::Writer out;
   out.begin_object().key("calls").begin_array();
-  for (std::size_t rows = 0; rows < report_rows_max && !tally->empty(); ++rows) {
+  for (std::size_t rows = 0; rows < limits::report_rows.value && !tally->empty(); ++rows) {
     const auto row = tally->extract(tally->begin());
     const Key& key = row.key();
     const Numbers& numbers = row.mapped();
@@ -69,8 +70,11 @@ Result<Tally> tally_of(ByteView report) {
   }
   SYNOD_TRY_ASSIGN(const json::Value json, json::parse(report));
   const json::Value& rows = json["calls"];
-  if (!rows.is_array() || rows.items().size() > report_rows_max) {
-    return bad_report("is a list \"calls\" of at most " + std::to_string(report_rows_max));
+  if (!rows.is_array()) {
+    return bad_report("is a list \"calls\"");
+  }
+  if (rows.items().size() > limits::report_rows.value) {
+    return Error{ErrorCode::invalid_argument, limits::past(limits::report_rows)};
   }
   Tally tally;
   for (const json::Value& row : rows.items()) {

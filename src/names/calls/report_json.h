@@ -11,8 +11,6 @@
 namespace synod::names::calls {
 
 inline constexpr char calls_path[] = "/synod/v1/calls";
-// More is sent in several reports: to read one keeps a scheduler for a millisecond or two.
-inline constexpr std::size_t report_rows_max = 250;
 
 // Takes as many rows out of the tally as a report may have.
 std::string take_report(Tally* tally);
