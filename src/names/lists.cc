@@ -31,13 +31,8 @@ std::string host_port(const std::string& address, std::uint32_t port) {
   return (is_long ? "[" + address + "]" : address) + ":" + std::to_string(port);
 }
 
-const char* consul_status(State state) {
-  switch (state) {
-    case State::healthy: return "passing";
-    case State::draining: return "warning";
-    default: return "critical";
-  }
-}
+// Also one that drains is critical, as in Consul's maintenance: Traefik calls those with a warning.
+const char* consul_status(State state) { return state == State::healthy ? "passing" : "critical"; }
 
 // Labels are tags: Traefik finds its rules there, as it does with Marathon's.
 Json tags_of(const Row& row) {

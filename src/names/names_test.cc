@@ -228,6 +228,14 @@ TEST_F(Names, ConsulsClientsHearOfAChangeWhenItComes) {
   EXPECT_EQ(get("/v1/catalog/services?filter=x").status, 400) << "what is not honoured is refused";
 }
 
+TEST_F(Names, ConsulsClientsLeaveAloneWhatDrains) {
+  real.on_lane([this] {
+    teller->directory.lead(3, "c");
+    teller->put(app("shop/web", 80), instances({31000}, core::State::draining));
+  });
+  EXPECT_THAT(get("/v1/health/service/web.shop").body, HasSubstr("\"Status\":\"critical\""));
+}
+
 // What is made in one step has a length; what is made in turns has none.
 TEST_F(Names, ListsOfAllAppsAreMadeInTurns) {
   constexpr std::size_t apps = 2000;
