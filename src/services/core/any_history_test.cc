@@ -463,7 +463,11 @@ class World {
     EXPECT_FALSE(task.name == "job.1" && job_ended_ && !job_lost_) << "a single run is run again";
     const std::string name = task.name + ".";
     for (const auto& [id, where] : tasks_) {
-      EXPECT_FALSE(id.starts_with(name) && versions_[id] == version && !called_lost_.contains(id))
+      // The former version may start again beside one of its own that a newer change has overtaken.
+      const Instance* other = core_.look_up(id).second;
+      const bool is_overtaken = other != nullptr && is_next(other->index);
+      EXPECT_FALSE(id.starts_with(name) && versions_[id] == version && !called_lost_.contains(id) &&
+                   !is_overtaken)
           << task.task_id << " is a second one of " << id;
       // Whatever anybody believes to be lost: two never write to one volume.
       EXPECT_FALSE(id.starts_with(name) && name.starts_with("store.") && where == agent)

@@ -254,9 +254,10 @@ void Core::take_up_intent(const Intent& intent,
       }
     }
     each_name(*rest, [&](const std::string& name) {
-      if (planned.contains(name)) {
-        plan->second.left.insert(name);
+      if (!planned.contains(name)) {
+        return;  // it may stay in another deployment
       }
+      plan->second.left.insert(name);
       if (const auto entry = apps_.find(name); entry != apps_.end()) {
         entry->second.deployment.clear();  // until it is changed
       }

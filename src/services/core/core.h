@@ -133,6 +133,7 @@ struct Deploy {
   std::string by = {};  // who wants it
   // The agent that has the volumes of the new apps already: id and name.
   std::pair<std::string, std::string> home = {};
+  std::string undoes = {};  // the deployment that it takes back
 };
 // Nobody waits for the deployment any more; what it wants is wanted all the same.
 struct Abandon {

@@ -174,7 +174,7 @@ class CoreScript : public script::Handler {
                     c.text("uuid"),
                     c.text("message"),
                     c.text("source"),
-                    0,
+                    c.number("wall", 0),
                     c.has("healthy") ? std::optional(c.text("healthy") == "true") : std::nullopt,
                     c.text("gone") == "true",
                     c.text("drained") == "true",
@@ -206,6 +206,7 @@ class CoreScript : public script::Handler {
   Event deploy(const script::Command& c) const {
     Deploy change{now_, 7, "d" + std::to_string(core_.next_version_ms()), core_.next_version_ms()};
     change.id = c.text("id", change.id);
+    change.undoes = c.text("undoes");
     change.force = c.text("force", c.verb() == "deploy" ? "false" : "true") == "true";
     if (c.verb() == "put") {
       change.apps.push_back(app(c, c.word(0)));

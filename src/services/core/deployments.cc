@@ -103,6 +103,9 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   }
   // Whoever waits for it later runs on with as many as there were.
   entry.held = is_new ? 0 : entry.after.empty() ? before.instances : entry.held;
+  if (!entry.after.empty() && entry.former && app.instances != before.instances) {
+    entry.held = app.instances;  // it is scaled while it waits: so many of what runs
+  }
   service_ports_.release(entry.app);
   change(entry, app, event);
   service_ports_.take(entry.app);
@@ -386,6 +389,9 @@ void Core::give_up(const std::string& id, std::uint64_t request, Effects& effect
     entry.revision = ++revisions_;
     entry.deployment.clear();
     entry.on_hold = false;
+    if (std::exchange(entry.canary_passed, false)) {
+      store(entry);  // nobody has said that it goes on: the next deployment holds it again
+    }
     if (!entry.after.empty()) {
       entry.after.clear();
       store(entry);

@@ -85,11 +85,24 @@ void Draft::refuse(const std::string& why) {
   }
 }
 
-void Draft::look_for_lock(const std::string& name) {
+// `is_the_same`: it is to run what it was to run. A deployment in which it is held, or waits for
+// others, then goes on: to take the app over would let loose what nobody has asked for.
+void Draft::look_for_lock(const std::string& name, bool is_the_same) {
   const auto it = core_.apps_.find(name);
-  if (it != core_.apps_.end() && !it->second.removed && !it->second.deployment.empty()) {
+  if (it == core_.apps_.end() || it->second.removed || it->second.deployment.empty()) {
+    return;
+  }
+  const bool waits = it->second.on_hold || !it->second.after.empty();
+  if (!change_.force || !is_the_same || !waits) {
     locked_.insert(it->second.deployment);
   }
+}
+
+// Once all locks are known.
+bool Draft::stays_in_its_deployment(const std::string& name) const {
+  const auto it = core_.apps_.find(name);
+  return it != core_.apps_.end() && !it->second.removed && !it->second.deployment.empty() &&
+         !locked_.contains(it->second.deployment);
 }
 
 void Draft::judge_app(std::size_t index) {
@@ -101,14 +114,16 @@ void Draft::judge_app(std::size_t index) {
   } else if (const std::string why = core_.why_not_these_volumes(app); !why.empty()) {
     refuse(why);
   }
-  look_for_lock(app.name);
+  const auto now = core_.apps_.find(app.name);
+  look_for_lock(app.name, now != core_.apps_.end() && runs_the_same(app, now->second.app) &&
+                              app.dependencies == now->second.app.dependencies);
 }
 
 void Draft::judge_removed(std::size_t index) {
   if (!core_.apps_.contains(change_.removed[index])) {
     refuse(unknown_app(change_.removed[index]));
   }
-  look_for_lock(change_.removed[index]);
+  look_for_lock(change_.removed[index], false);
 }
 
 void Draft::judge_restarted(std::size_t index) {
@@ -116,7 +131,7 @@ void Draft::judge_restarted(std::size_t index) {
   if (app == core_.apps_.end() || app->second.removed) {
     refuse(unknown_app(change_.restarted[index]));
   }
-  look_for_lock(change_.restarted[index]);
+  look_for_lock(change_.restarted[index], true);
 }
 
 void Draft::arrange_removed(std::size_t index) { set(change_.removed[index], Catalog::Item()); }
@@ -181,6 +196,9 @@ void Draft::count_removed(std::size_t index) {
 
 void Draft::judge_whole(std::size_t index) {
   (void)index;
+  if (core_.plans_.contains(change_.undoes)) {
+    locked_.insert(change_.undoes);
+  }
   if (const auto excess = core_.quotas_.excess(more_)) {
     refuse(core_.excess_in_words(*excess));
   }
@@ -231,6 +249,9 @@ void Draft::plan_removed(std::size_t index) {
 void Draft::plan_app(std::size_t index) {
   const App& app = change_.apps[index];
   const auto it = core_.apps_.find(app.name);
+  if (stays_in_its_deployment(app.name)) {
+    return;
+  }
   if (it == core_.apps_.end() || it->second.removed) {
     starts_.push_back({Action::Kind::start, app.name});
     add(Action::Kind::scale, app.name);
@@ -256,7 +277,9 @@ void Draft::go_on_with(const Plan& under_way, const std::string& name) {
 }
 
 void Draft::plan_restarted(std::size_t index) {
-  add(Action::Kind::restart, change_.restarted[index]);
+  if (!stays_in_its_deployment(change_.restarted[index])) {
+    add(Action::Kind::restart, change_.restarted[index]);
+  }
 }
 
 void Draft::plan_whole(std::size_t index) {

@@ -64,7 +64,8 @@ class Draft {
   GroupChanges::const_reference group(std::size_t index);
 
   void refuse(const std::string& why);
-  void look_for_lock(const std::string& name);
+  void look_for_lock(const std::string& name, bool is_the_same);
+  bool stays_in_its_deployment(const std::string& name) const;
   void set(const std::string& name, Catalog::Item item);
 
   void judge_app(std::size_t index);

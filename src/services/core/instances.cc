@@ -124,6 +124,7 @@ void Core::drop_task(Entry& entry, Instance& instance) {
   instance.task_id.clear();
   instance.ready = false;
   instance.has_left = false;
+  instance.must_move = false;
 }
 
 std::pair<Core::Entry*, Instance*> Core::find_task(const std::string& task_id) {
@@ -398,7 +399,10 @@ void Core::hear_readiness(Entry& entry, Instance& instance, std::uint32_t status
 
 void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
   const bool asked = instance.phase == Phase::stopping || instance.phase == Phase::leaving;
-  const Duration lived = event.now - instance.since;
+  // One that was asked to end has been in this phase only since then.
+  const bool is_timed = asked && instance.started_ms != 0 && event.at_ms > instance.started_ms;
+  const Duration lived =
+      is_timed ? Duration::millis(event.at_ms - instance.started_ms) : event.now - instance.since;
   const bool recovered =
       instance.phase == Phase::running && lived >= recovers_after(entry.app, instance.failures);
   // Whoever ends a machine ends what runs there: that is no failure of the app. Its own checks end

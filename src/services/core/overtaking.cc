@@ -56,7 +56,8 @@ void Core::go_back(Entry& entry, const App& before) const {
   bool is_back = runs_the_same(entry.app, *entry.former);
   for (auto& [index, instance] : entry.instances) {
     const App& runs = ran(entry, instance);
-    if (&runs != &entry.app && instance.version == runs.version && runs_the_same(entry.app, runs)) {
+    if (&runs != &entry.app && instance.version == runs.version && !instance.must_move &&
+        runs_the_same(entry.app, runs)) {
       instance.proven = is_good(entry, instance);
       instance.version = entry.app.version;
       mark(entry, index);

@@ -142,6 +142,7 @@ Deploy way_back(const Core& core, const std::string& group, std::int64_t at_ms) 
 
 Deploy undo(const Core& core, const Plan& plan) {
   Deploy change;
+  change.undoes = plan.id;
   std::set<std::string> names;
   for (const auto& step : plan.steps) {
     for (const Action& action : step) {

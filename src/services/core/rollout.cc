@@ -148,6 +148,7 @@ void Core::take(const Leave& event, Effects& effects) {
     ++entry.app.version;
     for (auto& [index, instance] : entry.instances) {
       const bool stays = instance.task_id.empty() || instance.agent_id != event.agent_id;
+      instance.must_move = instance.must_move || !stays;
       if (instance.version == before.version && stays) {
         instance.version = entry.app.version;
         instance.proven = is_good(entry, instance);

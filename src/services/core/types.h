@@ -201,6 +201,7 @@ struct Instance {
   std::uint32_t losses = 0;     // launches in a row that were lost before they ran
   bool ends_for_good = false;   // stopping: its user ended it
   bool is_late = false;         // stopping: it had not begun in time
+  bool must_move = false;       // its agent is drained, whatever version is wanted
   bool has_left = false;        // nobody is told of it any more
   // The agent that has its volumes, from the first launch there on; new until it ran.
   std::string home;
