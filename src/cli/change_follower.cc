@@ -59,6 +59,12 @@ class ChangeFollower {
         std::printf(" %s: %s\n", name_.c_str(), std::string((*back)["text"].as_string()).c_str());
         return exit_failed;
       }
+      if (const Json* other = overtaken_by(*app)) {
+        std::printf(" %s: another change has come before this one was done, by %s: %s\n",
+                    name_.c_str(), std::string((*other)["by"].as_string()).c_str(),
+                    as_typed("synod history " + name_).c_str());
+        return exit_failed;
+      }
       tell_progress(*app);
       if ((*app)["why"]["kind"].as_string() == "held") {
         std::printf(" %s: %s; %s\n", name_.c_str(),
@@ -156,6 +162,37 @@ class ChangeFollower {
     return nullptr;
   }
 
+  // A newer version that runs something else. More instances, or new ones, may be of any version.
+  const Json* overtaken_by(const Json& app) {
+    const std::string_view command = options_.command;
+    if (command == "scale" || command == "restart") {
+      return nullptr;
+    }
+    for (const Json& version : app["versions"].items()) {
+      followed_ms_ = followed_ms_ == 0 ? version["at_ms"].as_int() : followed_ms_;
+      if (version["at_ms"].as_int() > followed_ms_ && version["kind"].as_string() == "config" &&
+          !version["changes"].items().empty()) {
+        return &version;
+      }
+    }
+    return nullptr;
+  }
+
+  // " 3" if the version that serves lies further back than `rollback` goes by itself.
+  static std::string number_that_serves(const Json& app) {
+    const auto& versions = app["versions"].items();
+    for (const Json& task : app["tasks"].items()) {
+      const auto its = std::find_if(versions.begin(), versions.end(), [&task](const Json& version) {
+        return version["number"].as_int() == task["version"].as_int();
+      });
+      if (task["old"].as_bool() && task["state"].as_string() == "healthy" &&
+          its != versions.end()) {
+        return its - versions.begin() > 1 ? " " + std::to_string(task["version"].as_int()) : "";
+      }
+    }
+    return "";
+  }
+
   int tell_failure(const Json& app, const Json& end) const {
     const auto& tasks = app["tasks"].items();
     const bool old_serves = std::any_of(tasks.begin(), tasks.end(), [](const Json& task) {
@@ -165,8 +202,9 @@ class ChangeFollower {
                 std::string(end["task"].as_string()).c_str(),
                 std::string(end["text"].as_string()).c_str(),
                 as_typed(fmt::format("{1}why: synod explain {0}   output: synod logs {0}   back: "
-                                     "synod rollback {0}",
-                                     name_, old_serves ? "what ran before serves on; " : ""))
+                                     "synod rollback {0}{2}",
+                                     name_, old_serves ? "what ran before serves on; " : "",
+                                     number_that_serves(app)))
                     .c_str());
     return exit_failed;
   }
@@ -198,6 +236,7 @@ class ChangeFollower {
   const std::int64_t before_;
   Waiting waiting_;
   std::int64_t told_ = -1;
+  std::int64_t followed_ms_ = 0;  // the version that was the newest at the first look
   std::map<std::string, std::int64_t> versions_;  // of its tasks, as long as they were seen
 };
 

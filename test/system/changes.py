@@ -8,6 +8,8 @@ import argparse
 import http.client
 import json
 import os
+import re
+import subprocess
 import sys
 import tempfile
 import threading
@@ -169,6 +171,27 @@ def wrong_changes(cluster, services, directory):
         print(f' {what} ends nothing that serves, explain says why, rollback mends it')
 
 
+def overtaken_changes(cluster, directory):
+    """`apply` says so if its version never comes to serve, and names the way back where that is longer than a step."""
+    path = os.path.join(directory, 'wrong.json')
+    with open(path, 'w', encoding='utf-8') as out:
+        json.dump({'id': '/web', 'cmd': 'sleep 1000', 'healthChecks': [{'protocol': 'MESOS_TCP'}]}, out)
+    with subprocess.Popen([cluster.synod, 'apply', '--dir', cluster.directory, path], stdout=subprocess.PIPE,
+                          text=True) as first:
+        first.stdout.readline()
+        with open(path, 'w', encoding='utf-8') as out:
+            json.dump({'id': '/web', 'cmd': 'exit 3'}, out)
+        second = cluster.run('apply', path, check=False)
+        said = first.communicate(timeout=30)[0]
+    if first.returncode != 1 or 'another change' not in said:
+        raise Failed(f'a change that is overtaken: {first.returncode}: {said}')
+    number = re.search(r'rollback.* web (\d+)', second.stdout)
+    if not number:
+        raise Failed(f'the way back: {second.stdout}')
+    cluster.run('rollback', 'web', number[1])
+    print(' a change that is overtaken says so')
+
+
 def play(cluster, directory):
     blue = write_app(directory, COLOUR='blue')
     plan(cluster, blue, 2, 'web: is new, 2 instances')
@@ -186,6 +209,7 @@ def play(cluster, directory):
     cluster.run('scale', 'web', '3')
     wait_for('all three to answer', lambda: len(Visitors(services).answers()) == 3)
     print(' restarted and scaled while it served')
+    overtaken_changes(cluster, directory)
 
 
 def main():
