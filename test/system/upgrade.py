@@ -7,7 +7,8 @@ Three servers of the released program; each is replaced by this build, with the 
 of the release, the release under a leader of this build, each taught by the other after a lost disk. Then back, and forth again.
 A release without changes of members (0.1.0): one is refused as long as a server of it is there, and made afterwards; from then on
 the release refuses the data in words, and the others refuse it. Any other: members change beside it, and it goes on with the result.
-No session is lost, what clients were told fits together, states are equal.
+No session is lost, what clients were told fits together, states are equal. Then a whole cluster with apps and jobs:
+upgrade_cluster.py.
 
 The releases are the commits that the headings of CHANGELOG.md name, or the one of --from. Each is built once, from a git worktree,
 into build/released/COMMIT/.
@@ -28,6 +29,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from clients import Load, connect  # noqa: E402
 from cluster import Failed, free_base_port, wait_for  # noqa: E402
 from servers import Server, demand, play, wait_until_served  # noqa: E402
+from upgrade_cluster import upgrade_clusters  # noqa: E402
 
 from kazoo.exceptions import KazooException, NewConfigNoQuorumError, ReconfigInProcessError  # noqa: E402
 
@@ -425,7 +427,10 @@ def in_order(servers):
 
 def upgrade_from(name, program, options):
     print(f'from {name} to {options.synod}, --seed {options.seed}', flush=True)
-    return play(Scene(program, os.path.abspath(options.synod), options.seed))
+    new = os.path.abspath(options.synod)
+    # The first two releases know too little of apps and jobs for the scene of a whole cluster.
+    knows_jobs = subprocess.run([program, 'job', '--help'], capture_output=True, check=False).returncode == 0
+    return max(play(Scene(program, new, options.seed)), upgrade_clusters(program, new) if knows_jobs else 0)
 
 
 def main():
