@@ -74,6 +74,8 @@ http::Handler Api::leader_only(Work work, Elsewhere elsewhere) {
                                          (trouble_.empty() ? "" : ": " + trouble_)));
     } else if (elsewhere == Elsewhere::forward) {
       forward_.send(leader_status.leader, request, std::move(responder));
+    } else if (elsewhere == Elsewhere::redirect_if_alive) {
+      forward_.point_to(leader_status.leader, request, std::move(responder));
     } else {
       responder.respond(
           http::redirect_response(leader_status.scheme + leader_status.leader + request.target));

@@ -113,7 +113,7 @@ class Api {
   using Entry = core::Core::Entry;
 
   // Wraps a handler that only the leader may run. Others hand the request on, or say where to ask.
-  enum class Elsewhere { forward, redirect };
+  enum class Elsewhere { forward, redirect, redirect_if_alive };
   http::Handler leader_only(Work work, Elsewhere elsewhere);
   // For the leader, of one app that carries no run.
   http::Handler own_apps_only(Work work);

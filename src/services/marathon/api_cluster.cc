@@ -52,7 +52,7 @@ void Api::serve_cluster(http::Router& router) {
   on("GET", "/metrics", {Right::see, Where::root}, &Api::metrics);
   on("GET", "/metrics/prometheus", {Right::see, Where::root}, &Api::metrics);
   router.add("GET", "/v2/events", {Right::see, Where::behind},
-             leader_only(&Api::listen, Elsewhere::redirect));
+             leader_only(&Api::listen, Elsewhere::redirect_if_alive));
   router.add("GET", "/ping", {Right::see, Where::open},
              [](const http::Request& request, http::Responder responder) {
                const bool as_json = request.headers.get("accept").starts_with("application/json");
@@ -215,7 +215,7 @@ void Api::listen(const http::Request& request, http::Responder responder) {
     responder.respond(refusal(406, "events are for those who accept text/event-stream"));
     return;
   }
-  events_.listen(request, std::move(responder));
+  events_.listen(request, std::move(responder), core_.plans());
 }
 
 void Api::metrics(const http::Request& request, http::Responder responder) {

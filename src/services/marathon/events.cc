@@ -54,6 +54,33 @@ std::string text_of(const std::string& type, Json event, std::int64_t at_ms) {
   return "event: " + type + "\r\ndata: " + json::to_string(event) + "\r\n\r\n";
 }
 
+Json step_of(const core::Plan& plan) {
+  const Json current = deployment_view(plan)["currentActions"];
+  return Json::object(
+      {{"plan", plan_of(plan)}, {"currentStep", Json::object({{"actions", current}})}});
+}
+
+// Who comes from a leader that has fallen may have missed that instances are leaving. Balancers
+// read the list anew at any event of a deployment, so one is enough; and where there are many, or
+// large ones, the next is near.
+std::string one_under_way(const std::map<std::string, core::Plan>& plans, Reach& reach,
+                          std::int64_t now_ms) {
+  constexpr std::size_t actions_max = 200;
+  std::size_t actions = 0;
+  for (const auto& [id, plan] : plans) {
+    for (const auto& step : plan.steps) {
+      actions += step.size();
+    }
+    if (actions > actions_max) {
+      break;
+    }
+    if (const auto seen = as_seen(plan, reach)) {
+      return text_of("deployment_info", step_of(*seen), now_ms);
+    }
+  }
+  return "";
+}
+
 // The event of a deployment for those who may not see all of its apps.
 template <typename EventOf>
 auto part_of(const core::Plan& plan, const EventOf& event_of) {
@@ -67,7 +94,8 @@ auto part_of(const core::Plan& plan, const EventOf& event_of) {
 
 Events::~Events() { lane_.cancel(beat_); }
 
-void Events::listen(const http::Request& request, http::Responder responder) {
+void Events::listen(const http::Request& request, http::Responder responder,
+                    const std::map<std::string, core::Plan>& under_way) {
   if (listeners_.size() >= listeners_max_) {
     responder.respond(refusal(503, limits::past(limits::event_listeners, listeners_max_)));
     return;
@@ -87,6 +115,9 @@ void Events::listen(const http::Request& request, http::Responder responder) {
   tell("event_stream_attached", attached, [who = request.pass.who(), attached](Reach& reach) {
     return reach.pass().who() == who ? attached : Json();
   });
+  if (listener.types.empty() || listener.types.contains("deployment_info")) {
+    listener.missed = one_under_way(under_way, listener.reach, lane_.wall().millis);
+  }
   if (listeners_.size() == 1) {
     lane_.cancel(beat_);
     beat_ = lane_.after(beat_interval, scope_.wrap([this] { beat(); }));
@@ -206,7 +237,9 @@ bool Events::go_round(Round& round) {
     lane_.log().warning("services", "one who follows the events and does not read them was cut");
     stream.cut();
   }
-  if (!stream.is_open() || !stream.write_record(text)) {
+  const std::string missed = std::exchange(listener.missed, {});
+  if (!stream.is_open() || !stream.write_record(text) ||
+      (!missed.empty() && !stream.write_record(missed))) {
     listeners_.erase(next);
   }
   return true;
@@ -282,11 +315,7 @@ void Events::tell_progress(const core::Progress& progress) {
   const auto begun = [](const core::Plan& seen) {
     return Json::object({{"groupId", "/"}, {"version", time_text(seen.at_ms)}});
   };
-  const auto step = [](const core::Plan& seen) {
-    const Json current = deployment_view(seen)["currentActions"];
-    return Json::object(
-        {{"plan", plan_of(seen)}, {"currentStep", Json::object({{"actions", current}})}});
-  };
+  const auto step = [](const core::Plan& seen) { return step_of(seen); };
   const auto done = [](const core::Plan& seen) {
     return Json::object({{"id", seen.id}, {"plan", plan_of(seen)}});
   };

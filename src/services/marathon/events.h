@@ -33,7 +33,8 @@ class Events {
       : lane_(lane), listeners_max_(listeners_max), turns_(lane) {}
   ~Events();
 
-  void listen(const http::Request& request, http::Responder responder);
+  void listen(const http::Request& request, http::Responder responder,
+              const std::map<std::string, core::Plan>& under_way);
   bool has_listeners() const { return !listeners_.empty(); }
 
   // Those who follow go on by what they may now; who may see nothing any more is told so, and cut.
@@ -56,6 +57,7 @@ class Events {
     Reach reach;
     std::unique_ptr<http::ResponseStream> stream;
     std::set<std::string> types;  // none: all
+    std::string missed = {};      // follows the first that it hears
   };
   struct Told {
     std::string type;  // "": for everybody

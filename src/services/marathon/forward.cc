@@ -20,11 +20,6 @@ bool Forward::was_forwarded(const http::Request& request) { return request.heade
 
 void Forward::send(const std::string& leader, const http::Request& request,
                    http::Responder responder) {
-  const auto url = http::parse_url(scheme_ + leader + request.target);
-  if (!url.ok()) {
-    responder.respond(refusal(502, "the leader's address is no address: " + leader));
-    return;
-  }
   http::Request sent;
   sent.method = request.method;
   sent.target = request.target;
@@ -38,12 +33,27 @@ void Forward::send(const std::string& leader, const http::Request& request,
   // The leader sees this process in the caller's place.
   sent.headers.set(author_header, author_of(request));
   http::sign(&sent.headers, vouch_, request.pass.who());
+  ask(leader, std::move(sent), {request, std::move(responder), nullptr});
+}
+
+void Forward::point_to(const std::string& leader, const http::Request& request,
+                       http::Responder responder) {
+  http::Request ping;
+  ping.method = "GET";
+  ping.target = "/ping";
+  ask(leader, std::move(ping), {request, std::move(responder), nullptr, true});
+}
+
+void Forward::ask(const std::string& leader, http::Request sent, Exchange asked) {
+  const auto url = http::parse_url(scheme_ + leader + sent.target);
+  if (!url.ok()) {
+    asked.responder.respond(refusal(502, "the leader's address is no address: " + leader));
+    return;
+  }
   const std::uint64_t number = ++sent_;
-  Exchange& exchange = exchanges_[number];
-  exchange.request = request;
-  exchange.responder = std::move(responder);
+  Exchange& exchange = exchanges_[number] = std::move(asked);
   http::CallOptions options;
-  options.timeout = Duration::seconds(30);
+  options.timeout = exchange.redirects ? connect_patience : Duration::seconds(30);
   options.connect_timeout = connect_patience;
   options.body_size_bytes_max = handed_back_bytes_max;
   exchange.call =
@@ -79,6 +89,10 @@ void Forward::answered(std::uint64_t number, const std::string& leader,
   }
   Exchange exchange = std::move(it->second);
   exchanges_.erase(it);
+  if (exchange.redirects) {  // also if it never answered: the caller may reach it all the same
+    exchange.responder.respond(http::redirect_response(scheme_ + leader + exchange.request.target));
+    return;
+  }
   if (!response.ok()) {
     // The leader may have acted: 502, where 503 would mean that nothing happened.
     const bool never_sent = response.error().code == ErrorCode::refused;

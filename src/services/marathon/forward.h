@@ -30,6 +30,9 @@ class Forward {
 
   // `leader`: host:port.
   void send(const std::string& leader, const http::Request& request, http::Responder responder);
+  // Redirects, but only to a leader that answers: go-marathon takes the scheduler that it has asked
+  // for dead if that one does not, and with all of them dead it hears no events for five seconds.
+  void point_to(const std::string& leader, const http::Request& request, http::Responder responder);
   // Whether another scheduler handed it on already: two that take each other for the leader must
   // not play ball.
   static bool was_forwarded(const http::Request& request);
@@ -39,8 +42,10 @@ class Forward {
     http::Request request;
     http::Responder responder;
     std::unique_ptr<http::Call> call;
+    bool redirects = false;
   };
 
+  void ask(const std::string& leader, http::Request sent, Exchange exchange);
   void answered(std::uint64_t number, const std::string& leader, Result<http::Response> response);
   bool asks_again(const http::Request& request, const Error& error);
 

@@ -209,6 +209,15 @@ TEST_F(ReachTest, a_version_is_by_the_proven_name) {
   EXPECT_THAT(ask("ann", "GET", "/synod/v1/services?app=shop/web"), HasSubstr(R"("by":"ci")"));
 }
 
+TEST_F(ReachTest, who_comes_late_hears_of_a_deployment_that_it_may_see) {
+  http::Request request = test::Callers::request("gil", "GET", "/v2/events");
+  request.headers.set("Accept", "text/event-stream");
+  const auto heard = callers_.follow(request);
+  EXPECT_TRUE(real_.eventually([&] { return heard->find("currentStep") != std::string::npos; }));
+  EXPECT_THAT(*heard, AllOf(StartsWith("event: event_stream_attached"), HasSubstr("/shop/web"),
+                            Not(HasSubstr("pay"))));
+}
+
 TEST_F(ReachTest, events_are_told_of_what_one_sees) {
   http::Request request = test::Callers::request("gil", "GET", "/v2/events");
   request.headers.set("Accept", "text/event-stream");
