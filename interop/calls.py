@@ -1,8 +1,10 @@
 """What callers of an app wrote down while it changed and leaders died: for the tests of meshes."""
+import http.client
 import json
 import os
 import signal
 import sys
+import threading
 import time
 import urllib.request
 
@@ -93,22 +95,63 @@ def a_version_that_answers_badly_goes_back(cluster, caller, app):
     print('  a version that answers badly has gone back')
 
 
-def changes_and_leaders_are_not_noticed(cluster, calls, app):
-    """All instances are replaced, and more are started, while the leading master and scheduler are killed.
-    SYNOD_CHANGES: so many times, each forced as soon as the instances of the last one serve."""
-    before = wait_for('instances that serve', lambda: len(healthy(cluster, app['id'])) == app['instances'] and
-                      healthy(cluster, app['id']), 60)
-    print(f'  all {len(before)} answer {calls.wait_for_all(before):.2f} s after they are known')
+def change(cluster, app, pause=0):
+    """All instances are replaced, while the leading master and scheduler are killed: the tasks that serve then.
+    SYNOD_CHANGES: so many times, each forced `pause` seconds after the instances of the last one serve."""
+    before = wait_for('instances that serve', lambda: healthy(cluster, app['id']))
 
     def replaced():
         now = healthy(cluster, app['id'])
         return len(now) == app['instances'] and not now & before and now
-    for change in range(int(os.environ.get('SYNOD_CHANGES', '1'))):
-        put(cluster, {**app, 'env': {**app.get('env', {}), 'EDITION': str(change + 2)}})
-        if change % 10 == 0:
+    for number in range(int(os.environ.get('SYNOD_CHANGES', '1'))):
+        time.sleep(pause)
+        put(cluster, {**app, 'env': {**app.get('env', {}), 'EDITION': str(number + 2)}})
+        if number % 10 == 0:
             os.kill(pids(cluster, 'services')[leader(cluster)], signal.SIGKILL)
             os.kill(pids(cluster, 'master')[cluster.status()['leader']['master']['address']], signal.SIGKILL)
         before = wait_for('new instances in the place of the old ones', replaced, 120, 0.2)
-    calls.wait_for_all(before)
+    return before
+
+
+def changes_and_leaders_are_not_noticed(cluster, calls, app):
+    before = wait_for('instances that serve', lambda: len(healthy(cluster, app['id'])) == app['instances'] and
+                      healthy(cluster, app['id']), 60)
+    print(f'  all {len(before)} answer {calls.wait_for_all(before):.2f} s after they are known')
+    calls.wait_for_all(change(cluster, app))
     calls.demand_none_failed('a change of all instances, and the death of both leaders')
     print(f'  {len(calls.lines())} calls, none failed')
+
+
+class Caller(threading.Thread):
+    """Gets the pages that `next_url` names, one after the other, as long as it is entered."""
+
+    def __init__(self, name, next_url):
+        super().__init__(name=name, daemon=True)
+        self.next_url, self.count, self.failures, self.last = next_url, 0, [], ''
+        self.ends = threading.Event()
+
+    def run(self):
+        while not self.ends.wait(0.01):
+            self.count += 1
+            try:
+                with urllib.request.urlopen(self.next_url(), timeout=20) as answer:
+                    self.last = answer.read().decode()
+            except (OSError, LookupError, http.client.HTTPException) as error:
+                self.failures.append(f'{time.strftime("%X")} {error}')
+
+    def __enter__(self):
+        self.start()
+        return self
+
+    def __exit__(self, *_):
+        self.ends.set()
+        self.join()
+
+    def demand_none_failed(self):
+        """Once it has heard the last edition."""
+        edition = str(int(os.environ.get('SYNOD_CHANGES', '1')) + 1)
+        wait_for(f'edition {edition} by {self.name}', lambda: self.last == edition, 60)
+        if self.failures:
+            raise Failed(f'{len(self.failures)} of {self.count} calls by {self.name} failed: '
+                         f'{self.failures[:3]} ... {self.failures[-1]}')
+        print(f'  {self.count} calls by {self.name}, none failed', flush=True)

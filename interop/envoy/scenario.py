@@ -70,7 +70,7 @@ def main():
             web = {'id': '/shop/web', 'cmd': f'exec /usr/bin/python3 {HERE}/server.py', 'instances': 3, 'cpus': 0.1,
                    'mem': 64, 'portDefinitions': [{'port': 7080, 'name': 'http'}],
                    'healthChecks': [{'protocol': 'MESOS_HTTP', 'path': '/health', 'intervalSeconds': 1,
-                                     'gracePeriodSeconds': 60}]}
+                                     'delaySeconds': 0, 'gracePeriodSeconds': 60}]}
             put(cluster, web)
             envoy = start_envoy(cluster, '/envoy')
             wait_for('instances that serve', lambda: len(healthy(cluster, web['id'])) == 3, 60)

@@ -60,7 +60,8 @@ def main():
     try:
         with Cluster(os.environ['SYNOD'], services=3) as cluster:
             web = app('/shop/web', f'{HERE}/server.py', 3, portDefinitions=[{'port': 7080, 'name': 'grpc'}],
-                      healthChecks=[{'protocol': 'MESOS_TCP', 'intervalSeconds': 1, 'gracePeriodSeconds': 60}])
+                      healthChecks=[{'protocol': 'MESOS_TCP', 'intervalSeconds': 1, 'delaySeconds': 0,
+                                     'gracePeriodSeconds': 60}])
             put(cluster, web)
             calls = Calls(f'{cluster.directory}/calls')
             # Nobody of that name: callers hear it at once, and not at the end of their patience.

@@ -12,6 +12,8 @@ import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, '../../test/system'))
+sys.path.append(os.path.join(HERE, '..'))
+from calls import Caller, change  # noqa: E402
 from cluster import Cluster, Failed, wait_for  # noqa: E402
 from names import SERVER  # noqa: E402
 
@@ -45,21 +47,15 @@ def web(edition):
     return {'id': '/shop/web', 'cmd': SERVER, 'cpus': 0.1, 'mem': 32, 'instances': 2, 'env': {'EDITION': str(edition)},
             'portDefinitions': [{'port': 0, 'name': 'http'}],
             'labels': {'discovery.zookeeper': '/services', 'discovery.drain': '4s'},
-            'healthChecks': [{'protocol': 'MESOS_HTTP', 'path': '/', 'intervalSeconds': 1, 'gracePeriodSeconds': 60}]}
+            'healthChecks': [{'protocol': 'MESOS_HTTP', 'path': '/', 'intervalSeconds': 1, 'delaySeconds': 0,
+                              'gracePeriodSeconds': 60}]}
 
 
 def calls_go_on(cluster, port):
     """The app changes; its callers remember addresses for a second."""
-    changing, heard, calls, failed = put(cluster, web(2)), set(), 0, 0
-    until = time.monotonic() + 60
-    while time.monotonic() < until and (changing.poll() is None or heard != {'2'}):
-        status, text = ask(port, '/call/web.shop')
-        calls, failed = calls + 1, failed + (status != 200)
-        heard = {text} if text == '2' else heard | {text}
-        time.sleep(0.01)
-    if failed or '2' not in heard:
-        raise Failed(f'{failed} of {calls} calls failed during a change; heard {heard}')
-    print(f' {calls} calls during a change, none failed', flush=True)
+    with Caller('Spring', lambda: f'http://127.0.0.1:{port}/call/web.shop') as caller:
+        change(cluster, web(1))
+        caller.demand_none_failed()
 
 
 def the_dead_are_forgotten(cluster, port, zk):
@@ -90,7 +86,7 @@ def the_dead_are_forgotten(cluster, port, zk):
 
 
 def main():
-    with Cluster(os.environ.get('SYNOD', os.path.join(HERE, '../../build/synod')), services=1) as cluster:
+    with Cluster(os.environ.get('SYNOD', os.path.join(HERE, '../../build/synod')), services=3) as cluster:
         zk = ','.join(cluster.addresses('coordinator'))
         put(cluster, web(1)).wait()
         port = cluster.base_port + 44

@@ -21,6 +21,7 @@ func made(kind, address string) provider.Provider {
 		one := &marathon.Provider{}
 		one.SetDefaults()
 		one.Endpoint = "http://" + address
+		one.RespectReadinessChecks = true // it heeds no health checks
 		return one
 	}
 	builder := consulcatalog.ProviderBuilder{}
