@@ -165,7 +165,7 @@ std::string listener(std::size_t count) {
     events = std::make_unique<services::Events>(lane, few);
     server = std::make_unique<http::Server>(lane, machine.network(), http::ServerOptions(),
                                             [&](const http::Request& request, http::Responder to) {
-                                              events->listen(request, std::move(to));
+                                              events->listen(request, std::move(to), {});
                                             });
     EXPECT_TRUE(server->listen({"127.0.0.1", 0}).ok());
     port = server->address().port;

@@ -34,6 +34,30 @@ bool waits_for_port(const Core::Entry& entry, const Instance& next, const Instan
          });
 }
 
+// One of the new version counts once it has proven itself.
+bool serves(const Core::Entry& entry, const Instance& instance) {
+  return instance.version == entry.app.version ? instance.phase == Phase::running && instance.proven
+                                               : Core::is_good(entry, instance);
+}
+
+struct Serving {
+  std::uint32_t instances = 0;
+  std::uint32_t twice = 0;  // places in which two serve: the next change would end one of them
+};
+
+Serving count_serving(const Core::Entry& entry) {
+  Serving serving;
+  for (const auto& [index, instance] : entry.instances) {
+    if (serves(entry, instance)) {
+      const auto own = entry.instances.find(place_of(index));
+      ++serving.instances;
+      serving.twice +=
+          is_next(index) && own != entry.instances.end() && serves(entry, own->second) ? 1 : 0;
+    }
+  }
+  return serving;
+}
+
 }  // namespace
 
 bool runs_the_same(App a, const App& b) {
@@ -233,17 +257,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
     return;
   }
   const auto wanted = static_cast<std::uint32_t>(entry.places.size());
-  const auto serves = [&](const Instance& i) {
-    return i.version == entry.app.version ? i.phase == Phase::running && i.proven
-                                          : is_good(entry, i);
-  };
-  std::uint32_t serving = 0;
-  std::uint32_t twice = 0;  // places in which two serve: the next change would end one of them
-  for (const auto& [index, instance] : entry.instances) {
-    serving += serves(instance) ? 1 : 0;
-    const auto own = is_next(index) ? entry.instances.find(place_of(index)) : entry.instances.end();
-    twice += own != entry.instances.end() && serves(instance) && serves(own->second) ? 1 : 0;
-  }
+  auto [serving, twice] = count_serving(entry);
   const std::uint32_t one_less = wanted == 0 ? 0 : wanted - 1;
   const bool in_turn = entry.app.keeps != Keeps::nothing || entry.former->keeps != Keeps::nothing;
   std::uint32_t serving_min = part_of(wanted, entry.app.serving_min_milli, true);
@@ -256,7 +270,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
   for (const std::uint32_t place : std::set<std::uint32_t>(entry.places)) {
     Instance& old = entry.instances.at(place);
     const auto next = entry.instances.find(place + next_place);
-    const bool replaced = next != entry.instances.end() && serves(next->second);
+    const bool replaced = next != entry.instances.end() && serves(entry, next->second);
     if (old.task_id.empty() && replaced) {
       take_place(entry, place);
     } else if (old.task_id.empty() || old.version == entry.app.version) {
@@ -267,7 +281,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
     } else {
       done = false;
       const bool alive = old.phase == Phase::launching || old.phase == Phase::running;
-      const std::uint32_t less = serves(old) ? 1 : 0;
+      const std::uint32_t less = serves(entry, old) ? 1 : 0;
       // What the leader before has left may serve well: nobody has told yet.
       if (!alive || entry.on_hold || untold_.contains(old.task_id)) {
         continue;
