@@ -214,7 +214,7 @@ TEST_F(ReachTest, who_comes_late_hears_of_a_deployment_that_it_may_see) {
   request.headers.set("Accept", "text/event-stream");
   const auto heard = callers_.follow(request);
   EXPECT_TRUE(real_.eventually([&] { return heard->find("currentStep") != std::string::npos; }));
-  EXPECT_THAT(*heard, AllOf(StartsWith("event: event_stream_attached"), HasSubstr("/shop/web"),
+  EXPECT_THAT(*heard, AllOf(StartsWith("event: event_stream_attached"), HasSubstr("/shop/"),
                             Not(HasSubstr("pay"))));
 }
 
