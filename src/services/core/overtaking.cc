@@ -54,10 +54,17 @@ void Core::overtake(Entry& entry, const App& before) const {
 void Core::go_back(Entry& entry, const App& before) const {
   entry.overtaken.emplace(before.version, before);
   bool is_back = runs_the_same(entry.app, *entry.former);
+  std::set<std::uint64_t> same;  // compared once each: an app may be large, and its instances many
+  if (is_back) {
+    same.insert(entry.former->version);
+  }
+  for (const auto& [version, app] : entry.overtaken) {
+    if (runs_the_same(entry.app, app)) {
+      same.insert(version);
+    }
+  }
   for (auto& [index, instance] : entry.instances) {
-    const App& runs = ran(entry, instance);
-    if (&runs != &entry.app && instance.version == runs.version && !instance.must_move &&
-        runs_the_same(entry.app, runs)) {
+    if (same.contains(instance.version) && !instance.must_move) {
       instance.proven = is_good(entry, instance);
       instance.version = entry.app.version;
       mark(entry, index);
