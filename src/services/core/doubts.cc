@@ -173,6 +173,10 @@ void Core::found_stray(const Update& event, Effects& effects) {
     return;  // whoever can read its record wants it
   }
   const auto app = apps_.find(name);
+  if (planted_ == PlantedTaskBug::removed_app_runs_on &&
+      (app == apps_.end() || app->second.removed)) {
+    return;  // or the next sweep would mend it, and leave the simulator nothing to find
+  }
   effects.push_back(Note{name, 0, "superfluous",
                          event.task_id + " runs and is not wanted any more: it is ended",
                          event.task_id, event.agent_id});
