@@ -100,12 +100,13 @@ if(SYNOD_TESTS)
     --seed 736690439863)
   if(seeds EQUAL 100)
     synod_sim_test(hunt BOTH HUNT --minutes "\${SYNOD_HUNT_MINUTES:-5}")
-    # Six that break the first promises must show soon, each within 200 fresh seeds.
+    # Six that break the first promises are looked for every time. The rarest shows in about one
+    # seed of 75: with a bound of a few hundred, chance alone would fail some commits.
     foreach(bug answer_before_flush count_leader_at_send mix_histories repeat_forwarded_write
         skip_master_epoch_check read_registry_before_epoch)
-      synod_sim_test(planted.${bug} BOTH HUNT --planted --bug ${bug} --within 200)
+      synod_sim_test(planted.${bug} BOTH HUNT --planted --bug ${bug})
     endforeach()
-    # Some of all of them, other ones every day, each within 2,000 fresh seeds.
+    # Some of all of them, other ones for each commit.
     synod_sim_test(planted BOTH HUNT --planted --seconds 20)
   endif()
 endif()

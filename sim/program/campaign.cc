@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <chrono>
-#include <ctime>
 #include <iostream>
 #include <optional>
+#include <utility>
 
 #include "sim/program/children.h"
 
@@ -23,12 +22,13 @@ std::string other_flags(const RunOptions& options) {
   return flags;
 }
 
-// All of them, beginning with another one every day.
-std::vector<NamedBug> bugs_of_today() {
+// All of them, in an order that is drawn as the seeds are: a short hunt meets other ones each time.
+std::vector<NamedBug> shuffled_bugs(const DrawSeeds& draw) {
   std::vector<NamedBug> bugs = planted_bugs();
-  constexpr std::time_t day = 24 * 60 * 60;
-  const auto first = static_cast<std::size_t>(std::time(nullptr) / day * 7) % bugs.size();
-  std::rotate(bugs.begin(), bugs.begin() + static_cast<std::ptrdiff_t>(first), bugs.end());
+  const std::vector<std::uint64_t> drawn = draw(bugs.size());
+  for (std::size_t i = 1; i < bugs.size(); ++i) {
+    std::swap(bugs[i], bugs[drawn[i] % (i + 1)]);
+  }
   return bugs;
 }
 
@@ -62,9 +62,9 @@ int run_campaign(const RunOptions& base, const std::vector<std::uint64_t>& seeds
 int find_planted(const RunOptions& base, const PlantedOptions& planted, unsigned jobs,
                  const DrawSeeds& draw) {
   const auto start = std::chrono::steady_clock::now();
-  int missing = 0;
+  std::string missing;
   int looked = 0;
-  for (const NamedBug& bug : bugs_of_today()) {
+  for (const NamedBug& bug : shuffled_bugs(draw)) {
     if (!planted.only.empty() && planted.only != bug.name) {
       continue;
     }
@@ -90,19 +90,21 @@ int find_planted(const RunOptions& base, const PlantedOptions& planted, unsigned
       return found.has_value();
     });
     if (!found) {
-      ++missing;
+      missing += fmt::format(" {}", bug.name);
       std::cout << fmt::format("NOT FOUND {} in {} seeds ({} aborted)\n", bug.name, ran, aborted);
     } else {
+      // The findings of many bugs would bury the one that is missing; the replay shows them.
       std::cout << fmt::format("found {} with seed {}, the {}th ({} aborted before)\n{}", bug.name,
-                               found->seed, ran, aborted, found->text);
+                               found->seed, ran, aborted, planted.only.empty() ? "" : found->text);
       std::cout << fmt::format("replay: ./dev sim --seed {} --bug {}{}\n", found->seed, bug.name,
                                other_flags(options));
     }
     std::cout.flush();
   }
-  std::cout << fmt::format("{} of {} planted bugs looked for, {} not found, {:.1f} s\n", looked,
-                           planted_bugs().size(), missing, seconds_since(start));
-  return missing == 0 && looked != 0 ? 0 : 1;
+  std::cout << fmt::format("{} of {} planted bugs looked for in {:.1f} s; {}{}\n", looked,
+                           planted_bugs().size(), seconds_since(start),
+                           missing.empty() ? "all were found" : "NOT FOUND:", missing);
+  return missing.empty() && looked != 0 ? 0 : 1;
 }
 
 }  // namespace synod::sim

@@ -24,8 +24,8 @@ struct PlantedOptions {
   double seconds_max = 0;
 };
 
-// Looks for planted bugs, each in up to `within` fresh seeds, beginning with another one every day;
-// prints the seed that found it and what was found. 0 if all that were looked for were found.
+// Looks for planted bugs in a drawn order, each in up to `within` drawn seeds, and prints the seed
+// that found it. 0 if all that were looked for were found; else the last line names the others.
 int find_planted(const RunOptions& base, const PlantedOptions& planted, unsigned jobs,
                  const DrawSeeds& draw);
 

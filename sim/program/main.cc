@@ -178,10 +178,14 @@ int replay(const Flags& flags) {
 }
 
 int main_with(Flags flags) {
+  const DrawSeeds draw = [&flags](std::uint64_t count) {
+    return flags.drawn_from.empty() ? fresh_seeds(count)
+                                    : seeds_drawn_from(flags.drawn_from, count);
+  };
   if (flags.planted) {
     PlantedOptions wanted = flags.wanted;
     wanted.only = flags.bug;
-    return find_planted(flags.run, wanted, flags.jobs, fresh_seeds);
+    return find_planted(flags.run, wanted, flags.jobs, draw);
   }
   if (const NamedBug* bug = find_bug(flags.bug)) {
     flags.run.planted = bug->bug;
@@ -195,10 +199,7 @@ int main_with(Flags flags) {
   }
   const std::uint64_t wanted = flags.fresh == 0 ? 200 : flags.fresh;
   const std::uint64_t count = flags.minutes != 0 ? 1'000'000 : wanted;
-  return run_campaign(
-      run,
-      flags.drawn_from.empty() ? fresh_seeds(count) : seeds_drawn_from(flags.drawn_from, count),
-      flags.jobs, static_cast<double>(flags.minutes) * 60);
+  return run_campaign(run, draw(count), flags.jobs, static_cast<double>(flags.minutes) * 60);
 }
 
 }  // namespace

@@ -38,7 +38,7 @@ struct NamedBug {
   Planted bug;
   const char* name = "";
   const char* kind = "";
-  // Takes more than some fifty seeds, or nobody has seen yet how many: left out of short hunts.
+  // Takes more than some hundred seeds, or nobody has seen yet how many: left out of short hunts.
   bool seldom = false;
 };
 const std::vector<NamedBug>& planted_bugs();
