@@ -107,7 +107,7 @@ Result<Json> quotas_of_roles(Session& session, const Target& target) {
 }
 
 // {"/shop": {"cpus": 10}}: the masters keep them, and the scheduler knows no amounts.
-Json guarantees_of_folders(Session& session, const Target& target) {
+Json guarantees_of_folders(Session& session, const Target& target, const std::string& only) {
   Json all = Json::object();
   const auto configs = quotas_of_roles(session, target);
   if (!configs.ok()) {
@@ -120,14 +120,17 @@ Json guarantees_of_folders(Session& session, const Target& target) {
     for (const auto& [name, amount] : one["guarantees"].members()) {
       amounts.append_member(name, amount["value"]);
     }
-    if (!amounts.members().empty()) {
-      all.append_member("/" + std::string(one["role"].as_string()), amounts);
+    const std::string folder = "/" + std::string(one["role"].as_string());
+    if (!amounts.members().empty() && (only.empty() || folder == only)) {
+      all.append_member(folder, amounts);
     }
   }
   return all;
 }
 
-int list_quotas(Session& session, const QuotaFlags& flags, const Target& target) {
+// `only`: a folder, "/shop"; "": all.
+int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
+                const std::string& only) {
   http::Request request;
   request.target = "/synod/v1/quotas";
   const auto answer = call_services(session, target, std::move(request));
@@ -138,13 +141,19 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target)
   if (!json.ok()) {
     return fail("quota", Error{ErrorCode::refused, message_of(*answer)});
   }
-  const Json guarantees = guarantees_of_folders(session, target);
+  Json quotas = Json::array();
+  for (const Json& folder : (*json)["quotas"].items()) {
+    if (only.empty() || folder["folder"].as_string() == only) {
+      quotas.push(folder);
+    }
+  }
+  const Json guarantees = guarantees_of_folders(session, target, only);
   if (flags.target.output == "json") {
-    print_json(Json(*json).set("guarantees", guarantees));
+    print_json(Json(*json).set("quotas", quotas).set("guarantees", guarantees));
     return exit_success;
   }
   std::vector<std::vector<std::string>> rows;
-  for (const Json& folder : (*json)["quotas"].items()) {
+  for (const Json& folder : quotas.items()) {
     for (const auto& [name, limit] : folder["limits"].members()) {
       const Json* wanted = folder["wanted"].find(name);
       const double used = folder["frameworks"][name].as_double(0);
@@ -161,7 +170,8 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target)
     }
   }
   if (rows.empty()) {
-    std::printf(" no folder has a quota; one gets it by %s\n", form);
+    const std::string none = only.empty() ? "no folder has a quota" : only + " has no quota";
+    std::printf(" %s; one gets it by %s\n", none.c_str(), form);
   } else {
     std::printf("%s", table(rows).c_str());
   }
@@ -223,7 +233,11 @@ Status send_quota(Session& session, const Target& target, const Json& quota, boo
                    ". No other folder could start anything; --force sets it all the same"};
 }
 
-int set_quota(Session& session, const QuotaFlags& flags, const Target& target) {
+int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& target) {
+  // "synod quota cpus=4" must not be read as a question about a folder of that name.
+  if (flags.words.front().find('=') != std::string::npos) {
+    return fail("quota", Error{ErrorCode::invalid_argument, "name the folder first"}, form);
+  }
   const auto role = role_of(flags.words.front());
   std::vector<Amount> amounts;
   Status right = role.ok() ? Status() : Status(role.error());
@@ -235,11 +249,11 @@ int set_quota(Session& session, const QuotaFlags& flags, const Target& target) {
       right = amount.error();
     }
   }
-  if (right.ok() && amounts.empty()) {
-    right = Error{ErrorCode::invalid_argument, "say how much /" + *role + " may want"};
-  }
   if (!right.ok()) {
     return fail("quota", right.error(), form);
+  }
+  if (amounts.empty()) {
+    return list_quotas(session, flags, target, "/" + *role);
   }
   const auto quota = changed(session, target, *role, amounts);
   if (!quota.ok()) {
@@ -267,7 +281,7 @@ int quota_main(const std::vector<std::string>& arguments) {
   add_target_flags(flags, &quota.target);
   flags.toggle("force", &quota.force, "also a guarantee that is more than the agents have");
   flags.rest("FOLDER", &quota.words,
-             "/shop cpus=40 mem=128GB instances=500; without any: all quotas");
+             "/shop cpus=40 mem=128GB instances=500; a folder alone: its quota; nothing: all");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -276,8 +290,8 @@ int quota_main(const std::vector<std::string>& arguments) {
   if (!target.ok()) {
     return fail("quota", target.error());
   }
-  return quota.words.empty() ? list_quotas(session, quota, *target)
-                             : set_quota(session, quota, *target);
+  return quota.words.empty() ? list_quotas(session, quota, *target, "")
+                             : set_or_show_quota(session, quota, *target);
 }
 
 }  // namespace synod::cli

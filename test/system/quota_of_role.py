@@ -67,6 +67,10 @@ class Team(Shop):
                json.dumps(answer), f'{status} {answer}')
         listed = self.c.run('quota').stdout
         demand('of 0.5; frameworks use 0.2' in listed, listed)
+        alone = self.c.run('quota', 'shop').stdout
+        demand('of 0.5; frameworks use 0.2' in alone, alone)
+        other = self.c.run('quota', '/nobody').stdout
+        demand(other.startswith(' /nobody has no quota') and 'of 0.5' not in other, other)
 
     def a_change_goes_through_in_a_full_folder(self):
         self.runs('shop/web', 3, env={'V': '2'})
