@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "base/instant.h"
 #include "cli/session.h"
@@ -18,6 +19,10 @@ struct ChangeOptions {
 // the newest note from before it. The exit code.
 int follow_change(Session& session, const Target& target, const ChangeOptions& options,
                   const std::string& name, std::int64_t before);
+
+// Whether the note of an end says nothing of the app: its agent is gone or drained, its launch was
+// lost, or somebody ended that task.
+bool is_end_from_outside(std::string_view text);
 
 // Sends `fields` of the app, and follows.
 int change_app(Session& session, const Target& target, const ChangeOptions& options,

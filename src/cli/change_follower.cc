@@ -20,17 +20,6 @@ namespace {
 
 using Json = json::Value;
 
-// Ends that say nothing of the app: its agent is gone or drained, or somebody ended that task.
-bool is_end_from_outside(std::string_view text) {
-  constexpr std::array<std::string_view, 8> states = {
-      "TASK_LOST",   "TASK_GONE",      "TASK_DROPPED",         "TASK_UNREACHABLE",
-      "TASK_KILLED", ": its machine ", ": its launch did not", ": it ended unseen"};
-  const bool by_checks = text.find("ealth") != std::string_view::npos;
-  return !by_checks && std::any_of(states.begin(), states.end(), [text](std::string_view state) {
-    return text.find(state) != std::string_view::npos;
-  });
-}
-
 class ChangeFollower {
  public:
   ChangeFollower(Session& session, const Target& target, const ChangeOptions& options,
@@ -241,6 +230,16 @@ class ChangeFollower {
 };
 
 }  // namespace
+
+bool is_end_from_outside(std::string_view text) {
+  constexpr std::array<std::string_view, 8> states = {
+      "TASK_LOST",   "TASK_GONE",      "TASK_DROPPED",         "TASK_UNREACHABLE",
+      "TASK_KILLED", ": its machine ", ": its launch did not", ": it ended unseen"};
+  const bool by_checks = text.find("ealth") != std::string_view::npos;
+  return !by_checks && std::any_of(states.begin(), states.end(), [text](std::string_view state) {
+    return text.find(state) != std::string_view::npos;
+  });
+}
 
 int follow_change(Session& session, const Target& target, const ChangeOptions& options,
                   const std::string& name, std::int64_t before) {
