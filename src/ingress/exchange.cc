@@ -84,6 +84,7 @@ Exchange::Exchange(Means& means, Asked asked, Answered& hears)
   }
   overdue_timer_ = means_.lane.after(names::calls::overdue_after, scope_.wrap([this] {
     if (means_.reports != nullptr && !is_reported_) {
+      is_told_overdue_ = true;
       means_.reports->add(
           {{names::calls::outside, asked_.route.app, names::calls::Kind::overdue}, to_.trial},
           {.count = 1, .failed = 1});
@@ -105,7 +106,9 @@ Exchange::~Exchange() {
 
 void Exchange::report(int status) {
   if (means_.reports != nullptr && !std::exchange(is_reported_, true)) {
-    means_.reports->add({{names::calls::outside, asked_.route.app}, to_.trial},
+    means_.reports->add({.pair = {names::calls::outside, asked_.route.app},
+                         .trial = to_.trial,
+                         .is_late = is_told_overdue_},
                         names::calls::Numbers::of_request(status, means_.lane.now() - began_));
   }
 }

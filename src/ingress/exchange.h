@@ -119,6 +119,7 @@ class Exchange final : public http::WireUser {
   bool ends_by_closing_ = false;
   bool is_over_ = false;
   bool is_reported_ = false;
+  bool is_told_overdue_ = false;
   ports::TimerId timer_;
   ports::TimerId overdue_timer_;
   ports::Scope scope_;

@@ -131,8 +131,11 @@ void CallCounts::add(const calls::Key& key, const calls::Numbers& numbers) {
   if (!counts_for_trial(key, entry->second)) {
     return;
   }
-  answered_.push_back(
-      {key.pair.to, key.trial, {numbers.count, numbers.failed, numbers.timed(), numbers.micros}});
+  // What was overdue the trial has counted then, as failed: only its time is news.
+  answered_.push_back({key.pair.to,
+                       key.trial,
+                       {key.is_late ? 0 : numbers.count, key.is_late ? 0 : numbers.failed,
+                        numbers.timed(), numbers.micros}});
   if (timer_ == ports::TimerId()) {
     timer_ = lane_.after(answers_gather_for, scope_.wrap([this] {
       timer_ = {};

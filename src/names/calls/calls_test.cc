@@ -20,8 +20,10 @@ class Watched {
 
   Instant now;
   std::vector<int> statuses;
+  std::vector<bool> late;
   Duration took;
-  HttpWatch watch{[this](int status, Duration time) {
+  HttpWatch watch{[this](int status, Duration time, bool is_late) {
+    late.push_back(is_late);
     statuses.push_back(status);
     took = time;
   }};
@@ -108,6 +110,7 @@ TEST(HttpWatch, TheTimeEndsWithTheHeadAndSilenceIsAFailure) {
   EXPECT_EQ(seen.watch.take_older(seen.now), 0U) << "it is told once";
   seen.watch.end(seen.now);
   EXPECT_THAT(seen.statuses, ElementsAre(200, 0));
+  EXPECT_THAT(seen.late, ElementsAre(false, true));
 }
 
 TEST(HttpWatch, OtherProtocolsAreLeftAlone) {
@@ -132,7 +135,7 @@ TEST(Report, ComesBackAsItWasInPartsOfItsLimit) {
   Tally tally;
   for (std::size_t i = 0; i <= limits::report_rows.value; ++i) {
     const std::string name = std::string(170, 'a') + std::to_string(i);
-    tally[{{name, name}, i, i % 2 == 0, i % 4 == 0}] =
+    tally[{{name, name}, i, i % 2 == 0, i % 4 == 0, i % 3 == 0}] =
         Numbers::of_request(503, Duration::millis(3));
   }
   Tally left = tally;

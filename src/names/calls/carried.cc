@@ -8,8 +8,11 @@ constexpr Duration answer_awaited_for = Duration::seconds(2);
 }  // namespace
 
 Carried::Carried(ports::Lane& lane, Sink& sink, std::string to)
-    : lane_(lane), sink_(sink), to_(std::move(to)), watch_([this](int status, Duration took) {
-        count(Kind::requests, Numbers::of_request(status, took));
+    : lane_(lane),
+      sink_(sink),
+      to_(std::move(to)),
+      watch_([this](int status, Duration took, bool is_late) {
+        count(Kind::requests, Numbers::of_request(status, took), is_late);
       }) {}
 
 Carried::~Carried() {
@@ -20,12 +23,14 @@ Carried::~Carried() {
 void Carried::called_by(const std::string& from) {
   from_ = from;
   for (const auto& [key, numbers] : std::exchange(waiting_, {})) {
-    sink_.add({{from, to_, key.pair.kind}, key.trial}, numbers);
+    Key known = key;
+    known.pair.from = from;
+    sink_.add(known, numbers);
   }
 }
 
-void Carried::count(Kind kind, const Numbers& numbers) {
-  const Key key{{from_.value_or(""), to_, kind}, trial_};
+void Carried::count(Kind kind, const Numbers& numbers, bool is_late) {
+  const Key key{.pair = {from_.value_or(""), to_, kind}, .trial = trial_, .is_late = is_late};
   if (from_) {
     sink_.add(key, numbers);
   } else {

@@ -34,7 +34,7 @@ class Carried {
   void refuse();
 
  private:
-  void count(Kind kind, const Numbers& numbers);
+  void count(Kind kind, const Numbers& numbers, bool is_late = false);
   void look();
   void look_for_overdue();
 

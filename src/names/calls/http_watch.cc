@@ -95,9 +95,9 @@ std::size_t HttpWatch::read_answer(ByteView input, Instant now) {
 }
 
 void HttpWatch::answer(int status, Instant now) {
-  const Duration took = now - open_.front().since;
+  const Open request = open_.front();
   open_.pop_front();
-  answered_(status, took);
+  answered_(status, now - request.since, request.is_told_old);
 }
 
 std::uint64_t HttpWatch::take_older(Instant time) {

@@ -21,8 +21,8 @@ namespace synod::names::calls {
 
 class HttpWatch {
  public:
-  // `status` 0: there was no answer.
-  using Answered = std::function<void(int status, Duration took)>;
+  // `status` 0: there was no answer. `is_late`: take_older() has told of it.
+  using Answered = std::function<void(int status, Duration took, bool is_late)>;
 
   explicit HttpWatch(Answered answered) : answered_(std::move(answered)) {}
 

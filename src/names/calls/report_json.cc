@@ -52,6 +52,9 @@ std::string take_report(Tally* tally) {
     if (key.is_said) {
       out.field("said", true).field("proven", key.is_proven);
     }
+    if (key.is_late) {
+      out.field("late", true);
+    }
     if (numbers.timed() != 0) {
       out.field("micros", numbers.micros).key("by_time").begin_array();
       for (const std::uint64_t count : numbers.by_time) {
@@ -85,7 +88,8 @@ Result<Tally> tally_of(ByteView report) {
                                        : Kind::connections},
                   row["trial"].as_unsigned(),
                   row["said"].as_bool(),
-                  row["proven"].as_bool()};
+                  row["proven"].as_bool(),
+                  row["late"].as_bool()};
     if (key.pair.to.empty() || kind != to_string(key.pair.kind) ||
         std::max(key.pair.from.size(), key.pair.to.size()) > limits::app_name.value) {
       return bad_report("has a row without an app or a kind");

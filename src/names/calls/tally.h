@@ -39,6 +39,7 @@ struct Key {
   std::uint64_t trial = 0;  // as of the instance that was called (names/core/types.h)
   bool is_said = false;     // by the caller's own word
   bool is_proven = false;   // that this caller is `from`
+  bool is_late = false;     // these requests were told as overdue before they ended
 
   friend auto operator<=>(const Key&, const Key&) = default;
 };
