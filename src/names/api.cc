@@ -6,6 +6,7 @@
 
 #include "names/mesos_dns.h"
 #include "names/table_json.h"
+#include "names/walk.h"
 
 namespace synod::names {
 namespace {
@@ -48,10 +49,9 @@ std::string not_supported(const http::Request& request) {
              : "";
 }
 
-http::MoreText all_at_once(const json::Value& value) {
-  return [whole = json::to_string(value)](Bytes& text) {
-    text += whole;
-    return false;
+RowText where_seen(Sees sees, InstanceText text) {
+  return [sees = std::move(sees), text = std::move(text)](const core::Row& row) {
+    return sees(row.app.name) ? text : nullptr;
   };
 }
 
@@ -112,8 +112,9 @@ void Api::serve(http::Router& router) {
                });
   }
   add(router, "/synod/v1/http_sd", [this](const http::Request& request, http::Responder to) {
-    http::answer_at_length(turns_, http::json_response(200, ""), std::move(to),
-                           by_rows("[", "]", sees_of(request), prometheus_targets));
+    http::answer_at_length(
+        turns_, http::json_response(200, ""), std::move(to),
+        list_of_instances(directory_, "", where_seen(sees_of(request), prometheus_targets)));
   });
   serve_consul(router);
   serve_mesos_dns(router);
@@ -137,22 +138,23 @@ void Api::tell_machine(const http::Request& request, http::Responder responder) 
 }
 
 void Api::serve_mesos_dns(http::Router& router) {
-  const auto tell = [this, &router](const char* path,
-                                    const std::function<json::Value(const http::Request&)>& what) {
-    add(router, path, [what](const http::Request& request, http::Responder to) {
-      to.respond(request.pass.may_everywhere(Right::see)
-                     ? http::json_response(200, json::to_string(what(request)))
-                     : http::error_response(403, "this is for those who may see everything"));
+  const auto tell = [this, &router](
+                        const char* path,
+                        const std::function<http::MoreText(const http::Request&)>& what) {
+    add(router, path, [this, what](const http::Request& request, http::Responder to) {
+      if (!request.pass.may_everywhere(Right::see)) {
+        return to.respond(http::error_response(403, "this is for those who may see everything"));
+      }
+      http::answer_at_length(turns_, http::json_response(200, ""), std::move(to), what(request));
     });
   };
   tell("/v1/hosts/{name}", [this](const http::Request& request) {
-    return mesos_dns_hosts(directory_.table(), request.params.at("name"));
+    return mesos_dns_hosts(directory_, request.params.at("name"));
   });
   tell("/v1/services/{name}", [this](const http::Request& request) {
-    return mesos_dns_services(directory_.table(), request.params.at("name"));
+    return mesos_dns_services(directory_, request.params.at("name"));
   });
-  tell("/v1/enumerate",
-       [this](const http::Request&) { return mesos_dns_enumeration(directory_.table()); });
+  tell("/v1/enumerate", [this](const http::Request&) { return mesos_dns_enumeration(directory_); });
 }
 
 http::MoreText Api::by_rows(std::string begin, std::string end, Sees sees,
@@ -195,14 +197,15 @@ void Api::serve_consul(http::Router& router) {
             whole});
   });
   add(router, "/v1/health/state/{state}", [this, whole](const http::Request& request, auto to) {
+    const RowText checks = where_seen(
+        sees_of(request),
+        [state = request.params.at("state")](const core::Row& row, const core::Instance& one) {
+          return consul_check(row, one, state);
+        });
     answer(request, std::move(to),
-           {[this, sees = sees_of(request), state = request.params.at("state")] {
-              return by_rows("[", "]", sees,
-                             [state](const core::Row& row) { return consul_checks(row, state); });
-            },
-            whole});
+           {[this, checks] { return list_of_instances(directory_, "", checks); }, whole});
   });
-  using List = json::Value (*)(const core::Row&, const ConsulFilter&);
+  using List = std::string (*)(const core::Row&, const core::Instance&, const ConsulFilter&);
   for (const auto& [path, make] :
        {std::pair<const char*, List>{"/v1/health/service/{name}", consul_health},
         {"/v1/catalog/service/{name}", consul_catalog}}) {
@@ -215,10 +218,14 @@ void Api::serve_consul(http::Router& router) {
       if (const auto tag = request.query.find("tag"); tag != request.query.end()) {
         filter.tag = tag->second;
       }
+      const InstanceText text = [list, filter](const core::Row& row, const core::Instance& one) {
+        return list(row, one, filter);
+      };
       answer(request, std::move(to),
-             {[find, list, filter] {
+             {[this, find, text] {
                 const core::Row* row = find();
-                return all_at_once(row == nullptr ? json::Value::array() : list(*row, filter));
+                return row == nullptr ? just("[]")
+                                      : list_of_one_app(directory_, row->app.name, text);
               },
               [this, find] {
                 const core::Row* row = find();
@@ -229,7 +236,7 @@ void Api::serve_consul(http::Router& router) {
   const auto at_once = [this, whole, &router](const char* path,
                                               const std::function<json::Value()>& what) {
     add(router, path, [this, whole, what](const http::Request&, auto to) {
-      answer_now(std::move(to), {[what] { return all_at_once(what()); }, whole});
+      answer_now(std::move(to), {[what] { return just(json::to_string(what())); }, whole});
     });
   };
   at_once("/v1/catalog/datacenters", [] { return json::Value::array().push("dc1"); });

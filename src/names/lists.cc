@@ -72,42 +72,39 @@ Json check_of(const Row& row, const Instance& instance) {
 }
 
 // Those that can be reached at all.
-template <typename Call>
-void each_listed(const Row& row, const ConsulFilter& filter, const Call& call) {
-  for (const auto& [id, instance] : row.instances) {
-    if (!instance.address.empty() && has_tag(row, filter.tag) &&
-        (!filter.only_passing || instance.state == State::healthy)) {
-      call(instance, instance.ports.empty() ? 0U : instance.ports.front());
-    }
-  }
+bool is_listed(const Row& row, const Instance& instance, const ConsulFilter& filter) {
+  return !instance.address.empty() && has_tag(row, filter.tag) &&
+         (!filter.only_passing || instance.state == State::healthy);
+}
+
+std::uint32_t first_port(const Instance& instance) {
+  return instance.ports.empty() ? 0U : instance.ports.front();
 }
 
 std::string without_brackets(const std::string& list) { return list.substr(1, list.size() - 2); }
 
 }  // namespace
 
-std::string prometheus_targets(const Row& row) {
+std::string prometheus_targets(const Row& row, const Instance& instance) {
   const std::string& name = row.app.name;
   json::Writer out;
   out.begin_array();
-  for (const auto& [id, instance] : row.instances) {
-    for (std::size_t i = 0; i < instance.ports.size() && !instance.address.empty(); ++i) {
-      out.begin_object().key("targets").begin_array();
-      out.string(host_port(instance.address, instance.ports[i])).end_array();
-      out.key("labels").begin_object().field("__meta_synod_app", "/" + name);
-      out.field("__meta_synod_name", core::dotted_name(name)).field("__meta_synod_task", id);
-      out.field("__meta_synod_state", core::to_string(instance.state));
-      out.field("__meta_synod_host", instance.host).field("__meta_synod_zone", instance.zone);
-      out.field("__meta_synod_region", instance.region);
-      out.field("__meta_synod_port_index", std::to_string(i));
-      if (i < row.app.ports.size()) {
-        out.field("__meta_synod_port_name", row.app.ports[i].name);
-      }
-      for (const auto& [label, value] : row.app.labels) {
-        out.field("__meta_synod_app_label_" + label_name(label), value);
-      }
-      out.end_object().end_object();
+  for (std::size_t i = 0; i < instance.ports.size() && !instance.address.empty(); ++i) {
+    out.begin_object().key("targets").begin_array();
+    out.string(host_port(instance.address, instance.ports[i])).end_array();
+    out.key("labels").begin_object().field("__meta_synod_app", "/" + name);
+    out.field("__meta_synod_name", core::dotted_name(name)).field("__meta_synod_task", instance.id);
+    out.field("__meta_synod_state", core::to_string(instance.state));
+    out.field("__meta_synod_host", instance.host).field("__meta_synod_zone", instance.zone);
+    out.field("__meta_synod_region", instance.region);
+    out.field("__meta_synod_port_index", std::to_string(i));
+    if (i < row.app.ports.size()) {
+      out.field("__meta_synod_port_name", row.app.ports[i].name);
     }
+    for (const auto& [label, value] : row.app.labels) {
+      out.field("__meta_synod_app_label_" + label_name(label), value);
+    }
+    out.end_object().end_object();
   }
   return without_brackets(out.end_array().take());
 }
@@ -122,55 +119,48 @@ std::string consul_service(const Row& row) {
              : json::quote(core::dotted_name(row.app.name)) + ":" + json::to_string(tags_of(row));
 }
 
-Json consul_health(const Row& row, const ConsulFilter& filter) {
-  Json list = Json::array();
-  each_listed(row, filter, [&](const Instance& instance, std::uint32_t port) {
-    const Json addresses = Json::object({{"lan", instance.address}, {"wan", instance.address}});
-    list.push(Json::object(
-        {{"Node", Json::object({{"ID", instance.host},
-                                {"Node", instance.host},
-                                {"Address", instance.address},
-                                {"Datacenter", datacenter},
-                                {"TaggedAddresses", addresses},
-                                {"Meta", Json::object()}})},
-         {"Service", Json::object({{"ID", instance.id},
-                                   {"Service", core::dotted_name(row.app.name)},
-                                   {"Tags", tags_of(row)},
-                                   {"Address", instance.address},
-                                   {"Port", port},
-                                   {"Meta", meta_of(instance)},
-                                   {"Weights", Json::object({{"Passing", instance.weight},
-                                                             {"Warning", 1}})}})},
-         {"Checks", Json::array().push(check_of(row, instance))}}));
-  });
-  return list;
-}
-
-Json consul_catalog(const Row& row, const ConsulFilter& filter) {
-  Json list = Json::array();
-  each_listed(row, filter, [&](const Instance& instance, std::uint32_t port) {
-    list.push(Json::object({{"ID", instance.host},
-                            {"Node", instance.host},
-                            {"Address", instance.address},
-                            {"Datacenter", datacenter},
-                            {"ServiceID", instance.id},
-                            {"ServiceName", core::dotted_name(row.app.name)},
-                            {"ServiceAddress", instance.address},
-                            {"ServicePort", port},
-                            {"ServiceTags", tags_of(row)},
-                            {"ServiceMeta", meta_of(instance)}}));
-  });
-  return list;
-}
-
-std::string consul_checks(const Row& row, std::string_view state) {
-  Json list = Json::array();
-  for (const auto& [id, instance] : row.instances) {
-    if (state == "any" || state == consul_status(instance.state)) {
-      list.push(check_of(row, instance));
-    }
+std::string consul_health(const Row& row, const Instance& instance, const ConsulFilter& filter) {
+  if (!is_listed(row, instance, filter)) {
+    return "";
   }
-  return without_brackets(json::to_string(list));
+  const Json addresses = Json::object({{"lan", instance.address}, {"wan", instance.address}});
+  return json::to_string(Json::object(
+      {{"Node", Json::object({{"ID", instance.host},
+                              {"Node", instance.host},
+                              {"Address", instance.address},
+                              {"Datacenter", datacenter},
+                              {"TaggedAddresses", addresses},
+                              {"Meta", Json::object()}})},
+       {"Service",
+        Json::object({{"ID", instance.id},
+                      {"Service", core::dotted_name(row.app.name)},
+                      {"Tags", tags_of(row)},
+                      {"Address", instance.address},
+                      {"Port", first_port(instance)},
+                      {"Meta", meta_of(instance)},
+                      {"Weights", Json::object({{"Passing", instance.weight}, {"Warning", 1}})}})},
+       {"Checks", Json::array().push(check_of(row, instance))}}));
+}
+
+std::string consul_catalog(const Row& row, const Instance& instance, const ConsulFilter& filter) {
+  if (!is_listed(row, instance, filter)) {
+    return "";
+  }
+  return json::to_string(Json::object({{"ID", instance.host},
+                                       {"Node", instance.host},
+                                       {"Address", instance.address},
+                                       {"Datacenter", datacenter},
+                                       {"ServiceID", instance.id},
+                                       {"ServiceName", core::dotted_name(row.app.name)},
+                                       {"ServiceAddress", instance.address},
+                                       {"ServicePort", first_port(instance)},
+                                       {"ServiceTags", tags_of(row)},
+                                       {"ServiceMeta", meta_of(instance)}}));
+}
+
+std::string consul_check(const Row& row, const Instance& instance, std::string_view state) {
+  const bool is_asked_for = state == "any" || state == consul_status(instance.state);
+  return is_asked_for ? json::to_string(check_of(row, instance)) : "";
 }
 
 std::optional<std::int64_t> consul_wait_ms(std::string_view text) {

@@ -17,14 +17,11 @@ namespace synod::names {
 // Whether the caller may see an app, by its name.
 using Sees = std::function<bool(const std::string& app)>;
 
-// Lists of all apps are written app by app: these give the part of one, without brackets around it,
-// and "" where it has none.
+// Lists are written piece by piece (walk.h): these give the part of one instance or app, without
+// brackets around it, and "" where it has none.
 
-// One group for each port of each instance, also of those that do not serve: they are watched.
-std::string prometheus_targets(const core::Row& row);
-std::string consul_service(const core::Row& row);
-// "any", "passing", "warning", "critical".
-std::string consul_checks(const core::Row& row, std::string_view state);
+// One group for each port, also of an instance that does not serve: it is watched.
+std::string prometheus_targets(const core::Row& row, const core::Instance& instance);
 
 // --- Consul's. Services are apps by their dotted names; each instance has its first port.
 
@@ -34,8 +31,14 @@ struct ConsulFilter {
   bool only_passing = false;
   std::string tag = {};
 };
-json::Value consul_health(const core::Row& row, const ConsulFilter& filter);
-json::Value consul_catalog(const core::Row& row, const ConsulFilter& filter);
+std::string consul_service(const core::Row& row);
+std::string consul_health(const core::Row& row, const core::Instance& instance,
+                          const ConsulFilter& filter);
+std::string consul_catalog(const core::Row& row, const core::Instance& instance,
+                           const ConsulFilter& filter);
+// `state`: "any", "passing", "warning", "critical".
+std::string consul_check(const core::Row& row, const core::Instance& instance,
+                         std::string_view state);
 
 // "10s", "250ms", "1m"; nullopt: no time. 0: not said.
 std::optional<std::int64_t> consul_wait_ms(std::string_view text);

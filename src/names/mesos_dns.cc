@@ -1,9 +1,12 @@
 #include "names/mesos_dns.h"
 
 #include <algorithm>
-#include <map>
+#include <set>
 
+#include "json/value.h"
+#include "json/writer.h"
 #include "names/dns/answers.h"
+#include "names/walk.h"
 
 namespace synod::names {
 namespace {
@@ -37,60 +40,115 @@ Json records_of(const std::string& name, const core::Instance& instance) {
   return records;
 }
 
+// `item_of(told, i)` is what the record of that number becomes.
+template <typename ItemOf>
+http::MoreText list_of_records(dns::Answer told, ItemOf item_of) {
+  return [all = std::move(told), item_of, at = std::size_t{0}](Bytes& text) mutable {
+    text += (at == 0 ? "[" : ",") + json::to_string(item_of(all, at));
+    const bool goes_on = ++at < all.records.size();
+    text += goes_on ? "" : "]";
+    return goes_on;
+  };
+}
+
+// Our own apps stand under this name, as they did with Marathon.
+constexpr char own_framework[] = "marathon";
+
+std::string rows_of_frameworks() { return core::other_row("mesos") + "/"; }
+
+// {framework, task}; both are empty where the row is no task.
+std::pair<std::string, std::string> task_of_row(const std::string& row) {
+  if (!core::is_other(row)) {
+    return {own_framework, core::dashed_name(row)};
+  }
+  const std::string others = rows_of_frameworks();
+  const std::size_t slash = row.find('/', others.size());
+  if (!row.starts_with(others) || slash == std::string::npos) {
+    return {};
+  }
+  return {row.substr(others.size(), slash - others.size()), row.substr(slash + 1)};
+}
+
+// One look for each framework, not one for each row.
+std::set<std::string> frameworks_of(const core::Rows& rows) {
+  std::set<std::string> names;
+  const std::string others = rows_of_frameworks();
+  for (auto it = rows.lower_bound(others); it != rows.end() && it->first.starts_with(others);) {
+    const std::string name = task_of_row(it->first).first;
+    if (name.empty()) {
+      ++it;
+    } else {
+      names.insert(name);
+      it = rows.lower_bound(others + name + static_cast<char>('/' + 1));
+    }
+  }
+  // The rows that are no apps stand together.
+  if (!rows.empty() &&
+      (!core::is_other(rows.begin()->first) || !core::is_other(rows.rbegin()->first))) {
+    names.insert(own_framework);
+  }
+  return names;
+}
+
+InstanceText tasks_of(const std::string& framework, const core::Row& row) {
+  auto [its_framework, its_task] = task_of_row(row.app.name);
+  const auto serving = dns::serving(row);
+  if (its_framework != framework || serving.empty()) {
+    return nullptr;
+  }
+  return [framework, task = std::move(its_task), state = serving.front()->state](
+             const core::Row&, const core::Instance& instance) -> std::string {
+    if (instance.state != state) {
+      return "";
+    }
+    return json::to_string(
+        Json::object({{"name", task},
+                      {"id", instance.id},
+                      {"records", records_of(task + "." + framework, instance)}}));
+  };
+}
+
 }  // namespace
 
-Json mesos_dns_hosts(const core::Table& table, const std::string& host) {
-  Json list = Json::array();
-  for (const dns::Record& record : answer_to(table, host, dns::Type::a).records) {
-    list.push(Json::object({{"host", record.name + "."}, {"ip", record.text}}));
+http::MoreText mesos_dns_hosts(const Directory& directory, const std::string& host) {
+  dns::Answer told = answer_to(directory.table(), host, dns::Type::a);
+  if (told.records.empty()) {
+    return just(R"([{"host":"","ip":""}])");  // its programs are told so that there is nothing
   }
-  // Its programs are told so that there is nothing.
-  return list.items().empty() ? list.push(Json::object({{"host", ""}, {"ip", ""}})) : list;
+  return list_of_records(std::move(told), [](const dns::Answer& all, std::size_t i) {
+    return Json::object({{"host", all.records[i].name + "."}, {"ip", all.records[i].text}});
+  });
 }
 
-Json mesos_dns_services(const core::Table& table, const std::string& service) {
-  Json list = Json::array();
-  const dns::Answer told = answer_to(table, service, dns::Type::srv);
-  for (const dns::Record& record : told.records) {
-    const auto address =
-        std::find_if(told.additional.begin(), told.additional.end(),
-                     [&record](const dns::Record& one) { return one.name == record.text; });
-    list.push(Json::object({{"service", record.name + "."},
-                            {"host", record.text + "."},
-                            {"ip", address == told.additional.end() ? "" : address->text},
-                            {"port", std::to_string(record.port)}}));
+http::MoreText mesos_dns_services(const Directory& directory, const std::string& service) {
+  dns::Answer told = answer_to(directory.table(), service, dns::Type::srv);
+  if (told.records.empty()) {
+    return just(R"([{"service":"","host":"","ip":"","port":""}])");
   }
-  return list.items().empty()
-             ? list.push(Json::object({{"service", ""}, {"host", ""}, {"ip", ""}, {"port", ""}}))
-             : list;
+  return list_of_records(std::move(told), [](const dns::Answer& all, std::size_t i) {
+    const dns::Record& record = all.records[i];
+    // Each record has the address of its target at the same place.
+    const bool has_address = i < all.additional.size() && all.additional[i].name == record.text;
+    return Json::object({{"service", record.name + "."},
+                         {"host", record.text + "."},
+                         {"ip", has_address ? all.additional[i].text : ""},
+                         {"port", std::to_string(record.port)}});
+  });
 }
 
-Json mesos_dns_enumeration(const core::Table& table) {
-  std::map<std::string, Json> frameworks;
-  const std::string others = core::other_row("mesos") + "/";
-  for (const auto& [name, row] : table.rows()) {
-    std::string framework = "marathon";
-    std::string task = core::dashed_name(name);
-    if (core::is_other(name)) {
-      const std::size_t slash = name.find('/', others.size());
-      if (!name.starts_with(others) || slash == std::string::npos) {
-        continue;
-      }
-      framework = name.substr(others.size(), slash - others.size());
-      task = name.substr(slash + 1);
-    }
-    Json& tasks = frameworks.emplace(framework, Json::array()).first->second;
-    for (const core::Instance* instance : dns::serving(row)) {
-      tasks.push(Json::object({{"name", task},
-                               {"id", instance->id},
-                               {"records", records_of(task + "." + framework, *instance)}}));
-    }
+http::MoreText mesos_dns_enumeration(const Directory& directory) {
+  std::vector<http::MoreText> parts;
+  parts.push_back(just(R"({"frameworks":[)"));
+  for (const std::string& name : frameworks_of(directory.table().rows())) {
+    const std::string comma = parts.size() == 1 ? "" : ",";
+    parts.push_back(just(comma + R"({"name":)" + json::quote(name) + R"(,"tasks":)"));
+    parts.push_back(
+        list_of_instances(directory, name == own_framework ? "" : rows_of_frameworks() + name + "/",
+                          [name](const core::Row& row) { return tasks_of(name, row); }));
+    parts.push_back(just("}"));
   }
-  Json list = Json::array();
-  for (auto& [name, tasks] : frameworks) {
-    list.push(Json::object({{"name", name}, {"tasks", std::move(tasks)}}));
-  }
-  return Json::object({{"frameworks", std::move(list)}});
+  parts.push_back(just("]}"));
+  return one_after_another(std::move(parts));
 }
 
 }  // namespace synod::names

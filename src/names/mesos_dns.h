@@ -1,21 +1,21 @@
 // The HTTP API of Mesos-DNS, for programs that read it. Answers are those of DNS (dns/answers.h).
 //
 // Source   Mesos-DNS 0.9, "HTTP interface".
-// Purity   Functions of their arguments.
+// Threads  Confined to the Lane of the Directory, which outlives the answers.
 #pragma once
 
 #include <string>
 
-#include "json/value.h"
-#include "names/core/table.h"
+#include "http/long_answer.h"
+#include "names/directory.h"
 
 namespace synod::names {
 
 // Of "web-shop.marathon.mesos", with or without a dot at the end.
-json::Value mesos_dns_hosts(const core::Table& table, const std::string& host);
+http::MoreText mesos_dns_hosts(const Directory& directory, const std::string& host);
 // Of "_web-shop._tcp.marathon.mesos".
-json::Value mesos_dns_services(const core::Table& table, const std::string& service);
+http::MoreText mesos_dns_services(const Directory& directory, const std::string& service);
 // Everything, by framework.
-json::Value mesos_dns_enumeration(const core::Table& table);
+http::MoreText mesos_dns_enumeration(const Directory& directory);
 
 }  // namespace synod::names

@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <numeric>
+
 #include "http/client.h"
 #include "http/members.h"
 #include "machine/datagrams.h"
@@ -11,6 +13,7 @@
 #include "names/follower.h"
 #include "names/node.h"
 #include "names/service_ports.h"
+#include "names/walk.h"
 #include "test/real/real.h"
 
 namespace synod::names {
@@ -103,7 +106,9 @@ class Names : public testing::Test {
       answer.reset();
       http::Request request;
       request.target = target;
-      call = client->request(teller->address(), std::move(request), {},
+      http::CallOptions options;
+      options.body_size_bytes_max = 64 << 20;
+      call = client->request(teller->address(), std::move(request), options,
                              [this](const Result<http::Response>& got) { answer = got; });
     });
   }
@@ -259,6 +264,74 @@ TEST_F(Names, ListsOfAllAppsAreMadeInTurns) {
         << path;
   }
   EXPECT_EQ(get("/v1/health/state/critical").body, "[]");
+}
+
+TEST_F(Names, ListsOfOneLargeAppAreMadeInTurns) {
+  std::vector<std::uint32_t> ports(5000);
+  std::iota(ports.begin(), ports.end(), 10'000);
+  real.on_lane([&] {
+    teller->directory.lead(3, "c");
+    teller->put(app("shop/web", 80), instances(ports));
+  });
+  for (const std::string path :
+       {"/v1/health/service/web.shop", "/v1/catalog/service/web.shop", "/v1/health/state/any",
+        "/synod/v1/http_sd", "/v1/services/_web-shop._tcp.marathon.mesos", "/v1/enumerate"}) {
+    const http::Response told = get(path);
+    EXPECT_FALSE(told.headers.has("Content-Length")) << path;
+    const json::Value all =
+        json::parse(told.body, {.size_bytes_max = 64 << 20, .values_max = 2'000'000}).value();
+    const json::Value& list = all.is_array() ? all : all["frameworks"].items().at(0)["tasks"];
+    EXPECT_EQ(list.items().size(), ports.size()) << path;
+  }
+}
+
+TEST_F(Names, AListHasWhatStaysOnceWhateverChangesMeanwhile) {
+  real.on_lane([this] {
+    teller->directory.lead(3, "c");
+    teller->put(app("a", 80), instances({1, 2, 3}));
+    teller->put(app("b", 80), instances({4, 5}));
+    teller->put(app("c", 80), instances({6}));
+    http::MoreText more = list_of_instances(teller->directory, "", [](const core::Row&) {
+      return
+          [](const core::Row&, const core::Instance& one) { return std::to_string(one.ports[0]); };
+    });
+    Bytes text;
+    while (more(text)) {
+      if (text == "[1") {
+        teller->put(app("a", 80), instances({3}));
+      } else if (text == "[1,3,4") {
+        teller->directory.edit().remove("b");
+      }
+    }
+    EXPECT_EQ(text, "[1,3,4,6]");
+  });
+}
+
+TEST_F(Names, MesosDnsEnumeratesWhatServesByFramework) {
+  real.on_lane([this] { teller->directory.lead(3, "c"); });
+  real.on_lane([this] { teller->put(app("@agent/h1", 80), instances({1})); });
+  EXPECT_EQ(get("/v1/enumerate").body, R"({"frameworks":[]})");
+  real.on_lane([this] {
+    teller->put(app("1st", 80), instances({2}));
+    teller->put(app("shop/web", 80), instances({3}));
+    teller->put(app("sick", 80), instances({4}, core::State::unhealthy));
+    teller->put(app("@mesos/marathon/old", 80), instances({5}));
+    teller->put(app("@mesos/spark/driver", 80), instances({6}));
+    teller->put(app("@mesos/spark/worker", 80), instances({7}));
+    teller->put(app("@mesos/spark-2/driver", 80), instances({8}));
+  });
+  const json::Value all = json::parse(get("/v1/enumerate").body).value();
+  std::string told;
+  for (const json::Value& framework : all["frameworks"].items()) {
+    told += std::string(framework["name"].as_string()) + ":";
+    for (const json::Value& task : framework["tasks"].items()) {
+      told += std::string(task["name"].as_string()) + " ";
+    }
+  }
+  EXPECT_EQ(told, "marathon:1st old web-shop spark:driver worker spark-2:driver ");
+  EXPECT_EQ(get("/v1/services/_web-shop._tcp.marathon.mesos").body,
+            R"([{"service":"_web-shop._tcp.marathon.mesos.","host":"a-3.i.synod.",)"
+            R"("ip":"127.0.0.1","port":"3"}])");
 }
 
 TEST_F(Names, AKeptTableIsWholeOrNotUsed) {
