@@ -127,7 +127,8 @@ class Upgrade:
         self.tasks()
 
     def is_as_it_was(self, stored: list[object], answers: set[str]) -> None:
-        for self.c.synod in (self.old, self.new):
+        for program in (self.old, self.new):
+            self.c.synod = program
             demand(self.stored() == stored, f'{self.stored()} was {stored}')
             self.c.run('job', 'run', 'nightly')
             self.c.run('restart', 'shop/api')  # what checks have said is known to the scheduler that heard it
