@@ -10,7 +10,6 @@ namespace synod {
 enum class PlantedTaskBug {
   none,
   // The master.
-  returning_tasks_not_told,      // of an agent that was given up frameworks hear nothing any more
   missing_tasks_listed,          // what an agent does not have is not asked about: it "runs" on
   refused_write_taken_for_done,  // the registry lacks what the master believes to stand there
   emptied_registry_stays_so,     // nodes that somebody deleted are not written again

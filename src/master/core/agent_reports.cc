@@ -112,7 +112,7 @@ void Core::take_task(Agent& agent, Framework& framework, const ReportedTask& rep
   const Task& placed = agent.tasks.emplace(key, std::move(task)).first->second;
   changed(framework);
   // Not only of those that this master gave up: it may be a new one, or have forgotten.
-  if (agent.returns && options_.planted != PlantedTaskBug::returning_tasks_not_told) {
+  if (agent.returns) {
     tell(framework, Update{status_of(placed, placed.update_state.value_or(report.state),
                                      reason::agent_reregistered)});
   }
