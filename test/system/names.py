@@ -104,8 +104,10 @@ def nobody_vanishes(cluster: Cluster, follower: Follower) -> None:
 
     epoch = follower.version[0]
     os.kill(pids(cluster, 'services')[leader(cluster)], signal.SIGKILL)
-    os.kill(pids(cluster, 'master')[cluster.status()['leader']['master']['address']], signal.SIGKILL)
+    master = pids(cluster, 'master')[cluster.status()['leader']['master']['address']]
+    os.kill(master, signal.SIGKILL)
     wait_for('the table of the next leader', lambda: still() and follower.version[0] > epoch)
+    wait_for('another master in its place', lambda: still() and master not in pids(cluster, 'master').values())
     for role, away in (('master', 0), ('coordinator', 1)):
         stopped = list(pids(cluster, role).values())[away:]
         for pid in stopped:
