@@ -21,6 +21,8 @@ constexpr std::uint64_t room_parts = 10;
 
 // runc makes a cgroup in every hierarchy for each container. The mount is in a namespace of its
 // own, which ends with it. Containers may see the cgroups of their machine and yet change nothing.
+// A trial that dies with its agent leaves a cgroup: so $0 is a name that does not come again, as a
+// pid would, and old ones are removed. Young ones may be those of another agent on this machine.
 constexpr char trial_script[] = R"(
 for program in skopeo umoci; do
   command -v $program >/dev/null || { echo "$program is not installed" >&2; exit 1; }
@@ -29,7 +31,8 @@ grep -q ' - cgroup2* ' /proc/self/mountinfo || { echo 'no cgroups are mounted' >
 hint='; an agent in a container needs its --privileged'
 mounted='s/^\([^ ]* \)\{4\}\([^ ]*\) .* - cgroup2* .*/\2/p'
 for cgroups in $(sed -n "$mounted" /proc/self/mountinfo); do
-  group=$cgroups/synod-trial-$$
+  find "$cgroups" -maxdepth 1 -name 'synod-trial-*' -mmin +10 -delete 2>/dev/null
+  group=$cgroups/synod-trial-$0
   why=$(mkdir "$group" 2>&1) || { echo "no cgroup can be made: $why$hint" >&2; exit 1; }
   # Those of a v1's cpuset take nobody before they have processors.
   [ -e "$group/cpuset.cpus" ] ||
@@ -170,7 +173,7 @@ void Images::opened(const Opened& opened) {
     }
   }
   ports::ProcessSpec spec;
-  spec.argv = {"/bin/sh", "-c", trial_script};
+  spec.argv = {"/bin/sh", "-c", trial_script, std::to_string(ports_.lane.entropy().next())};
   spec.env = options_.environment;
   spec.directory = options_.directory + "/trial";
   trial_ = std::make_unique<Program>(ports_, std::move(spec), [this](const ProgramEnd& end) {

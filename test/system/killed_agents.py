@@ -7,6 +7,7 @@ The steps are lines of the agent's own trace (--logging_level=DEBUG): it dies as
 the line says. In between it dies before changes that it makes to files. One cluster serves all steps.
 """
 import argparse
+import contextlib
 import glob
 import json
 import os
@@ -232,6 +233,29 @@ class Scene:
         self.check_nothing_left('a running task')
         self.stop()
 
+    def follows_a_broken_trial(self, container):
+        """Agents that die while they try out cgroups leave one behind, and numbers of processes come again."""
+        with open('/proc/self/mounts') as f:
+            cgroups = next(line.split()[1] for line in f if line.split()[2] in ('cgroup', 'cgroup2'))
+        with open('/proc/loadavg') as f:
+            last_pid = int(f.read().split()[-1])
+        left = [f'{cgroups}/synod-trial-{last_pid + ahead}' for ahead in range(300)]
+        try:
+            for path in left:
+                os.makedirs(path, exist_ok=True)
+            os.utime(left[0], (0, 0))
+            self.start()
+            task = self.framework.launch(container)
+            wait_for('a container after a broken trial', lambda: 'TASK_RUNNING' in self.framework.heard(task))
+            if os.path.exists(left[0]):
+                raise Failed(f'{left[0]} is old, and was not removed')
+        finally:
+            for path in left:
+                with contextlib.suppress(FileNotFoundError):
+                    os.rmdir(path)
+        self.fate('after a broken trial', task)
+        self.stop()
+
 
 def run_images(scene, directory, every):
     registry = Registry()
@@ -241,6 +265,7 @@ def run_images(scene, directory, every):
             registry.push('team/app', str(number), image)  # the first is pulled, the others are known by their digest
             print(f' killed_agents: image, {what}', flush=True)
             scene.dies_in_launch(f'image, {what}', line, boxed(registry, number))
+        scene.follows_a_broken_trial(boxed(registry, 0))
         layout = os.path.join(directory, 'layout')
         image.write_layout(layout)
         changes = scene.count_changes(boxed(registry, 0))
