@@ -495,6 +495,21 @@ TEST_F(ClientTest, a_server_that_does_not_greet_is_left) {
   EXPECT_EQ(wires.size(), 2U);
 }
 
+TEST_F(ClientTest, the_only_server_is_greeted_again_while_the_session_lives) {
+  static constexpr int timeout_ms = 3000;
+  std::vector<Instant> came;
+  prepare = [&](Wire& wire) {
+    came.push_back(real.lane().now());
+    wire.timeout_ms = timeout_ms;
+    wire.answer_handshake = came.size() != 2;
+  };
+  connect();
+  real.on_lane([&] { wire().stream->close(); });
+  ASSERT_TRUE(
+      real.eventually([&] { return came.size() == 3 && client->state() == State::connected; }));
+  EXPECT_LT((came[2] - came[1]).millis(), timeout_ms - 100);
+}
+
 TEST_F(ClientTest, nonsense_from_the_server_is_a_broken_connection) {
   connect();
   for (std::size_t round = 0; round < 3; ++round) {

@@ -84,7 +84,10 @@ Duration Client::Session::handshake_timeout() const {
     return std::min(hurried_timeout * (std::int64_t{1} << std::min(unanswered_, doublings_max)),
                     timeout_);
   }
-  return dial_timeout();
+  // A ZooKeeper that is starting may take a connection and never answer. Where it is the only
+  // server, a session must not spend all its time on that; one that is slow has longer next time.
+  const bool has_session = credentials_.id != SessionId();
+  return has_session && unanswered_ == 0 ? std::min(dial_timeout(), timeout_ / 3) : dial_timeout();
 }
 
 void Client::Session::connect() { dialler_.next(dial_timeout()); }
