@@ -171,7 +171,7 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
   }
   if (rows.empty()) {
     const std::string none = only.empty() ? "no folder has a quota" : only + " has no quota";
-    std::printf(" %s; one gets it by %s\n", none.c_str(), form);
+    std::printf(" %s that you may see; one gets it by %s\n", none.c_str(), form);
   } else {
     std::printf("%s", table(rows).c_str());
   }
@@ -281,9 +281,14 @@ int quota_main(const std::vector<std::string>& arguments) {
   add_target_flags(flags, &quota.target);
   flags.toggle("force", &quota.force, "also a guarantee that is more than the agents have");
   flags.rest("FOLDER", &quota.words,
-             "/shop cpus=40 mem=128GB instances=500; a folder alone: its quota; nothing: all");
+             "/shop cpus=40 mem=128GB instances=500 sets a quota; /shop alone shows it; "
+             "without a folder all quotas are shown");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
+  }
+  if (quota.force && quota.words.size() < 2) {
+    return fail("quota", Error{ErrorCode::invalid_argument, "--force is for setting a quota"},
+                form);
   }
   Session session;
   const auto target = find_target(session, quota.target);

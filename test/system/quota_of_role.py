@@ -71,6 +71,8 @@ class Team(Shop):
         demand('of 0.5; frameworks use 0.2' in alone, alone)
         other = self.c.run('quota', '/nobody').stdout
         demand(other.startswith(' /nobody has no quota') and 'of 0.5' not in other, other)
+        forced = self.c.run('quota', '/shop', '--force', check=False)
+        demand(forced.returncode == 2 and '--force is for setting' in forced.stderr, forced.stderr)
 
     def a_change_goes_through_in_a_full_folder(self):
         self.runs('shop/web', 3, env={'V': '2'})
