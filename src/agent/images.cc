@@ -21,8 +21,8 @@ constexpr std::uint64_t room_parts = 10;
 
 // runc makes a cgroup in every hierarchy for each container. The mount is in a namespace of its
 // own, which ends with it. Containers may see the cgroups of their machine and yet change nothing.
-// A trial that dies with its agent leaves a cgroup: so $0 is a name that does not come again, as a
-// pid would, and old ones are removed. Young ones may be those of another agent on this machine.
+// A trial that dies with its agent leaves a cgroup. Pids come again, so its name is $0, a random
+// number. Old ones are removed; young ones may be those of another agent on this machine.
 constexpr char trial_script[] = R"(
 for program in skopeo umoci; do
   command -v $program >/dev/null || { echo "$program is not installed" >&2; exit 1; }
