@@ -11,6 +11,7 @@
 #include "cli/flags.h"
 #include "cli/key_copy.h"
 #include "cli/local_users.h"
+#include "cli/notices.h"
 #include "cli/services_client.h"
 #include "cli/session.h"
 #include "cli/typed.h"
@@ -227,7 +228,10 @@ int status_main(const std::vector<std::string>& arguments) {
     std::fputs(coordinator_lines(session, *target).c_str(), stderr);
     return fail("status", view.error());
   }
-  const Json merged = merged_status(*view, *target);
+  Json merged = merged_status(*view, *target);
+  if (path.empty() || path.starts_with("notices")) {  // asks every master
+    merged.set("notices", gather_notices(session, *target, *view));
+  }
   if (!path.empty()) {
     return print_path(merged, path);
   }
@@ -247,6 +251,7 @@ int status_main(const std::vector<std::string>& arguments) {
   }
   std::fputs(coordinator_lines(session, *target).c_str(), stdout);
   std::fputs(open_line(session, *target).c_str(), stdout);
+  std::fputs(notice_lines(merged["notices"]).c_str(), stdout);
   if (view->master_leader().empty()) {
     return exit_success;  // coordinators alone
   }

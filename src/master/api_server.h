@@ -31,6 +31,7 @@
 #include "master/coordinator_watch.h"
 #include "master/coordinators.h"
 #include "master/messages.h"
+#include "master/notices.h"
 #include "master/operator_streams.h"
 #include "master/options.h"
 #include "master/outgoing.h"
@@ -245,6 +246,9 @@ class ApiServer {
   void tell_task(const http::Request& request, http::Responder responder);
   void tell_history(const http::Request& request, http::Responder responder);
 
+  // api_notices.cc
+  void tell_notices(const http::Request& request, http::Responder responder);
+
   // api_pages.cc
   void tell_health(const http::Request& request, http::Responder responder);
   void tell_version(const http::Request& request, http::Responder responder);
@@ -329,6 +333,7 @@ class ApiServer {
   std::map<std::string, PartStreams> part_streams_;  // by key_of()
   OperatorStreams operator_streams_;
   Znodes znodes_;
+  std::vector<std::function<std::vector<Notice>(const NoticeFacts&)>> notice_sources_;
   ports::Scope scope_;
 };
 

@@ -85,6 +85,8 @@ void ApiServer::add_routes() {
   on("/metrics", {Right::see, Where::root}, &ApiServer::tell_metrics_as_text);
   on("/flags", {Right::read, Where::root}, &ApiServer::tell_flags);
   on("/synod/v1/me", {Right::see, Where::open}, &ApiServer::tell_rights);
+  router_.add("GET", "/synod/v1/notices", {Right::see, Where::behind},
+              to(&ApiServer::tell_notices));
   router_.add("GET", "/.well-known/jwks.json", {Right::see, Where::open},
               [this](const http::Request&, http::Responder responder) {
                 const Bytes key = doors_.book() == nullptr ? Bytes() : doors_.book()->key;
