@@ -4,7 +4,9 @@
 // Threads  plain values.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,6 +45,14 @@ class Headers {
 
 bool equals_ignoring_case(std::string_view a, std::string_view b);
 
+class Connection;
+
+// Names one request and its answer on a server's connection, which may be gone first.
+struct ExchangeRef {
+  std::weak_ptr<Connection> connection;
+  std::uint64_t id = 0;
+};
+
 struct Request {
   std::string method = "GET";  // as on the wire: upper case by custom, compared exactly
   std::string target = "/";    // path and query as on the wire; a Server's: plain (target.h)
@@ -57,8 +67,9 @@ struct Request {
   bool by_tls = false;  // nobody could read it on its way
   // Whose program asks, if it runs on this machine (ServerOptions::asks_users).
   std::optional<ports::UnixUser> user = {};
-  access::Pass pass;       // what the caller may, by the Router's guard
-  bool in_pieces = false;  // its body is to be had by Responder::body()
+  access::Pass pass;          // what the caller may, by the Router's guard
+  bool in_pieces = false;     // its body is to be had by Responder::body()
+  ExchangeRef exchange = {};  // set by who may have to cut it later (rights/open_requests.h)
 };
 
 struct Response {
