@@ -159,6 +159,22 @@ int choose_certificate(SSL* ssl, int* /*alert*/, void* context) {
   return SSL_TLSEXT_ERR_OK;
 }
 
+bool may_serve(X509* certificate) {
+  return X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
+}
+
+// A DNS name does not mark a machine: many authorities copy a user's name there.
+bool names_an_address(X509* certificate) {
+  auto* names = static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
+  bool found = false;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
+    found = found || sk_GENERAL_NAME_value(names, i)->type == GEN_IPADD;
+  }
+  GENERAL_NAMES_free(names);
+  return found;
+}
+
 class OpenSslTransport final : public TlsTransport {
  public:
   OpenSslTransport(std::shared_ptr<TlsContext> context, Descriptor socket)
@@ -199,6 +215,11 @@ class OpenSslTransport final : public TlsTransport {
                : subject_text(X509_get_subject_name(certificate));
   }
 
+  bool peer_is_node() const override {
+    X509* certificate = SSL_get0_peer_certificate(ssl_);
+    return !peer_subject().empty() && may_serve(certificate) && names_an_address(certificate);
+  }
+
   IoResult read(char* target, std::size_t size) override {
     ERR_clear_error();
     std::size_t got = 0;
@@ -229,8 +250,10 @@ class OpenSslTransport final : public TlsTransport {
   IoResult check_peer(const ports::Address& peer, const std::vector<std::string>& hosts) const {
     X509* certificate = SSL_get0_peer_certificate(ssl_);
     const auto fits = [&](const std::string& host) { return is_for(certificate, host); };
+    // OpenSSL takes the common name where there is no DNS name, and that may be a user's.
     if (certificate != nullptr &&
-        (fits(peer.host) || std::any_of(hosts.begin(), hosts.end(), fits))) {
+        (fits(peer.host) ||
+         (may_serve(certificate) && std::any_of(hosts.begin(), hosts.end(), fits)))) {
       return {};
     }
     const std::string whose =

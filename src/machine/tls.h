@@ -50,6 +50,8 @@ class TlsTransport : public Transport {
   virtual IoResult handshake(const ports::Address& peer) = 0;
   // After the handshake: the peer's verified subject (subject.h), or "".
   virtual std::string peer_subject() const = 0;
+  // After the handshake: the peer's verified certificate is a machine's (ports::Peer).
+  virtual bool peer_is_node() const = 0;
   bool by_tls() const final { return true; }
 };
 
