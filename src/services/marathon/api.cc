@@ -251,6 +251,7 @@ void Api::refuse_waiting() {
 
 void Api::deploy(const http::Request& request, http::Responder responder, core::Deploy change,
                  Success success, bool force_otherwise, int status) {
+  change.force = flag(request, "force", force_otherwise);
   if (auto no = forbidden(request.pass, core_, change)) {
     responder.respond(std::move(*no));
     return;
@@ -263,7 +264,6 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
     std::optional<http::Response> refused = {};
   };
   change.by = author_of(request);
-  change.force = flag(request, "force", force_otherwise);
   const auto asked = std::make_shared<Wanted>(
       Wanted{std::move(change), std::move(responder), std::move(success), request.pass});
   const std::size_t count = asked->change.apps.size();
