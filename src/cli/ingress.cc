@@ -1,5 +1,6 @@
 // `synod ingress`: the way in from outside, by host names and paths.
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <memory>
@@ -123,7 +124,7 @@ int ingress_main(const std::vector<std::string>& arguments) {
   add_ingress_flags(flags, &given);
   flags.text("dir", &target_options.directory, "the cluster's directory (SYNOD_DIR, or ./.synod)");
   flags.text("zk", &target_options.zk, "or its coordinators: zk://host:port,.../mesos");
-  flags.text("tls", &target_options.tls, "our certificate, where the cluster wants one");
+  flags.text("tls", &target_options.tls, "our node certificate, where the cluster wants one");
   flags.footer(
       "An app says by its label `ingress` for whom it answers: shop.example.com, or\n"
       "shop.example.com/api. docs/ingress.md tells the rest.");
@@ -139,6 +140,12 @@ int ingress_main(const std::vector<std::string>& arguments) {
   const auto target = find_target(session, target_options);
   if (!target.ok()) {
     return fail("ingress", target.error());
+  }
+  // Commands use the user certificate of `synod up --secure`; the ingress is a server.
+  if (const std::string node = target->directory + "/tls/server.pem";
+      target_options.tls.empty() && !target->tls.empty() && !target->directory.empty() &&
+      ::access(node.c_str(), R_OK) == 0) {
+    session.reach_members_by(node);
   }
   const auto connect = zkclient::parse_connect_string(target->zk);
   if (!connect.ok() || connect->path.empty()) {
