@@ -38,4 +38,8 @@ Right right_at_task(std::string_view call, bool is_beside) {
   return ends ? Right::change : Right::own;
 }
 
+bool is_read_call(std::string_view call) {
+  return call.starts_with("GET_") || call == "LIST_FILES" || call == "READ_FILE";
+}
+
 }  // namespace synod::access

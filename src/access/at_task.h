@@ -34,5 +34,7 @@ std::optional<AtTask> at_task_of(std::string_view text);
 // What a call of Mesos' agent API needs at its task's place, by its name. `is_beside`: it means a
 // command that somebody runs beside the task. `own`: the call is about no one task.
 Right right_at_task(std::string_view call, bool is_beside);
+// Whether the agent's call of this type changes nothing.
+bool is_read_call(std::string_view call);
 
 }  // namespace synod::access

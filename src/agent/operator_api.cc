@@ -53,6 +53,16 @@ bool OperatorApi::comes_in_pieces(const http::Request& head) {
   return head.headers.get("Content-Type").starts_with(recordio_type);
 }
 
+http::Action OperatorApi::describe(const http::Request& request) {
+  http::Action action = http::by_method(request);
+  const auto encoding = mesos::encoding_of(std::string(request.headers.get("Content-Type")));
+  if (Call call; action.changes && encoding && mesos::decode(*encoding, request.body, call).ok()) {
+    action.call = Call::Type_Name(call.type());
+    action.changes = !access::is_read_call(action.call);
+  }
+  return action;
+}
+
 void OperatorApi::start() {
   if (const std::string& id = node_.core_->agent_id(); !id.empty()) {
     end_by_variable(
@@ -123,6 +133,10 @@ void OperatorApi::dispatch(const Call& call, const http::Request& request, Calle
   const Fence fence = node_.fence(request.pass);
   if (const auto closed = fence.why_not(call)) {
     return caller.say(403, Call::Type_Name(call.type()) + " is refused: " + *closed);
+  }
+  if (call.type() == Call::GET_METRICS &&
+      !request.pass.passes(access::Action::get_endpoints, "/metrics/snapshot")) {
+    return caller.say(403, "GET_METRICS is refused: --acls of this agent close /metrics/snapshot");
   }
   if (Response response; read(fence, call, response)) {
     return caller.answer(response);

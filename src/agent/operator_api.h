@@ -20,6 +20,7 @@
 #include "access/at_task.h"
 #include "agent/core/core.h"
 #include "agent/fence.h"
+#include "http/router.h"
 #include "http/server.h"
 #include "json/value.h"
 #include "mesos/encoding.h"
@@ -51,6 +52,8 @@ class OperatorApi {
   OperatorApi& operator=(const OperatorApi&) = delete;
 
   // What the Server asks before it reads a body: input for a process has no end.
+  // For the audit log.
+  static http::Action describe(const http::Request& request);
   static bool comes_in_pieces(const http::Request& head);
 
   // A master asks for somebody whom it has judged.

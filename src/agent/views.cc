@@ -144,6 +144,7 @@ void Views::add_routes() {
         operators_.handle(std::move(request), std::move(responder));
       },
       &OperatorApi::comes_in_pieces);
+  router_.describe("*", "/api/v1/{rest...}", &OperatorApi::describe);
   router_.add("GET", "/health", {Right::see, Where::open},
               [](const http::Request&, http::Responder responder) {
                 responder.respond(http::Response{200, {}, ""});

@@ -12,6 +12,7 @@
 #include "cli/rights_client.h"
 #include "cli/services_client.h"
 #include "http/message.h"
+#include "http/printable.h"
 
 namespace synod::cli {
 namespace {
@@ -65,7 +66,8 @@ std::vector<std::string> servers_of(Session& session, const Target& target) {
 }
 
 std::vector<std::string> row_of(const Json& line) {
-  const auto text = [&line](const char* name) { return std::string(line[name].as_string()); };
+  // Servers of earlier releases kept what callers sent as it was.
+  const auto text = [&line](const char* name) { return http::printable(line[name].as_string()); };
   const std::int64_t times = line["times"].as_int(1);
   const std::string why = text("why");
   return {text("time"),

@@ -57,8 +57,8 @@ class AuditFile {
 // The last lines, for `synod audit`: of the two files the older one goes when the newer is full.
 class LastLines {
  public:
-  explicit LastLines(const std::string& work_dir)
-      : path_(work_dir + "/audit"), older_(path_ + ".1"), file_(path_) {}
+  explicit LastLines(std::string path)
+      : path_(std::move(path)), older_(path_ + ".1"), file_(path_) {}
 
   std::vector<std::string> read() {
     std::vector<std::string> lines;
@@ -106,9 +106,12 @@ http::Audit::Options audit_options(const AuditFlags& flags, const std::string& w
     };
   }
   if (!work_dir.empty()) {
-    const auto last = std::make_shared<LastLines>(work_dir);  // shared as above
+    const auto last = std::make_shared<LastLines>(work_dir + "/audit");  // shared as above
     options.earlier = last->read();
     options.keep = [last](const std::string& line) { last->add(line); };
+    const auto denials = std::make_shared<LastLines>(work_dir + "/audit-denials");
+    options.earlier_denials = denials->read();
+    options.keep_denial = [denials](const std::string& line) { denials->add(line); };
   }
   return options;
 }

@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
-#include "http/router.h"
+#include "http/printable.h"
 #include "json/value.h"
 
 namespace synod::http {
@@ -35,44 +36,7 @@ std::string cut_text(std::string_view text) {
   while (text.ends_with('\n')) {
     text.remove_suffix(1);
   }
-  return std::string(text.substr(0, text_size_max));
-}
-
-// Mesos' operator calls are all sent to one path: "GET_AGENTS", "LAUNCH_NESTED_CONTAINER_SESSION".
-std::string call_in(const Request& request) {
-  constexpr std::size_t looked_at = 2'000;
-  constexpr std::string_view member = "\"type\"";
-  const std::string_view body = ByteView(request.body).substr(0, looked_at);
-  const std::size_t at = body.find(member);
-  const std::size_t begin = at == std::string_view::npos ? at : body.find('"', at + member.size());
-  const std::size_t end = begin == std::string_view::npos ? begin : body.find('"', begin + 1);
-  const std::string_view word =
-      end == std::string_view::npos ? "" : body.substr(begin + 1, end - begin - 1);
-  const bool is_call = std::all_of(word.begin(), word.end(),
-                                   [](char c) { return (c >= 'A' && c <= 'Z') || c == '_'; });
-  return is_call ? std::string(word) : "";
-}
-
-// Who was given or lost what, and where.
-std::string grant_in(const Request& request) {
-  if (!request.path.ends_with("/rights/grant") && !request.path.ends_with("/rights/revoke")) {
-    return "";
-  }
-  const auto body = json::parse(request.body);
-  std::string text;
-  for (const char* part : {"who", "right", "place"}) {
-    const std::string_view word = body.ok() ? (*body)[part].as_string() : "";
-    text += word.empty() ? "" : " " + std::string(word);
-  }
-  return text;
-}
-
-bool only_reads(const Request& request) {
-  const std::string call =
-      request.path.find("/api/v1") == std::string::npos ? "" : call_in(request);
-  return request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS" ||
-         call.starts_with("GET_") || call.starts_with("LIST_") || call.starts_with("READ_") ||
-         call == "SUBSCRIBE";
+  return printable(text, text_size_max);
 }
 
 // Whom the caller says to be, or to act for.
@@ -128,72 +92,114 @@ struct Audit::Deed {
   std::string said_for;
   std::string did;
   std::shared_ptr<std::string> at;  // shared with the Pass: what a body names is known later
-  bool is_stream = false;
+  Action action;
+  bool is_told = true;       // whatever becomes of it; else only if it is refused
+  bool is_anybodys = false;  // its route needs no right, and nobody has logged in by it
 };
 
 Audit::Audit(ports::Lane& lane, Options options) : lane_(lane), options_(std::move(options)) {
-  const std::vector<std::string>& earlier = options_.earlier;
-  for (std::size_t i = earlier.size() - std::min(earlier.size(), lines_kept); i < earlier.size();
-       ++i) {
-    // The last one may have been cut off with the machine's power.
-    if (const auto told = json::parse(earlier[i]); told.ok()) {
-      kept_.push_back({std::string((*told)["at"].as_string()), earlier[i]});
+  for (const auto* lines : {&options_.earlier, &options_.earlier_denials}) {
+    for (const std::string& line : *lines) {
+      // The last one may have been cut off with the machine's power.
+      if (const auto told = json::parse(line); told.ok()) {
+        const bool is_change =
+            lines == &options_.earlier && (*told)["result"].as_string() != "refused";
+        keep(is_change ? changes_ : denials_, std::string((*told)["time"].as_string()),
+             std::string((*told)["at"].as_string()), line);
+      }
     }
   }
 }
 
 Audit::~Audit() { lane_.cancel(timer_); }
 
-// Calls of frameworks, agents and executors are their protocol's, thousands a second.
-bool Audit::is_told(const Request& request, const access::Need& need) const {
-  const bool is_known = options_.is_passed_on && options_.is_passed_on(request);
-  return !is_known && need.right >= Right::see && (options_.reads || !only_reads(request));
-}
-
-Audit::Deed Audit::deed_of(const Request& request, const access::Need& need,
+Audit::Deed Audit::deed_of(const Request& request, const access::Need& need, const Action& action,
                            const access::Who& who) const {
   Deed deed;
   deed.who = who == access::Who() ? name_in(request.peer.certificate_subject) : to_string(who);
   deed.proof = who.proof.empty() && !deed.who.empty() ? "certificate" : who.proof;
   deed.from = request.peer.address.host;
   deed.said_for = name_said_in(request);
-  const std::string call =
-      request.path.find("/api/v1") == std::string::npos ? "" : call_in(request);
-  deed.did = cut_text(request.method + " " + request.path + (call.empty() ? "" : " " + call) +
-                      grant_in(request));
-  deed.at = std::make_shared<std::string>(place_in(request, need));
+  deed.did = cut_text(request.method + " " + request.path);
+  for (const std::string* part : {&action.call, &action.subject}) {
+    deed.did += part->empty() ? "" : " " + cut_text(*part);
+  }
+  deed.at =
+      std::make_shared<std::string>(action.place.empty() ? place_in(request, need) : action.place);
+  deed.action = action;
+  deed.is_anybodys = need.where == Where::open && who.name.empty() && !who.owns_all;
   return deed;
 }
 
-void Audit::begin(Request* request, const access::Need& need, Responder& responder) {
-  if (!is_told(*request, need)) {
+void Audit::begin(Request* request, const access::Need& need, Action action, Responder& responder) {
+  if (options_.is_passed_on && options_.is_passed_on(*request)) {
     return;
   }
-  auto deed = std::make_shared<Deed>(deed_of(*request, need, request->pass.who()));
-  request->pass.note_in(deed->at);
+  auto deed = std::make_shared<Deed>(deed_of(*request, need, action, request->pass.who()));
+  // Calls of frameworks, agents and executors are their protocol's, thousands a second.
+  deed->is_told = need.right >= Right::see && (options_.reads || action.changes);
+  if (deed->is_told) {
+    request->pass.note_in(deed->at);
+  }
   responder.watch(scope_.wrap([this, deed](const Response* answer, bool is_stream) {
-    if (answer == nullptr && is_stream) {  // an exec, or output that somebody followed, is over
-      write(*deed, "ended", "");
-    } else if (answer == nullptr) {
-      write(*deed, "unknown", "the caller left before the answer");
-    } else if (is_stream) {
-      write(*deed, "begun", "");
-    } else if (answer->status == 401 || answer->status == 403) {
-      refused(*deed, sentence_in(*answer));
-    } else if (answer->status / 100 != 3) {  // else it is asked elsewhere
-      const bool is_done = answer->status < 400;
-      write(*deed, is_done ? "done" : "failed", is_done ? "" : sentence_in(*answer));
-    }
+    answered(*deed, answer, is_stream);
   }));
 }
 
-void Audit::refuse(const Request& request, const access::Need& need, const Response& refusal) {
-  access::Who who;
-  Deed deed = deed_of(request, need, who);
-  if (!refusal.refused.name.empty() || !refusal.refused.task_of.empty()) {
-    deed = deed_of(request, need, refusal.refused);
+void Audit::watch(const Request& request, Action action, Responder& responder) {
+  auto deed = std::make_shared<Deed>(
+      deed_of(request, {Right::take_part, Where::behind}, action, request.pass.who()));
+  responder.watch(scope_.wrap([this, deed](const Response* answer, bool is_stream) {
+    answered(*deed, answer, is_stream);
+  }));
+}
+
+Audit::Report Audit::report_of(const Request& request, const Action& action) {
+  return scope_.wrap([this, begun = deed_of(request, {Right::take_part, Where::behind}, action,
+                                            request.pass.who())](
+                         const std::string& result, const std::string& id, const std::string& why) {
+    Deed deed = begun;
+    deed.did += id.empty() ? "" : " id=" + cut_text(id);
+    result == "refused" ? refused(deed, cut_text(why)) : write(deed, result, cut_text(why));
+  });
+}
+
+void Audit::answered(Deed& deed, const Response* answer, bool is_stream) {
+  if (answer != nullptr && (answer->status == 401 || answer->status == 403)) {
+    refused(deed, sentence_in(*answer));
+    return;
   }
-  refused(deed, sentence_in(refusal));
+  if (const auto who =
+          answer != nullptr && deed.action.logs_in ? deed.action.logs_in(*answer) : std::nullopt) {
+    deed.who = to_string(*who);
+    deed.proof = who->proof;
+    deed.action.changes = true;
+    deed.is_anybodys = false;
+    write(deed, "done", "");
+    return;
+  }
+  if (!deed.is_told) {
+    return;
+  }
+  if (answer == nullptr && is_stream) {  // an exec, or output that somebody followed, is over
+    write(deed, "ended", "");
+  } else if (answer == nullptr) {
+    write(deed, "unknown", "the caller left before the answer");
+  } else if (is_stream) {
+    write(deed, "begun", "");
+  } else if (answer->status / 100 != 3) {  // else it is asked elsewhere
+    const bool is_done = answer->status < 400;
+    // After an error of the server's the change may have been made all the same.
+    deed.action.changes = deed.action.changes && answer->status / 100 != 4;
+    write(deed, is_done ? "done" : "failed", is_done ? "" : sentence_in(*answer));
+  }
+}
+
+void Audit::refuse(const Request& request, const access::Need& need, const Action& action,
+                   const Response& refusal) {
+  const bool is_known = !refusal.refused.name.empty() || !refusal.refused.task_of.empty();
+  refused(deed_of(request, need, action, is_known ? refusal.refused : access::Who()),
+          sentence_in(refusal));
 }
 
 void Audit::refused(const Deed& deed, const std::string& why) {
@@ -222,37 +228,46 @@ void Audit::count_refusals() {
 
 void Audit::write(const Deed& deed, const std::string& result, const std::string& why,
                   std::uint64_t times) {
-  const std::string& at = deed.at->empty() ? "/" : *deed.at;
-  Value line = Value::object({{"time", moment_text(lane_.wall().millis)},
+  const bool is_change = deed.action.changes && !deed.is_anybodys && result != "refused";
+  Buffer& buffer = is_change ? changes_ : denials_;
+  if (!buffer.budget.takes_line(lane_.wall().millis / 1000)) {
+    ++lost_;
+    return;
+  }
+  const std::string at = deed.at->empty() ? "/" : cut_text(*deed.at);
+  const std::string time = moment_text(lane_.wall().millis);
+  Value line = Value::object({{"time", time},
                               {"server", options_.server ? options_.server() : ""},
-                              {"who", deed.who},
+                              {"who", cut_text(deed.who)},
                               {"proof", deed.proof},
                               {"from", deed.from}});
   if (!deed.said_for.empty()) {
     line.set("for", deed.said_for);
   }
-  line.set("did", deed.did).set("at", cut_text(at)).set("result", result);
+  line.set("did", deed.did).set("at", at).set("result", result);
   if (!why.empty()) {
     line.set("why", why);
   }
   if (times > 1) {
     line.set("times", times);
   }
-  put(at, json::to_string(line));
+  const std::string text = json::to_string(line);
+  keep(buffer, time, at, text);
+  if (const auto& store = is_change ? options_.keep : options_.keep_denial) {
+    store(text);
+  }
+  put(text);
 }
 
-void Audit::put(const std::string& at, const std::string& line) {
-  if (!budget_.takes_line(lane_.wall().millis / 1000)) {
-    ++lost_;
-    return;
+void Audit::keep(Buffer& buffer, const std::string& time, const std::string& at,
+                 const std::string& line) {
+  buffer.kept.push_back({time, ++lines_, at, line});
+  if (buffer.kept.size() > lines_kept) {
+    buffer.kept.pop_front();
   }
-  kept_.push_back({at, line});
-  if (options_.keep) {
-    options_.keep(line);
-  }
-  if (kept_.size() > lines_kept) {
-    kept_.pop_front();
-  }
+}
+
+void Audit::put(const std::string& line) {
   const auto write_line = [this](const std::string& text) {
     if (!options_.write) {
       lane_.log().info("audit", "{}", text);
@@ -284,11 +299,20 @@ void Audit::tell(const Request& request, Responder responder) const {
   const auto place = request.query.find("place");
   const std::string wanted =
       access::place_of_app(place == request.query.end() ? "/" : place->second);
-  std::string body = "{\"lines\":[";
-  for (const Kept& kept : kept_) {
-    if (access::is_within(kept.at, wanted) && request.pass.may(Right::own, kept.at)) {
-      body += (body.ends_with('[') ? "" : ",") + kept.line;
+  std::vector<const Kept*> found;
+  for (const Buffer* buffer : {&changes_, &denials_}) {
+    for (const Kept& kept : buffer->kept) {
+      if (access::is_within(kept.at, wanted) && request.pass.may(Right::own, kept.at)) {
+        found.push_back(&kept);
+      }
     }
+  }
+  std::sort(found.begin(), found.end(), [](const Kept* a, const Kept* b) {
+    return std::tie(a->time, a->number) < std::tie(b->time, b->number);
+  });
+  std::string body = "{\"lines\":[";
+  for (const Kept* kept : found) {
+    body += (body.ends_with('[') ? "" : ",") + kept->line;
   }
   responder.respond(json_response(200, body + "]}"));
 }

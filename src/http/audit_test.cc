@@ -52,6 +52,9 @@ class AuditTest : public testing::Test {
       router->add(
           "POST", "/api/v1", {Right::enter, Where::root},
           [this](const Request&, Responder responder) { stream = responder.stream(Response()); });
+      router->describe("POST", "/api/v1", [](const Request&) {
+        return Action{true, "LAUNCH_NESTED_CONTAINER_SESSION"};
+      });
       server = std::make_unique<Server>(real.lane(), real.machine().network(), ServerOptions(),
                                         [this](Request request, Responder responder) {
                                           (*router)(std::move(request), std::move(responder));
@@ -122,14 +125,49 @@ TEST_F(AuditTest, changes_are_written_with_their_place_and_end) {
   EXPECT_EQ((*json::parse(told))["lines"].items().size(), 2U);
 }
 
-TEST_F(AuditTest, a_grant_is_told_whole) {
+TEST_F(AuditTest, the_route_says_what_a_request_does_and_not_its_body) {
+  real.on_lane([this] { router->describe("POST", "/v2/apps", read_only); });
+  ask("POST", "/v2/apps");
+  ask("PUT", "/v2/apps/shop/api/v1", R"({"type":"READ_ONLY"})");
   real.on_lane([this] {
-    router->add(
-        "POST", "/synod/v1/rights/grant", {Right::see, Where::behind},
-        [](const Request&, Responder responder) { responder.respond(json_response(200, "{}")); });
+    router->describe("POST", "/v2/apps", [](const Request&) {
+      return Action{true, "CREATE", "web", "/shop"};
+    });
   });
-  ask("POST", "/synod/v1/rights/grant", R"({"who":"@shop","right":"change","place":"/shop"})");
-  EXPECT_THAT(of_all("did"), ElementsAre("POST /synod/v1/rights/grant @shop change /shop"));
+  ask("POST", "/v2/apps");
+  EXPECT_THAT(of_all("did"), ElementsAre("PUT /v2/apps/shop/api/v1", "POST /v2/apps CREATE web"));
+  EXPECT_THAT(of_all("at"), ElementsAre("/shop/api/v1", "/shop"));
+}
+
+TEST_F(AuditTest, denials_push_no_change_out) {
+  Audit::Options options;
+  options.write = [](const std::string&) { return true; };
+  std::vector<std::string> changes;
+  options.keep = [&changes](const std::string& line) { changes.push_back(line); };
+  options.earlier = {R"({"did":"the grant","at":"/","result":"done"})"};
+  options.earlier.resize(10'001, R"({"did":"x","at":"/","result":"refused"})");
+  std::unique_ptr<Audit> before;
+  real.on_lane([&] {
+    before = std::exchange(audit, std::make_unique<Audit>(real.lane(), options));
+    router = std::make_unique<Router>(
+        [](const Request&, const access::Need&) -> Result<access::Pass, Response> {
+          return access::Pass::to_all();
+        });
+    audit->serve(*router);
+    router->add("POST", "/open", {Right::see, Where::open},
+                [](const Request&, Responder to) { to.respond(json_response(200, "{}")); });
+    // More than a second has room for.
+    for (std::uint64_t i = 0; i < 3 * limits::audit_lines.value; ++i) {
+      Request request;
+      request.path = "/" + std::to_string(i);
+      audit->refuse(request, {Right::see, Where::root}, {}, text_response(401, "who?"));
+    }
+    audit->report_of(Request(), {true, "CHANGE"})("done", "", "");
+  });
+  ask("POST", "/open");
+  EXPECT_THAT(changes, ElementsAre(testing::HasSubstr("CHANGE")));
+  EXPECT_THAT(ask("GET", "/synod/v1/audit"), testing::HasSubstr("the grant"));
+  real.on_lane([&] { before.reset(); });
 }
 
 TEST_F(AuditTest, it_goes_on_where_the_server_before_has_ended) {

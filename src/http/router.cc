@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/check.h"
 #include "http/audit.h"
 
 namespace synod::http {
@@ -67,6 +68,20 @@ bool more_literal(const std::vector<std::string>& a, const std::vector<std::stri
 
 }  // namespace
 
+Action by_method(const Request& request) {
+  return {request.method != "GET" && request.method != "HEAD" && request.method != "OPTIONS"};
+}
+
+Action read_only(const Request& /*request*/) { return {false}; }
+
+void Router::describe(std::string_view method, std::string_view pattern, Describe describe) {
+  const auto route = std::find_if(routes_.begin(), routes_.end(), [&](const Route& one) {
+    return one.method == method && one.segments == split(pattern);
+  });
+  SYNOD_CHECK(route != routes_.end());
+  route->describe = std::move(describe);
+}
+
 void Router::add(std::string method, std::string pattern, access::Need need, Handler handler,
                  InPieces in_pieces) {
   Route route{std::move(method), split(pattern), need, std::move(handler), std::move(in_pieces)};
@@ -114,7 +129,11 @@ void Router::operator()(Request request, Responder responder) const {
   auto pass = guard_(request, route == nullptr ? unknown : route->need);
   if (!pass.ok()) {
     if (audit_ != nullptr) {
-      audit_->refuse(request, route == nullptr ? unknown : route->need, pass.error());
+      // Nobody who is refused makes the server parse much.
+      constexpr std::size_t described_size_max = 16 << 10;
+      const bool is_described = route != nullptr && request.body.size() <= described_size_max;
+      audit_->refuse(request, route == nullptr ? unknown : route->need,
+                     is_described ? route->describe(request) : Action(), pass.error());
     }
     responder.respond(std::move(pass.error()));
     return;
@@ -122,7 +141,7 @@ void Router::operator()(Request request, Responder responder) const {
   request.pass = *std::move(pass);
   if (route != nullptr) {
     if (audit_ != nullptr) {
-      audit_->begin(&request, route->need, responder);
+      audit_->begin(&request, route->need, route->describe(request), responder);
     }
     route->handler(std::move(request), std::move(responder));
     return;

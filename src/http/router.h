@@ -23,12 +23,27 @@ namespace synod::http {
 
 class Audit;
 
+// What a request does, as its route declares it for the audit log.
+struct Action {
+  bool changes = true;
+  std::string call = {};     // where one path takes many: "UPDATE_QUOTA"
+  std::string subject = {};  // whose token, which limit; never a secret
+  std::string place = {};    // "": that of the route, or the first that the handler asks about
+  // Of a login: whom the answer logs in, if anybody.
+  std::function<std::optional<access::Who>(const Response&)> logs_in = {};
+};
+// What holds for a route that declares nothing: all but GET, HEAD and OPTIONS change something.
+Action by_method(const Request& request);
+Action read_only(const Request& request);
+
 class Router {
  public:
   // What the caller may, or the answer to one who lacks what the route needs. Its params are there.
   using Guard = std::function<Result<access::Pass, Response>(const Request&, const access::Need&)>;
   // Of these requests the handler gets the head, and the body by Responder::body().
   using InPieces = std::function<bool(const Request& head)>;
+  // Called before the handler, with the params, also for a request that was refused.
+  using Describe = std::function<Action(const Request&)>;
 
   // `actor`: what Mesos puts before its paths ("slave(1)"); a request may leave it out.
   explicit Router(Guard guard, std::string actor = "")
@@ -37,6 +52,8 @@ class Router {
   // Method "*" takes every method not given to another handler of the same pattern.
   void add(std::string method, std::string pattern, access::Need need, Handler handler,
            InPieces in_pieces = nullptr);
+  // Precondition: the route was added with this method and pattern.
+  void describe(std::string_view method, std::string_view pattern, Describe describe);
   // Called where no pattern matches, in place of the plain 404.
   void otherwise(Handler handler) { otherwise_ = std::move(handler); }
 
@@ -59,6 +76,7 @@ class Router {
     access::Need need;
     Handler handler;
     InPieces in_pieces;
+    Describe describe = by_method;
   };
   struct Found {
     const Route* route = nullptr;
