@@ -43,6 +43,17 @@ access::Caller caller_of(const Request& request) {
   return caller;
 }
 
+std::string user_credential_of(const Request& request) {
+  const ports::Peer& peer = request.peer;
+  if (!peer.certificate_subject.empty()) {
+    return peer.has_node_certificate ? "" : "certificate " + peer.certificate_subject;
+  }
+  if (request.by_tls) {
+    return "no certificate";
+  }
+  return request.user && !request.user->is_owner ? "Unix user " + request.user->name : "";
+}
+
 std::optional<Response> refuse(const access::Rules& rules, const Request& request,
                                access::Right right) {
   const auto why = access::judge(rules, caller_of(request), right);

@@ -20,6 +20,10 @@ ports::Tls tls_for_members(ports::Tls tls);
 // What the request shows of who sent it. Valid as long as the request.
 access::Caller caller_of(const Request& request);
 
+// What shows that the caller is a user and no machine of the cluster: "certificate CN=ann",
+// "Unix user ann". "": it is a machine, or nothing can be told, as of clear text from elsewhere.
+std::string user_credential_of(const Request& request);
+
 // 403 and why, if the caller lacks the right.
 std::optional<Response> refuse(const access::Rules& rules, const Request& request,
                                access::Right right);

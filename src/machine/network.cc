@@ -139,6 +139,7 @@ class Opening {
     switch (result.kind) {
       case IoResult::Kind::done:
         peer_.certificate_subject = transport_->peer_subject();
+        peer_.has_node_certificate = transport_->peer_is_node();
         waiter_.release();
         succeed(std::move(transport_));
         return;

@@ -198,6 +198,14 @@ TEST_F(TlsTest, whoever_dials_must_be_one_of_the_hosts_that_may) {
   EXPECT_FALSE(server.stream);
 }
 
+TEST_F(TlsTest, a_user_who_is_called_like_a_host_is_not_that_host) {
+  introduce_client(authority);
+  server_tls.peer_hosts = [] { return std::vector<std::string>{"two"}; };
+  connect();
+  EXPECT_TRUE(real.eventually([&] { return client.closed || failure || server.stream; }));
+  EXPECT_FALSE(server.stream);
+}
+
 TEST_F(TlsTest, one_port_for_tls_and_clear_text) {
   server_tls.takes_plain = true;
   connect();

@@ -40,6 +40,8 @@ struct Peer {
   Address address;
   // TLS only: the verified certificate's subject in RFC 2253 form; empty otherwise.
   std::string certificate_subject;
+  // That certificate is a machine's, not a user's: valid for servers, and naming an IP address.
+  bool has_node_certificate = false;
 };
 
 class StreamHandler {
