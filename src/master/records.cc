@@ -29,7 +29,12 @@ wire::Agent agent_from(ByteView bytes) {
 }
 
 core::AgentRecord record_of(const wire::Agent& agent) {
-  return {{agent.id()}, agent.hostname(), agent.ip(), agent.port(), agent.info()};
+  return {{agent.id()},
+          agent.hostname(),
+          agent.ip(),
+          agent.port(),
+          agent.info(),
+          agent.has_user_credential() ? std::optional(agent.user_credential()) : std::nullopt};
 }
 
 core::LostAgentRecord lost_record_of(const wire::Agent& agent) {
@@ -173,6 +178,9 @@ core::RegistrySnapshot Records::snapshot() const {
       if (agent.has_drain()) {
         out.drains[{id}] = drain_of(agent.drain());
       }
+      if (!agent.has_user_credential() || !agent.user_credential().empty()) {
+        out.unverified_agents[{id}] = agent.user_credential();
+      }
       switch (agent.state()) {
         case wire::Agent::ADMITTED: out.admitted.push_back(record_of(agent)); break;
         case wire::Agent::UNREACHABLE: out.unreachable.push_back(lost_record_of(agent)); break;
@@ -238,6 +246,9 @@ void Records::apply(const core::ToRegistry& change, std::set<std::string>& dirty
       agent.set_ip(record.ip);
       agent.set_port(record.port);
       agent.set_info(record.bytes);
+      if (record.user_credential) {
+        agent.set_user_credential(*record.user_credential);
+      }
     });
   };
   auto lose = [&edit](const core::AgentId& id, wire::Agent::State state, WallTime since) {
@@ -306,8 +317,9 @@ Records::Place Records::place_after(const core::ToRegistry& change) const {
     const Records& records;
 
     Place with_agent(const core::AgentRecord& agent) const {
-      Place out{bucket_path(agent.id), agent.id.value.size() + agent.hostname.size() +
-                                           agent.ip.size() + agent.bytes.size() + numbers_size};
+      Place out{bucket_path(agent.id),
+                agent.id.value.size() + agent.hostname.size() + agent.ip.size() +
+                    agent.bytes.size() + agent.user_credential.value_or("").size() + numbers_size};
       const auto bucket = records.agents_->buckets.find(out.path);
       if (bucket != records.agents_->buckets.end()) {
         const auto known = bucket->second.agents.find(agent.id.value);

@@ -60,6 +60,23 @@ TEST(Records, what_is_written_reads_the_same) {
   EXPECT_EQ(again.reign(), reign);
 }
 
+TEST(Records, agents_without_a_node_credential_are_known_to_the_next_master) {
+  Records records;
+  std::set<std::string> dirty;
+  auto apply = [&](auto body) { records.apply({core::OperationKey(1), {}, body}, dirty); };
+  apply(core::AdmitAgent{{{"earlier"}, "h", "127.0.0.1", 5051, "info"}});
+  apply(core::AdmitAgent{{{"node"}, "h", "127.0.0.1", 5052, "info", ""}});
+  apply(core::AdmitAgent{{{"user"}, "h", "127.0.0.1", 5053, "info", "certificate CN=ann"}});
+  apply(core::MarkUnreachable{{"node"}, {77}});
+  Records again;
+  for (const std::string& path : dirty) {
+    ASSERT_TRUE(again.load(path, records.node(path).value()).ok());
+  }
+  const std::map<core::AgentId, std::string> expected{{{"earlier"}, ""},
+                                                      {{"user"}, "certificate CN=ann"}};
+  EXPECT_EQ(again.snapshot().unverified_agents, expected);
+}
+
 // Kept: what one release wrote the others read. Every node, its path before it.
 TEST(Records, the_bytes_of_each_node) {
   Records records;

@@ -43,7 +43,7 @@ std::string name_of(const AgentInfo& info) {
 }  // namespace
 
 AgentRecord Core::record_of(const AgentId& id, const AgentInfo& info) const {
-  return AgentRecord{id, info.hostname, info.ip, info.port, info.bytes};
+  return AgentRecord{id, info.hostname, info.ip, info.port, info.bytes, info.user_credential};
 }
 
 void Core::refuse(const AgentSubscribe& event, Refused::Reason reason, const std::string& why) {
@@ -66,6 +66,13 @@ Core::Agent& Core::add_agent(const AgentId& id) {
 void Core::on(const AgentSubscribe& event) {
   if (Violation broken = validate_agent(event)) {
     refuse(event, Refused::Reason::invalid, *broken);
+    return;
+  }
+  if (!admits_credential(event)) {
+    refuse(event, Refused::Reason::invalid,
+           "it showed a user's credential (" + event.info.user_credential +
+               "). Agents need a node certificate, as `synod tls init HOST` makes it; without "
+               "TLS they run as root or as the master's user, or show a --join_token");
     return;
   }
   if (is_down(event.info)) {
@@ -227,6 +234,7 @@ void Core::registered(Agent& agent) {
   if (!report.id.empty()) {
     agent.reregistered_at = wall_;
   }
+  keep_credential(agent);
   tell(agent, Registered{agent.id, silence_limit()});
   take_reports(agent, report);
   answer_reports(agent, report);

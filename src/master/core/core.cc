@@ -51,6 +51,7 @@ void Core::on(const Recovered& event) {
     lost_agents_[record.id] = {record, true};
   }
   drains_ = event.registry.drains;
+  unverified_agents_ = event.registry.unverified_agents;
   for (const WeightRecord& record : event.registry.weights) {
     if (record.weight >= 1 && !resources::role_error(record.role)) {
       weights_[record.role] = record.weight;
@@ -225,7 +226,7 @@ void Core::on(const RegistryFailed& event) {
 void Core::on(const StreamClosed& event) {
   const auto framework = framework_streams_.find(event.stream);
   if (framework != framework_streams_.end()) {
-    disconnect(at(framework->second));
+    disconnect(at(framework->second), event.revoked);
     return;
   }
   const auto agent = agent_streams_.find(event.stream);
@@ -267,7 +268,7 @@ CallCheck Core::check_call(const FrameworkId& id, Stream stream,
   if (framework == nullptr) {
     return CallCheck::unknown_framework;
   }
-  if (principal && *principal != framework->info.principal) {
+  if (principal && !framework->info.principal.empty() && *principal != framework->info.principal) {
     return CallCheck::wrong_principal;
   }
   if (framework->state != FrameworkView::State::connected) {

@@ -61,6 +61,14 @@ class Core {
                        const std::optional<std::string>& principal) const;
   // True if the stream is the current one of a registered or registering agent.
   bool is_agent_stream(Stream stream) const;
+  // A framework as it is: whoever acts as it reaches all of this.
+  struct Standing {
+    FrameworkInfo info;
+    std::set<std::string> roles;  // its own, and those under which something of it still runs
+  };
+  std::optional<Standing> standing_of(const FrameworkId& id) const;
+  // As in RegistrySnapshot.
+  std::map<AgentId, std::string> unverified_agents() const;
   // What an operator must be told instead of what the event asks for, and the HTTP status that
   // Mesos gives for it; nullopt: it can be done.
   struct OperatorError {
@@ -269,7 +277,7 @@ class Core {
   void connect(Framework& framework, const Subscribe& event, const FrameworkInfo& info);
   void wait_for(Framework& framework, Duration timeout);
   void tell_agents(Framework& framework);
-  void disconnect(Framework& framework);
+  void disconnect(Framework& framework, bool revoked);
   void recover_framework(const FrameworkRecord& record);
   Framework& reported_framework(const ReportedFramework& report);
   void remove_framework(FrameworkKey key, const std::string& why);
@@ -315,6 +323,10 @@ class Core {
   Agent* find(const AgentId& id);
   const Agent* find(const AgentId& id) const;
   Agent& at(AgentKey key);
+
+  // admission.cc
+  bool admits_credential(const AgentSubscribe& event) const;
+  void keep_credential(const Agent& agent);
 
   // silence.cc: pings, and how long an agent may be silent
   // The registered agent whose current stream this is; nullptr if none. A sign of life.
@@ -488,6 +500,7 @@ class Core {
   std::map<std::pair<std::string, std::int32_t>, AgentKey> agent_addresses_;
   std::map<AgentId, LostAgent> lost_agents_;  // unreachable or gone
   std::map<AgentId, Drain> drains_;
+  std::map<AgentId, std::string> unverified_agents_;  // some may have been removed since
   std::set<AgentId> emptied_;  // drained ones whose last task has ended in this step
   std::map<OfferKey, OutstandingOffer> offers_;
   std::map<OfferId, OfferKey> offer_keys_;

@@ -56,6 +56,7 @@ struct ChangeFramework {
 // The stream of a framework or of an agent broke, or the face cut it.
 struct StreamClosed {
   Stream stream;
+  bool revoked = false;  // the master closed a framework's, which has lost its access
 };
 struct Teardown {
   FrameworkId framework;
@@ -144,6 +145,7 @@ struct AgentSubscribe {
   std::string why_not;
   bool keeps_resources = true;  // its release knows KEEP
   bool hands_groups_on = true;  // and executors of type CUSTOM that take groups
+  bool needs_node_credential = false;
 };
 struct AgentUpdate {
   Stream stream;

@@ -44,6 +44,30 @@ bool Core::is_completed(const FrameworkId& id) const {
                      [&](const auto& view) { return view->id == id; });
 }
 
+std::optional<Core::Standing> Core::standing_of(const FrameworkId& id) const {
+  const Framework* framework = find(id);
+  if (framework == nullptr) {
+    return std::nullopt;
+  }
+  const std::vector<std::string> own = framework->info.roles();
+  Standing standing{framework->info, {own.begin(), own.end()}};
+  for (const auto& [task, agent] : framework->tasks) {
+    standing.roles.insert(agents_.at(agent).tasks.at({framework->key, task}).view.role);
+  }
+  for (const auto& [task, view] : framework->unreachable) {
+    standing.roles.insert(view->role);
+  }
+  for (const auto& [agent, count] : framework->executors) {
+    const auto& executors = agents_.at(agent).executors;
+    for (auto it = executors.lower_bound({framework->key, {}});
+         it != executors.end() && it->first.first == framework->key; ++it) {
+      standing.roles.insert(it->second.role);
+    }
+  }
+  standing.roles.erase("");
+  return standing;
+}
+
 void Core::tell(const Framework& framework, decltype(ToFramework::body) body) {
   if (framework.state == State::connected) {
     effects_->push_back(
@@ -151,7 +175,8 @@ void Core::on(const Subscribe& event) {
     return;
   }
   FrameworkId id = event.id;
-  if (id.empty()) {
+  // Whoever brings an id of their own may have taken the next one.
+  while (event.id.empty() && (id.empty() || find(id) != nullptr || is_completed(id))) {
     std::string number = std::to_string(next_framework_++);
     number.insert(0, number.size() < 4 ? 4 - number.size() : 0, '0');
     id.value = options_.master_id + "-" + number;
@@ -226,10 +251,6 @@ std::optional<Core::OperatorError> Core::change_refusal(const ChangeFramework& e
   if (!broken) {
     broken = validate_change(known->info, event.info);
   }
-  if (!broken && event.info.principal != known->info.principal) {
-    broken = "the principal changed from '" + known->info.principal + "' to '" +
-             event.info.principal + "'";
-  }
   if (!broken && event.info.user != known->info.user) {
     broken = "the user may not change, which is '" + known->info.user + "'";
   }
@@ -259,7 +280,7 @@ void Core::on(const ChangeFramework& event) {
   tell_agents(framework);
 }
 
-void Core::disconnect(Framework& framework) {
+void Core::disconnect(Framework& framework, bool revoked) {
   framework_streams_.erase(framework.stream);
   framework.stream = Stream();
   framework.state = State::disconnected;
@@ -269,14 +290,19 @@ void Core::disconnect(Framework& framework) {
   }
   allocate(allocator::SetFrameworkActive{framework.key, false});
   changed(framework);
-  const Duration timeout = framework.info.failover_timeout.value_or(Duration());
+  Duration timeout = framework.info.failover_timeout.value_or(Duration());
+  if (revoked) {  // it did not go by itself: an expired token must not end its tasks at once
+    timeout = std::max(timeout, options_.framework_reregister_timeout);
+  }
   note(NoteLevel::info, "framework " + framework.id.value + " disconnected; it has " +
                             std::to_string(timeout.millis()) + " ms to come back");
   if (timeout <= Duration()) {
     remove_framework(framework.key, "it disconnected and has no failover timeout");
     return;
   }
-  record(framework);
+  if (!revoked) {  // else it stays recorded as connected, and the next master waits as long
+    record(framework);
+  }
   wait_for(framework, timeout);
 }
 

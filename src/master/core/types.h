@@ -169,7 +169,8 @@ struct AgentInfo {
   std::string region;  // "": it names no domain
   std::string zone;
   bool has_gpus() const { return total.scalar("gpus") > 0; }
-  Bytes bytes;  // AgentInfo without id and resources
+  Bytes bytes;                       // AgentInfo without id and resources
+  std::string user_credential = {};  // that it showed in place of a node's: "certificate CN=ann"
 
   friend bool operator==(const AgentInfo&, const AgentInfo&) = default;
 };
@@ -273,7 +274,8 @@ struct AgentRecord {
   std::string hostname;
   std::string ip;
   std::int32_t port = 0;
-  Bytes bytes;  // AgentInfo
+  Bytes bytes;                                      // AgentInfo
+  std::optional<std::string> user_credential = {};  // as in AgentInfo; nullopt: never looked at
 
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };
@@ -334,6 +336,8 @@ struct RegistrySnapshot {
   std::vector<WeightRecord> weights;
   std::vector<QuotaRecord> quotas;
   MaintenanceRecord maintenance;
+  // Agents that have shown no node credential yet, with the user's that they did show, if any.
+  std::map<AgentId, std::string> unverified_agents = {};
 };
 
 }  // namespace synod::master::core

@@ -310,8 +310,7 @@ Violation validate_framework(const FrameworkInfo& info,
 }
 
 Violation validate_change(const FrameworkInfo& before, const FrameworkInfo& after) {
-  // Frameworks of before there were credentials take their name with them.
-  if (!before.principal.empty() && before.principal != after.principal) {
+  if (before.principal != after.principal) {
     return "the principal changed from '" + before.principal + "' to '" + after.principal + "'";
   }
   return std::nullopt;
