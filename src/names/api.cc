@@ -4,6 +4,9 @@
 #include <charconv>
 #include <set>
 
+#include "http/members.h"
+#include "http/printable.h"
+#include "json/value.h"
 #include "names/mesos_dns.h"
 #include "names/table_json.h"
 #include "names/walk.h"
@@ -16,6 +19,8 @@ using access::Where;
 
 constexpr std::int64_t wait_usual_ms = 5 * 60'000;
 constexpr std::int64_t wait_max_ms = 10 * 60'000;
+constexpr std::size_t refused_followers_max = 10;
+constexpr Duration refused_follower_age_max = Duration::seconds(15);  // they try again sooner
 
 Sees sees_of(const http::Request& request) {
   const bool others = asks_for_others(request);
@@ -57,11 +62,22 @@ RowText where_seen(Sees sees, InstanceText text) {
 
 }  // namespace
 
-std::optional<http::Response> refuse_who_is_no_machine(const http::Request& request) {
-  if (!request.headers.has("Authorization") || request.pass.may_everywhere(Right::own)) {
+std::optional<http::Response> refuse_who_is_no_machine(const http::Request& request,
+                                                       const Directory& directory) {
+  if (request.pass.may_everywhere(Right::own)) {
     return std::nullopt;
   }
-  return http::error_response(403, "this is for the machines of the cluster, which show no token");
+  if (request.headers.has("Authorization")) {
+    return http::error_response(403,
+                                "this is for the machines of the cluster, which show no token");
+  }
+  const std::string user = http::user_credential_of(request);
+  if (user.empty() || directory.is_agent_credential(user)) {
+    return std::nullopt;
+  }
+  return http::error_response(
+      403, "this is for the machines of the cluster, and the caller showed a user's credential (" +
+               user + ")");
 }
 
 Api::Api(ports::Lane& lane, Directory& directory, std::function<std::string()> own_name)
@@ -111,6 +127,10 @@ void Api::serve(http::Router& router) {
                  tell_machine(request, std::move(to));
                });
   }
+  router.add("GET", "/synod/v1/notices", {Right::see, Where::behind},
+             [this](const http::Request& request, http::Responder to) {
+               tell_notices(request, std::move(to));
+             });
   add(router, "/synod/v1/http_sd", [this](const http::Request& request, http::Responder to) {
     http::answer_at_length(
         turns_, http::json_response(200, ""), std::move(to),
@@ -120,8 +140,32 @@ void Api::serve(http::Router& router) {
   serve_mesos_dns(router);
 }
 
+void Api::tell_notices(const http::Request& request, http::Responder responder) {
+  json::Value notices = json::Value::array();
+  for (const auto& [credential, refused] : refused_) {
+    if (request.pass.may_everywhere(Right::read) && !directory_.is_agent_credential(credential) &&
+        lane_.now() - refused.at <= refused_follower_age_max) {
+      notices.push(json::Value::object(
+          {{"id", "follower_certificate"},
+           {"text", refused.from +
+                        " is refused the table of services: it shows a user's "
+                        "credential (" +
+                        http::printable(credential) + ")"},
+           {"step", "if it is your ingress, restart it with a node certificate as --tls"}}));
+    }
+  }
+  responder.respond(http::json_response(
+      200, json::to_string(json::Value::object({{"notices", std::move(notices)}}))));
+}
+
 void Api::tell_machine(const http::Request& request, http::Responder responder) {
-  if (auto refused = refuse_who_is_no_machine(request)) {
+  if (auto refused = refuse_who_is_no_machine(request, directory_)) {
+    std::erase_if(refused_, [this](const auto& one) {
+      return lane_.now() - one.second.at > refused_follower_age_max;
+    });
+    if (!request.headers.has("Authorization") && refused_.size() < refused_followers_max) {
+      refused_[http::user_credential_of(request)] = {request.peer.address.host, lane_.now()};
+    }
     return responder.respond(*std::move(refused));
   }
   if (!directory_.is_known() || !directory_.covers(all_names)) {

@@ -32,8 +32,9 @@ inline constexpr const char* api_paths[] = {
     "/v1/health/state/{state}", "/v1/status/leader",          "/v1/agent/self",
     "/v1/hosts/{name}",         "/v1/services/{name}",        "/v1/enumerate"};
 
-// Of routes that need Right::take_part: a token passes their guard, since frameworks show one.
-std::optional<http::Response> refuse_who_is_no_machine(const http::Request& request);
+// Of routes that need Right::take_part: users pass their guard, since they run frameworks.
+std::optional<http::Response> refuse_who_is_no_machine(const http::Request& request,
+                                                       const Directory& directory);
 
 class Api final : public DirectoryListener {
  public:
@@ -67,6 +68,8 @@ class Api final : public DirectoryListener {
   void serve_consul(http::Router& router);
   void serve_mesos_dns(http::Router& router);
   void tell_machine(const http::Request& request, http::Responder responder);
+  // Who tries to follow the table with a user's credential, for `synod status`.
+  void tell_notices(const http::Request& request, http::Responder responder);
   void list(const http::Request& request, http::Responder responder);
   // At once, or when it has changed: as `index` and `wait` say.
   void answer(const http::Request& request, http::Responder responder, Asked asked);
@@ -79,6 +82,11 @@ class Api final : public DirectoryListener {
   ports::Lane& lane_;
   Directory& directory_;
   Streams streams_;
+  struct Refused {
+    std::string from;
+    Instant at;
+  };
+  std::map<std::string, Refused> refused_;  // by credential; a few
   ports::Turns turns_;
   std::function<std::string()> own_name_;
   std::map<std::uint64_t, Waiting> waiting_;

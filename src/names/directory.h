@@ -66,6 +66,11 @@ class Directory {
   core::Table& edit() { return table_; }
   // What edit() changed. `is_whole`: nothing is missing any more.
   void tell(bool is_whole);
+  // Users' credentials with which the master still admits agents: these follow the table, too.
+  void set_agent_credentials(std::set<std::string> all) { agent_credentials_ = std::move(all); }
+  bool is_agent_credential(const std::string& one) const {
+    return agent_credentials_.contains(one);
+  }
 
   // --- others do
 
@@ -88,6 +93,7 @@ class Directory {
 
   ports::Lane& lane_;
   core::Table table_;
+  std::set<std::string> agent_credentials_;
   std::string cluster_;
   std::optional<NameSet> only_;
   std::function<void(const std::string&)> on_need_;

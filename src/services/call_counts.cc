@@ -23,6 +23,7 @@ CallCounts::CallCounts(ports::Lane& lane, ports::Network& network, const ports::
                        const core::Core& core, const names::Directory& directory, Sources sources)
     : lane_(lane),
       core_(core),
+      directory_(directory),
       sources_(std::move(sources)),
       reporter_(
           lane, network, tls,
@@ -93,7 +94,7 @@ void CallCounts::list_here(const http::Request& request, http::Responder respond
 }
 
 void CallCounts::take(const http::Request& request, http::Responder responder) {
-  if (auto refused = names::refuse_who_is_no_machine(request)) {
+  if (auto refused = names::refuse_who_is_no_machine(request, directory_)) {
     return responder.respond(*std::move(refused));
   }
   lane_.working_on("a report of calls");

@@ -47,6 +47,7 @@ class CallCounts final : public names::calls::Sink {
 
   ports::Lane& lane_;
   const core::Core& core_;
+  const names::Directory& directory_;
   const Sources sources_;
   names::calls::Reporter reporter_;
   names::ads::LoadReports load_reports_;

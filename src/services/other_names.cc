@@ -158,6 +158,11 @@ void OtherNames::heard(std::size_t size) {
 void OtherNames::heard_summary(const json::Value& summary) {
   std::map<std::string, Instances> agents;  // by name: several may share a machine
   present_.clear();
+  std::set<std::string> credentials;
+  for (const json::Value& credential : summary["agent_user_credentials"].items()) {
+    credentials.emplace(credential.as_string());
+  }
+  directory_.set_agent_credentials(std::move(credentials));
   for (const json::Value& agent : summary["slaves"].items()) {
     const std::string id(agent["id"].as_string());
     const std::string_view pid = agent["pid"].as_string();
