@@ -48,6 +48,14 @@ Status Certificates::open(bool may_begin) {
 Result<bool> Certificates::add(const std::string& name, const std::vector<std::string>& hosts) {
   const std::string file = path(name + ".pem");
   if (std::filesystem::exists(file)) {
+    const auto there = content_if_any(file);
+    if (there && machine::is_client_only(*there) != hosts.empty()) {
+      return Error{ErrorCode::invalid_argument,
+                   file +
+                       (hosts.empty() ? " is a node certificate, which no user may have"
+                                      : " is a user certificate, which no server can use") +
+                       ": choose another name"};
+    }
     return false;
   }
   SYNOD_TRY_ASSIGN(
@@ -63,10 +71,21 @@ Result<bool> Certificates::add_for_browsers(const std::string& name) {
     return false;
   }
   const std::string own = content_if_any(path(name + ".pem")).value_or("");
+  SYNOD_TRY_ASSIGN(const std::string password, machine::make_password());
   SYNOD_TRY_ASSIGN(const std::string bytes, machine::pkcs12_of({own, own}, authority_.certificate,
-                                                               "Synod: " + name, browser_password));
+                                                               "Synod: " + name, password));
+  std::error_code none;
+  std::filesystem::remove(file + ".password", none);  // of one that was deleted
+  SYNOD_TRY(write_new_file(file + ".password", password + "\n"));
   SYNOD_TRY(write_new_file(file, bytes));
   return true;
+}
+
+std::string browser_password_in_words(const std::string& p12) {
+  std::error_code unknown;
+  return std::filesystem::exists(p12 + ".password", unknown) || unknown
+             ? "password in " + p12 + ".password"
+             : "password synod, as earlier releases made it: delete the file to get a new one";
 }
 
 std::vector<std::string> own_hosts() { return {"localhost", "127.0.0.1", "::1"}; }

@@ -3,6 +3,7 @@
 //
 //   authority.pem   whom servers and clients believe       authority.key   what signs
 //   NAME.pem        key, certificate and authority         NAME.p12        the same for browsers
+//                                                          NAME.p12.password   opens it
 //
 // Errors  name the file. What is there is kept: it may be in use.
 #pragma once
@@ -15,9 +16,6 @@
 
 namespace synod::cli {
 
-// Of each NAME.p12: browsers want one, and the file is as secret as NAME.pem beside it.
-inline constexpr char browser_password[] = "synod";
-
 class Certificates {
  public:
   Certificates(const std::string& directory, int days);
@@ -26,7 +24,8 @@ class Certificates {
 
   // The authority of an earlier run goes on; otherwise there is a new one if it may be made.
   Status open(bool may_begin);
-  // Makes NAME.pem: a server's if it has hosts. False if it was there.
+  // Makes NAME.pem: a node's if it has hosts, else a user's. False if it was there;
+  // invalid_argument if that one is of the other kind.
   Result<bool> add(const std::string& name, const std::vector<std::string>& hosts);
   // Makes NAME.p12 of NAME.pem. False if it was there.
   Result<bool> add_for_browsers(const std::string& name);
@@ -36,6 +35,9 @@ class Certificates {
   const int days_;
   machine::Identity authority_;
 };
+
+// How NAME.p12 at this path is opened: "password in PATH.password".
+std::string browser_password_in_words(const std::string& p12);
 
 // Hosts by which programs of its own machine reach a server.
 std::vector<std::string> own_hosts();

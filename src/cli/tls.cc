@@ -82,7 +82,7 @@ Status add_client(Certificates& certificates, const std::string& name) {
   say(made, certificates.path(name + ".pem"));
   SYNOD_TRY_ASSIGN(const bool for_browsers, certificates.add_for_browsers(name));
   say(for_browsers, certificates.path(name + ".p12"),
-      fmt::format("   (for browsers; password: {})", browser_password));
+      "   (for browsers; " + browser_password_in_words(certificates.path(name + ".p12")) + ")");
   return {};
 }
 

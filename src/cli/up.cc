@@ -336,8 +336,9 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
               http::scheme_of(session.tls()), masters.front().c_str(),
               short_path(target.directory).c_str(), span_in_words(millis).c_str());
   if (!target.tls.empty()) {
-    std::printf(" secured       browsers import %s/tls/client.p12, password %s\n",
-                short_path(target.directory).c_str(), browser_password);
+    const std::string p12 = short_path(target.directory) + "/tls/client.p12";
+    std::printf(" secured       browsers import %s, %s\n", p12.c_str(),
+                browser_password_in_words(p12).c_str());
   }
   // Started by ./dev, which can also break it on purpose.
   const bool from_dev = own_environment().count("SYNOD_DEV") != 0;

@@ -280,4 +280,23 @@ Result<std::string> pkcs12_of(const Identity& identity, const std::string& autho
   return bytes;
 }
 
+Result<std::string> make_password() {
+  constexpr std::string_view letters = "abcdefghijkmnpqrstuvwxyz23456789";
+  std::array<unsigned char, 24> bytes{};
+  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1) {
+    return signing_error("a password");
+  }
+  std::string password;
+  for (const unsigned char byte : bytes) {
+    password += letters[byte % letters.size()];
+  }
+  return password;
+}
+
+bool is_client_only(const std::string& pem) {
+  const auto certificate = read_back<Certificate>(pem, PEM_read_bio_X509);
+  return certificate != nullptr &&
+         X509_check_purpose(certificate.get(), X509_PURPOSE_SSL_SERVER, 0) != 1;
+}
+
 }  // namespace synod::machine

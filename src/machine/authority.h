@@ -49,5 +49,10 @@ Result<std::string> sign_app(const Identity& authority, const std::string& publi
 // what they show for it.
 Result<std::string> pkcs12_of(const Identity& identity, const std::string& authority,
                               const std::string& name, const std::string& password);
+// 120 random bits, as people can type them.
+Result<std::string> make_password();
+
+// Whether the first certificate of the PEM is for clients alone.
+bool is_client_only(const std::string& pem);
 
 }  // namespace synod::machine

@@ -85,8 +85,10 @@ class Secured:
         for address in self.http_addresses():
             demand(self.ask(address, own=own)[0] == 200, f'{address} refuses the certificate of a client')
         master = self.c.status()['leader']['master']['address']
+        with open(self.file('client.p12.password'), encoding='utf-8') as file:
+            password = file.read().strip()
         shown = subprocess.run(['curl', '-sS', '--cacert', self.file('authority.pem'), '--cert-type', 'P12',
-                                '--cert', self.file('client.p12') + ':synod', f'https://{master}/'],
+                                '--cert', f'{self.file("client.p12")}:{password}', f'https://{master}/'],
                                capture_output=True, text=True, timeout=30)
         demand('<html' in shown.stdout, f'no page for the certificate of browsers: {shown.stderr}')
         host, port = master.rsplit(':', 1)
