@@ -157,6 +157,9 @@ void Api::delete_pod(const http::Request& request, http::Responder responder) {
   if (!asked.what.empty()) {
     return responder.respond(refusal(405, "DELETE is for pods and their ::instances"));
   }
+  if (auto no = forbidden(request.pass, access::Right::change, place_of(*entry))) {
+    return responder.respond(std::move(*no));
+  }
   events_.tell_pod(request, asked.name, "pod_deleted_event");
   core::Deploy change;
   change.removed.push_back(asked.name);

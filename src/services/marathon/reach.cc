@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "services/core/draft.h"
 #include "services/core/names.h"
 #include "services/marathon/answers.h"
 
@@ -29,6 +30,40 @@ std::optional<http::Response> refused_dependencies(const access::Pass& pass,
     }
   }
   return std::nullopt;
+}
+
+// A forced change cancels the deployments that it meets, for all of their apps: what was held
+// there, or waited for others, is let loose.
+std::optional<http::Response> forbidden_to_override(const access::Pass& pass,
+                                                    const core::Core& core,
+                                                    const core::Deploy& change) {
+  if (!change.force || pass.may_everywhere(Right::change)) {
+    return std::nullopt;
+  }
+  const auto is_of_others = [&](const std::string& id) {
+    const auto plan = core.plans().find(id);
+    return plan != core.plans().end() &&
+           std::any_of(plan->second.left.begin(), plan->second.left.end(),
+                       [&](const auto& app) { return !pass.may(Right::change, place_named(app)); });
+  };
+  const auto is_shared = [&](const std::string& app) {
+    const auto there = core.apps().find(app);
+    return there != core.apps().end() && is_of_others(there->second.deployment);
+  };
+  if (std::none_of(change.apps.begin(), change.apps.end(),
+                   [&](const core::App& app) { return is_shared(app.name); }) &&
+      std::none_of(change.removed.begin(), change.removed.end(), is_shared) &&
+      std::none_of(change.restarted.begin(), change.restarted.end(), is_shared)) {
+    return std::nullopt;
+  }
+  core::Draft draft(core, change, core::Draft::Looks::in_turns);  // with a catalog of its own
+  draft.look_at_all();
+  const auto locked = std::find_if(draft.locked().begin(), draft.locked().end(), is_of_others);
+  if (locked == draft.locked().end()) {
+    return std::nullopt;
+  }
+  return refusal(403, "This would cancel deployment " + *locked + ", and " + to_string(pass.who()) +
+                          " may not change all of its apps");
 }
 
 }  // namespace
@@ -82,7 +117,7 @@ Json as_seen(const Json& definition) {
     }
     return left;
   };
-  Json shown = without(definition, {"cmd", "args", "env", "fetch"});
+  Json shown = without(definition, {"cmd", "args", "env", "fetch", "pod"});
   if (const Json* docker = definition.at_path("container.docker")) {
     Json container = definition["container"];
     shown.set("container", container.set("docker", without(*docker, {"parameters"})));
@@ -181,7 +216,7 @@ std::optional<http::Response> forbidden(const access::Pass& pass, const core::Co
       return no;
     }
   }
-  return std::nullopt;
+  return forbidden_to_override(pass, core, change);
 }
 
 std::optional<http::Response> forbidden(const access::Pass& pass, const core::Plan& plan) {

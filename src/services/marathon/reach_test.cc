@@ -203,6 +203,20 @@ TEST_F(ReachTest, deployments_show_the_part_that_one_sees) {
               StartsWith("200 "));
 }
 
+TEST_F(ReachTest, force_cancels_no_deployment_of_another_teams_apps) {
+  const std::string both = "[" + definition("shop/x") + "," + definition("pay/y") + "]";
+  ASSERT_THAT(ask("olga", "PUT", "/v2/apps", both), StartsWith("200 "));
+  const std::string before = ask("olga", "GET", "/v2/deployments");
+  const auto refused = AllOf(StartsWith("403 "), HasSubstr("cancel"), Not(HasSubstr("pay")));
+  EXPECT_THAT(ask("ann", "PUT", "/v2/apps/shop/x?force=true", R"({"cmd":"other"})"), refused);
+  EXPECT_THAT(ask("ann", "POST", "/v2/apps/shop/x/restart?force=true"), refused);
+  EXPECT_THAT(ask("ann", "DELETE", "/v2/apps/shop/x"), refused);
+  EXPECT_THAT(ask("ann", "PUT", "/v2/apps/shop/x", R"({"cmd":"other"})"), StartsWith("409 "));
+  EXPECT_EQ(ask("olga", "GET", "/v2/deployments"), before);
+  EXPECT_THAT(ask("ann", "PUT", "/v2/apps/shop/web?force=true", R"({"cmd":"other"})"),
+              StartsWith("200 "));
+}
+
 TEST_F(ReachTest, a_version_is_by_the_proven_name) {
   EXPECT_THAT(ask("ci", "PUT", "/v2/apps/shop/web?force=true", R"({"instances":2})"),
               StartsWith("200 "));
