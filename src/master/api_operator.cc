@@ -11,11 +11,39 @@
 
 namespace synod::master {
 
+namespace {
+
+// What also has a path of its own needs the same right as that.
+std::optional<std::string> why_not_read(const access::Pass& pass,
+                                        const mesos::v1::master::Call& call) {
+  using Call = mesos::v1::master::Call;
+  if (call.type() == Call::GET_FLAGS && !pass.may_everywhere(access::Right::read)) {
+    return "GET_FLAGS needs the right to read everything";
+  }
+  const bool is_of_all = call.type() == Call::GET_METRICS ||
+                         call.type() == Call::GET_MAINTENANCE_SCHEDULE ||
+                         call.type() == Call::GET_MAINTENANCE_STATUS;
+  if (const auto no = is_of_all ? pass.judge(access::Right::see, "/") : std::nullopt) {
+    return no->text;
+  }
+  return call.type() == Call::GET_METRICS ? why_metrics_fenced(pass) : std::nullopt;
+}
+
+}  // namespace
+
 // While rights are open the address must do, as it does at paths that only operators may use.
 std::optional<std::string> ApiServer::why_no_operator(const http::Request& request) const {
   const auto no = request.pass.judge(access::Right::own, "/");
   if (no) {
-    return no->text;
+    // Those who may see "/" are told already who can help; a team must know it for its quota.
+    std::string owners;
+    if (no->is_hidden && doors_.are_on() && !request.pass.who().name.empty()) {
+      for (const std::string& owner :
+           doors_.book()->who_may(access::Right::own, "/", lane_.wall().millis)) {
+        owners += (owners.empty() ? "; ask " : " or ") + owner;
+      }
+    }
+    return no->text + owners;
   }
   return doors_.are_on() || doors_.is_operator(request)
              ? std::nullopt
@@ -40,9 +68,8 @@ void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Reque
                                                    mesos::protobuf_type));
     return;
   }
-  if (call.type() == mesos::v1::master::Call::GET_FLAGS &&
-      !request.pass.may_everywhere(access::Right::read)) {
-    responder.respond(http::text_response(403, "GET_FLAGS needs the right to read everything"));
+  if (const auto why = why_not_read(request.pass, call)) {
+    responder.respond(http::text_response(403, *why));
     return;
   }
   if (const auto why = why_fenced(request.pass, call)) {

@@ -6,6 +6,7 @@
 #include "json/writer.h"
 #include "master/api_server.h"
 #include "master/documents.h"
+#include "master/fence.h"
 #include "master/overview.h"
 #include "master/role_use.h"
 #include "master/visible.h"
@@ -150,6 +151,10 @@ void ApiServer::tell_metrics(const http::Request& request, http::Responder respo
 
 // The same for Prometheus, and what the longest step was.
 void ApiServer::tell_metrics_as_text(const http::Request& request, http::Responder responder) {
+  if (const auto why = why_metrics_fenced(request.pass)) {
+    responder.respond(http::text_response(403, *why));
+    return;
+  }
   if (leader_status_.role != LeaderStatus::Role::leading) {
     responder.respond(http::text_response(200, "# TYPE master_elected gauge\nmaster_elected 0\n" +
                                                    steps_text(lane_.steps(ports::steps_span))));

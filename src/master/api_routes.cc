@@ -1,9 +1,13 @@
 // What is asked of a master: calls of frameworks, agents and operators.
 
+#include "http/members.h"
 #include "json/value.h"
 #include "master/agent_calls.h"
+#include "master/agent_credentials.h"
 #include "master/api_server.h"
+#include "master/audit_actions.h"
 #include "master/fence.h"
+#include "master/framework_access.h"
 #include "master/operator_calls.h"
 #include "master/outgoing.h"
 #include "master/scheduler_calls.h"
@@ -83,6 +87,16 @@ Call with_principal(Call call, const std::string& name) {
   return call;
 }
 
+std::set<std::string> roles_in(const core::FrameworkInfo& info) {
+  const std::vector<std::string> roles = info.roles();
+  return {roles.begin(), roles.end()};
+}
+
+std::optional<std::string> why_not_be(const access::Pass& pass, const core::FrameworkInfo& info) {
+  const auto why = why_not_use_roles(pass, roles_in(info));
+  return why ? why : why_fenced(pass, info);
+}
+
 }  // namespace
 
 void ApiServer::redirect_to_leader(const http::Request&, http::Responder responder) {
@@ -113,6 +127,27 @@ bool ApiServer::turn_away(const http::Request& request, http::Responder& respond
   return false;
 }
 
+std::optional<http::Response> ApiServer::refuse_call(const http::Request& request,
+                                                     Subscriber* subscriber,
+                                                     const FrameworkCall& call) {
+  if (subscriber != nullptr) {
+    const bool is_its_own = subscriber->caller == caller_of(request.pass);
+    if (!subscriber->caller.empty() && !is_its_own &&
+        !request.pass.may_everywhere(access::Right::own)) {
+      return http::text_response(400, "The stream was opened by another caller than this one");
+    }
+    if (const auto why = why_not_use_roles(request.pass, subscriber->roles)) {
+      return http::text_response(403, *why);
+    }
+    if (is_its_own && !request.pass.is_to_all()) {
+      subscriber->pass = request.pass;  // a token that was replaced may end
+    }
+  }
+  const auto* change = call.event ? std::get_if<core::ChangeFramework>(&*call.event) : nullptr;
+  const auto why = change == nullptr ? std::nullopt : why_not_be(request.pass, change->info);
+  return why ? std::optional(http::text_response(403, *why)) : std::nullopt;
+}
+
 void ApiServer::handle_scheduler(const http::Request& request, http::Responder responder) {
   if (!post_only(request, responder)) {
     return;
@@ -136,37 +171,29 @@ void ApiServer::handle_scheduler(const http::Request& request, http::Responder r
   }
   FrameworkCall message;
   message.framework.value = call.framework_id().value();
-  std::string user;
   const std::string* stream_id = request.headers.find(stream_header);
-  const Subscriber* subscriber = stream_id == nullptr ? nullptr : subscribers_.find(*stream_id);
-  if (stream_id != nullptr) {
-    if (subscriber != nullptr && !subscriber->caller.empty() &&
-        subscriber->caller != caller_of(request.pass) &&
-        !request.pass.may_everywhere(access::Right::own)) {
-      responder.respond(
-          http::text_response(400, "The stream was opened by another caller than this one"));
-      return;
-    }
-    message.stream = subscriber == nullptr ? core::Stream() : subscriber->stream;
-    user = subscriber == nullptr ? "" : subscriber->user;
-  }
+  Subscriber* subscriber = stream_id == nullptr ? nullptr : subscribers_.find(*stream_id);
+  message.stream = subscriber == nullptr ? core::Stream() : subscriber->stream;
+  const std::string user = subscriber == nullptr ? "" : subscriber->user;
   if (request.pass.is_to_all() && !request.pass.who().name.empty()) {
     message.principal = request.pass.who().name;
   }
   message.event = event_of(call);
-  if (message.event && std::holds_alternative<core::ChangeFramework>(*message.event)) {
-    const auto& info = std::get<core::ChangeFramework>(*message.event).info;
-    auto why = why_not_subscribe(request.pass, info);
-    if (!why) {
-      why = why_fenced(request.pass, info);
-    }
-    if (why) {
-      responder.respond(http::text_response(403, *why));
-      return;
-    }
+  const auto* change =
+      message.event ? std::get_if<core::ChangeFramework>(&*message.event) : nullptr;
+  if (change != nullptr || (call.type() == Call::TEARDOWN && subscriber != nullptr)) {
+    http::Action action = framework_action(Call::Type_Name(call.type()),
+                                           change != nullptr ? change->info : subscriber->info);
+    action.subject.insert(0, message.framework.value + " ");
+    audit_.watch(request, std::move(action), responder);
+  }
+  if (auto refused = refuse_call(request, subscriber, message)) {
+    responder.respond(*std::move(refused));
+    return;
   }
   if (auto* accept = message.event ? std::get_if<core::Accept>(&*message.event) : nullptr) {
     fence_accept(request.pass, call, user, accept);
+    guard_reservations(request.pass, accept);
   }
   message.exchange = remember(std::move(responder));
   if (message.exchange != Exchange()) {
@@ -205,17 +232,20 @@ void ApiServer::subscribe_framework(const Call& call, const http::Request& reque
   core::Subscribe event =
       subscription_of(with_principal(call, request.pass.who().name), subscriber.stream);
   subscriber.info = event.info;
-  auto why = why_not_subscribe(request.pass, event.info);
-  if (!why) {
-    why = why_fenced(request.pass, event.info);
+  subscriber.roles = roles_in(event.info);
+  subscriber.pass = request.pass;
+  if (request.pass.is_to_all()) {
+    subscriber.head = request;
+    subscriber.head.body = Bytes();
   }
-  if (why) {
+  subscriber.audit = audit_.report_of(request, framework_action("SUBSCRIBE", event.info));
+  if (const auto why = why_not_be(request.pass, event.info)) {
     const core::Stream stream = subscriber.stream;
     receive(Say{{core::ToFramework{stream, {}, core::FrameworkError{*why}},
                  core::CloseStream{stream, ""}}});
     return;
   }
-  if (!tell(Opened{std::move(event)})) {
+  if (!tell(Opened{std::move(event), request.pass})) {
     subscribers_.close(subscriber.stream);
   }
 }
@@ -291,6 +321,7 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
   Subscriber& subscriber =
       subscribers_.add(id, mesos::Encoding::protobuf, true,
                        responder.stream(std::move(head), http::StreamHead::with_first_record));
+  subscriber.audit = audit_.report_of(request, {.call = "SUBSCRIBE"});
   auto refuse = [this, &subscriber](int reason, const std::string& why) {
     lane_.log().warning("master", "an agent was refused: {}", why);
     subscribers_.write(subscriber, agent_refusal(leader_status_.leadership, reason, why));
@@ -311,6 +342,8 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
     refuse(Refused::INVALID, event.error().message);
     return;
   }
+  event->info.user_credential = http::user_credential_of(request);
+  event->needs_node_credential = needs_node_credential(options_, doors_.book().get());
   if (seen && seen->lineage != leader_status_.leadership.lineage) {
     // It may refuse our orders, and then hangs up: nobody is offered it before it has spoken.
     event->accepts_tasks = false;

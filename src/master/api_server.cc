@@ -2,6 +2,7 @@
 
 #include "http/members.h"
 #include "http/own_address.h"
+#include "master/agent_credentials.h"
 #include "master/outgoing.h"
 
 namespace synod::master {
@@ -85,6 +86,8 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   rights_.serve(router_);
   secrets_.serve(router_);
   audit_.serve(router_);
+  describe_routes();
+  notice_sources_.push_back(agent_credential_notices);
   rights_.give_users_of(options.task_users);
   rights_.asks_for_provider([this] { return people_.why_no_provider(); });
   rights_.also_asks([this] { return why_no_rights(); });
@@ -244,6 +247,7 @@ void ApiServer::on(RightsKnown message) {
     reports_.set_teams(doors_.are_on() && count_teams(*doors_.book()) > 1);
     if (were_on || doors_.are_on()) {
       judge_again();
+      check_frameworks();
     }
     if (!were_on && doors_.are_on() && !options_.guests.wanted_open.empty()) {
       lane_.log().warning("master", "{} counts for nothing, since rights are on",
@@ -263,6 +267,10 @@ void ApiServer::perform(const core::ToFramework& effect) {
   }
   if (const auto* subscribed = std::get_if<core::Subscribed>(&effect.body)) {
     subscriber->framework = subscribed->framework;
+    subscriber->audit("done", subscribed->framework.value, "");
+  } else if (const auto* error = std::get_if<core::FrameworkError>(&effect.body);
+             error != nullptr && subscriber->framework.empty()) {
+    subscriber->audit("refused", "", error->message);
   }
   subscribers_.write(
       *subscriber, framework_event(effect, subscriber->framework, identity_, subscriber->encoding));
@@ -284,6 +292,8 @@ void ApiServer::perform(const core::ToAgent& effect) {
   if (std::holds_alternative<core::Registered>(effect.body)) {
     subscriber->agent = effect.agent;
     reports_.registered(effect.stream, effect.agent);
+  } else if (const auto* refused = std::get_if<core::Refused>(&effect.body)) {
+    subscriber->audit("refused", effect.agent.value, refused->message);
   }
   subscribers_.write(*subscriber, agent_event(effect, subscriber->id, identity_, agents_rights(),
                                               walls_for(effect)));

@@ -67,6 +67,7 @@ class ApiServer {
             ports::Sender<ToController> controller, ports::Lane* readers = nullptr,
             rights::Api::Change change_rights = nullptr,
             rights::Secrets::Read read_secret = nullptr);
+  ~ApiServer() { lane_.cancel(framework_check_); }
   ApiServer(const ApiServer&) = delete;
   ApiServer& operator=(const ApiServer&) = delete;
 
@@ -110,6 +111,7 @@ class ApiServer {
   void add_routes();
   void add_leader_routes();
   void add_log_ins();
+  void describe_routes();
   http::Handler to(Work work);
   http::Handler to_leader(http::Handler work);
   http::Handler from_machines(Work work);
@@ -121,6 +123,9 @@ class ApiServer {
   // True if it was answered: redirected, or told that nobody leads.
   bool turn_away(const http::Request& request, http::Responder& responder) const;
   void handle_scheduler(const http::Request& request, http::Responder responder);
+  // The answer to a caller who may not make this call as that framework.
+  std::optional<http::Response> refuse_call(const http::Request& request, Subscriber* subscriber,
+                                            const FrameworkCall& call);
   void subscribe_framework(const ::mesos::v1::scheduler::Call& call, const http::Request& request,
                            http::Responder responder);
   void handle_agent(const http::Request& request, http::Responder responder);
@@ -137,6 +142,12 @@ class ApiServer {
   void handle_kill(const http::Request& request, http::Responder responder);
   void handle_operator(const http::Request& request, http::Responder responder);
   void handle_explain(const http::Request& request, http::Responder responder);
+
+  // api_frameworks.cc
+  void on(FrameworkStands message);
+  std::optional<std::string> why_not_stay(Subscriber& framework);
+  // Now, and each second while access control is on.
+  void check_frameworks();
 
   // api_operator.cc
   std::optional<std::string> why_no_operator(const http::Request& request) const;
@@ -334,6 +345,7 @@ class ApiServer {
   OperatorStreams operator_streams_;
   Znodes znodes_;
   std::vector<std::function<std::vector<Notice>(const NoticeFacts&)>> notice_sources_;
+  ports::TimerId framework_check_;
   ports::Scope scope_;
 };
 

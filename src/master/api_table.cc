@@ -3,8 +3,10 @@
 #include "http/members.h"
 #include "http/packed.h"
 #include "master/api_server.h"
+#include "master/audit_actions.h"
 #include "mesos/certificates.h"
 #include "mesos/internal.h"
+#include "rights/audit_subjects.h"
 
 namespace synod::master {
 
@@ -154,6 +156,12 @@ void ApiServer::add_leader_routes() {
       [this, usual = by_way_to_leader(to(&ApiServer::ask_agent))](http::Request request,
                                                                   http::Responder responder) {
         auto refused = doors_.are_on() ? std::nullopt : http::refuse(rules_, request, Right::enter);
+        // The agent shows its whole audit log to the master, and that is for owners.
+        if (!refused && request.params.at("rest").ends_with("synod/v1/audit")) {
+          if (const auto no = request.pass.judge(Right::own, "/")) {
+            refused = http::text_response(403, no->text);
+          }
+        }
         if (refused) {
           responder.respond(std::move(*refused));
         } else {
@@ -190,6 +198,30 @@ void ApiServer::add_leader_routes() {
           serve({std::move(request), std::move(responder)});
         }));
   }
+}
+
+// Where method and path do not say what a request does.
+void ApiServer::describe_routes() {
+  for (const char* path :
+       {"/health", "/version", "/redirect", "/metrics/snapshot", "/metrics", "/flags", "/state",
+        "/state-summary", "/slaves", "/frameworks", "/tasks", "/roles", "/synod/v1/me",
+        "/synod/v1/roles", "/synod/v1/explain", "/synod/v1/changes", "/synod/v1/task",
+        "/synod/v1/history", "/synod/v1/cluster"}) {
+    router_.describe("*", path, http::read_only);
+  }
+  router_.describe("*", "/api/v1/{rest...}", operator_action);
+  router_.describe("*", std::string(agent_proxy_path) + "{agent}/{rest...}", relayed_action);
+  for (const char* path :
+       {"/teardown", "/reserve", "/unreserve", "/create-volumes", "/destroy-volumes"}) {
+    router_.describe("*", path, form_action);
+  }
+  router_.describe("*", "/synod/v1/kill", [](const http::Request& request) {
+    http::Action action = http::by_method(request);
+    const auto body = json::parse(request.body);
+    action.subject = body.ok() ? (*body)["task_id"].as_string() : "";
+    return action;
+  });
+  rights::describe_for_audit(router_, doors_);
 }
 
 }  // namespace synod::master

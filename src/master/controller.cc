@@ -4,6 +4,7 @@
 
 #include "base/trace.h"
 #include "json/writer.h"
+#include "master/framework_access.h"
 #include "ports/entropy.h"
 
 namespace synod::master {
@@ -387,15 +388,44 @@ bool Controller::refuse_too_large(const Opened& message) {
   return true;
 }
 
-void Controller::on(Opened message) {
-  if (refuse_too_large(message)) {
-    return;
+bool Controller::admit_framework(const access::Pass& caller, core::Subscribe* event) {
+  auto known = core_ == nullptr ? std::nullopt : core_->standing_of(event->id);
+  if (!known) {
+    return true;
   }
-  std::visit([this](auto&& event) { step(std::forward<decltype(event)>(event)); },
-             std::move(message.event));
+  if (const auto why = why_not_resume(caller, event->id, *known)) {
+    lane_.log().warning("master", "refused a subscription: {}", *why);
+    say(Say{{core::ToFramework{event->stream, event->info.capabilities, core::FrameworkError{*why}},
+             core::CloseStream{event->stream, *why}}});
+    return false;
+  }
+  keep_empty_principal(known->info, &event->info);
+  return true;
 }
 
-void Controller::on(const Closed& message) { step(core::StreamClosed{message.stream}); }
+void Controller::tell_standing(core::Stream stream, const core::FrameworkId& framework) {
+  if (auto standing = core_ == nullptr ? std::nullopt : core_->standing_of(framework)) {
+    say(FrameworkStands{stream, std::move(standing->info), std::move(standing->roles)});
+  }
+}
+
+void Controller::on(Opened message) {
+  auto* framework = std::get_if<core::Subscribe>(&message.event);
+  if (refuse_too_large(message) ||
+      (framework != nullptr && !admit_framework(message.caller, framework))) {
+    return;
+  }
+  if (framework == nullptr) {
+    step(std::get<core::AgentSubscribe>(std::move(message.event)));
+    return;
+  }
+  step(*framework);
+  tell_standing(framework->stream, framework->id);
+}
+
+void Controller::on(const Closed& message) {
+  step(core::StreamClosed{message.stream, message.revoked});
+}
 
 void Controller::on(FrameworkCall message) {
   if (core_ == nullptr) {
@@ -422,15 +452,24 @@ void Controller::on(FrameworkCall message) {
              "associated with the framework, or it is missing");
       return;
   }
+  auto* change = message.event ? std::get_if<core::ChangeFramework>(&*message.event) : nullptr;
+  if (change != nullptr) {
+    keep_empty_principal(core_->standing_of(message.framework)->info, &change->info);
+  }
   const auto error = message.event ? core_->operator_error(*message.event)
                                    : std::optional<core::Core::OperatorError>();
-  const bool is_done =
-      message.event && std::holds_alternative<core::ChangeFramework>(*message.event);
   if (error) {
     answer(message.exchange, error->status, error->message);
     return;
   }
-  answer(message.exchange, is_done ? 200 : 202, "");
+  if (change != nullptr) {
+    // Its next call is authorized against the new roles, so the answer comes last.
+    step(*std::move(message.event));
+    tell_standing(message.stream, message.framework);
+    answer(message.exchange, 200, "");
+    return;
+  }
+  answer(message.exchange, 202, "");
   if (message.event) {
     step(*std::move(message.event));
   }
@@ -530,6 +569,7 @@ void Controller::tell_picture() {
   picture.elected_at = elected_wall_;
   picture.view = core_->view();
   picture.summary = core_->summary();
+  picture.unverified_agents = core_->unverified_agents();
   picture.masters = masters_;
   const auto& happenings = registry_->records().happenings();
   picture.happenings.assign(happenings.begin(), happenings.end());

@@ -81,6 +81,9 @@ class Controller {
   void on(const Noticed& message);
   void tell_picture();
 
+  // False if it was refused.
+  bool admit_framework(const access::Pass& caller, core::Subscribe* event);
+  void tell_standing(core::Stream stream, const core::FrameworkId& framework);
   bool refuse_too_large(const Opened& message);
   void make_registry();
   void taken(const std::optional<ReignRecord>& before);

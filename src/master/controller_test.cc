@@ -56,7 +56,7 @@ class ControllerTest : public testing::Test {
     event.stream = stream;
     event.id.value = id;
     event.info = framework_info_of(info);
-    tell(Opened{event});
+    tell(Opened{event, access::Pass::to_all()});
   }
 
   void subscribe_agent(core::Stream stream, const std::string& id = "") {

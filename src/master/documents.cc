@@ -246,6 +246,18 @@ std::string state_summary_page(const Facts& facts, bool names_only) {
   if (!facts.options.cluster.empty()) {
     out.field("cluster", facts.options.cluster);
   }
+  if (names_only && !facts.picture.is_part) {
+    std::set<std::string> credentials;
+    for (const auto& [agent, credential] : facts.picture.unverified_agents) {
+      credentials.insert(credential);
+    }
+    credentials.erase("");
+    out.key("agent_user_credentials").begin_array();
+    for (const std::string& credential : credentials) {
+      out.string(credential);
+    }
+    out.end_array();
+  }
   out.key("slaves").begin_array();
   for (const auto& agent : view.agents) {
     if (is_back(*agent) && names_only) {

@@ -200,6 +200,13 @@ std::optional<std::string> why_fenced(const access::Pass& pass,
                              " to principal '" + std::string(pass.principal()) + "'");
 }
 
+std::optional<std::string> why_metrics_fenced(const access::Pass& pass) {
+  return pass.passes(Action::get_endpoints, "/metrics/snapshot")
+             ? std::nullopt
+             : std::optional("--acls of this master close its metrics to principal '" +
+                             std::string(pass.principal()) + "'");
+}
+
 namespace {
 
 void fence_tasks(const access::Pass& pass, const mesos::v1::scheduler::Call& call,

@@ -54,6 +54,9 @@ std::optional<std::string> why_fenced(const access::Pass& pass, const core::Even
 std::optional<std::string> why_fenced(const access::Pass& pass,
                                       const ::mesos::v1::master::Call& call);
 
+// The rule for /metrics/snapshot holds for the same numbers by any other way.
+std::optional<std::string> why_metrics_fenced(const access::Pass& pass);
+
 // Takes out of an ACCEPT what its caller may not do. Tasks stay, and say why they do not start.
 // `user`: the framework's.
 void fence_accept(const access::Pass& pass, const ::mesos::v1::scheduler::Call& call,

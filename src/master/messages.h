@@ -7,12 +7,15 @@
 // Memory  Messages are moved.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "access/pass.h"
 #include "access/rights.h"
 #include "allocator/explain.h"
 #include "base/one_of.h"
@@ -34,9 +37,11 @@ using Exchange = StrongId<struct ExchangeTag, std::uint64_t>;
 // SUBSCRIBE of a framework or an agent: the stream is open; what follows is said on it.
 struct Opened {
   std::variant<core::Subscribe, core::AgentSubscribe> event;
+  access::Pass caller = {};  // who may resume a framework is known only where the core is
 };
 struct Closed {
   core::Stream stream;
+  bool revoked = false;  // as in core::StreamClosed
 };
 // Any other call of a framework. No event: it is checked, answered and has no effect.
 struct FrameworkCall {
@@ -91,6 +96,12 @@ struct Answer {
 struct Say {
   core::Effects effects;
 };
+// A framework has subscribed again or changed: what its calls are authorized against from now on.
+struct FrameworkStands {
+  core::Stream stream;
+  core::FrameworkInfo info;
+  std::set<std::string> roles;
+};
 struct LeaderStatus {
   enum class Role : std::uint8_t {
     following,   // another leads, or nobody
@@ -139,7 +150,8 @@ struct Picture {
   std::vector<Happening> happenings;  // oldest first
   std::optional<Failover> failover;
   std::optional<RegistryTrouble> registry_trouble;
-  ports::Steps steps;    // of the Controller's Lane
+  ports::Steps steps;                                           // of the Controller's Lane
+  std::map<core::AgentId, std::string> unverified_agents = {};  // as in core::RegistrySnapshot
   bool is_part = false;  // of what there is: as somebody sees it who may not see all
 };
 struct NewPicture {
@@ -151,7 +163,7 @@ struct RightsKnown {
   std::shared_ptr<const access::Book> book;  // shared with the Keeper; never changed
 };
 
-using ToApiServer =
-    std::variant<Answer, Say, LeaderStatus, Fresh, AppsLeaderStatus, NewPicture, RightsKnown>;
+using ToApiServer = std::variant<Answer, Say, LeaderStatus, Fresh, AppsLeaderStatus, NewPicture,
+                                 RightsKnown, FrameworkStands>;
 
 }  // namespace synod::master

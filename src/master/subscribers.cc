@@ -38,6 +38,16 @@ Subscriber* Subscribers::find(const std::string& id) {
   return it == by_id_.end() ? nullptr : find(it->second);
 }
 
+std::vector<core::Stream> Subscribers::frameworks() const {
+  std::vector<core::Stream> streams;
+  for (const auto& [stream, subscriber] : subscribers_) {
+    if (!subscriber.is_agent) {
+      streams.push_back(stream);
+    }
+  }
+  return streams;
+}
+
 void Subscribers::write(Subscriber& subscriber, ByteView payload) {
   // A false answer means that the peer is gone or too slow; on_closed tells us on a later turn.
   subscriber.out->write_record(mesos::encode_record(payload));

@@ -10,8 +10,11 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "http/audit.h"
 #include "http/server.h"
 #include "master/core/types.h"
 #include "mesos/encoding.h"
@@ -28,8 +31,13 @@ struct Subscriber {
   core::FrameworkId framework;    // once the core has subscribed it
   core::AgentId agent;            // once the core has registered it
   std::string caller = {};        // of a framework: who opened it; "": while rights were open
-  core::FrameworkInfo info = {};  // of a framework, as it subscribed
+  core::FrameworkInfo info = {};  // of a framework, as it is
   std::string user = {};          // of a framework: whom its tasks run as
+  // Of a framework: it stays while the last credential that it showed is good for these roles.
+  std::set<std::string> roles = {};
+  access::Pass pass = {};
+  http::Request head = {};  // of its SUBSCRIBE, if nobody was authenticated then
+  http::Audit::Report audit = {};
   std::unique_ptr<http::ResponseStream> out;
   ports::TimerId heartbeat;
 };
@@ -47,6 +55,7 @@ class Subscribers {
   // nullptr if it is not open.
   Subscriber* find(core::Stream stream);
   Subscriber* find(const std::string& id);
+  std::vector<core::Stream> frameworks() const;
 
   // One record, one chunk. Cuts the stream of a peer that has left too much unread.
   void write(Subscriber& subscriber, ByteView payload);

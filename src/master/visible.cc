@@ -41,8 +41,12 @@ std::string job_of(const Bytes& spec, const Bytes& reported) {
 }
 
 // Of a task of our own scheduler.
-std::string place_of_instance(const std::string& name, const Bytes& spec, const Bytes& reported) {
-  const std::string app = name.substr(0, name.rfind('.'));  // "shop/web" of "shop/web.3"
+std::string place_of_instance(const std::string& name, bool is_of_pod, const Bytes& spec,
+                              const Bytes& reported) {
+  std::string app = name.substr(0, name.rfind('.'));  // "shop/web" of "shop/web.3"
+  if (is_of_pod) {
+    app = app.substr(0, app.rfind('.'));  // and of "shop/web.3.container"
+  }
   if (!app.starts_with(run_prefix)) {
     return access::place_of_app(app);
   }
@@ -304,14 +308,17 @@ Places::Places(const core::View& view) {
 }
 
 std::string Places::of(const core::TaskView& task) const {
-  return has_apps(task.framework) ? place_of_instance(task.name, task.spec, task.reported)
-                                  : access::place_of_role(task.role.empty() ? "*" : task.role);
+  const bool is_of_pod = !task.executor.empty() && task.executor.value != task.id.value;
+  return has_apps(task.framework)
+             ? place_of_instance(task.name, is_of_pod, task.spec, task.reported)
+             : access::place_of_role(task.role.empty() ? "*" : task.role);
 }
 
 std::string Places::of(const core::FrameworkInfo& framework, const std::string& role,
                        const core::TaskSpec& task) {
-  return starts_apps(framework) ? place_of_instance(task.name, task.bytes, {})
-                                : access::place_of_role(role.empty() ? "*" : role);
+  return starts_apps(framework)
+             ? place_of_instance(task.name, task.executor.has_value(), task.bytes, {})
+             : access::place_of_role(role.empty() ? "*" : role);
 }
 
 const core::TaskView* find_task(const core::View& view, const core::FrameworkId& framework,
@@ -337,16 +344,6 @@ const core::TaskView* find_task(const core::View& view, const core::FrameworkId&
     }
   }
   return nullptr;
-}
-
-std::optional<std::string> why_not_subscribe(const access::Pass& pass,
-                                             const core::FrameworkInfo& info) {
-  for (const std::string& role : info.roles()) {
-    if (const auto no = pass.judge(Right::change, access::place_of_role(role))) {
-      return no->text;
-    }
-  }
-  return std::nullopt;
 }
 
 }  // namespace synod::master

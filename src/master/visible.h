@@ -50,8 +50,5 @@ class Places {
 // for any.
 const core::TaskView* find_task(const core::View& view, const core::FrameworkId& framework,
                                 const core::TaskId& task);
-// Why the caller may not be this framework: they lack a role. nullopt: they may.
-std::optional<std::string> why_not_subscribe(const access::Pass& pass,
-                                             const core::FrameworkInfo& info);
 
 }  // namespace synod::master

@@ -12,11 +12,14 @@ PATIENCE = 30.0
 
 
 class Framework:
-    def __init__(self, directory: str, master: str, token: str, role: str) -> None:
+    def __init__(self, directory: str, master: str, token: str, role: str, **more: Any) -> None:
+        """`more`: members of its FrameworkInfo."""
         self.context = ssl.create_default_context(cafile=os.path.join(directory, 'tls', 'authority.pem'))
         self.master, self.token = master, token
-        info = {'user': '', 'name': 'test', 'roles': [role], 'capabilities': [{'type': 'MULTI_ROLE'}]}
-        self.stream, answer = self.post({'type': 'SUBSCRIBE', 'subscribe': {'framework_info': info}}, token)
+        info = {'user': '', 'name': 'test', 'roles': [role], 'capabilities': [{'type': 'MULTI_ROLE'}], **more}
+        self.info = info
+        again = {'framework_id': more['id']} if 'id' in more else {}
+        self.stream, answer = self.post({'type': 'SUBSCRIBE', 'subscribe': {'framework_info': info}, **again}, token)
         if answer.status != 200:
             raise Failed(f'SUBSCRIBE: {answer.status} {answer.read().decode()}')
         self.answer = answer
@@ -65,6 +68,17 @@ class Framework:
                 break
             self.rest += piece
         raise Failed(f'no event of {kinds}')
+
+    def ends(self) -> bool:
+        """Whether the master ends the stream in time."""
+        deadline = time.monotonic() + PATIENCE
+        try:
+            while self.answer.read1(65536):
+                if time.monotonic() > deadline:
+                    return False
+        except TimeoutError:
+            return False
+        return True
 
     def run(self, task_id: str, command: str, user: str) -> dict[str, Any]:
         """Launches a task; its last update."""

@@ -1,0 +1,210 @@
+#!/usr/bin/python3
+"""Only node certificates register agents and read the table of services; those of users do not.
+
+    node_certificates.py --synod build/synod [--old PROGRAM]
+
+With --old (release 0.4.0 or earlier) a cluster is upgraded whose second agent has a user's certificate.
+"""
+import argparse
+import contextlib
+import http.client
+import os
+import shutil
+import signal
+import ssl
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from cluster import Cluster, Failed, wait_for  # noqa: E402
+from ports import free_base_port  # noqa: E402
+from rights import SLEEP, Company, demand  # noqa: E402
+
+SMALL = {'secure': 'true', 'coordinators': 1, 'masters': 1, 'services': 1, 'agents': 1}
+
+
+class Story(Company):
+    def __init__(self, cluster: Cluster, folder: str) -> None:
+        super().__init__(cluster, folder)
+        self.tls = os.path.join(cluster.directory, 'tls')
+        self.port = free_base_port()
+        self.log = os.path.join(folder, 'agent.log')
+
+    def pem(self, name: str) -> str:
+        return os.path.join(self.tls, name + '.pem')
+
+    def sign(self, name: str, extensions: str) -> None:
+        """As an authority of the operator's own would."""
+        key, request, config = (os.path.join(self.folder, name + end) for end in ('.key', '.csr', '.cnf'))
+        with open(config, 'w', encoding='utf-8') as out:
+            out.write(extensions)
+        subprocess.run(['openssl', 'req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
+                        '-subj', f'/CN={name}', '-keyout', key, '-out', request], capture_output=True, check=True)
+        signed = subprocess.run(['openssl', 'x509', '-req', '-in', request, '-CA', self.pem('authority'), '-CAkey',
+                                 os.path.join(self.tls, 'authority.key'), '-days', '1', '-extfile', config],
+                                capture_output=True, text=True, check=True).stdout
+        with open(self.pem(name), 'w', encoding='utf-8') as out:
+            out.write(read(key) + signed + read(self.pem('authority')))
+
+    def asks(self, name: str, method: str = 'GET', path: str = '/synod/v1/table') -> int:
+        context = ssl.create_default_context(cafile=self.pem('authority'))
+        context.load_cert_chain(self.pem(name))
+        host, port = self.c.addresses('services')[0].rsplit(':', 1)
+        with contextlib.closing(http.client.HTTPSConnection(host, int(port), timeout=20, context=context)) as to:
+            try:
+                to.request(method, path, '{"calls":[]}' if method == 'POST' else None)
+                return to.getresponse().status
+            except OSError:
+                return 0
+
+    @contextlib.contextmanager
+    def agent(self, certificate: str, work: str = 'extra') -> Iterator[None]:
+        """An agent called `work`. It is killed, so that its tasks stay."""
+        zk = f'zk://{self.c.addresses("coordinator")[0]}/mesos?tls={self.pem(certificate)}'
+        with open(self.log, 'w', encoding='utf-8') as log, subprocess.Popen(
+                [self.c.synod, 'agent', f'--master={zk}', f'--tls={self.pem(certificate)}', '--ip=127.0.0.1',
+                 '--hostname=127.0.0.1', f'--port={self.port}', f'--work_dir={os.path.join(self.c.directory, work)}',
+                 f'--attributes=name:{work}', '--resources=cpus:1;mem:256;disk:100;ports:[]', '--dns_port=0',
+                 '--xds_port=0'], stdout=log, stderr=log) as process:
+            try:
+                yield
+            finally:
+                process.kill()
+
+    def is_active(self, name: str) -> bool:
+        out = subprocess.run([self.c.synod, 'status', '--output=json', '-q', 'agents'], capture_output=True,
+                             timeout=60, env=self.olga.env)
+        return out.returncode == 0 and any(
+            one['name'] == name and one['state'] == 'active' for one in self.olga.told('status')['agents'])
+
+    def is_refused(self, certificate: str, work: str) -> bool:
+        with self.agent(certificate, work):
+            wait_for('the master to decide', lambda: 'refused us' in read(self.log) or 'registered' in read(self.log))
+            return 'node certificate' in read(self.log)
+
+    def notices(self) -> list[str]:
+        return [one['id'] for one in self.olga.told('status').get('notices', []) if 'certificate' in one['id']
+                or one['id'] == 'agent_unverified']
+
+
+def read(path: str) -> str:
+    with open(path, encoding='utf-8', errors='replace') as file:
+        return file.read()
+
+
+def users_register_no_agent(story: Story) -> None:
+    for name in ('ann', 'allpurpose'):
+        demand(story.is_refused(name, name), f'{name} registers an agent')
+    with story.agent('plain'):
+        wait_for('the agent with a node certificate', lambda: story.is_active('extra'))
+    demand(story.is_refused('ann', 'extra'), 'ann registers as an agent that is known')
+
+
+def users_read_no_table(story: Story) -> None:
+    for name, expected in (('ann', [403, 403]), ('allpurpose', [403, 403]), ('server', [200, 204]),
+                           ('plain', [200, 204])):
+        got = [story.asks(name), story.asks(name, 'POST', '/synod/v1/calls')]
+        demand(got == expected, f'{name} is answered {got}')
+    demand('CN=ann' in story.olga.run('status').stdout, 'status does not say who is refused the table')
+
+
+def the_two_kinds_are_not_mixed_up(story: Story) -> None:
+    story.olga.run('tls', 'client', 'server', f'--dir={story.tls}', code=2)
+    story.olga.run('tls', 'init', 'ann', f'--dir={story.tls}', code=2)
+    demand(not os.path.exists(os.path.join(story.tls, 'server.p12')), 'a browser gets the key of a node')
+
+
+def each_p12_has_its_own_password(story: Story) -> None:
+    def opens(name: str, password: str) -> bool:
+        return subprocess.run(['openssl', 'pkcs12', '-noout', '-in', os.path.join(story.tls, name + '.p12'), '-passin',
+                               password], capture_output=True).returncode == 0
+    demand(not opens('ann', 'pass:synod') and not opens('client', 'pass:synod'), 'the password is synod')
+    own = os.path.join(story.tls, 'ann.p12.password')
+    demand(opens('ann', 'file:' + own) and not opens('client', 'file:' + own), 'the password is not that of this file')
+    demand(os.stat(own).st_mode & 0o077 == 0, 'others read the password')
+
+
+def fresh(synod: str, folder: str) -> int:
+    code = 0
+    with Cluster(synod, **SMALL) as cluster:
+        story = Story(cluster, folder)
+        story.olga.run('tls', 'client', 'ann', f'--dir={story.tls}')
+        story.sign('allpurpose', 'extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName=DNS:allpurpose\n')
+        story.sign('plain', 'subjectAltName=IP:127.0.0.1\n')
+        story.olga_turns_rights_on()
+        for step in (users_register_no_agent, users_read_no_table, the_two_kinds_are_not_mixed_up,
+                     each_p12_has_its_own_password):
+            try:
+                step(story)
+                print(f' {step.__name__.replace("_", " ")}', flush=True)
+            except Failed as error:
+                print(f'FAILED: {step.__name__}: {error}', flush=True)
+                code = 1
+    return code
+
+
+def restart(story: Story, role: str) -> None:
+    """The supervisor starts the program that lies there now."""
+    before = story.c.of_role(role)[0]['pid']
+    os.kill(before, signal.SIGTERM)
+    wait_for(f'another {role}', lambda: story.c.of_role(role)[0]['pid'] not in (0, before))
+    wait_for('both agents', lambda: story.is_active('a1') and story.is_active('extra'), 60, 0.2)
+
+
+def upgraded(old: str, new: str, folder: str) -> None:
+    program = shutil.copy(old, os.path.join(folder, 'synod'))
+    with Cluster(program, **SMALL) as cluster:
+        story = Story(cluster, folder)
+
+        def running() -> set[tuple[str, int]]:
+            return {(task['id'], task['pid']) for task in story.olga.told('status')['tasks']
+                    if task['state'] == 'TASK_RUNNING'}
+        story.olga.run('tls', 'client', 'ann', f'--dir={story.tls}')
+        story.olga_turns_rights_on()
+        with story.agent('client'):
+            wait_for('the second agent', lambda: story.is_active('extra'))
+            for name in ('a1', 'extra'):
+                story.olga.run('run', '--name', f'shop/{name}', '--constraint', f'name:IS:{name}', *SLEEP)
+            before = running()
+            os.replace(shutil.copy(new, program + '.new'), program)
+            for role in ('coordinator', 'master', 'services', 'agent', 'master'):
+                restart(story, role)
+            wait_for('the same tasks', lambda: running() == before)
+            wait_for('the table for that agent', lambda: story.asks('client') == 200)
+            demand(story.notices() == ['agent_certificate'], f'notices: {story.notices()}')
+            said = story.olga.run('status').stdout
+            demand('agent extra' in said and 'tls init' in said, f'status names no step: {said}')
+            demand(story.asks('ann') == 403, 'another user reads the table')
+        demand(story.is_refused('ann', 'extra'), 'another user registers as that agent')
+        with story.agent('client'):
+            wait_for('the agent of this build with its old certificate', lambda: 'registered' in read(story.log))
+        with story.agent('server'):
+            wait_for('the notice to go', lambda: 'agent_certificate' not in story.notices())
+            restart(story, 'master')
+            wait_for('the same tasks', lambda: running() == before)
+            wait_for('the table to close', lambda: story.asks('client') == 403)
+        demand(story.is_refused('client', 'extra'), 'the old certificate still registers the agent')
+    print(' an upgraded cluster keeps its agents and apps, and status names the step')
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=(__doc__ or '').split('\n', maxsplit=1)[0])
+    parser.add_argument('--synod', default='build/synod')
+    parser.add_argument('--old', default='')
+    options = parser.parse_args()
+    try:
+        with tempfile.TemporaryDirectory() as folder:
+            os.chmod(folder, 0o755)  # tasks of other users start the program there
+            if not options.old:
+                return fresh(options.synod, folder)
+            upgraded(options.old, options.synod, folder)
+    except Failed as error:
+        print(f'FAILED: {error}')
+        return 1
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
