@@ -1,5 +1,8 @@
 #include "master/api_server.h"
 
+#include <algorithm>
+
+#include "access/identity.h"
 #include "http/members.h"
 #include "http/own_address.h"
 #include "master/agent_credentials.h"
@@ -19,6 +22,17 @@ std::size_t count_teams(const access::Book& book) {
   }
   folders.erase("/");
   return folders.size();
+}
+
+// Only the leading master knows whether a task still runs, and the others do not relay these.
+bool needs_leader_for_identity(const http::Request& request) {
+  const std::string_view shown = request.headers.get("Authorization");
+  const auto paths = {"/synod/v1/rights", "/synod/v1/secrets", "/synod/v1/tokens",
+                      "/synod/v1/names",  "/synod/v1/znodes",  "/synod/v1/audit"};
+  return access::looks_like_identity(shown.substr(shown.find(' ') + 1)) &&
+         std::any_of(paths.begin(), paths.end(), [&request](const char* path) {
+           return request.path.find(path) != std::string::npos;
+         });
 }
 
 http::ServerOptions server_options(const Options& options, const http::Router& router) {
@@ -65,7 +79,9 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
       router_(doors_.guard(), "master"),
       server_(lane, network, server_options(options, router_),
               doors_.around([this](http::Request request, http::Responder responder) {
-                router_(std::move(request), std::move(responder));
+                if (!needs_leader_for_identity(request) || !turn_away(request, responder)) {
+                  router_(std::move(request), std::move(responder));
+                }
               })),
       apps_rows_(lane, network, options.tls),
       readers_(readers == nullptr ? lane : *readers),
