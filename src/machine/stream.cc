@@ -364,13 +364,13 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
   }
 
   std::unique_ptr<Transport> transport_;
-  ports::Peer peer_;
   ThreadLane* lane_ = nullptr;
   ports::StreamHandler* handler_ = nullptr;
   Watch watch_{*this};
   ports::TimerId timer_;
   std::unique_ptr<Output> output_;  // nullptr: all has left
 
+  [[no_unique_address]] ports::Peer peer_;  // what follows fits into its padding
   Wait reading_ = Wait::none;
   Wait writing_ = Wait::none;
   // Bits: there may be ten thousand idle connections.

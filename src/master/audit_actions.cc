@@ -3,6 +3,7 @@
 #include "access/at_task.h"
 #include "master/operator_answers.h"
 #include "mesos/encoding.h"
+#include "mesos/v1.h"
 #include "mesos/v1/agent.pb.h"
 #include "mesos/v1/master.pb.h"
 

@@ -4,6 +4,7 @@
 #include "master/outgoing.h"
 #include "master/visible.h"
 #include "mesos/recordio.h"
+#include "mesos/v1.h"
 #include "mesos/v1/master.pb.h"
 
 namespace synod::master {
