@@ -72,7 +72,7 @@ std::vector<std::string> row_of(const Json& line) {
   const std::string why = text("why");
   return {text("time"),
           text("who").empty() ? "?" : text("who"),
-          text("did"),
+          text("did") + (text("subject").empty() ? "" : " " + text("subject")),
           text("at"),
           text("result") + (times > 1 ? " " + std::to_string(times) + " times" : "") +
               (why.empty() ? "" : ": " + why),

@@ -121,12 +121,11 @@ Audit::Deed Audit::deed_of(const Request& request, const access::Need& need, con
   deed.from = request.peer.address.host;
   deed.said_for = name_said_in(request);
   deed.did = cut_text(request.method + " " + request.path);
-  for (const std::string* part : {&action.call, &action.subject}) {
-    deed.did += part->empty() ? "" : " " + cut_text(*part);
-  }
+  deed.did += action.call.empty() ? "" : " " + cut_text(action.call);
   deed.at =
       std::make_shared<std::string>(action.place.empty() ? place_in(request, need) : action.place);
   deed.action = action;
+  deed.action.subject = cut_text(action.subject);
   deed.is_anybodys = need.where == Where::open && who.name.empty() && !who.owns_all;
   return deed;
 }
@@ -159,7 +158,10 @@ Audit::Report Audit::report_of(const Request& request, const Action& action) {
                                             request.pass.who())](
                          const std::string& result, const std::string& id, const std::string& why) {
     Deed deed = begun;
-    deed.did += id.empty() ? "" : " id=" + cut_text(id);
+    if (!id.empty()) {
+      std::string& subject = deed.action.subject;
+      subject = cut_text(id + (subject.empty() ? "" : " ") + subject);
+    }
     result == "refused" ? refused(deed, cut_text(why)) : write(deed, result, cut_text(why));
   });
 }
@@ -203,7 +205,8 @@ void Audit::refuse(const Request& request, const access::Need& need, const Actio
 }
 
 void Audit::refused(const Deed& deed, const std::string& why) {
-  const std::string key = deed.who + "\n" + deed.from + "\n" + deed.did + "\n" + why;
+  const std::string key =
+      deed.who + "\n" + deed.from + "\n" + deed.did + "\n" + deed.action.subject + "\n" + why;
   if (const auto known = refusals_.find(key); known != refusals_.end()) {
     ++known->second.second;
     return;
@@ -244,7 +247,11 @@ void Audit::write(const Deed& deed, const std::string& result, const std::string
   if (!deed.said_for.empty()) {
     line.set("for", deed.said_for);
   }
-  line.set("did", deed.did).set("at", at).set("result", result);
+  line.set("did", deed.did);
+  if (!deed.action.subject.empty()) {
+    line.set("subject", deed.action.subject);
+  }
+  line.set("at", at).set("result", result);
   if (!why.empty()) {
     line.set("why", why);
   }

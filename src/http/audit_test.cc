@@ -135,7 +135,8 @@ TEST_F(AuditTest, the_route_says_what_a_request_does_and_not_its_body) {
     });
   });
   ask("POST", "/v2/apps");
-  EXPECT_THAT(of_all("did"), ElementsAre("PUT /v2/apps/shop/api/v1", "POST /v2/apps CREATE web"));
+  EXPECT_THAT(of_all("did"), ElementsAre("PUT /v2/apps/shop/api/v1", "POST /v2/apps CREATE"));
+  EXPECT_THAT(of_all("subject"), ElementsAre("", "web"));
   EXPECT_THAT(of_all("at"), ElementsAre("/shop/api/v1", "/shop"));
 }
 

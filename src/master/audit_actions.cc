@@ -63,8 +63,15 @@ http::Action relayed_action(const http::Request& request) {
   const std::string& path = request.params.at("rest");
   const bool is_call = path.find("api/v1") != std::string::npos && !path.ends_with("/executor");
   if (mesos::v1::agent::Call call; action.changes && is_call && decodes_as(request, call)) {
-    action.call = mesos::v1::agent::Call::Type_Name(call.type());
-    action.changes = !access::is_read_call(action.call);
+    const std::string& type = mesos::v1::agent::Call::Type_Name(call.type());
+    const auto task = request.query.find("task");
+    action.changes = !access::is_read_call(type);
+    action.subject = task == request.query.end() ? "" : task->second;
+    if (request.headers.get("Content-Type").starts_with(mesos::json_type)) {
+      action.call = type;
+    } else {  // programs know the lines of `synod exec` by a "did" that ends with the path
+      action.subject = type + (action.subject.empty() ? "" : " " + action.subject);
+    }
   }
   return action;
 }

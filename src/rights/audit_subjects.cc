@@ -62,13 +62,18 @@ std::optional<access::Who> logged_in_by(const http::Response& answer, Doors& doo
 }  // namespace
 
 void describe_for_audit(http::Router& router, Doors& doors) {
-  router.describe("POST", "/synod/v1/rights/grant",
-                  at_its_place(by_members({"who", "right", "place"})));
-  router.describe("POST", "/synod/v1/rights/revoke",
-                  at_its_place(by_members({"who", "right", "place"})));
+  for (const char* path : {"/synod/v1/rights/grant", "/synod/v1/rights/revoke"}) {
+    router.describe("POST", path,
+                    [describe = at_its_place(by_members({"who", "right", "place"}))](
+                        const http::Request& request) {
+                      http::Action action = describe(request);
+                      std::swap(action.call, action.subject);  // programs look for it in "did"
+                      return action;
+                    });
+  }
   router.describe("POST", "/synod/v1/rights/limits",
-                  at_its_place(by_members({"place"}, {"run_as", "root", "privileged", "unconfined",
-                                                      "capabilities", "host_paths"})));
+                  at_its_place(by_members(
+                      {"place"}, {"run_as", "root", "privileged", "capabilities", "host_paths"})));
   router.describe("POST", "/synod/v1/rights/state", by_members({"state"}, {"admin", "local"}));
   router.describe("PUT", "/synod/v1/rights/provider", by_members({"issuer"}));
   router.describe("POST", "/synod/v1/names", by_members({"name"}, {"groups"}));
