@@ -136,7 +136,7 @@ void OperatorApi::dispatch(const Call& call, const http::Request& request, Calle
   }
   if (call.type() == Call::GET_METRICS &&
       !request.pass.passes(access::Action::get_endpoints, "/metrics/snapshot")) {
-    return caller.say(403, "GET_METRICS is refused: --acls of this agent close /metrics/snapshot");
+    return caller.say(403, "GET_METRICS is refused: --acls, get_endpoints of /metrics/snapshot");
   }
   if (Response response; read(fence, call, response)) {
     return caller.answer(response);

@@ -141,6 +141,7 @@ class Fenced:
                                    command={'value': 'true', 'user': 'nobody'})[0], 200)
         expect('launched', [call('LAUNCH_CONTAINER', who, container_id=container, command=as_nobody)[0]
                             for who, container in ((ANN, hers), (OPS, roots))], [200, 200])
+        refused('metrics', call('GET_METRICS', ANN), 'get_endpoints')
         listed = json.loads(call('GET_CONTAINERS', ANN, show_nested=True)[1])['get_containers']['containers']
         expect('GET_CONTAINERS', [c['container_id'] for c in listed if c['container_id']['value'] != 'short'],
                [hers['parent'], hers])

@@ -52,7 +52,8 @@ def token_id(story: Company, name: str) -> str:
 
 
 def logged(story: Company, place: str, *words: str, **members: str) -> bool:
-    return any(all(word in line['did'] for word in words) and members.items() <= line.items()
+    return any(all(word in line['did'] + ' ' + line.get('subject', '') for word in words)
+               and members.items() <= line.items()
                for line in lines_at(story.olga, place))
 
 
@@ -111,6 +112,24 @@ def a_revoked_token_ends_the_stream(story: Company) -> None:
     ended = framework.ends()
     framework.close()
     demand(ended, 'the stream stays open')
+
+
+def frameworks_from_before_are_judged_when_access_control_begins(story: Company) -> None:
+    story.olga.run('tls', 'client', 'early', 'stray', f'--dir={story.c.directory}/tls')
+    token = new_user(story, 'early', 'change', '/early')
+    story.olga.run('rights', 'open')
+    wait_for('rights to be open', lambda: story.olga.told('rights')['state'] == 'open')
+    early, stray = (subscribe(story, '', name, certificate=name, failover_timeout=60)[0] for name in ('early', 'stray'))
+    story.olga.run('rights', 'on')
+    ended = stray.ends()
+    stray.close()
+    demand(ended, 'a framework without a grant keeps its stream')
+    demand(early.call({'type': 'REVIVE'})[0] == 202, 'a framework with a grant has lost its stream')
+    again, why = subscribe(story, token, 'early', id={'value': early.framework_id}, principal='early')
+    told = next(one for one in frameworks(story) if one['id'] == early.framework_id)
+    early.close()
+    again.close()
+    demand(not why and not told.get('principal'), f'it cannot come back, or its principal is replaced: {why} {told}')
 
 
 def volumes_of_the_role_above_are_not_ones_own(story: Company) -> None:
@@ -269,7 +288,7 @@ STEPS: tuple[Callable[[Company], None], ...] = (
     who_only_sees_reads_no_definition_or_output, containers_lie_where_their_pod_does, a_refused_deletion_is_no_event,
     calls_need_what_their_paths_need, an_agents_audit_log_is_for_owners, a_refused_quota_names_who_can_set_it,
     no_body_hides_a_change, entries_name_their_subject, paths_do_not_steer_the_terminal,
-    nobody_takes_over_the_app_scheduler)
+    frameworks_from_before_are_judged_when_access_control_begins, nobody_takes_over_the_app_scheduler)
 
 
 def main() -> int:

@@ -31,6 +31,7 @@ ACLS = {
         {'principals': {'values': ['ci']}, 'roles': {'type': 'NONE'}}],
     'run_tasks': [{'principals': {'type': 'NONE'}, 'users': {'values': ['games']}}],
     'view_frameworks': [{'principals': {'values': ['q']}, 'users': {'type': 'NONE'}}],
+    'get_endpoints': [{'principals': {'values': ['ci']}, 'paths': {'type': 'NONE'}}],
 }
 
 
@@ -218,6 +219,10 @@ class Guests:
             demand(own.framework not in ask(self.master, 'GET', '/frameworks', basic('q'))[1], '--acls hide nothing')
 
     def acls_fence_frameworks_and_tasks(self) -> None:
+        for method, path, body in (('GET', '/metrics/snapshot', None), ('GET', '/metrics', None),
+                                   ('POST', '/api/v1', {'type': 'GET_METRICS'})):
+            both = [ask(self.master, method, path, basic(name), body)[0] for name in ('ci', 'q')]
+            demand(both == [403, 200], f'--acls close the metrics to ci alone, and {path} answers {both}')
         with Stream(self.master, {'roles': ['prod']}, basic('ci')) as forbidden:
             event = next(forbidden.events())
             demand(event['type'] == 'ERROR' and "role 'prod'" in event['error']['message'], f'prod is open: {event}')

@@ -9,6 +9,7 @@ import argparse
 import contextlib
 import http.client
 import os
+import pwd
 import shutil
 import signal
 import ssl
@@ -20,7 +21,7 @@ from collections.abc import Iterator
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Failed, wait_for  # noqa: E402
 from ports import free_base_port  # noqa: E402
-from rights import SLEEP, Company, demand  # noqa: E402
+from rights import Company, demand  # noqa: E402
 
 SMALL = {'secure': 'true', 'coordinators': 1, 'masters': 1, 'services': 1, 'agents': 1}
 
@@ -145,6 +146,35 @@ def fresh(synod: str, folder: str) -> int:
     return code
 
 
+def without_tls(synod: str, folder: str) -> None:
+    """There the kernel says who is no machine."""
+    nobody = pwd.getpwnam('nobody').pw_uid
+    home = os.path.join(folder, 'nobody')
+    os.mkdir(home)
+    os.chown(home, nobody, -1)
+    log, program = os.path.join(home, 'log'), shutil.copy(synod, home)
+    with Cluster(synod, coordinators=1, masters=1, services=1, agents=1) as cluster:
+        cluster.run('rights', 'on', '--admin', 'olga')
+        scheduler = cluster.addresses('services')[0]
+
+        def status(path: str, user: int) -> str:
+            return subprocess.run(['curl', '-so', '/dev/null', '-m2', '-w%{http_code}', f'http://{scheduler}{path}'],
+                                  user=user, capture_output=True, text=True).stdout
+        wait_for('access control', lambda: status('/v2/apps', 0) == '401')
+        both = [status('/synod/v1/table', user) for user in (nobody, 0)]
+        demand(both == ['403', '200'], f'the table answers another Unix user and root {both}')
+        with open(log, 'w', encoding='utf-8') as out, subprocess.Popen(
+                [program, 'agent', f'--master={cluster.addresses("master")[0]}', '--ip=127.0.0.1', '--dns_port=0',
+                 '--xds_port=0', f'--port={free_base_port()}', f'--work_dir={home}/work'],
+                user=nobody, cwd=home, stdout=out, stderr=out) as agent:
+            try:
+                wait_for('the master to decide', lambda: 'refused us' in read(log) or 'registered' in read(log))
+            finally:
+                agent.kill()
+        demand('Unix user nobody' in read(log), 'another Unix user registers an agent')
+    print(' without TLS other Unix users are no machines')
+
+
 def restart(story: Story, role: str) -> None:
     """The supervisor starts the program that lies there now."""
     before = story.c.of_role(role)[0]['pid']
@@ -166,7 +196,10 @@ def upgraded(old: str, new: str, folder: str) -> None:
         with story.agent('client'):
             wait_for('the second agent', lambda: story.is_active('extra'))
             for name in ('a1', 'extra'):
-                story.olga.run('run', '--name', f'shop/{name}', '--constraint', f'name:IS:{name}', *SLEEP)
+                story.ask('services', 'PUT', f'/v2/apps/shop/{name}', story.as_bearer('olga'), {
+                    'cmd': 'exec sleep 1000', 'cpus': 0.1, 'mem': 32, 'portDefinitions': [],
+                    'constraints': [['name', 'IS', name]]})
+            wait_for('a task on each agent', lambda: len({pid for _, pid in running() if pid}) == 2)
             before = running()
             os.replace(shutil.copy(new, program + '.new'), program)
             for role in ('coordinator', 'master', 'services', 'agent', 'master'):
@@ -197,13 +230,16 @@ def main() -> int:
     try:
         with tempfile.TemporaryDirectory() as folder:
             os.chmod(folder, 0o755)  # tasks of other users start the program there
-            if not options.old:
-                return fresh(options.synod, folder)
-            upgraded(options.old, options.synod, folder)
+            if options.old:
+                upgraded(options.old, options.synod, folder)
+                return 0
+            code = fresh(options.synod, folder)
+            if os.geteuid() == 0:
+                without_tls(options.synod, folder)
+            return code
     except Failed as error:
         print(f'FAILED: {error}')
         return 1
-    return 0
 
 
 if __name__ == '__main__':

@@ -12,9 +12,11 @@ PATIENCE = 30.0
 
 
 class Framework:
-    def __init__(self, directory: str, master: str, token: str, role: str, **more: Any) -> None:
+    def __init__(self, directory: str, master: str, token: str, role: str, certificate: str = '', **more: Any) -> None:
         """`more`: members of its FrameworkInfo."""
         self.context = ssl.create_default_context(cafile=os.path.join(directory, 'tls', 'authority.pem'))
+        if certificate:
+            self.context.load_cert_chain(os.path.join(directory, 'tls', certificate + '.pem'))
         self.master, self.token = master, token
         info = {'user': '', 'name': 'test', 'roles': [role], 'capabilities': [{'type': 'MULTI_ROLE'}], **more}
         self.info = info
@@ -35,7 +37,9 @@ class Framework:
              stream_id: str = '') -> tuple[http.client.HTTPSConnection, http.client.HTTPResponse]:
         host, port = self.master.rsplit(':', 1)
         connection = http.client.HTTPSConnection(host, int(port), timeout=PATIENCE, context=self.context)
-        headers = {'Content-Type': 'application/json', 'Accept': 'application/json', 'Authorization': f'Bearer {token}'}
+        headers = {'Content-Type': 'application/json', 'Accept': 'application/json'}
+        if token:
+            headers['Authorization'] = f'Bearer {token}'
         if stream_id:
             headers['Mesos-Stream-Id'] = stream_id
         connection.request('POST', '/api/v1/scheduler', json.dumps(call), headers)
