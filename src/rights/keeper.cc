@@ -21,6 +21,16 @@ constexpr int tries_max = 10;
 // Another server may be quicker many times in a row: each time it has made one more of its changes.
 constexpr int races_max = 100;
 
+// Another server has written first.
+bool is_conflict(zkwire::Code code) {
+  return code == zkwire::Code::bad_version || code == zkwire::Code::node_exists;
+}
+
+bool is_transient(zkwire::Code code) {
+  return code == zkwire::Code::connection_loss || code == zkwire::Code::operation_timeout ||
+         code == zkwire::Code::session_moved || code == zkwire::Code::throttled_op;
+}
+
 struct Version {
   std::int64_t serial = 0;
   std::vector<std::string> changed;  // the newest last; one a serial
@@ -303,7 +313,12 @@ void Keeper::change_next() {
     return;
   }
   const auto writes = changes_.front().plan(*book_);
-  if (!writes.ok()) {
+  if (!writes.ok() && changes_.front().may_be_stored) {
+    // The plan may be failing on its own result, such as a token that is gone already.
+    finish(Error{ErrorCode::unreachable,
+                 "the connection to the coordination service broke, so this may have been done: " +
+                     writes.error().message});
+  } else if (!writes.ok()) {
     finish(writes.error());
   } else if (writes->empty()) {
     finish({});
@@ -390,12 +405,27 @@ void Keeper::written(const zkclient::Answer<std::vector<zkwire::MultiResult>>& a
     Change change = std::move(changes_.front());
     changes_.pop_front();
     changes_.push_front({[](const access::Book&) { return Writes(); }, std::move(change.done)});
-  } else if (answer.error().code == zkwire::Code::no_node) {
-    make_folders(all_folders());  // an earlier release made fewer
+    look();
     return;
   }
-  // Else somebody was quicker, or nobody knows: the plan is made again of what is there.
-  look();
+  const zkclient::Failure& failure = answer.error();
+  Change& change = changes_.front();
+  change.may_be_stored = change.may_be_stored || failure.certainty == zkclient::Certainty::unknown;
+  if (failure.code == zkwire::Code::no_node) {
+    make_folders(all_folders());  // an earlier release made fewer
+  } else if (is_conflict(failure.code)) {
+    look();  // the plan is made again of what is there
+  } else if (is_transient(failure.code) && ++change.failures <= tries_max) {
+    reads_ = true;  // no write before it is known what became of this one
+    lane_.after(pause, scope_.wrap([this] {
+      reads_ = false;
+      look();
+    }));
+  } else {
+    look();
+    finish(Error{ErrorCode::io,
+                 "the coordination service did not store the change: " + to_string(failure)});
+  }
 }
 
 void Keeper::finish(const Status& status) {

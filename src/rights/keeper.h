@@ -64,6 +64,8 @@ class Keeper {
     Plan plan;
     std::function<void(Status)> done;
     int tries = 0;
+    int failures = 0;            // of the connection
+    bool may_be_stored = false;  // the answer to a write of it was lost
   };
 
   std::string masters_path() const;
