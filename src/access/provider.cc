@@ -105,6 +105,35 @@ Result<TokenHead> head_of_token(std::string_view token) {
   return head;
 }
 
+std::string name_in(const json::Value& claims, const Provider& provider) {
+  const json::Value& verified = claims["email_verified"];
+  if (!provider.name.empty()) {
+    // Anybody can type an address. Entra ID never says whether it is verified.
+    const bool is_unverified = !verified.as_bool(true) || verified.as_string() == "false";
+    return provider.name == "email" && is_unverified
+               ? ""
+               : std::string(claims[provider.name].as_string());
+  }
+  if (const std::string_view name = claims["preferred_username"].as_string(); !name.empty()) {
+    return std::string(name);
+  }
+  return verified.as_bool() ? std::string(claims["email"].as_string()) : "";
+}
+
+std::string scopes_for(const Provider& provider, const json::Value& discovery) {
+  if (!provider.scopes.empty()) {
+    return provider.scopes;
+  }
+  // Dex and Okta send no groups unless asked; Google rejects a scope that it does not know.
+  std::string scopes = "openid profile";
+  for (const json::Value& offered : discovery["scopes_supported"].items()) {
+    if (offered.as_string() == "email" || offered.as_string() == "groups") {
+      scopes.append(" ").append(offered.as_string());
+    }
+  }
+  return scopes;
+}
+
 std::optional<std::vector<std::string>> groups_in(const json::Value& claims,
                                                   const std::string& path) {
   const json::Value* found = claims.find(path);  // names of claims may have dots: https://x.y/z
@@ -156,7 +185,7 @@ Result<Person> person_in(const json::Value& claims, const Provider& provider,
   if (subject.empty()) {
     return not_believed("the ID token names nobody (sub)");
   }
-  return Person{provider.issuer + " " + subject, std::string(claims[provider.name].as_string()),
+  return Person{provider.issuer + " " + subject, name_in(claims, provider),
                 groups_in(claims, provider.groups)};
 }
 

@@ -21,11 +21,11 @@ struct Provider {
   std::string issuer;  // https://...
   std::string client_id;
   std::string client_secret;
-  std::string name = "preferred_username";  // the claim that holds a person's name
-  std::string groups = "groups";            // a dotted path leads into nested ones
-  std::string scopes = "openid profile";
-  std::string ca;          // a file on the masters' machines; "": the system's authorities
-  std::string public_url;  // by which browsers reach a master
+  std::string name;               // the claim that holds a person's name; "": see name_in()
+  std::string groups = "groups";  // a dotted path leads into nested ones
+  std::string scopes;             // "": see scopes_for()
+  std::string ca;                 // a file on the masters' machines; "": the system's authorities
+  std::string public_url;         // by which browsers reach a master
 
   friend bool operator==(const Provider&, const Provider&) = default;
 };
@@ -36,7 +36,7 @@ json::Value to_json(const Provider& provider);
 struct Person {
   std::string subject;  // issuer and `sub`: never given to anybody else
   std::string name;
-  std::optional<std::vector<std::string>> groups;  // nullopt: not told
+  std::optional<std::vector<std::string>> groups;  // nullopt: no such claim, so no groups
 };
 
 // By which key a token says that it is signed, and how.
@@ -54,6 +54,10 @@ struct Expected {
 // Who the signed text of an ID token tells of. permission_denied, with the reason for the log.
 Result<Person> person_in(const json::Value& claims, const Provider& provider,
                          const Expected& expected);
+// By default `preferred_username`, else `email` if it is verified. "": there is none.
+std::string name_in(const json::Value& claims, const Provider& provider);
+// By default "openid profile", and those of `email` and `groups` that the provider offers.
+std::string scopes_for(const Provider& provider, const json::Value& discovery);
 // "a.b" of {"a":{"b":["shop"]}}, also where it is one text; nullopt if there is none.
 std::optional<std::vector<std::string>> groups_in(const json::Value& claims,
                                                   const std::string& path);

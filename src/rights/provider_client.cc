@@ -12,7 +12,6 @@ namespace {
 constexpr std::size_t answer_size_max = 256 << 10;
 constexpr std::size_t keys_max = 100;
 constexpr Duration provider_patience = Duration::seconds(10);
-constexpr Duration keys_stay_for = Duration::seconds(300);
 
 bool is_by_tls(const std::string& url) { return url.starts_with("https://"); }
 
@@ -110,7 +109,7 @@ void ProviderClient::find_page(const Way& way, std::function<void(Result<std::st
          form_of({{"response_type", "code"},
                   {"client_id", provider_.client_id},
                   {"redirect_uri", way_back()},
-                  {"scope", provider_.scopes},
+                  {"scope", access::scopes_for(provider_, endpoints_)},
                   {"state", way.state},
                   {"nonce", way.nonce},
                   {"code_challenge", access::to_base64url(access::sha256(way.verifier))},
@@ -130,16 +129,19 @@ void ProviderClient::redeem(const std::string& code, const Way& way, Found done)
     std::vector<std::pair<std::string, std::string>> form{{"grant_type", "authorization_code"},
                                                           {"code", code},
                                                           {"redirect_uri", way_back()},
-                                                          {"code_verifier", way.verifier},
-                                                          {"client_id", provider_.client_id}};
+                                                          {"code_verifier", way.verifier}};
     const auto& ways = endpoints_["token_endpoint_auth_methods_supported"].items();
     const bool by_form =
         !ways.empty() && std::none_of(ways.begin(), ways.end(), [](const json::Value& one) {
           return one.as_string() == "client_secret_basic";
         });
-    if (by_form && !provider_.client_secret.empty()) {
-      form.emplace_back("client_secret", provider_.client_secret);
-    } else if (!provider_.client_secret.empty()) {
+    // One way of client authentication only (RFC 6749, section 2.3): Okta rejects two.
+    if (by_form || provider_.client_secret.empty()) {
+      form.emplace_back("client_id", provider_.client_id);
+      if (!provider_.client_secret.empty()) {
+        form.emplace_back("client_secret", provider_.client_secret);
+      }
+    } else {
       // RFC 6749, section 2.3.1: both are written as in a form before they are joined.
       std::string pair = access::to_base64url(http::percent_encode(provider_.client_id) + ":" +
                                               http::percent_encode(provider_.client_secret));
@@ -163,39 +165,41 @@ void ProviderClient::take_tokens(const json::Value& tokens, const Way& way, cons
     done(head.error());
     return;
   }
-  check(id_token, *head, way.nonce, std::string(tokens["access_token"].as_string()), done);
+  const std::string access_token(tokens["access_token"].as_string());
+  if (const auto claims = claims_of(id_token, *head); claims.ok()) {
+    take_claims(claims, way.nonce, access_token, done);
+    return;
+  }
+  // The provider may have rotated its keys (OpenID Connect Core, section 10.1.1).
+  fetch_keys([this, id_token, head = *head, way, access_token, done](const Status& fetched) {
+    fetched.ok() ? take_claims(claims_of(id_token, head), way.nonce, access_token, done)
+                 : done(fetched.error());
+  });
 }
 
-void ProviderClient::check(const std::string& id_token, const access::TokenHead& head,
-                           const std::string& nonce, const std::string& access_token,
-                           const Found& done) {
-  with_key(head, [this, id_token, nonce, access_token,
-                  done](const Result<std::vector<std::string>>& keys) {
-    if (!keys.ok()) {
-      done(keys.error());
-      return;
+Result<json::Value> ProviderClient::claims_of(const std::string& id_token,
+                                              const access::TokenHead& head) const {
+  Result<Bytes> text = said("signed the ID token", "by a key that it does not publish");
+  for (const std::string& key : keys_for(head)) {
+    text = signatures_.signed_text(id_token, key);
+    if (text.ok()) {
+      return json::parse(*text);
     }
-    Result<Bytes> text = said("signed the ID token", "by a key that it does not publish");
-    for (const std::string& key : *keys) {
-      text = signatures_.signed_text(id_token, key);
-      if (text.ok()) {
-        break;
-      }
-    }
-    const auto claims = text.ok() ? json::parse(*text) : Result<json::Value>(text.error());
-    if (!claims.ok()) {
-      done(claims.error());
-      return;
-    }
-    auto person = access::person_in(*claims, provider_, {nonce, lane_.wall().millis});
-    if (!person.ok()) {
-      done(person.error());
-    } else if ((!person->groups || person->name.empty()) && !access_token.empty()) {
-      ask_groups(*std::move(person), access_token, done);
-    } else {
-      done(*std::move(person));
-    }
-  });
+  }
+  return text.error();
+}
+
+void ProviderClient::take_claims(const Result<json::Value>& claims, const std::string& nonce,
+                                 const std::string& access_token, const Found& done) {
+  auto person = claims.ok() ? access::person_in(*claims, provider_, {nonce, lane_.wall().millis})
+                            : Result<access::Person>(claims.error());
+  if (!person.ok()) {
+    done(person.error());
+  } else if ((!person->groups || person->name.empty()) && !access_token.empty()) {
+    ask_groups(*std::move(person), access_token, done);
+  } else {
+    done(*std::move(person));
+  }
 }
 
 std::vector<std::string> ProviderClient::keys_for(const access::TokenHead& head) const {
@@ -211,17 +215,9 @@ std::vector<std::string> ProviderClient::keys_for(const access::TokenHead& head)
   return found;
 }
 
-void ProviderClient::with_key(const access::TokenHead& head,
-                              std::function<void(Result<std::vector<std::string>>)> done) {
-  std::vector<std::string> known = keys_for(head);
-  const bool may_ask = keys_.empty() || lane_.now() - keys_wanted_at_ >= keys_stay_for;
-  if (!known.empty() || !may_ask) {
-    done(std::move(known));
-    return;
-  }
-  keys_wanted_at_ = lane_.now();
+void ProviderClient::fetch_keys(std::function<void(Status)> done) {
   ask(std::string(endpoints_["jwks_uri"].as_string()), {},
-      [this, head, done = std::move(done)](const Result<json::Value>& told) {
+      [this, done = std::move(done)](const Result<json::Value>& told) {
         if (!told.ok()) {
           done(told.error());
           return;
@@ -232,7 +228,7 @@ void ProviderClient::with_key(const access::TokenHead& head,
           return;
         }
         keys_ = keys;
-        done(keys_for(head));
+        done({});
       });
 }
 
@@ -248,8 +244,10 @@ void ProviderClient::ask_groups(access::Person person, const std::string& access
   request.headers.set("Authorization", "Bearer " + access_token);
   ask(url, std::move(request),
       [this, person = std::move(person), done](const Result<json::Value>& told) {
-        if (!told.ok()) {
-          done(told.error());
+        if (!told.ok()) {  // the ID token is proof enough; they get the groups that it names
+          lane_.log().warning("rights", "a login continues without UserInfo: {}",
+                              told.error().message);
+          done(person);
           return;
         }
         if (provider_.issuer + " " + std::string((*told)["sub"].as_string()) != person.subject) {
@@ -259,7 +257,7 @@ void ProviderClient::ask_groups(access::Person person, const std::string& access
         access::Person whole = person;
         whole.groups = whole.groups ? whole.groups : access::groups_in(*told, provider_.groups);
         if (whole.name.empty()) {
-          whole.name = (*told)[provider_.name].as_string();
+          whole.name = access::name_in(*told, provider_);
         }
         done(std::move(whole));
       });

@@ -2,9 +2,9 @@
 // back from there.
 //
 // Source   OpenID Connect Discovery 1.0, Core 1.0 (code flow), RFC 7636 (PKCE).
-// Bounds   256 KiB and ten seconds for each answer, 100 keys. The
-//          keys are fetched again for one that is not known, once in five minutes: anybody can
-//          invent a key's name.
+// Bounds   256 KiB and ten seconds for each answer, 100 keys. The keys are fetched again, once for
+//          each login, if none of them fits. ID tokens come from the provider itself, so nobody
+//          else can cause that.
 // Threads  Confined to its Lane.
 #pragma once
 
@@ -53,10 +53,11 @@ class ProviderClient {
   void ask(const std::string& url, http::Request request, Told done);
   void know_provider(std::function<void(Status)> done);
   void take_tokens(const json::Value& tokens, const Way& way, const Found& done);
-  void check(const std::string& id_token, const access::TokenHead& head, const std::string& nonce,
-             const std::string& access_token, const Found& done);
-  void with_key(const access::TokenHead& head,
-                std::function<void(Result<std::vector<std::string>>)> done);
+  // What the token says, if one of the known keys has signed it.
+  Result<json::Value> claims_of(const std::string& id_token, const access::TokenHead& head) const;
+  void take_claims(const Result<json::Value>& claims, const std::string& nonce,
+                   const std::string& access_token, const Found& done);
+  void fetch_keys(std::function<void(Status)> done);
   std::vector<std::string> keys_for(const access::TokenHead& head) const;
   void ask_groups(access::Person person, const std::string& access_token, const Found& done);
 
@@ -66,7 +67,6 @@ class ProviderClient {
   http::Client client_;
   json::Value endpoints_;  // of the discovery document; null until it was read
   std::vector<json::Value> keys_;
-  Instant keys_wanted_at_;  // when they were last fetched for one that was not known
   std::map<std::uint64_t, std::unique_ptr<http::Call>> calls_;
   std::uint64_t calls_made_ = 0;
   ports::Scope scope_;
