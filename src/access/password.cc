@@ -17,7 +17,7 @@ constexpr std::size_t hash_size = 32;
 
 // What a try costs: 2^log2_n rounds over r blocks of memory, p times.
 struct Cost {
-  unsigned log2_n = 15;
+  unsigned log2_n = 17;
   unsigned r = 8;
   unsigned p = 1;
 };
@@ -81,6 +81,16 @@ std::string password_record(ByteView password, ByteView salt) {
   return "scrypt:" + std::to_string(cost.log2_n) + ":" + std::to_string(cost.r) + ":" +
          std::to_string(cost.p) + ":" + to_base64url(salt) + ":" +
          to_base64url(scrypt(password, salt, cost));
+}
+
+bool is_outdated(std::string_view text) {
+  const auto record = record_from(text);
+  return record && record->cost.log2_n < Cost().log2_n;
+}
+
+Bytes salt_of(std::string_view text) {
+  const auto record = record_from(text);
+  return record ? record->salt : Bytes();
 }
 
 bool is_password(ByteView password, std::string_view text) {

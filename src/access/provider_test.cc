@@ -96,7 +96,8 @@ TEST(Provider, a_document_is_taken_whole_or_refused_by_name) {
 
 TEST(Password, is_known_by_its_record_alone) {
   const std::string record = password_record("correct horse", "salt");
-  EXPECT_TRUE(record.starts_with("scrypt:15:8:1:c2FsdA:")) << record;
+  EXPECT_TRUE(record.starts_with("scrypt:17:8:1:c2FsdA:")) << record;
+  EXPECT_FALSE(is_outdated(record));
   EXPECT_TRUE(is_password("correct horse", record));
   EXPECT_FALSE(is_password("correct hors", record));
   EXPECT_FALSE(is_password("", ""));
