@@ -198,6 +198,10 @@ Who who_is(const TaskIdentity& identity) {
   Who who;
   who.task_of = identity.place;
   who.proof = "the identity of task " + identity.task;
+  who.authentication = {.framework = identity.framework,
+                        .task = identity.task,
+                        .since_ms = identity.made_ms,
+                        .until_ms = identity.until_ms};
   return who;
 }
 

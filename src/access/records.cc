@@ -11,6 +11,17 @@ constexpr std::string_view names_folder = "names/";
 constexpr std::string_view tokens_folder = "tokens/";
 constexpr std::string_view places_folder = "places/";
 
+constexpr std::pair<const char*, std::string Authentication::*> authentication_texts[] = {
+    {"token", &Authentication::token},
+    {"account", &Authentication::account},
+    {"fingerprint", &Authentication::fingerprint},
+    {"framework", &Authentication::framework},
+    {"task", &Authentication::task}};
+constexpr std::pair<const char*, std::int64_t Authentication::*> authentication_numbers[] = {
+    {"generation", &Authentication::generation},
+    {"since", &Authentication::since_ms},
+    {"until", &Authentication::until_ms}};
+
 json::Value document() { return json::Value::object({{"format", format}}); }
 
 // The document, if this release can read it.
@@ -47,6 +58,10 @@ Name name_from(const json::Value& json) {
   name.password = json["password"].as_string();
   name.subject = json["subject"].as_string();
   name.seen_ms = json["seen"].as_int();
+  for (const auto& [id, until] : json["logouts"].members()) {
+    name.logouts[std::string(id)] = until.as_int();
+  }
+  name.generation = json["generation"].as_int();
   return name;
 }
 
@@ -56,6 +71,7 @@ Result<Token> token_from(const json::Value& json) {
   token.until_ms = json["until"].as_int();
   token.made_ms = json["made"].as_int();
   token.by = json["by"].as_string();
+  token.parent = authentication_from(json["parent"]);
   if (token.name.empty() || token.until_ms <= 0) {
     return Error{ErrorCode::malformed, "a token needs a name and an end"};
   }
@@ -81,6 +97,42 @@ std::string node_of_place(std::string_view place) {
   std::string node(place);
   std::replace(node.begin(), node.end(), '/', ':');
   return node;
+}
+
+json::Value to_json(const Authentication& shown) {
+  json::Value json = json::Value::object({});
+  for (const auto& [key, member] : authentication_texts) {
+    if (!(shown.*member).empty()) {
+      json.set(key, shown.*member);
+    }
+  }
+  for (const auto& [key, member] : authentication_numbers) {
+    if (shown.*member != 0) {
+      json.set(key, shown.*member);
+    }
+  }
+  if (!shown.sessions.empty()) {
+    json::Value sessions = json::Value::array();
+    for (const std::string& id : shown.sessions) {
+      sessions.push(id);
+    }
+    json.set("sessions", std::move(sessions));
+  }
+  return json;
+}
+
+Authentication authentication_from(const json::Value& json) {
+  Authentication shown;
+  for (const auto& [key, member] : authentication_texts) {
+    shown.*member = json[key].as_string();
+  }
+  for (const auto& [key, member] : authentication_numbers) {
+    shown.*member = json[key].as_int();
+  }
+  for (const json::Value& id : json["sessions"].items()) {
+    shown.sessions.emplace_back(id.as_string());
+  }
+  return shown;
 }
 
 json::Value to_json(const Grant& grant) {
@@ -132,6 +184,16 @@ std::string record_of(const Name& name) {
   if (!name.subject.empty()) {
     json.set("subject", name.subject).set("seen", name.seen_ms);
   }
+  if (!name.logouts.empty()) {
+    json::Value logouts = json::Value::object({});
+    for (const auto& [id, until_ms] : name.logouts) {
+      logouts.set(id, until_ms);
+    }
+    json.set("logouts", std::move(logouts));
+  }
+  if (name.generation != 0) {
+    json.set("generation", name.generation);
+  }
   return json::to_string(json);
 }
 
@@ -141,6 +203,9 @@ std::string record_of(const Token& token) {
   json.set("by", token.by);
   if (token.only) {
     json.set("only", to_json(*token.only));
+  }
+  if (token.parent != Authentication()) {
+    json.set("parent", to_json(token.parent));
   }
   return json::to_string(json);
 }

@@ -3,7 +3,8 @@
 //   state            {"format":1,"state":"on","local":"owner"}
 //   names/ann        {"format":1,"groups":["shop"],"password":"scrypt:..."}
 //   provider         access/provider.h
-//   tokens/HASH      {"format":1,"name":"ci","until":MS,"made":MS,"by":"olga","only":{...}}
+//   tokens/HASH      {"format":1,"name":"ci","until":MS,"made":MS,"by":"olga","only":{...},
+//                    "parent":{...}}
 //   places/:shop:web
 //   {"format":1,"grants":[{"who":"@shop","right":"change","until":MS,"why":"","by":"olga"}]} key
 //   the bytes with which servers vouch for callers
@@ -33,6 +34,10 @@ std::string record_of(const std::vector<Grant>& grants);
 // more, all else stays, and the reason comes back.
 Status take_record(Book* book, std::string_view node, ByteView data);
 void drop_record(Book* book, std::string_view node);
+
+// Empty members are left out.
+json::Value to_json(const Authentication& shown);
+Authentication authentication_from(const json::Value& json);
 
 // As answers tell it, and as it is stored in a list.
 json::Value to_json(const Grant& grant);

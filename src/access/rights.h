@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "access/access.h"
+#include "access/authentication.h"
 #include "access/limits.h"
 #include "access/provider.h"
 #include "access/secrets.h"
@@ -48,6 +49,7 @@ struct Who {
   std::optional<Grant> only = {};  // of a token that may less than its name
   // Whatever is written: the cluster's own servers, and who holds the key of its registry.
   bool owns_all = false;
+  Authentication authentication = {};
 
   friend bool operator==(const Who&, const Who&) = default;
 };
@@ -68,6 +70,9 @@ struct Name {
   // Whom the provider means by it: nobody else gets the name. "": a name of this cluster alone.
   std::string subject = {};
   std::int64_t seen_ms = 0;  // when they logged in there last, to the day
+  // Sessions that were logged out, by id, until they would have expired.
+  std::map<std::string, std::int64_t> logouts = {};
+  std::int64_t generation = 0;  // sessions of another one are invalid
 
   friend bool operator==(const Name&, const Name&) = default;
 };
@@ -78,6 +83,7 @@ struct Token {
   std::optional<Grant> only;
   std::int64_t made_ms = 0;
   std::string by;
+  Authentication parent = {};  // the credential that created it: it is invalid once that one is
 
   friend bool operator==(const Token&, const Token&) = default;
 };

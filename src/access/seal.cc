@@ -29,6 +29,9 @@ std::string sealed(const Who& who, std::int64_t until_ms, ByteView key) {
   if (who.only) {
     json.set("only", to_json(*who.only));
   }
+  if (who.authentication != Authentication()) {
+    json.set("authentication", to_json(who.authentication));
+  }
   const std::string told = to_base64url(json::to_string(json));
   return told + "." + to_base64url(hmac_sha256(key, told));
 }
@@ -59,6 +62,7 @@ std::optional<Who> unsealed(std::string_view text, std::int64_t now_ms, ByteView
   who.unix_user = (*json)["unix_user"].as_string();
   who.proof = (*json)["proof"].as_string();
   who.owns_all = (*json)["owns_all"].as_bool();
+  who.authentication = authentication_from((*json)["authentication"]);
   if (const json::Value* only = json->find("only")) {
     auto grant = grant_from_json(*only, "/");
     if (!grant.ok()) {

@@ -2,7 +2,7 @@
 // caller, sealed with a key that only the cluster's servers read.
 //
 // Format   base64url(JSON {"name","groups","task_of","unix_user","proof","only","owns_all",
-//          "until"}) "." base64url(HMAC-SHA256 over the part before the dot).
+//          "authentication","until"}) "." base64url(HMAC-SHA256 over the part before the dot).
 // Purity   Functions of their arguments.
 #pragma once
 

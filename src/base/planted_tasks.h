@@ -1,5 +1,5 @@
 // Bugs planted on purpose in the resource manager: what runs is not what is wanted, or not what is
-// listed.
+// listed, or a caller gets past access control.
 //
 // As those of planted.h, which has the bugs of the coordination half and of the master_epoch: a
 // runtime value in a part's options, set by the simulator and by tests only.
@@ -20,6 +20,10 @@ enum class PlantedTaskBug {
   superfluous_task_runs_on,       // one that was replaced comes back and is not ended
   scheduler_never_reconciles,     // it believes what it remembers
   removed_app_runs_on,            // the app is forgotten before its tasks are ended
+  // Access control, in the master.
+  revoked_token_stays_valid,         // a master that has seen a token never forgets it
+  open_request_outlives_credential,  // requests are checked when they arrive, and never again
+  serves_before_rights_are_known,    // a master that has just started lets everybody in
 };
 
 }  // namespace synod

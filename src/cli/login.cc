@@ -207,7 +207,9 @@ int login_main(const std::vector<std::string>& arguments) {
 
 int logout_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  Flags flags("logout", "forget what `synod login` kept for this cluster; the token stays good");
+  Flags flags("logout",
+              "forget what `synod login` kept for this cluster; a token stays good, a login by the "
+              "page is revoked");
   add_target_flags(flags, &options);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -216,6 +218,14 @@ int logout_main(const std::vector<std::string>& arguments) {
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("logout", target.error());
+  }
+  // First, so that it can be tried again if it fails.
+  if (Proof kept = kept_proof(known_servers(*target));
+      !kept.token.empty() && !access::looks_like_token(kept.token)) {
+    session.show(std::move(kept));
+    if (const auto ended = ask_rights(session, *target, "DELETE", "/synod/v1/login"); !ended.ok()) {
+      return fail("logout", with_context("the login was not revoked", ended.error()));
+    }
   }
   const auto forgotten = forget_proof(known_servers(*target));
   if (!forgotten.ok()) {

@@ -33,7 +33,8 @@ Result<Json> narrowed_to(const std::string& text) {
 }
 
 int list_tokens(const Json& answer) {
-  std::vector<std::vector<std::string>> rows = {{"id", "name", "until", "made", "by", "only"}};
+  std::vector<std::vector<std::string>> rows = {
+      {"id", "name", "until", "made", "by", "only", "parent"}};
   for (const Json& token : answer["tokens"].items()) {
     const Json* only = token.find("only");
     rows.push_back({std::string(token["id"].as_string()), std::string(token["name"].as_string()),
@@ -41,7 +42,8 @@ int list_tokens(const Json& answer) {
                     moment_in_words(token["made"].as_int()), std::string(token["by"].as_string()),
                     only == nullptr ? ""
                                     : std::string((*only)["right"].as_string()) + " " +
-                                          std::string((*only)["place"].as_string())});
+                                          std::string((*only)["place"].as_string()),
+                    std::string(token["parent"].as_string())});
   }
   std::fputs(table(rows).c_str(), stdout);
   return exit_success;
@@ -108,9 +110,13 @@ int token_main(const std::vector<std::string>& arguments) {
   } else if (verb == "end") {
     std::printf(" %s counts no longer\n", words[1].c_str());
   } else {
-    tell_token(std::string((*answer)["token"].as_string()),
-               "a token of " + words[1] + ", until " +
-                   moment_in_words((*answer)["until"].as_int()) + "; it is told only this once");
+    const std::string parent((*answer)["parent"].as_string());
+    tell_token(
+        std::string((*answer)["token"].as_string()),
+        "a token of " + words[1] + ", until " + moment_in_words((*answer)["until"].as_int()) +
+            ((*answer)["shortened"].as_bool() ? " (shortened to the life of its parent)" : "") +
+            "; it is told only this once" +
+            (parent.empty() ? "" : ", and is revoked with its parent, " + parent));
   }
   return exit_success;
 }

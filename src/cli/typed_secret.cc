@@ -42,12 +42,22 @@ class Unseen {
 }  // namespace
 
 Result<std::string> typed_secret(Session& session, const std::string& what) {
+  std::string unread;
+  return typed_secret(session, what, &unread);
+}
+
+Result<std::string> typed_secret(Session& session, const std::string& what, std::string* unread) {
+  if (const std::size_t end = unread->find('\n'); end != std::string::npos) {
+    std::string line = unread->substr(0, end);
+    unread->erase(0, end + 1);
+    return line;
+  }
   const Unseen unseen;
   if (unseen.is_terminal()) {
     std::fprintf(stderr, "%s (it is not shown): ", what.c_str());
   }
   machine::Console console(session.lane());
-  std::string text;
+  std::string text = *unread;
   bool ended = false;
   const auto stop = [&] {
     ended = true;
@@ -66,7 +76,9 @@ Result<std::string> typed_secret(Session& session, const std::string& what) {
       return Error{ErrorCode::closed, "interrupted"};
     }
   }
-  return text.substr(0, text.find('\n'));
+  const std::size_t end = text.find('\n');
+  *unread = end == std::string::npos ? "" : text.substr(end + 1);
+  return text.substr(0, end);
 }
 
 }  // namespace synod::cli

@@ -111,6 +111,8 @@ class Responder {
   std::unique_ptr<ResponseStream> stream(Response head, StreamHead leaves = StreamHead::at_once);
   // Of a request that came in pieces, before it is answered.
   RequestBody body() const { return {connection_, exchange_}; }
+  // Stays valid when the answer becomes a stream.
+  ExchangeRef exchange() const { return {connection_, exchange_}; }
   // False when the client has gone already.
   bool is_open() const;
   // Called with the answer, or with the head of a stream, as it leaves; and with nullptr once a

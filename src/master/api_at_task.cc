@@ -9,6 +9,7 @@
 #include "master/visible.h"
 #include "mesos/encoding.h"
 #include "mesos/recordio.h"
+#include "mesos/v1.h"
 #include "mesos/v1/agent.pb.h"
 
 namespace synod::master {
@@ -124,9 +125,15 @@ void ApiServer::ask_agent(const http::Request& request, http::Responder responde
                              : std::optional(access::Refusal{true, ""});
     if (!no) {
       const std::string& executor = task->executor.empty() ? id.value : task->executor.value;
-      const auto why_over = [this, request, right, places]() -> std::optional<Bytes> {
-        const auto lost = judge_all(doors_.renewed(request.pass), right, places);
-        return lost ? std::optional(last_words(request, lost->text)) : std::nullopt;
+      rights::Doors::Needed needed;
+      for (const std::string& place : places) {
+        needed.emplace(place, right);
+      }
+      doors_.depends_only_on(request, needed);
+      // Tells the user why, before the request is cut.
+      const auto why_over = [this, request, needed]() -> std::optional<Bytes> {
+        const auto lost = doors_.why_lost(request.pass.who(), needed);
+        return lost ? std::optional(last_words(request, *lost)) : std::nullopt;
       };
       pass_to_agent(request, std::move(*to),
                     BesideTask{{right, task->framework.value, executor}, why_over});

@@ -5,6 +5,8 @@
 
 #include "access/records.h"
 #include "access/token.h"
+#include "access/validity.h"
+#include "access/weak_password.h"
 #include "json/value.h"
 #include "ports/entropy.h"
 
@@ -45,7 +47,7 @@ std::string param(const http::Request& request, const std::string& name) {
 
 std::string done() { return "{}"; }
 
-Value token_to_json(const std::string& hash, const access::Token& token) {
+Value token_to_json(const access::Book& book, const std::string& hash, const access::Token& token) {
   Value json = Value::object({{"id", access::short_name_of_token(hash)},
                               {"name", token.name},
                               {"until", token.until_ms},
@@ -53,6 +55,9 @@ Value token_to_json(const std::string& hash, const access::Token& token) {
                               {"by", token.by}});
   if (token.only) {
     json.set("only", access::to_json(*token.only));
+  }
+  if (const std::string parent = describe(book, token.parent); !parent.empty()) {
+    json.set("parent", parent);
   }
   return json;
 }
@@ -76,7 +81,13 @@ access::Who as_named(const access::Book& book, const std::string& who) {
 }  // namespace
 
 Api::Api(ports::Lane& lane, Doors& doors, Change change)
-    : lane_(lane), doors_(doors), change_(std::move(change)) {}
+    : lane_(lane), doors_(doors), change_(std::move(change)) {
+  doors_.passwords().upgrade_by(
+      [this](const std::string& name, const std::string& outdated, const std::string& current) {
+        // If this fails, the next login tries again.
+        store(to_rehash(name, outdated, current), [](const Status&) {});
+      });
+}
 
 std::shared_ptr<const access::Book> Api::book() const {
   return doors_.book() != nullptr ? doors_.book() : std::make_shared<const access::Book>();
@@ -110,46 +121,61 @@ void Api::serve(http::Router& router) {
   on("DELETE", "/synod/v1/tokens/{id}", {Right::see, Where::behind}, &Api::end_token);
 }
 
-void Api::obey(Plan plan, http::Responder responder, std::string answer) {
+void Api::store(Plan plan, std::function<void(Status)> done) {
   if (!change_) {
-    responder.respond(http::error_response(503, "This server keeps no rights"));
+    done(Error{ErrorCode::unsupported, "This server keeps no rights"});
     return;
   }
-  auto to = std::make_shared<std::optional<http::Responder>>(std::move(responder));
-  const auto say = [to](http::Response response) {
-    if (*to) {
-      (*to)->respond(std::move(response));
-      to->reset();
+  const auto once = [waiting = std::make_shared<std::function<void(Status)>>(std::move(done))](
+                        const Status& status) {
+    if (const auto tell = std::exchange(*waiting, nullptr)) {
+      tell(status);
     }
   };
-  change_(std::move(plan), [say, answer = std::move(answer)](const Status& status) {
-    say(status.ok() ? http::json_response(200, answer)
-                    : http::error_response(status_of(status.error().code), status.error().message));
-  });
-  lane_.after(change_patience, [say] {
-    say(http::error_response(503,
-                             "The coordination service does not answer, so nobody knows yet "
-                             "whether this is done. Look before you try again"));
+  change_(std::move(plan), once);
+  lane_.after(change_patience, [once] {
+    once(Error{ErrorCode::timed_out,
+               "The coordination service does not answer, so nobody knows yet whether this is "
+               "done. Look before you try again"});
   });
 }
 
-// Who is known goes on without the coordination service.
+void Api::obey(Plan plan, http::Responder responder, std::string answer, http::Headers headers) {
+  auto to = std::make_shared<http::Responder>(std::move(responder));
+  store(std::move(plan), [to, answer = std::move(answer),
+                          headers = std::move(headers)](const Status& status) {
+    http::Response response =
+        status.ok() ? http::json_response(200, answer)
+                    : http::error_response(status_of(status.error().code), status.error().message);
+    for (const auto& [name, value] : headers) {
+      response.headers.add(name, value);
+    }
+    to->respond(std::move(response));
+  });
+}
+
+// Who is known gets in without the coordination service, unless they have left a group: the session
+// would have it until that is stored.
 void Api::bind(const access::Person& person, std::function<void(Status)> bound) {
   Plan plan = to_person(person, now_ms());
-  const auto writes = plan(*book());
-  if (!writes.ok() || !change_) {
+  const auto rules = book();
+  const auto writes = plan(*rules);
+  if (!writes.ok() || writes->empty()) {
     bound(writes.ok() ? Status() : Status(writes.error()));
     return;
   }
-  const auto rules = book();
-  const auto known = rules->names.find(person.name);
-  const bool is_known = known != rules->names.end() && known->second.subject == person.subject;
-  if (is_known) {
-    bound({});
-  }
-  if (!writes->empty()) {
-    change_(std::move(plan), is_known ? [](const Status&) {} : std::move(bound));
-  }
+  const auto known = rules->names.find(linked_name(*rules, person));
+  const auto groups = person.groups.value_or(std::vector<std::string>());
+  const bool keeps_groups =
+      known != rules->names.end() &&
+      std::all_of(known->second.groups.begin(), known->second.groups.end(),
+                  [&groups](const std::string& group) {
+                    return std::find(groups.begin(), groups.end(), group) != groups.end();
+                  });
+  store(std::move(plan), [keeps_groups, bound = std::move(bound)](const Status& stored) {
+    const bool is_late = !stored.ok() && stored.error().code == ErrorCode::timed_out;
+    bound(is_late && keeps_groups ? Status() : stored);
+  });
 }
 
 bool Api::owns(const http::Request& request, const std::string& place) const {
@@ -195,9 +221,19 @@ void Api::welcome(const Result<std::string>& login, http::Responder responder) c
   responder.respond(std::move(response));
 }
 
-void Api::log_out(const http::Request& /*request*/, http::Responder responder) {
+// The browser forgets the cookie in any case; a copy of it is worthless once this has succeeded.
+void Api::log_out(const http::Request& request, http::Responder responder) {
+  const http::Headers forget{{"Set-Cookie", doors_.cookie(login_cookie, "", 0)}};
+  if (doors_.book() == nullptr) {
+    responder.respond(http::error_response(503, "This server has just begun. Try again"));
+    return;
+  }
+  if (const auto session = doors_.session_shown(request)) {
+    obey(to_log_out(*session, now_ms()), std::move(responder), done(), forget);
+    return;
+  }
   http::Response response = http::json_response(200, done());
-  response.headers.set("Set-Cookie", doors_.cookie(login_cookie, "", 0));
+  response.headers.set("Set-Cookie", std::string(forget.get("Set-Cookie")));
   responder.respond(std::move(response));
 }
 
@@ -230,7 +266,11 @@ void Api::tell(const http::Request& request, http::Responder responder) {
       for (const std::string& group : value.groups) {
         out.string(group);
       }
-      out.end_array().end_object();
+      out.end_array();
+      if (!value.subject.empty()) {
+        out.field("subject", value.subject);
+      }
+      out.end_object();
     }
   }
   out.end_array().end_object();
@@ -371,6 +411,7 @@ void Api::put_name(const http::Request& request, http::Responder responder) {
   for (const Value& group : (*body)["groups"].items()) {
     name.groups.emplace_back(group.as_string());
   }
+  name.subject = (*body)["subject"].as_string();
   const std::string called((*body)["name"].as_string());
   const Asker asker = asker_of(request);
   const Value* password = body->find("password");
@@ -378,7 +419,7 @@ void Api::put_name(const http::Request& request, http::Responder responder) {
     obey(to_name(called, std::move(name), asker), std::move(responder), done());
     return;
   }
-  with_password(std::string(password->as_string()), std::move(responder),
+  with_password(called, std::string(password->as_string()), std::move(responder),
                 [this, called, name, asker](std::string record, http::Responder to) {
                   access::Name made = name;
                   made.password = std::move(record);
@@ -386,10 +427,15 @@ void Api::put_name(const http::Request& request, http::Responder responder) {
                 });
 }
 
-void Api::with_password(const std::string& password, http::Responder responder,
+void Api::with_password(const std::string& name, const std::string& password,
+                        http::Responder responder,
                         std::function<void(std::string record, http::Responder)> then) {
   if (const Status good = check_password(password); !good.ok()) {
     responder.respond(http::error_response(400, good.error().message));
+    return;
+  }
+  if (const auto weak = access::why_weak(password, name)) {
+    responder.respond(http::error_response(400, *weak));
     return;
   }
   auto to = std::make_shared<http::Responder>(std::move(responder));
@@ -411,10 +457,30 @@ void Api::put_password(const http::Request& request, http::Responder responder) 
     responder.respond(http::error_response(403, "Only " + name + " and who owns / change that"));
     return;
   }
-  with_password(std::string((*body)["password"].as_string()), std::move(responder),
-                [this, name, asker](std::string record, http::Responder to) {
-                  obey(to_password(name, std::move(record), asker), std::move(to), done());
-                });
+  const auto change = [this, name, asker, password = std::string((*body)["password"].as_string())](
+                          const std::string& verified, http::Responder asked) {
+    with_password(name, password, std::move(asked),
+                  [this, name, asker, verified](std::string record, http::Responder to) {
+                    obey(to_password(name, std::move(record), asker, verified), std::move(to),
+                         done());
+                  });
+  };
+  const Value* old = body->find("old_password");
+  if (old == nullptr) {
+    change("", std::move(responder));
+    return;
+  }
+  auto to = std::make_shared<http::Responder>(std::move(responder));
+  doors_.try_password({name, std::string(old->as_string())}, request,
+                      [this, name, change, to](std::optional<http::Response> refused) {
+                        if (!refused) {
+                          change(access::fingerprint_of(book()->names.at(name)), std::move(*to));
+                        } else if (refused->status == 401) {  // which would say: log in again
+                          to->respond(http::error_response(403, "The current password is wrong"));
+                        } else {
+                          to->respond(*std::move(refused));
+                        }
+                      });
 }
 
 void Api::drop_name(const http::Request& request, http::Responder responder) {
@@ -424,9 +490,10 @@ void Api::drop_name(const http::Request& request, http::Responder responder) {
 void Api::list_tokens(const http::Request& request, http::Responder responder) {
   const bool shows_all = owns(request, "/");
   Value tokens = Value::array();
-  for (const auto& [hash, token] : book()->tokens) {
+  const auto rules = book();
+  for (const auto& [hash, token] : rules->tokens) {
     if (shows_all || (!token.name.empty() && token.name == request.pass.who().name)) {
-      tokens.push(token_to_json(hash, token));
+      tokens.push(token_to_json(*rules, hash, token));
     }
   }
   responder.respond(
@@ -440,7 +507,8 @@ void Api::make_token(const http::Request& request, http::Responder responder) {
   }
   access::Token token;
   token.name = (*body)["name"].as_string();
-  token.made_ms = now_ms();
+  const Asker asker = asker_of(request);
+  token.made_ms = asker.now_ms;
   token.by = to_string(request.pass.who());
   const std::int64_t life_ms = (*body)["for_ms"].as_int(usual_life_ms);
   if (const Status life =
@@ -462,10 +530,16 @@ void Api::make_token(const http::Request& request, http::Responder responder) {
   const std::string text =
       access::token_of({chance.next(), chance.next(), chance.next(), chance.next()});
   const std::string hash = access::hash_of_token(text);
-  const Value answer = Value::object(
-      {{"token", text}, {"id", access::short_name_of_token(hash)}, {"until", token.until_ms}});
-  obey(to_add_token(hash, std::move(token), asker_of(request)), std::move(responder),
-       json::to_string(answer));
+  const access::Token child =
+      as_child(token, request.pass.who().authentication, *book(), token.made_ms);
+  Value answer = Value::object({{"token", text},
+                                {"id", access::short_name_of_token(hash)},
+                                {"until", child.until_ms},
+                                {"shortened", child.until_ms < token.until_ms}});
+  if (const std::string parent = describe(*book(), child.parent); !parent.empty()) {
+    answer.set("parent", parent);
+  }
+  obey(to_add_token(hash, std::move(token), asker), std::move(responder), json::to_string(answer));
 }
 
 void Api::end_token(const http::Request& request, http::Responder responder) {

@@ -66,7 +66,8 @@ class Api {
   void put_name(const http::Request& request, http::Responder responder);
   void put_password(const http::Request& request, http::Responder responder);
   // Goes on with what is kept of it, or answers why not.
-  void with_password(const std::string& password, http::Responder responder,
+  void with_password(const std::string& name, const std::string& password,
+                     http::Responder responder,
                      std::function<void(std::string record, http::Responder)> then);
   void drop_name(const http::Request& request, http::Responder responder);
   void list_tokens(const http::Request& request, http::Responder responder);
@@ -74,7 +75,9 @@ class Api {
   void end_token(const http::Request& request, http::Responder responder);
 
   // Makes the change, then answers with `answer` or with the reason.
-  void obey(Plan plan, http::Responder responder, std::string answer);
+  void obey(Plan plan, http::Responder responder, std::string answer, http::Headers headers = {});
+  // Calls `done` once: with the outcome, or when the coordination service takes too long.
+  void store(Plan plan, std::function<void(Status)> done);
   std::shared_ptr<const access::Book> book() const;
   bool owns(const http::Request& request, const std::string& place) const;
   Asker asker_of(const http::Request& request) const;

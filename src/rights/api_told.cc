@@ -40,6 +40,7 @@ void Api::tell_who(const access::Pass& pass, const access::Book* book, std::int6
   }
   out.end_array().field("proof", who.proof);
   if (book != nullptr) {
+    out.field("needs_old_password", needs_old_password(*book, who));
     out.field("rights", to_string(book->state)).key("places").begin_array();
     for (const auto& [place, grants] : book->places) {
       if (const auto right = book->greatest(who, place, now_ms)) {

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "access/digest.h"
+#include "access/password.h"
 #include "access/token.h"
+#include "access/validity.h"
 #include "http/members.h"
 #include "json/value.h"
 #include "ports/socket_path.h"
@@ -144,7 +146,8 @@ Doors::Doors(ports::Lane& lane, access::Rules rules, Words words, ports::Lane* p
     : lane_(lane),
       rules_(std::move(rules)),
       words_(words),
-      passwords_(lane, passwords == nullptr ? lane : *passwords) {
+      passwords_(lane, passwords == nullptr ? lane : *passwords),
+      open_(lane) {
   missed_ = std::make_shared<const access::Pass::Missed>(
       scope_.wrap([this](const Who& who, access::Right right, const std::string& place) {
         rehearse(who, right, place);
@@ -153,12 +156,27 @@ Doors::Doors(ports::Lane& lane, access::Rules rules, Words words, ports::Lane* p
 
 void Doors::await() { awaits_ = true; }
 
+void Doors::know(std::shared_ptr<const access::Book> book) {
+  if (planted_ == PlantedTaskBug::revoked_token_stays_valid && book_ != nullptr) {
+    auto both = std::make_shared<access::Book>(*book);
+    both->tokens.insert(book_->tokens.begin(), book_->tokens.end());
+    book = std::move(both);
+  }
+  book_ = std::move(book);
+}
+
 http::Router::Guard Doors::guard() {
   return [this](const http::Request& request, const access::Need& need) -> Verdict {
     if (ports::is_socket_path(request.peer.address.host)) {
       return by_socket(request);
     }
+    if (planted_ == PlantedTaskBug::serves_before_rights_are_known && book_ == nullptr) {
+      return access::Pass::to_all();
+    }
     Verdict verdict = judge(request, need);
+    if (verdict.ok() && need.where != Where::open && need.right >= access::Right::see) {
+      watch(request, *verdict);
+    }
     if (!verdict.ok() || !guests_.acls) {
       return verdict;
     }
@@ -219,15 +237,6 @@ Doors::Verdict Doors::judge_outsider(Who who, const http::Request& request,
   return refused ? Verdict(refusal(403, refused->text)) : pass;
 }
 
-access::Pass Doors::renewed(const access::Pass& pass) const {
-  if (book_ == nullptr || book_->state == access::State::open) {
-    return access::Pass::to_all();
-  }
-  Who who = pass.who();
-  who.groups = named(who.name).groups;
-  return access::Pass(std::move(who), book_, now_ms());
-}
-
 access::Voucher Doors::voucher() const {
   return [this](const Who& who) -> std::string {
     // While rights are open every server obeys the others, but for whom they obey only half, and
@@ -258,7 +267,12 @@ Who Doors::as_holder(const std::string& hash, const access::Token& token) const 
   Who who = named(token.name);
   who.only = token.only;
   who.proof = "token " + access::short_name_of_token(hash);
+  who.authentication.token = hash;
   return who;
+}
+
+access::Authentication Doors::by_account(const std::string& name) const {
+  return {.account = name, .fingerprint = access::fingerprint_of(book_->names.at(name))};
 }
 
 Who Doors::named(const std::string& name) const {
@@ -271,7 +285,6 @@ Who Doors::named(const std::string& name) const {
 }
 
 Result<Who, std::string> Doors::by_token(std::string_view token, std::string_view name) const {
-  constexpr std::int64_t awake_ms = 30LL * 24 * 3600 * 1000;
   if (name.empty() && !access::looks_like_token(token) &&
       token.find('.') != std::string_view::npos) {
     return by_login(token);  // a terminal's
@@ -285,17 +298,11 @@ Result<Who, std::string> Doors::by_token(std::string_view token, std::string_vie
     return std::string(name.empty() ? "This token is not known here, or was ended"
                                     : "Wrong name or password");
   }
-  if (it->second.until_ms <= now_ms()) {
-    return "This token ended on " + access::day_text(it->second.until_ms) + ". `synod token new " +
-           it->second.name + "` makes another one";
+  Who who = as_holder(hash, it->second);
+  if (auto ended = why_ended(who)) {
+    return *std::move(ended);
   }
-  // Who has left the company is out, though nobody remembers their tokens.
-  if (const auto known = book_->names.find(it->second.name);
-      known != book_->names.end() && !known->second.subject.empty() &&
-      known->second.seen_ms + awake_ms < now_ms()) {
-    return it->second.name + " has not logged in for 30 days, and their tokens sleep: log in once";
-  }
-  return as_holder(hash, it->second);
+  return who;
 }
 
 Result<Who, std::string> Doors::by_identity(std::string_view shown) const {
@@ -313,7 +320,8 @@ std::string Doors::password_of(const std::string& name) const {
     return "";
   }
   const auto it = book_->names.find(name);
-  return it == book_->names.end() ? "" : it->second.password;
+  // Who logs in at the provider must be locked out when the provider says so.
+  return it == book_->names.end() || !it->second.subject.empty() ? "" : it->second.password;
 }
 
 std::optional<Credentials> Doors::untried_password(const http::Request& request) const {
@@ -332,28 +340,32 @@ std::optional<Credentials> Doors::untried_password(const http::Request& request)
 void Doors::try_password(Credentials shown, const http::Request& request,
                          std::function<void(std::optional<http::Response>)> done) {
   using Kind = Passwords::Outcome::Kind;
-  const std::string record = password_of(shown.name);
-  passwords_.check(std::move(shown), record, request.peer.address.host,
-                   [this, request = head_of(request), done](Passwords::Outcome outcome) {
-                     if (outcome.kind == Kind::right) {
-                       done(std::nullopt);
-                     } else if (outcome.kind == Kind::wrong) {
-                       done(nobody_known(request, "Wrong name or password"));
-                     } else if (outcome.kind == Kind::busy) {
-                       done(refusal(503, "Too many passwords are being looked at. Try again"));
-                     } else {
-                       const std::int64_t seconds = outcome.wait.millis() / 1000 + 1;
-                       http::Response later =
-                           refusal(429, "There were too many wrong passwords. Try again in " +
-                                            std::to_string(seconds) + " seconds");
-                       later.headers.set("Retry-After", std::to_string(seconds));
-                       done(std::move(later));
-                     }
-                   });
+  const std::string name = shown.name;
+  const std::string record = password_of(name);
+  passwords_.check(
+      std::move(shown), record, request.peer.address.host,
+      [this, name, record, request = head_of(request), done](Passwords::Outcome outcome) {
+        // It may have been changed while it was checked.
+        if (outcome.kind == Kind::right &&
+            access::salt_of(record) == access::salt_of(password_of(name))) {
+          done(std::nullopt);
+        } else if (outcome.kind == Kind::right || outcome.kind == Kind::wrong) {
+          done(nobody_known(request, "Wrong name or password"));
+        } else if (outcome.kind == Kind::busy) {
+          done(refusal(503, "Too many passwords are being looked at. Try again"));
+        } else {
+          const std::int64_t seconds = outcome.wait.millis() / 1000 + 1;
+          http::Response later = refusal(429, "There were too many wrong passwords. Try again in " +
+                                                  std::to_string(seconds) + " seconds");
+          later.headers.set("Retry-After", std::to_string(seconds));
+          done(std::move(later));
+        }
+      });
 }
 
 http::Handler Doors::around(http::Handler inner) {
   return [this, inner = std::move(inner)](http::Request request, http::Responder responder) {
+    request.exchange = responder.exchange();
     auto shown = untried_password(request);
     if (!shown) {
       inner(std::move(request), std::move(responder));
@@ -408,6 +420,7 @@ Result<Who, std::string> Doors::by_authorization(std::string_view text) const {
     }
     Who who = named(shown->name);
     who.proof = "password";
+    who.authentication = by_account(shown->name);
     return who;
   }
   return std::string("\"Authorization\" may begin with Bearer, Basic or token= here");
@@ -415,8 +428,12 @@ Result<Who, std::string> Doors::by_authorization(std::string_view text) const {
 
 Result<Who, http::Response> Doors::who(const http::Request& request) const {
   if (const std::string* vouched = request.headers.find(access::sealed_header)) {
+    // This server may know of a revocation that the other has not heard of.
     if (auto told = access::unsealed(*vouched, now_ms(), book_->key)) {
-      return *std::move(told);
+      if (const auto ended = why_ended(*told)) {
+        return nobody_known(request, *ended);
+      }
+      return access::with_current_groups(*book_, *std::move(told));
     }
     return nobody_known(request, "The server that asked for somebody is not known here");
   }

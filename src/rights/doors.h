@@ -2,7 +2,9 @@
 //
 // While rights are open nothing is asked but what the server asked before there were any
 // (access::Rules). Once they are on each caller is judged by name, and a proof that is wrong is
-// refused: it never falls back to a weaker one.
+// refused: it never falls back to a weaker one. Requests stay under watch while they are open
+// (open_requests.h), except those of frameworks and agents: to cut a framework's stream may end its
+// tasks, so the master decides that, by renewed().
 //
 // Source   docs/rights.md.
 // Threads  Confined to its Lane.
@@ -21,10 +23,12 @@
 #include "access/identity.h"
 #include "access/pass.h"
 #include "access/seal.h"
+#include "base/planted_tasks.h"
 #include "http/guests.h"
 #include "http/router.h"
 #include "ports/lane.h"
 #include "ports/scope.h"
+#include "rights/open_requests.h"
 #include "rights/passwords.h"
 
 namespace synod::rights {
@@ -38,7 +42,8 @@ using RehearsedKey = std::tuple<std::string, access::Right, std::string>;  // wh
 
 class Doors {
  public:
-  enum class Words { plain, marathon };  // how refusals are wrapped
+  enum class Words { plain, marathon };                 // how refusals are wrapped
+  using Needed = std::map<std::string, access::Right>;  // by place
 
   // `passwords`: the Lane on which these are tried; nullptr: its own.
   Doors(ports::Lane& lane, access::Rules rules, Words words, ports::Lane* passwords = nullptr);
@@ -49,7 +54,8 @@ class Doors {
   void belong_to_cluster() { is_of_cluster_ = true; }
   // It has met it, and does not know the rules yet: nobody is let in on guesses.
   void await();
-  void know(std::shared_ptr<const access::Book> book) { book_ = std::move(book); }
+  void know(std::shared_ptr<const access::Book> book);
+  void plant(PlantedTaskBug bug) { planted_ = bug; }
   // nullptr: not known, or never asked for.
   const std::shared_ptr<const access::Book>& book() const { return book_; }
 
@@ -73,6 +79,9 @@ class Doors {
   Result<std::string> log_in(const std::string& name) const;
   // Another one for somebody who has one, which ends with it.
   Result<std::string> log_in_again(const access::Who& who) const;
+  // The session that a request shows, if this cluster began it: whether or not it is valid by the
+  // rules that this server knows.
+  std::optional<access::Authentication> session_shown(const http::Request& request) const;
   // A field Set-Cookie. `seconds` 0: the browser forgets it.
   std::string cookie(const std::string& name, const std::string& value, std::int64_t seconds) const;
   // What one seal is good for is no other's: keys made of that of the cluster.
@@ -88,8 +97,12 @@ class Doors {
   // Whether they may do everything here by what the server asks without rights. Who may not is no
   // operator only because rights are open.
   bool is_operator(const http::Request& request) const;
-  // What the same caller may by the rules of this moment.
+  // What the same caller may by the rules of this moment: nothing once their credential has ended.
   access::Pass renewed(const access::Pass& pass) const;
+  // Why the caller no longer has a valid credential and these rights; nullopt: they have.
+  std::optional<std::string> why_lost(const access::Who& who, const Needed& needed) const;
+  // An open request is cut when its caller loses any right. From now on only these count for it.
+  void depends_only_on(const http::Request& request, Needed needed);
   // How to tell another server of the cluster for whom it is asked; valid as long as the Doors.
   access::Voucher voucher() const;
 
@@ -99,6 +112,10 @@ class Doors {
   using Verdict = Result<access::Pass, http::Response>;
 
   Verdict judge(const http::Request& request, const access::Need& need);
+  void watch(const http::Request& request, const access::Pass& pass);
+  std::optional<std::string> why_ended(const access::Who& who) const;
+  // A new session that rests on this credential.
+  Result<std::string> begin_session(const std::string& name, access::Authentication shown) const;
   // Who comes by the server's own socket (ports/socket_path.h) owns everything, whatever is known.
   access::Pass by_socket(const http::Request& request) const;
   // The server knows nothing of its cluster: whom it hears all the same.
@@ -115,6 +132,9 @@ class Doors {
   std::string password_of(const std::string& name) const;
   access::Who named(const std::string& name) const;
   access::Who as_holder(const std::string& hash, const access::Token& token) const;
+  // Of a name that the rules have.
+  access::Authentication by_account(const std::string& name) const;
+  std::optional<access::Authentication> session_in(std::string_view cookie) const;
   Result<access::Who, std::string> by_login(std::string_view cookie) const;
   Result<access::Who, std::string> by_authorization(std::string_view text) const;
   http::Response refusal_for(const access::Who& caller, const http::Request& request,
@@ -138,6 +158,8 @@ class Doors {
   bool awaits_ = false;
   std::shared_ptr<const access::Book> book_;
   Passwords passwords_;
+  OpenRequests open_;
+  PlantedTaskBug planted_ = PlantedTaskBug::none;
   std::map<RehearsedKey, Rehearsed> rehearsed_;
   std::shared_ptr<const access::Pass::Missed> missed_;  // what handlers judge goes there, too
   ports::Scope scope_;

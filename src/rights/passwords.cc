@@ -105,11 +105,22 @@ void Passwords::check(Credentials shown, std::string record, const std::string& 
   }
   const bool waits = reckon([this, shown, record, from, done]() -> std::function<void()> {
     const bool is_right = access::is_password(shown.password, record);
-    return [this, shown, record, from, done, is_right] {
+    // Also of a wrong one: an old, cheap record must not show by the time that its name exists.
+    const std::string current =
+        access::is_outdated(record)
+            ? access::password_record(shown.password, access::salt_of(record))
+            : "";
+    return [this, shown, record, current, from, done, is_right] {
       if (is_right) {
         forgive(&of_names_, shown.name);
         forgive(&from_addresses_, from);
         remember(mark_of(shown, record));
+      }
+      if (is_right && !current.empty()) {
+        remember(mark_of(shown, current));
+        if (upgrade_) {
+          upgrade_(shown.name, record, current);
+        }
       }
       done({is_right ? Outcome::Kind::right : Outcome::Kind::wrong});
     };

@@ -1,6 +1,6 @@
 // Whether passwords are right: found out on a Lane of its own, one after the other, since each
-// takes a tenth of a second; how often somebody may be wrong; and which were found right just now,
-// since programs send theirs with every request.
+// takes some tenths of a second; how often somebody may be wrong; and which were found right just
+// now, since programs send theirs with every request.
 //
 // Bounds   One is worked on, waiting_max wait. In a minute a name may be wrong tries_of_name_max
 //          times, an address tries_from_address_max times; tokens and log-ins stay good meanwhile.
@@ -42,6 +42,11 @@ class Passwords {
   // `work` may be the same Lane, which then stands still for each password.
   Passwords(ports::Lane& lane, ports::Lane& work);
 
+  // Hears of a right password whose record has an outdated cost, with the record to replace it.
+  using Upgrade = std::function<void(const std::string& name, const std::string& outdated,
+                                     const std::string& current)>;
+  void upgrade_by(Upgrade upgrade) { upgrade_ = std::move(upgrade); }
+
   // Found right a while ago. `record`: what is kept of the name's password now; "": nothing.
   bool remembers(const Credentials& shown, const std::string& record) const;
   // Unknown names take as long as wrong passwords. `from`: the address, which counts, too.
@@ -69,6 +74,7 @@ class Passwords {
   ports::Lane& lane_;
   ports::Lane& work_;
   const Bytes key_;
+  Upgrade upgrade_;
   std::map<Bytes, Instant> remembered_;  // until when
   ByWhom of_names_;
   ByWhom from_addresses_;

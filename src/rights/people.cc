@@ -6,6 +6,7 @@
 #include "access/seal.h"
 #include "json/value.h"
 #include "ports/entropy.h"
+#include "rights/plans.h"
 
 namespace synod::rights {
 namespace {
@@ -189,12 +190,13 @@ void People::welcome_back(const http::Request& request, http::Responder responde
 
 void People::know(const access::Person& person, const std::shared_ptr<http::Responder>& to) {
   bind_(person, scope_.wrap([this, person, to](const Status& bound) {
-    const auto login = bound.ok() ? doors_.log_in(person.name) : Result<std::string>(bound.error());
+    const std::string name = linked_name(*doors_.book(), person);
+    const auto login = bound.ok() ? doors_.log_in(name) : Result<std::string>(bound.error());
     if (!login.ok()) {
       refuse(login.error().message, std::move(*to));
       return;
     }
-    lane_.log().info("rights", "{} has logged in by the provider", person.name);
+    lane_.log().info("rights", "{} has logged in by the provider", name);
     http::Response response = lead_to("/");
     response.headers.add("Set-Cookie", doors_.cookie(login_cookie, *login, login_life_ms / 1000));
     response.headers.add("Set-Cookie", doors_.cookie(way_cookie, "", 0));

@@ -4,7 +4,9 @@
 #include "access/digest.h"
 #include "access/password.h"
 #include "access/token.h"
+#include "access/validity.h"
 #include "election/election.h"
+#include "rights/api.h"
 #include "rights/doors.h"
 #include "rights/keeper.h"
 #include "rights/plans.h"
@@ -273,11 +275,103 @@ TEST_F(RightsTest, who_has_a_password_shows_it_once_in_a_while) {
   EXPECT_EQ(status, 429) << "at once";
   EXPECT_EQ(ask_as("olga", "correct horse"), "may") << "it is remembered";
   ASSERT_EQ(
-      change(first, to_password("olga", access::password_record("another one", "salt"), root())),
+      change(first, to_password("olga", access::password_record("another one", "pepper"), root())),
       "");
   EXPECT_THAT(ask(first, with_basic("olga", "correct horse"), {Right::own, Where::root}),
               HasSubstr("401"))
       << "the old one ends with the new one";
+}
+
+TEST_F(RightsTest, an_old_hash_is_upgraded_at_login_and_sessions_stay) {
+  // RFC 7914, section 12.
+  const std::string old =
+      "scrypt:14:8:1:U29kaXVtQ2hsb3JpZGU:cCO9yzr9c0hGHAbNgf046_2o-7qQT44-qbVD9lRdofI";
+  ASSERT_EQ(grant("olga", Right::own, "/"), "");
+  ASSERT_EQ(change(first, to_name("olga", {{}, old}, root())), "");
+  ASSERT_EQ(change(first, to_state(State::on, "", "", 0, root())), "");
+  const Api api(service.lane(), *first.doors,
+                [this](Plan plan, auto done) { first.keeper->change(std::move(plan), done); });
+  const std::string session = first.doors->log_in("olga").value();
+  const auto record_after = [&](const std::string& password) {
+    service.on_lane([&] { first.doors->try_password({"olga", password}, request(), [](auto) {}); });
+    service.world().run_for(Duration::seconds(1));
+    return second.doors->book()->names.at("olga").password;
+  };
+  EXPECT_EQ(record_after("wrong"), old);
+  const std::string current = record_after("pleaseletmein");
+  EXPECT_THAT(current, testing::StartsWith("scrypt:17:8:1:"));
+  EXPECT_TRUE(access::is_password("pleaseletmein", current));
+  EXPECT_EQ(ask(second, request("Bearer " + session), {Right::own, Where::root}), "may");
+}
+
+TEST_F(RightsTest, a_session_of_release_0_4_0_counts_until_it_is_logged_out) {
+  ASSERT_EQ(grant("olga", Right::own, "/"), "");
+  const std::string token = token_for("olga");
+  ASSERT_EQ(change(first, to_state(State::on, "", "", 0, root())), "");
+  const std::int64_t now_ms = service.lane().wall().millis;
+  const std::string of_name = "name " + access::to_hex(access::sha256("\n")).substr(0, 16);
+  for (const std::string& proof : {access::hash_of_token(token), of_name}) {
+    const http::Request shown =
+        request("Bearer " + access::sealed({.name = "olga", .proof = proof}, now_ms + 100'000,
+                                           first.doors->key_for("login")));
+    EXPECT_EQ(ask(first, shown, {Right::own, Where::root}), "may");
+    ASSERT_EQ(change(first, to_log_out(first.doors->session_shown(shown).value(), now_ms)), "");
+    EXPECT_THAT(ask(first, shown, {Right::own, Where::root}), HasSubstr("401"));
+  }
+}
+
+TEST_F(RightsTest, too_many_logouts_end_all_sessions_of_the_name_and_revive_none) {
+  ASSERT_EQ(grant("olga", Right::own, "/"), "");
+  const std::string token = token_for("olga");
+  ASSERT_EQ(change(first, to_state(State::on, "", "", 0, root())), "");
+  std::vector<http::Request> sessions;
+  for (int i = 0; i < 150; ++i) {
+    sessions.push_back(request("Bearer " + first.doors->log_in("olga", token).value()));
+    ASSERT_EQ(ask(first, sessions.back(), {Right::own, Where::root}), "may");
+    ASSERT_EQ(
+        change(first, to_log_out(*first.doors->session_shown(sessions.back()), root().now_ms)), "");
+  }
+  EXPECT_LT(first.doors->book()->names.at("olga").logouts.size(), 100U);
+  for (const http::Request& shown : sessions) {
+    EXPECT_THAT(ask(first, shown, {Right::own, Where::root}), HasSubstr("401"));
+  }
+}
+
+TEST_F(RightsTest, a_change_is_judged_by_the_rules_that_it_changes) {
+  ASSERT_EQ(grant("olga", Right::own, "/"), "");
+  const std::string token = token_for("olga");
+  ASSERT_EQ(change(first, to_state(State::on, "", "", 0, root())), "");
+  const access::Pass admitted =
+      *first.doors->guard()(request("Bearer " + token), {Right::own, Where::root});
+  const Asker olga{admitted.who(), false, root().now_ms};
+  ASSERT_EQ(change(first, to_end_token(access::hash_of_token(token), root())), "");
+  EXPECT_THAT(change(second, to_name("ann", {}, olga)), HasSubstr("was ended"));
+  EXPECT_FALSE(first.doors->renewed(admitted).may(Right::see, "/"));
+  http::Request relayed = request();
+  relayed.headers.set(access::sealed_header, first.doors->voucher()(admitted.who()));
+  EXPECT_THAT(ask(second, relayed, {Right::see, Where::root}), HasSubstr("401"));
+}
+
+TEST_F(RightsTest, a_permanent_error_of_the_store_is_reported_as_what_it_is) {
+  ASSERT_EQ(grant("olga", Right::own, "/"), "");
+  zkclient::Client& client = service.client("user:pw");
+  zkwire::AclList read_only = zkwire::open_acl();
+  read_only.front().perms = zkwire::perm::read;
+  ASSERT_TRUE(service
+                  .ask<zkwire::Stat>([&](auto done) {
+                    client.set_acl("/mesos.rights/places", read_only, -1, done);
+                  })
+                  .ok());
+  int tries = 0;
+  const Plan plan = to_grant({"ann", Right::see, "/shop", 0, "", ""}, root());
+  EXPECT_THAT(change(first,
+                     [&](const access::Book& book) {
+                       ++tries;
+                       return plan(book);
+                     }),
+              HasSubstr("NOAUTH"));
+  EXPECT_EQ(tries, 1);
+  EXPECT_EQ(grant("ann", Right::see, "/"), "") << "the next change is made";
 }
 
 TEST_F(RightsTest, a_secret_that_others_could_read_counts_for_nothing) {
@@ -346,7 +440,7 @@ TEST_F(RightsTest, a_log_in_is_no_word_of_a_server) {
 }
 
 TEST_F(RightsTest, a_name_of_the_provider_s_belongs_to_one_person) {
-  const access::Person ann{"https://a 1", "ann", std::vector<std::string>{"shop", "Domain Users"}};
+  const access::Person ann{"https://a 1", "ann", std::vector<std::string>{"shop", "a\nb"}};
   access::Person other = ann;
   other.subject = "https://a 2";
   EXPECT_EQ(change(first, to_person(ann, 5)), "");
