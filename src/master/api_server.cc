@@ -97,6 +97,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
                         }),
       znodes_(lane, network, options.zk) {
   doors_.admit(options.guests);
+  doors_.plant(options.planted_task_bug);
   doors_.also_asks([this](const access::TaskIdentity& shown) { return has_ended(shown); });
   add_routes();
   rights_.serve(router_);
