@@ -115,6 +115,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
       router_(doors_.guard()),
       turns_(lane) {
   doors_.admit(options_.guests);
+  doors_.plant(options_.planted);
   // Of others' tasks the leading master alone knows.
   doors_.also_asks([this](const access::TaskIdentity& shown) {
     return leads_ && shown.framework == stored_framework_id_ &&
