@@ -16,6 +16,10 @@ import threading
 import time
 from collections.abc import Iterator
 
+from kazoo.client import KazooClient
+from kazoo.exceptions import NoAuthError
+from kazoo.security import ACL, Id
+
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, wait_for  # noqa: E402
 from rights_credentials import OTHER_PASSWORD, Accounts, bearer, run_steps  # noqa: E402
@@ -184,6 +188,32 @@ def the_identity_of_a_task_ends_with_it(a: Site) -> None:
     demand(answers == [307, 401], f'what each master answers itself: {answers}')
 
 
+def clients_of_the_coordinators_lose_their_ids(a: Site) -> None:
+    """And keep their session."""
+    def reads(path: str) -> bool:
+        with contextlib.suppress(NoAuthError):
+            return bool(client.get(path))
+        return False
+    first, second = a.token_of_member('zoe'), a.new_token('zoe')
+    client = KazooClient(a.c.addresses('coordinator')[0])
+    client.start(timeout=20)
+    try:
+        for who in ('zoe', '@shop'):
+            client.create(f'/of-{who}', acl=[ACL(1, Id('synod', who))], ephemeral=True)
+        for token in (first, second):
+            client.add_auth('synod', token['token'])
+        demand(reads('/of-zoe') and reads('/of-@shop'), 'her tokens open nothing')
+        a.run('token', 'end', first['id'])
+        a.run('user', 'add', 'zoe')
+        wait_for('the group to be left', lambda: not reads('/of-@shop'), timeout=CLOSED_WITHIN)
+        demand(reads('/of-zoe'), 'her other token counts for nothing')
+        a.run('token', 'end', second['id'])
+        wait_for('her last token to end', lambda: not reads('/of-zoe'), timeout=CLOSED_WITHIN)
+    finally:
+        client.stop()
+        client.close()
+
+
 if __name__ == '__main__':
-    sys.exit(run_steps(Site, [revocation_closes_what_is_open, so_does_expiry, the_identity_of_a_task_ends_with_it],
-                       masters=2))
+    sys.exit(run_steps(Site, [revocation_closes_what_is_open, so_does_expiry, the_identity_of_a_task_ends_with_it,
+                              clients_of_the_coordinators_lose_their_ids], masters=2))

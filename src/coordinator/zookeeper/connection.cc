@@ -65,6 +65,7 @@ void EdgeConnection::on_drained() {
 void EdgeConnection::on_closed(const Error&) {
   phase_ = Phase::closing;
   leave_shares();
+  door_.rights_logins().erase(id_);
   edge().remove(id_);
 }
 
@@ -473,6 +474,9 @@ void EdgeConnection::deliver(const znode::Trigger& trigger, const Bytes& frame) 
 }
 
 void EdgeConnection::sweep(Instant now, bool serving_lost) {
+  if (phase_ == Phase::open && door_.rights_logins().contains(id_)) {
+    drop_revoked_identities();
+  }
   if (phase_ == Phase::closing) {
     return;
   }

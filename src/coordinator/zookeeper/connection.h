@@ -112,6 +112,7 @@ class EdgeConnection final : public Client {
   void answer_kerberos(const zkwire::RequestHeader& header, Result<ports::KerberosStep> step);
   void refuse_login(const zkwire::RequestHeader& header, const std::string& why);
   bool add_identities(std::vector<zkwire::Id> ids);
+  void drop_revoked_identities();
   void take_sync(const zkwire::RequestHeader& header, ByteView body);
   void push_write(const zkwire::RequestHeader& header, zkwire::OpCode op,
                   znode::CommandRequest request);

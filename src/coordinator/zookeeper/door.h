@@ -5,6 +5,7 @@
 //          gives them a turn, so both end together.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "coordinator/edge/edge.h"
+#include "coordinator/zookeeper/rights.h"
 #include "ports/stream.h"
 
 namespace synod::coordinator {
@@ -35,10 +37,14 @@ class ZooKeeperDoor {
   void take_back(std::unique_ptr<EdgeWork> work);
   // The answer to a four-letter word; nullopt if it is none that is known.
   std::optional<std::string> four_letter_word(std::string_view word);
+  // From which connections have their ids of the scheme synod. Few have any.
+  using RightsLogins = std::map<Edge::ConnectionId, std::vector<RightsLogin>>;
+  RightsLogins& rights_logins() { return rights_logins_; }
 
  private:
   Edge& edge_;
   std::vector<std::unique_ptr<EdgeWork>> spare_work_;
+  RightsLogins rights_logins_;
 };
 
 }  // namespace synod::coordinator

@@ -28,6 +28,25 @@ bool EdgeConnection::add_identities(std::vector<zkwire::Id> ids) {
   return true;
 }
 
+// The connection stays, and with it the session and its ephemeral nodes: a client that connects
+// again with a revoked token would be told AuthFailed, which ends its session.
+void EdgeConnection::drop_revoked_identities() {
+  std::vector<zkwire::Id> valid;
+  edge().with_state([&](const znode::State& state) {
+    std::erase_if(door_.rights_logins()[id_], [&](const RightsLogin& login) {
+      const auto ids = rights_identities(state.tree(), edge().options().auth.rights, login,
+                                         edge().lane().wall());
+      if (ids) {
+        valid.insert(valid.end(), ids->begin(), ids->end());
+      }
+      return !ids;
+    });
+  });
+  std::erase_if(identities_, [&valid](const zkwire::Id& id) {
+    return id.scheme == "synod" && std::find(valid.begin(), valid.end(), id) == valid.end();
+  });
+}
+
 // The answer has the request's xid: -4 from most clients, a number of its own from go-zookeeper.
 void EdgeConnection::take_auth(const zkwire::RequestHeader& header, ByteView body) {
   const Result<zkwire::Request> request = zkwire::decode_request_body(zkwire::OpCode::auth, body);
@@ -35,11 +54,20 @@ void EdgeConnection::take_auth(const zkwire::RequestHeader& header, ByteView bod
   const auto* asked = request.ok() ? &std::get<zkwire::AuthRequest>(request.value()) : nullptr;
   if (const std::string& rights = edge().options().auth.rights;
       asked != nullptr && asked->scheme == "synod" && !rights.empty()) {
+    RightsLogin login;
     edge().with_state([&](const znode::State& state) {
-      ids = rights_identities(state.tree(), rights, asked->auth.value_or(""), edge().lane().wall());
+      login = rights_login(state.tree(), rights, asked->auth.value_or(""), edge().lane().wall());
+      ids = rights_identities(state.tree(), rights, login, edge().lane().wall());
     });
     if (phase_ != Phase::open) {
       return;
+    }
+    std::vector<RightsLogin>& logins = door_.rights_logins()[id_];
+    std::erase(logins, login);
+    if (logins.size() >= identities_max) {
+      ids.reset();
+    } else if (ids) {
+      logins.push_back(std::move(login));
     }
   } else if (asked != nullptr) {
     ids = authenticate(*asked, address_identity(address().host).id,

@@ -42,7 +42,8 @@ class RightsIdsTest : public testing::Test {
     apply(create);
   }
   std::string ids(std::string_view shown, WallTime at = now) {
-    const auto found = rights_identities(state.tree(), rights, shown, at);
+    const auto found =
+        rights_identities(state.tree(), rights, rights_login(state.tree(), rights, shown, at), at);
     std::string text = found ? "" : "nobody";
     for (const zkwire::Id& id : found.value_or(std::vector<zkwire::Id>())) {
       text += id.scheme + ":" + id.id + " ";
