@@ -219,17 +219,18 @@ int logout_main(const std::vector<std::string>& arguments) {
   if (!target.ok()) {
     return fail("logout", target.error());
   }
-  // First, so that it can be tried again if it fails.
-  if (Proof kept = kept_proof(known_servers(*target));
-      !kept.token.empty() && !access::looks_like_token(kept.token)) {
-    session.show(std::move(kept));
-    if (const auto ended = ask_rights(session, *target, "DELETE", "/synod/v1/login"); !ended.ok()) {
-      return fail("logout", with_context("the login was not revoked", ended.error()));
-    }
-  }
+  Proof kept = kept_proof(known_servers(*target));
   const auto forgotten = forget_proof(known_servers(*target));
   if (!forgotten.ok()) {
     return fail("logout", forgotten.error());
+  }
+  if (!kept.token.empty() && !access::looks_like_token(kept.token)) {
+    session.show(std::move(kept));
+    if (const auto ended = ask_rights(session, *target, "DELETE", "/synod/v1/login"); !ended.ok()) {
+      return fail("logout", with_context("the login is forgotten here, but was not revoked "
+                                         "(signing out of the page does that)",
+                                         ended.error()));
+    }
   }
   if (options.output == "json") {
     print_json(Json::object({{"logged_out", *forgotten}}));
