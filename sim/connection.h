@@ -86,6 +86,7 @@ class SimStream final : public ports::Stream {
   const ports::Peer& peer() const override { return self().peer; }
   // All programs of one machine run as one user.
   std::optional<ports::UnixUser> user() const override;
+  bool by_tls() const override { return network_.options().counts_as_tls; }
 
  private:
   Connection::End& self() const { return connection_->ends[side_]; }

@@ -50,6 +50,8 @@ struct NetworkOptions {
   Duration give_up_max = Duration::seconds(60);
   // A dial over an open link hangs until its timeout, once in so many.
   std::uint64_t dial_hangs_once_in = 0;
+  // Streams say that they are encrypted, so that servers accept credentials on them.
+  bool counts_as_tls = false;
 };
 
 class SimNetwork {

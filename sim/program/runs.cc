@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/prng.h"
+#include "sim/auth/scenario.h"
 #include "sim/coordination/scenario.h"
 #include "sim/program/parts.h"
 
@@ -29,9 +30,12 @@ Verdict run_once(const RunOptions& options) {
   scenario.lost = coordinators_are_lost;
   scenario.trace = options.trace ? &std::cout : nullptr;
   scenario.logs = options.verbose ? &std::cerr : nullptr;
+  const resources::Starters starters{start_coordinator, start_master, start_agent, start_scheduler,
+                                     register_programs};
+  if (options.kind == "auth") {
+    return auth::run_scenario(scenario, starters, options.planted.task_bug);
+  }
   if (is_resources(options)) {
-    const resources::Starters starters{start_coordinator, start_master, start_agent,
-                                       start_scheduler, register_programs};
     return resources::run_scenario(scenario, starters, options.planted.task_bug);
   }
   return coordination::run_scenario(scenario, start_coordinator);
@@ -116,6 +120,15 @@ constexpr NamedBug bug_table[] = {
      "resources",
      true},
     {{PlantedBug::none, PlantedTaskBug::removed_app_runs_on}, "removed_app_runs_on", "resources"},
+    {{PlantedBug::none, PlantedTaskBug::revoked_token_stays_valid},
+     "revoked_token_stays_valid",
+     "auth"},
+    {{PlantedBug::none, PlantedTaskBug::open_request_outlives_credential},
+     "open_request_outlives_credential",
+     "auth"},
+    {{PlantedBug::none, PlantedTaskBug::serves_before_rights_are_known},
+     "serves_before_rights_are_known",
+     "auth"},
 };
 
 }  // namespace

@@ -21,7 +21,7 @@ struct Planted {
 
 struct RunOptions {
   std::uint64_t seed = 1;
-  std::string kind;  // "coordination", "resources"; empty: as the seed says
+  std::string kind;  // "coordination", "resources", "auth"; empty: one of the first two
   Planted planted;
   // Ensembles only: see coordination/scenario.h.
   std::string aim;

@@ -46,7 +46,11 @@ void RawHttp::send(std::unique_ptr<ports::Stream> stream) {
   stream_->attach(lane_, *this);
   std::string text = request_.method + " " + request_.path +
                      " HTTP/1.1\r\nHost: " + to_string(request_.to) +
-                     "\r\nContent-Type: application/json\r\nAccept: application/json\r\n";
+                     "\r\nContent-Type: application/json\r\n";
+  if (std::none_of(request_.headers.begin(), request_.headers.end(),
+                   [](const auto& header) { return header.first == "Accept"; })) {
+    text += "Accept: application/json\r\n";
+  }
   for (const auto& [name, value] : request_.headers) {
     text += name + ": " + value + "\r\n";
   }

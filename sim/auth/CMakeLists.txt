@@ -1,0 +1,12 @@
+# Access control of masters and schedulers under the simulator.
+file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cc")
+set(tests ${sources})
+list(FILTER tests INCLUDE REGEX "_test\\.cc$")
+list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
+add_library(synod_sim_auth STATIC ${sources})
+target_link_libraries(synod_sim_auth PUBLIC synod_sim_resources synod_rights)
+synod_precompile(synod_sim_auth)
+synod_unite(synod_sim_auth)
+if(SYNOD_TESTS)
+  synod_test(sim_auth_test SOURCES ${tests} LINKS synod_sim_auth)
+endif()
