@@ -188,6 +188,7 @@ Status Server::listen(const ports::Address& at) {
   ports::ListenOptions options;
   const bool is_file = ports::is_socket_path(at.host);
   options.tls = is_file ? ports::Tls() : parts_->options.tls;
+  options.tls.protocols = {"h2", "http/1.1"};
   options.backlog = backlog;
   SYNOD_TRY_ASSIGN(auto listener,
                    parts_->network.listen(parts_->lane, at, options,

@@ -52,6 +52,7 @@ Status Door::open() {
     ports::ListenOptions listen;
     listen.backlog = 1024;
     listen.tls = place.tls;
+    listen.tls.protocols = {"http/1.1"};
     SYNOD_TRY_ASSIGN(auto listener, network_.listen(lane_, place.at, listen, [this](auto stream) {
       accept(std::move(stream));
     }));

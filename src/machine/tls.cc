@@ -19,7 +19,11 @@ namespace synod::machine {
 class TlsContext {
  public:
   TlsContext(SSL_CTX* context, TlsRole role, const ports::Tls& tls)
-      : context_(context), role_(role), peer_host_(tls.peer_host), peer_hosts_(tls.peer_hosts) {}
+      : context_(context), role_(role), peer_host_(tls.peer_host), peer_hosts_(tls.peer_hosts) {
+    for (const std::string& protocol : tls.protocols) {
+      protocols_.append(1, static_cast<char>(protocol.size())).append(protocol);
+    }
+  }
   ~TlsContext() { SSL_CTX_free(context_); }
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
@@ -28,6 +32,8 @@ class TlsContext {
   TlsRole role() const { return role_; }
   const std::string& peer_host() const { return peer_host_; }
   const std::function<std::vector<std::string>()>& peer_hosts() const { return peer_hosts_; }
+  // As ALPN lists them: each name after its length.
+  const std::string& protocols() const { return protocols_; }
   // Of a server: with certificates for other hosts.
   void add(std::shared_ptr<TlsContext> other) { others_.push_back(std::move(other)); }
   const std::vector<std::shared_ptr<TlsContext>>& others() const { return others_; }
@@ -35,6 +41,7 @@ class TlsContext {
  private:
   SSL_CTX* context_;
   std::vector<std::shared_ptr<TlsContext>> others_;
+  std::string protocols_;
   const TlsRole role_;
   const std::string peer_host_;
   const std::function<std::vector<std::string>()> peer_hosts_;
@@ -286,12 +293,11 @@ class OpenSslTransport final : public TlsTransport {
   SSL* ssl_;
 };
 
-// Of the protocols that a client names (ALPN) the first that our servers of HTTP speak; all of
-// these speak both. Whoever names none of them, as clients of other protocols do, hears nothing of
-// it.
+// The first protocol of this listener that the client names (ALPN). If there is none, the handshake
+// goes on without a choice.
 int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
-                    const unsigned char* named, unsigned int named_size, void*) {
-  constexpr std::string_view spoken("\x02h2\x08http/1.1", 12);
+                    const unsigned char* named, unsigned int named_size, void* context) {
+  const std::string& spoken = static_cast<const TlsContext*>(context)->protocols();
   unsigned char* found = nullptr;
   const int result =
       SSL_select_next_proto(&found, size, reinterpret_cast<const unsigned char*>(spoken.data()),
@@ -317,7 +323,9 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const ports::Tls& tls, TlsR
     constexpr std::string_view name = "synod";
     SSL_CTX_set_session_id_context(raw, reinterpret_cast<const unsigned char*>(name.data()),
                                    static_cast<unsigned int>(name.size()));
-    SSL_CTX_set_alpn_select_cb(raw, choose_protocol, nullptr);
+    if (!tls.protocols.empty()) {
+      SSL_CTX_set_alpn_select_cb(raw, choose_protocol, context.get());
+    }
   }
   SYNOD_TRY(set_ciphers(raw, tls));
   if (!tls.certificate_path.empty()) {

@@ -39,6 +39,8 @@ struct Tls {
   std::function<std::vector<std::string>()> peer_hosts = {};
   // A server: also takes clients that speak clear text, told by their first byte.
   bool takes_plain = false;
+  // A server: the application protocols that it speaks, preferred first, for ALPN (RFC 7301).
+  std::vector<std::string> protocols = {};
   bool version_1_2 = true;
   bool version_1_3 = true;
   std::vector<std::string> ciphers = {};  // by their names in the standards; empty: the usual ones
