@@ -3,6 +3,7 @@
 #include <list>
 #include <map>
 
+#include "http/framing.h"
 #include "http/reader.h"
 #include "http/wire.h"
 #include "ports/lane.h"
@@ -14,7 +15,7 @@ namespace {
 
 bool may_repeat(const std::string& method) { return method == "GET" || method == "HEAD"; }
 
-std::string chunk_of(ByteView piece) { return fmt::format("{:x}\r\n{}\r\n", piece.size(), piece); }
+constexpr Framing::Kind in_chunks = Framing::Kind::chunked;
 
 std::string bytes_of(const Request& request, const ports::HostPort& to, bool body_follows) {
   std::string bytes = request.method + " " + request.target + " HTTP/1.1\r\n";
@@ -28,16 +29,15 @@ std::string bytes_of(const Request& request, const ports::HostPort& to, bool bod
     add("User-Agent", "synod");
   }
   for (const auto& [name, value] : request.headers) {
-    if (!equals_ignoring_case(name, "content-length")) {
+    if (!is_connection_field(name)) {
       add(name, value);
     }
   }
   if (body_follows) {
-    add("Transfer-Encoding", "chunked");
-    return bytes + "\r\n" + (request.body.empty() ? "" : chunk_of(request.body));
+    return bytes + framing_field({in_chunks}) + "\r\n" + framed(in_chunks, request.body);
   }
   if (!request.body.empty() || !may_repeat(request.method)) {
-    add("Content-Length", std::to_string(request.body.size()));
+    bytes += framing_field({Framing::Kind::length, request.body.size()});
   }
   bytes += "\r\n";
   bytes += request.body;
@@ -95,10 +95,10 @@ class CallInProgress final : public Call, private WireUser {
 
   void write(ByteView piece) override {
     if (!piece.empty()) {
-      send_more(chunk_of(piece));
+      send_more(framed(in_chunks, piece));
     }
   }
-  void end_body() override { send_more("0\r\n\r\n"); }
+  void end_body() override { send_more(Bytes(body_end(in_chunks))); }
   std::size_t unsent() const override {
     return unsent_.size() + (wire_ == nullptr ? 0 : wire_->stream().buffered());
   }

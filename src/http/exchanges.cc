@@ -38,15 +38,8 @@ std::optional<Response> settle(const Connection::Owner& owner, Request& request)
 }
 
 bool is_framing(std::string_view name) {
-  for (const char* ours : {"content-length", "transfer-encoding", "connection", "date"}) {
-    if (equals_ignoring_case(name, ours)) {
-      return true;
-    }
-  }
-  return false;
+  return is_connection_field(name) || equals_ignoring_case(name, "date");
 }
-
-bool is_bodiless(int status) { return status / 100 == 1 || status == 204 || status == 304; }
 
 std::string http_date(WallTime time) {
   static constexpr std::array<const char*, 7> days{"Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"};

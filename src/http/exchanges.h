@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "http/framing.h"
 #include "http/server.h"
 #include "ports/lane.h"
 
@@ -88,8 +89,5 @@ std::optional<Response> settle(const Connection::Owner& owner, Request& request)
 
 // Fields that the server alone decides.
 bool is_framing(std::string_view name);
-
-// Statuses whose responses never have a body.
-bool is_bodiless(int status);
 
 }  // namespace synod::http

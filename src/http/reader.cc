@@ -2,10 +2,11 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
+#include <optional>
 
 #include "base/check.h"
 #include "base/input_limits.h"
+#include "http/framing.h"
 
 namespace synod::http {
 namespace {
@@ -51,10 +52,48 @@ struct PieceBody {
   };
 };
 
+// Beast keeps the size of a field in 16 bits, and throws if one is longer. It bounds the fields of
+// a head by its header limit, but not those of a trailer, nor the line before a chunk: so it is
+// never shown more than this at once.
+constexpr std::size_t window_bytes = 64 << 10;
+
+struct BytesTaken {
+  std::size_t of_head = 0;  // Beast bounds a head only within one call
+  std::uint64_t of_body = 0;
+};
+
+// One call of Beast's parser.
+template <typename Parser>
+std::size_t put_bounded(Parser& parser, ByteView input, std::size_t head_size_max,
+                        BytesTaken* taken, boost::system::error_code& fault) {
+  const bool is_head = !parser.is_header_done();
+  // Beast 1.81 aborts if it is shown an empty chunked body twice before that is complete.
+  if (!is_head && parser.chunked() && taken->of_body == 0 && input.starts_with('0') &&
+      input.size() < body_end(Framing::Kind::chunked).size()) {
+    fault = beast::error::need_more;
+    return 0;
+  }
+  const ByteView shown = input.substr(0, window_bytes);
+  const std::size_t used = parser.put(boost::asio::buffer(shown.data(), shown.size()), fault);
+  taken->of_head += is_head ? used : 0;
+  taken->of_body += is_head ? 0 : used;
+  const bool is_stuck = fault == beast::error::need_more && used == 0;
+  if (taken->of_head > head_size_max || (is_stuck && shown.size() == window_bytes)) {
+    fault = beast::error::header_limit;
+  }
+  return used;
+}
+
 }  // namespace
 
 struct RequestReader::Parser {
-  beast::request_parser<beast::string_body> beast;
+  // Not Beast's string_body, which reserves as much memory as Content-Length claims.
+  beast::request_parser<PieceBody> beast;
+  Bytes body;
+  const ResponseReader::Piece append = [this](ByteView piece) { body.append(piece); };
+  Headers headers;  // of the head: Beast adds the trailer's to its own
+  std::optional<Refusal> refusal;
+  BytesTaken taken;
   bool stops_at_head = false;
   std::size_t header_size_bytes_max = 0;
   std::size_t body_size_bytes_max = 0;
@@ -64,7 +103,7 @@ RequestReader::RequestReader(const ReadBounds& bounds) : parser_(std::make_uniqu
   parser_->stops_at_head = bounds.stops_at_head;
   parser_->header_size_bytes_max = bounds.header_size_bytes_max;
   parser_->body_size_bytes_max = bounds.body_size_bytes_max;
-  parser_->beast.eager(!bounds.stops_at_head);
+  parser_->beast.get().body() = &parser_->append;
   parser_->beast.header_limit(static_cast<std::uint32_t>(bounds.header_size_bytes_max));
   if (bounds.stops_at_head) {
     parser_->beast.body_limit(boost::none);
@@ -76,32 +115,35 @@ RequestReader::RequestReader(const ReadBounds& bounds) : parser_(std::make_uniqu
 RequestReader::~RequestReader() = default;
 
 Result<std::size_t, RequestReader::Refusal> RequestReader::feed(ByteView input) {
+  Parser& parser = *parser_;
   std::size_t used = 0;
-  while (!is_done() && used < input.size()) {
+  while (!parser.refusal && !is_done() && used < input.size()) {
     boost::system::error_code fault;
-    const std::size_t step =
-        parser_->beast.put(boost::asio::buffer(input.data() + used, input.size() - used), fault);
+    const bool had_head = has_head();
+    const std::size_t step = put_bounded(parser.beast, input.substr(used),
+                                         parser.header_size_bytes_max, &parser.taken, fault);
     used += step;
-    if (fault == beast::error::need_more || (!fault && step == 0)) {
-      break;
-    }
     if (fault == beast::error::header_limit) {
-      return Refusal{431, limits::past(limits::http_header_size, parser_->header_size_bytes_max)};
-    }
-    if (fault == beast::error::body_limit) {
-      return Refusal{413, limits::past(limits::http_body_size, parser_->body_size_bytes_max)};
-    }
-    if (fault == beast::error::bad_version) {
-      return Refusal{505, "this server speaks HTTP/1.1"};
-    }
-    if (fault) {
-      return Refusal{400, "this is not HTTP"};
-    }
-    if (parser_->stops_at_head && has_head()) {
-      parser_->stops_at_head = false;
-      parser_->beast.eager(true);
+      parser.refusal = {431, limits::past(limits::http_header_size, parser.header_size_bytes_max)};
+    } else if (fault == beast::error::body_limit) {
+      parser.refusal = {413, limits::past(limits::http_body_size, parser.body_size_bytes_max)};
+    } else if (fault == beast::error::bad_version) {
+      parser.refusal = {505, "this server speaks HTTP/1.1"};
+    } else if (fault && fault != beast::error::need_more) {
+      parser.refusal = {400, "this is not HTTP"};
+    } else if (!had_head && has_head()) {
+      parser.headers = headers_of(parser.beast.get());
+      if (!framing_of(parser.headers, is_old_version())) {
+        parser.refusal = {400, "a body needs either one Content-Length or chunked coding alone"};
+      } else if (parser.stops_at_head) {
+        break;
+      }
+    } else if (step == 0) {
       break;
     }
+  }
+  if (parser.refusal) {
+    return *parser.refusal;
   }
   return used;
 }
@@ -120,12 +162,12 @@ bool RequestReader::keep_alive() const { return parser_->beast.keep_alive(); }
 bool RequestReader::is_old_version() const { return parser_->beast.get().version() < 11; }
 
 Request RequestReader::take() {
-  auto message = parser_->beast.release();
+  const auto& message = parser_->beast.get();
   Request request;
   request.method = std::string(message.method_string());
   request.target = std::string(message.target());
-  request.headers = headers_of(message);
-  request.body = std::move(message.body());
+  request.headers = std::move(parser_->headers);
+  request.body = std::move(parser_->body);
   return request;
 }
 
@@ -136,7 +178,7 @@ Request RequestReader::look_at_head() const {
   Request request;
   request.method = std::string(message.method_string());
   request.target = std::string(message.target());
-  request.headers = headers_of(message);
+  request.headers = parser_->headers;
   return request;
 }
 
@@ -146,10 +188,13 @@ bool RequestReader::bound_body() {
   return !length || *length <= parser_->body_size_bytes_max;
 }
 
-Bytes RequestReader::take_piece() { return std::exchange(parser_->beast.get().body(), {}); }
+Bytes RequestReader::take_piece() { return std::exchange(parser_->body, {}); }
 
 struct ResponseReader::Parser {
   beast::response_parser<PieceBody> beast;
+  Headers headers;
+  std::optional<Error> error;
+  BytesTaken taken;
   bool head_taken = false;
 };
 
@@ -162,6 +207,7 @@ ResponseReader::~ResponseReader() = default;
 
 void ResponseReader::begin() {
   parser_ = std::make_unique<Parser>();
+  parser_->beast.header_limit(window_bytes);
   parser_->beast.body_limit(boost::none);
   parser_->beast.get().body() = &piece_;
   if (expect_ == Expect::no_body) {
@@ -171,16 +217,41 @@ void ResponseReader::begin() {
 
 // One step at a time: the head is shown before the first piece of its body.
 Result<std::size_t> ResponseReader::feed(ByteView input) {
+  Parser& parser = *parser_;
+  if (parser.error) {
+    return *parser.error;
+  }
   if (is_done() || input.empty()) {
     return std::size_t{0};
   }
   boost::system::error_code fault;
-  const std::size_t used =
-      parser_->beast.put(boost::asio::buffer(input.data(), input.size()), fault);
-  if (fault && fault != beast::error::need_more) {
-    return Error{ErrorCode::malformed, "HTTP response: " + fault.message()};
+  const bool had_head = parser.beast.is_header_done();
+  // Some servers omit the reason together with the space before it, which Beast demands.
+  constexpr std::size_t code_end = sizeof("HTTP/1.1 200") - 1;
+  const bool is_at_start = parser.taken.of_head == 0;
+  if (is_at_start && input.size() < code_end + 2 &&
+      ByteView("HTTP/").starts_with(input.substr(0, 5))) {
+    return std::size_t{0};
   }
-  if (parser_->beast.is_header_done() && parser_->beast.get().result_int() / 100 == 1) {
+  const bool lacks_space = is_at_start && input.find("\r\n") == code_end;
+  const Bytes repaired = lacks_space ? Bytes(input.substr(0, code_end)) + " \r\n" : Bytes();
+  std::size_t used = put_bounded(parser.beast, lacks_space ? ByteView(repaired) : input,
+                                 window_bytes, &parser.taken, fault);
+  used -= lacks_space && used != 0 ? 1 : 0;
+  if (fault && fault != beast::error::need_more) {
+    parser.error = Error{ErrorCode::malformed, "HTTP response: " + fault.message()};
+    return *parser.error;
+  }
+  if (had_head || !parser.beast.is_header_done()) {
+    return used;
+  }
+  const auto& message = parser.beast.get();
+  parser.headers = headers_of(message);
+  if (!framing_of(parser.headers, message.version() < 11)) {
+    parser.error = Error{ErrorCode::malformed, "HTTP response: its length is ambiguous"};
+    return *parser.error;
+  }
+  if (message.result_int() / 100 == 1 && message.result_int() != 101) {
     begin();
   }
   return used;
@@ -188,6 +259,9 @@ Result<std::size_t> ResponseReader::feed(ByteView input) {
 
 Status ResponseReader::feed_end() {
   boost::system::error_code fault;
+  if (parser_->error) {
+    return *parser_->error;
+  }
   if (!parser_->beast.got_some()) {
     return Error{ErrorCode::closed, "the server closed the connection before it answered"};
   }
@@ -208,7 +282,7 @@ Response ResponseReader::take_head() {
   const auto& message = parser_->beast.get();
   Response head;
   head.status = static_cast<int>(message.result_int());
-  head.headers = headers_of(message);
+  head.headers = std::move(parser_->headers);
   return head;
 }
 

@@ -1,5 +1,8 @@
 // Beast's parsers behind plain interfaces.
 //
+// Both reject a message whose framing is ambiguous (framing.h), and discard trailer fields. After
+// an error they take no more input.
+//
 // Source   RFC 9112.
 // Threads  confined to one connection.
 #pragma once
@@ -62,7 +65,7 @@ class ResponseReader {
   ResponseReader(Expect expect, Piece piece);
   ~ResponseReader();
 
-  // malformed for what is not HTTP. Interim responses (1xx) are skipped.
+  // malformed for what is not HTTP. Interim responses (1xx) are skipped; 101 is final.
   Result<std::size_t> feed(ByteView input);
   // The peer ended: the end of a body without length, or an error (closed).
   Status feed_end();

@@ -1,7 +1,6 @@
 #include "master/relay.h"
 
-#include <algorithm>
-
+#include "http/framing.h"
 #include "http/members.h"
 #include "ports/lane.h"
 
@@ -13,15 +12,10 @@ constexpr std::size_t relayed_bytes_max = 1 << 20;
 constexpr Duration relay_connect_timeout = Duration::seconds(5);
 constexpr Duration judge_interval = Duration::seconds(1);
 
-// Of an answer, what is the connection's alone, or would let other pages read it.
-bool stays_behind(std::string_view name) {
+// Such a field would let other pages read the response.
+bool is_cors_field(std::string_view name) {
   constexpr std::string_view cors = "access-control-";
-  if (name.size() > cors.size() && http::equals_ignoring_case(name.substr(0, cors.size()), cors)) {
-    return true;
-  }
-  const auto names = {"connection", "content-length", "date", "keep-alive", "transfer-encoding"};
-  return std::any_of(names.begin(), names.end(),
-                     [name](const char* one) { return http::equals_ignoring_case(name, one); });
+  return http::equals_ignoring_case(name.substr(0, cors.size()), cors);
 }
 
 }  // namespace
@@ -51,9 +45,10 @@ void Relay::pass(Way way, const http::Request& request, http::Responder responde
   asked.method = request.method;
   asked.target = exchange.way.target;
   asked.body = request.body;
+  const http::Headers fields = http::end_to_end(request.headers);
   for (const char* name : {"Content-Type", "Accept", "Message-Content-Type", "Message-Accept",
                            "User-Agent", "Last-Event-ID", "Accept-Encoding"}) {
-    if (const std::string* value = request.headers.find(name)) {
+    if (const std::string* value = fields.find(name)) {
       asked.headers.set(name, *value);
     }
   }
@@ -131,15 +126,15 @@ void Relay::on_head(Exchange& exchange, const http::Response& head) {
   }
   http::Response passed;
   passed.status = head.status;
-  for (const auto& [name, value] : head.headers) {
-    if (!stays_behind(name)) {
+  for (const auto& [name, value] : http::end_to_end(head.headers)) {
+    if (!is_cors_field(name)) {
       passed.headers.add(name, value);
     }
   }
   // Files of tasks come this way too: none of them may act as a page of ours.
   passed.headers.set("X-Content-Type-Options", "nosniff");
   passed.headers.set("Content-Security-Policy", "sandbox");
-  if (head.status == 204 || head.status == 304) {  // which have no body, not even an empty one
+  if (http::is_bodiless(head.status)) {  // which have no body, not even an empty one
     exchange.responder.respond(std::move(passed));
     forget(exchange.number);
     return;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "http/framing.h"
 #include "http/members.h"
 #include "ports/entropy.h"
 
@@ -58,10 +59,7 @@ void Window::show(const http::Request& request, http::Responder responder) {
   consumer.on_head = scope_.wrap([this, number](const http::Response& head) {
     const auto it = shown_.find(number);
     if (it != shown_.end()) {
-      http::Response told{head.status, head.headers, ""};
-      for (const char* field : {"Content-Length", "Transfer-Encoding", "Connection", "Date"}) {
-        told.headers.remove(field);
-      }
+      http::Response told{head.status, http::end_to_end(head.headers), ""};
       it->second.stream = it->second.responder.stream(std::move(told));
       it->second.stream->on_closed(scope_.wrap([this, number] { shown_.erase(number); }));
     }

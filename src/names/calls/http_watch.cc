@@ -68,7 +68,7 @@ std::size_t HttpWatch::read_answer(ByteView input, Instant now) {
       is_over_ = true;  // nobody has asked: another protocol
       return 0;
     }
-    // The reader takes it for an answer before the real one.
+    // What follows is not HTTP any more.
     if (open_.front().wants_upgrade && switching.starts_with(input.substr(0, switching.size()))) {
       if (input.size() >= switching.size()) {
         answer(101, now);

@@ -1,5 +1,6 @@
 #include "services/marathon/forward.h"
 
+#include "http/framing.h"
 #include "services/marathon/answers.h"
 #include "services/marathon/author.h"
 #include "services/marathon/patience.h"
@@ -24,9 +25,10 @@ void Forward::send(const std::string& leader, const http::Request& request,
   sent.method = request.method;
   sent.target = request.target;
   sent.body = request.body;
+  const http::Headers fields = http::end_to_end(request.headers);
   for (const char* name : {"content-type", "accept", "user-agent"}) {
-    if (request.headers.has(name)) {
-      sent.headers.set(name, std::string(request.headers.get(name)));
+    if (fields.has(name)) {
+      sent.headers.set(name, std::string(fields.get(name)));
     }
   }
   sent.headers.set(via, "1");
@@ -101,10 +103,7 @@ void Forward::answered(std::uint64_t number, const std::string& leader,
         "the leading scheduler " + leader + " does not answer: " + response.error().message));
     return;
   }
-  for (const char* name :
-       {"content-length", "transfer-encoding", "connection", "date", "keep-alive"}) {
-    response->headers.remove(name);
-  }
+  response->headers = http::end_to_end(response->headers);
   response->headers.set("X-Marathon-Leader", scheme_ + leader);
   exchange.responder.respond(std::move(*response));
 }
