@@ -23,6 +23,7 @@ struct IngressFlags {
   std::string certificates;
   std::int64_t metrics_port = 0;
   std::string zone;
+  std::vector<std::string> groups;
   std::string work_dir;
   bool is_behind_proxy = false;
   Duration timeout = Duration::seconds(60);
@@ -38,6 +39,8 @@ void add_ingress_flags(Flags& flags, IngressFlags* out) {
   flags.number("metrics_port", &out->metrics_port,
                "port on 127.0.0.1 where /metrics tells Prometheus what was carried; 0: none");
   flags.text("zone", &out->zone, "where this machine stands: instances there come first");
+  flags.list("group", &out->groups,
+             "serve apps with this HAPROXY_GROUP; may be repeated; '*': all; default: external");
   flags.text("work_dir", &out->work_dir,
              "where it keeps what runs, for the time after a restart; empty: nowhere");
   flags.toggle("behind_proxy", &out->is_behind_proxy,
@@ -66,6 +69,9 @@ Result<ingress::DoorOptions> door_of(const IngressFlags& given) {
     door.places.push_back({{given.ip, static_cast<std::uint16_t>(given.tls_port)}, tls});
   }
   door.zone = given.zone;
+  if (!given.groups.empty()) {
+    door.groups = given.groups;
+  }
   door.limits.is_behind_proxy = given.is_behind_proxy;
   door.limits.silence_max = given.timeout;
   return door;

@@ -9,29 +9,6 @@ constexpr std::size_t untaken_max = 256 << 10;
 // Of further requests, while one is answered.
 constexpr std::size_t ahead_max = 64 << 10;
 
-bool is_chunked(const http::Request& head) {
-  return http::equals_ignoring_case(head.headers.get("Transfer-Encoding"), "chunked");
-}
-
-std::size_t count(const http::Headers& headers, std::string_view name) {
-  return static_cast<std::size_t>(std::count_if(
-      headers.begin(), headers.end(),
-      [name](const auto& field) { return http::equals_ignoring_case(field.first, name); }));
-}
-
-// "http://host/path" becomes "/path", and the host that of the request.
-void settle_host(http::Request* head) {
-  const std::size_t scheme = head->target.find("://");
-  if (head->target.starts_with('/') || scheme == std::string::npos) {
-    return;
-  }
-  const std::size_t path =
-      std::min(head->target.find_first_of("/?", scheme + 3), head->target.size());
-  head->headers.set("Host", head->target.substr(scheme + 3, path - scheme - 3));
-  head->target.erase(0, path);
-  head->target.insert(0, head->target.starts_with('/') ? "" : "/");
-}
-
 }  // namespace
 
 Caller::Caller(Means& means, const Routes& routes, const Limits& limits,
@@ -49,6 +26,10 @@ Caller::Caller(Means& means, const Routes& routes, const Limits& limits,
 Caller::~Caller() = default;
 
 void Caller::look(Instant now) {
+  // A slow client that still takes bytes is not silent.
+  if (stream_->buffered() < std::exchange(unsent_at_look_, stream_->buffered())) {
+    touched_ = now;
+  }
   const Duration silence = now - touched_;
   if (exchange_ != nullptr) {
     if (silence > (is_upgraded_ ? limits_.upgraded_silence_max : limits_.silence_max)) {
@@ -66,12 +47,22 @@ void Caller::look(Instant now) {
 void Caller::drain() {
   is_draining_ = true;
   if (exchange_ == nullptr && reader_ == nullptr) {
-    is_closing_ = true;
+    close_when_sent();
+  }
+}
+
+// Stream::close() alone would drop what a slow client has not taken within a few seconds.
+void Caller::close_when_sent() {
+  is_closing_ = true;
+  if (stream_->buffered() == 0) {
     stream_->close();
   }
 }
 
 void Caller::on_bytes(ByteView bytes) {
+  if (is_closing_) {
+    return;
+  }
   touched_ = means_.lane.now();
   if (is_upgraded_ && exchange_ != nullptr) {
     exchange_->write(bytes);
@@ -80,10 +71,8 @@ void Caller::on_bytes(ByteView bytes) {
     }
     return;
   }
-  if (!is_closing_) {
-    input_.append(bytes);
-    advance();
-  }
+  input_.append(bytes);
+  advance();
 }
 
 void Caller::advance() {
@@ -95,7 +84,12 @@ void Caller::advance() {
 }
 
 bool Caller::read_head() {
-  if (input_.empty()) {
+  if (reader_ == nullptr) {
+    // Some clients send an empty line after a body (RFC 9112, section 2.2).
+    input_.erase(0, input_.find_first_not_of("\r\n"));
+  }
+  // A client that does not read its responses gets no more of them.
+  if (input_.empty() || (reader_ == nullptr && stream_->buffered() > untaken_max)) {
     return false;
   }
   if (reader_ == nullptr) {
@@ -118,53 +112,32 @@ bool Caller::read_head() {
 }
 
 void Caller::begin() {
-  Asked asked;
-  asked.head = reader_->look_at_head();
-  settle_host(&asked.head);
-  const http::Headers& headers = asked.head.headers;
-  asked.is_old_version = reader_->is_old_version();
-  asked.has_body = !reader_->is_done();
-  asked.keeps_alive = reader_->keep_alive() && !is_draining_;
-  const std::string host(headers.get("Host"));
-  if (count(headers, "Host") > 1 || (host.empty() && !asked.is_old_version)) {
-    return refuse(400, "A request names one host.");
+  auto request =
+      http::proxied_request(reader_->look_at_head(), {.address = stream_->peer().address.host,
+                                                      .by_tls = stream_->by_tls(),
+                                                      .is_trusted_proxy = limits_.is_behind_proxy,
+                                                      .is_old_version = reader_->is_old_version()});
+  if (!request.ok()) {
+    return refuse(400, request.error().message);
   }
-  if (headers.has("Transfer-Encoding") && !is_chunked(asked.head)) {
-    return refuse(501, "Of Transfer-Encoding only chunked is understood here.");
-  }
-  if (!asked.head.target.starts_with('/')) {
-    return refuse(400, "The request names no path.");
-  }
-  const Route* route = routes_.find(host, asked.head.target);
+  const std::string& host = request->host;
+  const Route* route = routes_.find(host, request->target);
   if (route == nullptr) {
     return refuse(
         404, "No app answers here for " + (host.empty() ? "requests without a host" : host) + ".");
   }
-  if (route->is_https_only && !stream_->by_tls()) {
-    return refuse(
-        308, "This is to be had by https.",
-        "Location: https://" + host.substr(0, host.find(':')) + asked.head.target + "\r\n");
+  if (route->is_blocked) {
+    return refuse(403, "This app restricts access in a way that the ingress cannot enforce.");
   }
-  asked.route = *route;
-  show_client(&asked.head);
+  if (route->is_https_only && !request->is_https) {
+    return refuse(308, "This is to be had by https.",
+                  "Location: https://" + names::core::plain_host(host) + request->target + "\r\n");
+  }
   if (reader_->awaits_continue()) {
     stream_->write("HTTP/1.1 100 Continue\r\n\r\n");
   }
-  exchange_ = std::make_unique<Exchange>(means_, std::move(asked), *this);
-}
-
-void Caller::show_client(http::Request* head) const {
-  const std::string& client = stream_->peer().address.host;
-  http::Headers& headers = head->headers;
-  const std::string before(headers.get("X-Forwarded-For"));
-  const bool is_told = limits_.is_behind_proxy && !before.empty();
-  headers.set("X-Forwarded-For", is_told ? before + ", " + client : client);
-  if (!limits_.is_behind_proxy || !headers.has("X-Forwarded-Proto")) {
-    headers.set("X-Forwarded-Proto", stream_->by_tls() ? "https" : "http");
-  }
-  if (!limits_.is_behind_proxy || !headers.has("X-Forwarded-Host")) {
-    headers.set("X-Forwarded-Host", std::string(headers.get("Host")));
-  }
+  exchange_ = std::make_unique<Exchange>(
+      means_, Asked{std::move(*request), *route, reader_->keep_alive() && !is_draining_}, *this);
 }
 
 bool Caller::read_body() {
@@ -191,19 +164,22 @@ bool Caller::read_body() {
     exchange_->end_body();
     return false;
   }
+  if (taken == 0 && has_eof_) {
+    exchange_->give_up(400, "The body of the request is incomplete.");
+  }
   return taken != 0;
 }
 
 void Caller::refuse(int status, const std::string& why, const std::string& more_fields) {
   // Who writes what is wrong may take the rest for something else, too.
-  const bool is_understood = status != 400 && status != 501;
+  const bool is_understood = status == 308 || status == 403 || status == 404;
   const bool goes_on = is_understood && reader_ != nullptr && reader_->has_head() &&
                        reader_->is_done() && reader_->keep_alive() && !is_draining_;
-  stream_->write(plain_answer(status, why, goes_on, more_fields));
+  const std::string method = reader_ == nullptr ? "" : reader_->look_at_head().method;
+  stream_->write(plain_answer(method, status, why, goes_on, more_fields));
   reader_.reset();
   if (!goes_on) {
-    is_closing_ = true;
-    stream_->close();
+    close_when_sent();
   }
 }
 
@@ -217,8 +193,13 @@ void Caller::on_answer(Bytes bytes) {
 
 void Caller::on_drained() {
   touched_ = means_.lane.now();
-  if (exchange_ != nullptr) {
+  if (is_closing_) {
+    stream_->close();
+  } else if (exchange_ != nullptr) {
     exchange_->resume();
+  } else {
+    stream_->resume_reading();
+    advance();
   }
 }
 
@@ -243,8 +224,7 @@ void Caller::on_answered(bool may_go_on) {
     exchange_.reset();
     reader_.reset();
     if (!may_go_on || is_draining_) {
-      is_closing_ = true;
-      return stream_->close();
+      return close_when_sent();
     }
     stream_->resume_reading();
     advance();
@@ -253,10 +233,12 @@ void Caller::on_answered(bool may_go_on) {
 
 void Caller::on_eof() {
   // Who only stops talking still hears the answer.
+  has_eof_ = true;
   if (exchange_ == nullptr || is_upgraded_) {
-    stream_->close();
+    close_when_sent();
   } else {
     is_draining_ = true;
+    advance();
   }
 }
 

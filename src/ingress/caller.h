@@ -49,7 +49,8 @@ class Caller final : public ports::StreamHandler, public Answered {
   bool read_body();
   void begin();
   void refuse(int status, const std::string& why, const std::string& more_fields = "");
-  void show_client(http::Request* head) const;
+  // Takes no more requests, and closes once the client has taken what was written.
+  void close_when_sent();
 
   void on_answer(Bytes bytes) override;
   void on_upgraded() override;
@@ -66,6 +67,8 @@ class Caller final : public ports::StreamHandler, public Answered {
   std::unique_ptr<Exchange> exchange_;
   Instant touched_;
   Instant head_began_;
+  std::size_t unsent_at_look_ = 0;
+  bool has_eof_ = false;
   bool body_ended_ = false;
   bool is_upgraded_ = false;
   bool is_draining_ = false;

@@ -17,6 +17,7 @@ Door::Door(ports::Lane& lane, ports::Network& network, names::Directory& directo
       network_(network),
       directory_(directory),
       options_(std::move(options)),
+      routes_(options_.groups),
       instances_(directory, options_.zone),
       means_{lane,
              network,

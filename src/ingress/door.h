@@ -33,6 +33,7 @@ struct DoorPlace {
 struct DoorOptions {
   std::vector<DoorPlace> places;
   std::string zone;  // whose instances come first
+  std::vector<std::string> groups = {names::core::default_ingress_group};  // routes.h
   Limits limits = {};
   names::calls::Sink* reports = nullptr;  // who hears what is carried; borrowed
 };

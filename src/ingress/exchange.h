@@ -4,7 +4,10 @@
 // it without a word, if the request may be made twice. Where nobody serves the app, the request
 // waits as long as the app wants it to (label discovery.wait).
 //
-// Source   RFC 9112; 9110, section 7.6 (what an intermediary hands on).
+// Only connections that carry requests without a body are kept for other clients: an app that does
+// not read a body would take it for the next request.
+//
+// Source   http/proxy.h has the rules for header fields and framing.
 // Threads  Confined to its Lane.
 // Memory   Of the body what the instance has not taken; the caller bounds it by untaken().
 #pragma once
@@ -13,7 +16,7 @@
 #include <set>
 #include <string>
 
-#include "http/message.h"
+#include "http/proxy.h"
 #include "http/reader.h"
 #include "http/wire.h"
 #include "ingress/counts.h"
@@ -52,10 +55,8 @@ class Answered {
 };
 
 struct Asked {
-  http::Request head;
+  http::ProxiedRequest request;
   Route route;
-  bool has_body = false;
-  bool is_old_version = false;  // HTTP/1.0
   bool keeps_alive = true;
 };
 
@@ -84,13 +85,15 @@ class Exchange final : public http::WireUser {
   void wait_for_one();
   void send(std::unique_ptr<http::Wire> wire);
   void read();
-  void tell_head();
+  Status tell_head();
+  void send_upstream(Bytes bytes);
   // Once: `status` 0 says that there was none.
   void report(int status);
   void tell_pieces();
   void finish(bool is_whole);
   void let_go(bool may_be_used_again);
   bool may_repeat() const;
+  bool shares_connection() const;
 
   Means& means_;
   Asked asked_;
@@ -105,18 +108,16 @@ class Exchange final : public http::WireUser {
   Bytes unsent_;  // of the body, before there is a connection
   Bytes input_;
   Bytes pieces_;
+  http::Framing::Kind response_body_ = http::Framing::Kind::none;  // towards the client
   int status_ = 0;
   int repeats_ = 0;
   std::uint64_t in_ = 0;
   std::uint64_t out_ = 0;
   bool is_reused_ = false;
-  bool wants_upgrade_ = false;
   bool is_upgraded_ = false;
   bool body_ended_ = false;
-  bool body_sent_ = false;  // some of it: the request cannot be made again
   bool head_told_ = false;
-  bool is_chunked_ = false;
-  bool ends_by_closing_ = false;
+  bool is_heard_ = false;  // anything of the instance
   bool is_over_ = false;
   bool is_reported_ = false;
   bool is_told_overdue_ = false;
@@ -125,8 +126,8 @@ class Exchange final : public http::WireUser {
   ports::Scope scope_;
 };
 
-// A whole answer of ours.
-Bytes plain_answer(int status, const std::string& text, bool keeps_alive,
+// A whole answer of ours to a request with that method.
+Bytes plain_answer(std::string_view method, int status, const std::string& text, bool keeps_alive,
                    const std::string& more_fields = "");
 
 }  // namespace synod::ingress

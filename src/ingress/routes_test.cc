@@ -1,6 +1,5 @@
 #include "ingress/routes.h"
 
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace synod::ingress {
@@ -55,14 +54,36 @@ TEST(Routes, TheLongestPathAndTheExactHostWin) {
   EXPECT_EQ(found(routes, "shop.example.com", "/api"), "any:0");
 }
 
-TEST(Routes, LabelsOfMarathonLbCount) {
-  const auto routes = routes_of(app("web", {{"HAPROXY_0_VHOST", "a.org,b.org"},
-                                            {"HAPROXY_1_VHOST", "c.org"},
-                                            {"HAPROXY_1_PATH", "/x"},
-                                            {"HAPROXY_1_REDIRECT_TO_HTTPS", "true"}}));
-  EXPECT_THAT(routes, testing::ElementsAre(Route{"a.org", "/", "web", 0, false},
-                                           Route{"b.org", "/", "web", 0, false},
-                                           Route{"c.org", "/x", "web", 1, true}));
+TEST(Routes, AnIngressServesItsOwnGroups) {
+  const auto internal = app("in", {{"HAPROXY_0_VHOST", "a.org"}, {"HAPROXY_GROUP", "internal"}});
+  for (const auto& [group, serves] :
+       {std::pair{"external", "-"}, {"internal", "in:0"}, {"*", "in:0"}}) {
+    Routes routes({group});
+    routes.put(internal);
+    routes.put(app("plain", {{"HAPROXY_0_VHOST", "b.org"}}));
+    EXPECT_EQ(found(routes, "a.org", "/"), serves);
+    EXPECT_EQ(found(routes, "b.org", "/"), "plain:0");
+  }
+}
+
+TEST(Routes, OtherPathsOfAHostDoNotGoToAnotherNamespace) {
+  Routes routes;
+  routes.put(app("shop/api", {{"ingress", "shop.example.com/api"}}));
+  routes.put(app("evil/all", {{"ingress", "*,*.example.com"}}));
+  EXPECT_EQ(found(routes, "shop.example.com", "/login"), "-");
+  routes.put(app("shop/all", {{"ingress", "*.com"}}));
+  EXPECT_EQ(found(routes, "shop.example.com", "/login"), "shop/all:0");
+}
+
+TEST(Routes, AnAssignedHostGoesToItsOwnerAlone) {
+  Routes routes;
+  routes.put(app("evil/web", {{"ingress", "a.org,a.org/login,*"}}));
+  routes.put(app("shop/web", {{"ingress", "a.org"}}));
+  routes.put(names::core::row_of_owners({{"a.org", "shop"}, {"b.org", "shop"}}));
+  EXPECT_EQ(found(routes, "a.org", "/login"), "shop/web:0");
+  EXPECT_EQ(found(routes, "b.org", "/"), "-");
+  routes.remove(names::core::host_owners_row);
+  EXPECT_EQ(found(routes, "a.org", "/"), "evil/web:0");
 }
 
 }  // namespace

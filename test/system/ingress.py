@@ -36,6 +36,8 @@ class Page(http.server.BaseHTTPRequestHandler):
             self.end_headers()
             while piece := self.connection.recv(1000): self.connection.sendall(piece[::-1])
             self.close_connection = True
+        elif self.path.startswith('/zeros/'):
+            self.say(bytes(int(self.path[7:])))
         elif self.path == '/chunks':
             self.send_response(200); self.send_header('Transfer-Encoding', 'chunked'); self.end_headers()
             for piece in (b'one', b'two'): self.wfile.write(b'%x\r\n%s\r\n' % (len(piece), piece))
@@ -196,6 +198,43 @@ def refuses_what_is_wrong(door):
     demand(old.endswith(b'\r\n\r\nonetwo'), f'HTTP/1.0: {old!r}')
 
 
+def survives_what_claims_to_be_huge(door):
+    begin = b'POST / HTTP/1.1\r\nHost: shop.example.com\r\n'
+    trailer = b'Transfer-Encoding: chunked\r\n\r\n0\r\nX: ' + b'x' * 70_000 + b'\r\n\r\n'
+    for sent in (begin + b'Content-Length: 999999999999999\r\n\r\nx', begin + trailer):
+        with socket.create_connection(('127.0.0.1', door.port), timeout=20) as s:
+            s.sendall(sent)
+            s.shutdown(socket.SHUT_WR)
+            demand(s.recv(12) in (b'HTTP/1.1 400', b'HTTP/1.1 502'), f'{sent[:90]!r}')
+        demand(door.is_open(), f'the ingress is gone after {sent[:90]!r}')
+
+
+def own_answers_to_head_have_no_body(door):
+    for host in (b'nobody.example.com', b'none.example.com'):
+        got = door.raw(b'HEAD / HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' % host)
+        demand(got.endswith(b'\r\n\r\n'), f'HEAD for {host!r}: {got!r}')
+
+
+def slow_downloads_are_whole(door):
+    """Of sizes around what the kernel buffers, so that some end while the ingress still holds their last bytes."""
+    def begin(size):
+        s = socket.socket()
+        s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        s.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1000)  # or the sender's buffer grows to megabytes
+        s.settimeout(20)
+        s.connect(('127.0.0.1', door.port))
+        s.sendall(b'GET /zeros/%d HTTP/1.1\r\nHost: shop.example.com\r\nConnection: close\r\n\r\n' % size)
+        return s
+    downloads = {size: begin(size) for size in range(100_000, 700_000, 25_000)}
+    time.sleep(3.5)  # the slowness that is tested: longer than a closing stream waits, shorter than --timeout
+    for _ in range(4):
+        demand(door.ask('shop.example.com')[0] == 200, 'a request beside slow downloads')
+    for size, s in downloads.items():
+        with s, s.makefile('rb') as stream:
+            got = len(stream.read().partition(b'\r\n\r\n')[2])
+        demand(got == size, f'a slow client got {got} of {size} bytes')
+
+
 def slow_ones_are_let_go(door):
     """Who sends a head byte by byte holds nobody up, and not for ever."""
     slow = [socket.create_connection(('127.0.0.1', door.port), timeout=30) for _ in range(50)]
@@ -216,6 +255,12 @@ def certificates_fit_the_host(door):
             with context.wrap_socket(plain, server_hostname=host) as s:
                 s.sendall(f'GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n'.encode())
                 demand(f' {status} '.encode() in s.recv(1000), f'https for {host}')
+        # curl offers h2 first, as browsers do.
+        out = subprocess.run(['curl', '-sS', '--noproxy', '*', '-m', '20', '-o', '/dev/null', '-w', '%{http_code}',
+                              '--cacert', f'{door.certificates}/{host}.pem', '--resolve',
+                              f'{host}:{door.tls_port}:127.0.0.1', f'https://{host}:{door.tls_port}/'],
+                             capture_output=True, text=True)
+        demand(out.stdout == str(status), f'curl for {host}: {out.stdout} {out.stderr}')
 
 
 def changes_are_not_noticed(cluster, door):
@@ -258,7 +303,9 @@ def main():
         put(cluster, app('/none', instances=0, ingress='none.example.com'))
         with Ingress(cluster) as door:
             wait_for('the way in', door.is_open)
-            for step in (carries_what_http_has, refuses_what_is_wrong, certificates_fit_the_host, slow_ones_are_let_go):
+            for step in (carries_what_http_has, refuses_what_is_wrong, certificates_fit_the_host,
+                         survives_what_claims_to_be_huge, own_answers_to_head_have_no_body, slow_downloads_are_whole,
+                         slow_ones_are_let_go):
                 step(door)
                 print(f' {step.__name__}', flush=True)
             changes_are_not_noticed(cluster, door)
