@@ -154,6 +154,17 @@ class GroupReader {
         faults_.push_back({"/" + name, "is not supported"});
       }
     }
+    // Taken for an empty list, a wrong value would remove all that the group has.
+    for (const char* name : {"apps", "pods", "groups", "dependencies"}) {
+      if (const Json* list = json.find(name); list != nullptr && !list->is_array()) {
+        faults_.push_back({std::string("/") + name, "error.expected.jsarray", true});
+      }
+    }
+    for (const Json& other : json["dependencies"].items()) {
+      if (!other.is_string()) {
+        faults_.push_back({"/dependencies", "error.expected.jsstring", true});
+      }
+    }
   }
 
   void read_apps(const std::string& group, const Json& apps) {
@@ -473,7 +484,15 @@ ReadApp read_app(const std::string& group, const Json& json) {
 
 core::Deploy group_change(const core::Core& core, const std::string& name, const Json& json,
                           Faults* faults, std::map<const Json*, ReadApp> read) {
+  const auto reject_others = [&](const std::string& alone) {
+    for (const auto& [field, value] : json.members()) {
+      if (field != alone && field != "id" && !says_nothing(value)) {
+        faults->push_back({"/" + field, "cannot be combined with " + alone});
+      }
+    }
+  };
   if (const Json* factor = json.find("scaleBy")) {
+    reject_others("scaleBy");
     return scaled(core, name, *factor, faults);
   }
   if (const Json* version = json.find("version");
@@ -483,6 +502,7 @@ core::Deploy group_change(const core::Core& core, const std::string& name, const
       faults->push_back({"/version", "error.pattern", true});
       return {};
     }
+    reject_others("version");
     return core::way_back(core, name, *at);
   }
   GroupReader reader(core, std::move(read), faults);

@@ -2,6 +2,7 @@
 
 #include "services/metronome/run_app.h"
 #include "services/wishes/app_limits.h"
+#include "services/wishes/field_types.h"
 
 namespace synod::services {
 namespace {
@@ -49,6 +50,13 @@ jobs::Job job_of_user(const Json& json, const CheckZone& check_zone, JobFaults* 
   count_job(json, faults);
   if (faults->empty()) {
     job = job_from_json(json, check_zone, faults);
+  }
+  if (faults->empty()) {
+    Faults found;
+    check_job_types(json, &found);
+    for (const Fault& fault : found) {
+      faults->push_back({fault.path, fault.text});
+    }
   }
   if (faults->empty()) {
     check_run_limits(job, faults);

@@ -11,6 +11,7 @@
 #include "services/wishes/app_secrets.h"
 #include "services/wishes/canary.h"
 #include "services/wishes/container.h"
+#include "services/wishes/field_types.h"
 #include "services/wishes/pods.h"
 #include "services/wishes/readiness.h"
 #include "services/wishes/volumes.h"
@@ -406,6 +407,9 @@ core::App changed_by(core::App app, const Json& json, const std::string& group, 
   count_app(json, faults);
   if (faults->size() == before) {
     AppReader(json, &app, faults).read(group);
+  }
+  if (faults->size() == before) {
+    check_app_types(json, faults);
   }
   return app;
 }

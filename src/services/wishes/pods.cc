@@ -6,6 +6,7 @@
 #include "services/core/names.h"
 #include "services/wishes/app_parts.h"
 #include "services/wishes/app_secrets.h"
+#include "services/wishes/field_types.h"
 #include "services/wishes/pod_parts.h"
 #include "translate/amounts.h"
 
@@ -170,6 +171,9 @@ core::App pod_from_json(const Json& json, PodFrom from, Faults* faults) {
   app.command.clear();  // only containers have any
   const Pod pod = read_pod(json, from, faults);
   sum_up(pod, &app);
+  if (from == PodFrom::user && faults->empty()) {
+    check_pod_types(json, faults);
+  }
   // Of a wrong one not all containers were read.
   app.pod = faults->empty() ? json::to_string(pod_in_full(json, pod)) : "-";
   // What records keep beside: numbers by which balancers know its ports.
