@@ -30,6 +30,7 @@
 #include "json/value.h"
 #include "machine/authority.h"
 #include "machine/machine.h"
+#include "machine/server_ports.h"
 
 namespace synod::cli {
 
@@ -490,6 +491,10 @@ int serve(const AgentFlags& given) {
   if (const auto connect = zkclient::parse_connect_string(options.master); connect.ok()) {
     options.coordinators = keep_coordinators(machine.main_lane(), options.work_dir, *connect);
   }
+  const machine::ServerPorts announced(
+      "agent", {{options.ip, static_cast<std::uint16_t>(options.port)},
+                {"127.0.0.1", static_cast<std::uint16_t>(given.names.dns_port)},
+                {"127.0.0.1", static_cast<std::uint16_t>(given.names.xds_port)}});
   auto names = AgentNames::make(machine, files_lane, given.names, &options);
   if (!names.ok()) {
     std::fprintf(stderr, "synod agent: %s\n", names.error().message.c_str());

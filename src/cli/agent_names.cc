@@ -14,6 +14,7 @@
 #include "containerizer/paths.h"
 #include "machine/callers.h"
 #include "machine/datagrams.h"
+#include "machine/disk.h"
 
 namespace synod::cli {
 namespace {
@@ -28,6 +29,12 @@ std::string file_text(const std::string& path) {
   std::ostringstream text;
   text << file.rdbuf();
   return text.str();
+}
+
+// The kept table names the apps of all teams. Static: writes under way outlive AgentNames.
+ports::Disk& private_disk() {
+  static const auto disk = machine::make_disk(machine::Others::nothing);
+  return *disk;
 }
 
 // "127.33.152.53" for 8600.
@@ -132,6 +139,11 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
   if (serves != "off") {
     names.serves = service_ports_of(*options, machine.host());
     names.serves->at_loopback = serves == "all";
+    names.machine = options->hostname.empty() ? machine.host().name() : options->hostname;
+    const Instant now = machine.main_lane().now();
+    made->reserved_ = std::make_unique<ReservedPorts>(private_disk(), machine.log(),
+                                                      options->work_dir + "/server_ports", now);
+    names.serves->reserved = made->reserved_->refresh(now);
     names.serves->containers = has_containers ? options->network_prefix : "";
   }
   if (flags.dns_port != 0) {
@@ -158,19 +170,34 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
     }
   }
   made->start(files_lane, names);
+  made->watch_server_ports();
   made->show_names(options);
   made->answer_ads(flags.xds_port, has_containers, options);
   return made;
 }
 
 void AgentNames::start(ports::Lane& files_lane, const names::NodeOptions& options) {
-  names::NodePorts ports{lane_, files_lane, machine_.network(), *datagrams_, machine_.disk()};
+  names::NodePorts ports{lane_, files_lane, machine_.network(), *datagrams_, private_disk()};
   if (options.serves) {
     callers_ = machine::make_callers();
     ports.callers = callers_.get();
     ports.callers_lane = callers_lane_ = &machine_.start_lane("agent-callers");
   }
   machine_.call(lane_, [&] { node_ = std::make_unique<names::Node>(ports, options); });
+}
+
+// On the main Lane, which may wait for /proc and the disk.
+void AgentNames::watch_server_ports() {
+  if (reserved_ == nullptr) {
+    return;
+  }
+  ports::Lane& main = machine_.main_lane();
+  main.after(Duration::millis(machine::server_ports_interval_ms), scope_.wrap([this, &main] {
+    // If the Lane is full, the next round does it.
+    static_cast<void>(lane_.try_post(
+        [this, reserved = reserved_->refresh(main.now())] { node_->reserve_ports(reserved); }));
+    watch_server_ports();
+  }));
 }
 
 // Also tells what starts tasks where that is.

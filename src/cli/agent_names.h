@@ -10,6 +10,7 @@
 
 #include "agent/options.h"
 #include "cli/flags.h"
+#include "cli/reserved_ports.h"
 #include "machine/machine.h"
 #include "names/ads/door.h"
 #include "names/node.h"
@@ -38,6 +39,7 @@ class AgentNames {
   AgentNames(machine::Machine& machine, ports::Lane& lane) : machine_(machine), lane_(lane) {}
   static std::string decided(ports::Disk& disk, const std::string& work_dir);
   void start(ports::Lane& files_lane, const names::NodeOptions& options);
+  void watch_server_ports();
   void write_resolver_file();
   void show_names(agent::Options* options);
   void answer_ads(std::int64_t port, bool has_containers, agent::Options* options);
@@ -50,6 +52,7 @@ class AgentNames {
   std::unique_ptr<names::Node> node_;
   std::unique_ptr<names::WindowServer> window_server_;
   std::unique_ptr<names::ads::Door> ads_;
+  std::unique_ptr<ReservedPorts> reserved_;  // on the main Lane
   std::string resolver_file_;
   std::string resolver_;  // the address that stands in it
   std::string written_;

@@ -18,6 +18,7 @@
 #include "coordinator/node.h"
 #include "machine/kerberos.h"
 #include "machine/machine.h"
+#include "machine/server_ports.h"
 #include "zkdata/snapshot_writer.h"
 
 namespace synod::cli {
@@ -153,6 +154,25 @@ std::optional<int> refuse_to_start(machine::Machine& machine, const std::string&
   return std::nullopt;
 }
 
+std::vector<ports::Address> listening_addresses(const coordinator::ZooConfig& config) {
+  const std::string& admin =
+      config.admin_address.empty() ? config.client_port_address : config.admin_address;
+  std::vector<ports::Address> all{
+      {config.client_port_address, config.client_port.value_or(0)},
+      {config.secure_client_port_address, config.secure_client_port.value_or(0)},
+      {admin, config.admin_enabled ? config.admin_port.value_or(0) : std::uint16_t{0}},
+      {config.metrics_address.empty() ? admin : config.metrics_address,
+       config.metrics_port.value_or(0)}};
+  for (const coordinator::ServerLine& server : config.servers) {
+    for (const auto& at : {std::optional(server.peer), server.client, server.secure_client}) {
+      if (at && server.id == config.my_id) {
+        all.push_back({at->host, at->port});
+      }
+    }
+  }
+  return all;
+}
+
 // The exit code; nothing if it is to serve again, with all that it knows read anew.
 std::optional<int> serve(const std::string& path, const std::string& log) {
   machine::Machine machine({.log_path = log, .others = machine::Others::nothing});
@@ -167,6 +187,7 @@ std::optional<int> serve(const std::string& path, const std::string& log) {
   if (!kerberos.ok()) {
     return end_at_start(kerberos.error().message, exit_usage);
   }
+  const machine::ServerPorts announced("coordinator", listening_addresses(*config));
   const Lanes lanes = start_lanes(machine);
   const std::unique_ptr<ports::Gate> gate = machine.make_gate(
       lanes.edges.size(), lanes.edges.front() == lanes.engine ? machine::GateSharing::one_lane

@@ -11,6 +11,7 @@
 #include "http/server.h"
 #include "ingress/door.h"
 #include "machine/datagrams.h"
+#include "machine/server_ports.h"
 #include "names/node.h"
 
 namespace synod::cli {
@@ -99,6 +100,12 @@ std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Doo
 int serve(Session& session, const zkclient::ConnectString& connect, const IngressFlags& given,
           ingress::DoorOptions options) {
   machine::Machine& machine = session.machine();
+  std::vector<ports::Address> addresses{
+      {"127.0.0.1", static_cast<std::uint16_t>(given.metrics_port)}};
+  for (const ingress::DoorPlace& place : options.places) {
+    addresses.push_back(place.at);
+  }
+  const machine::ServerPorts announced("ingress", addresses);
   const auto datagrams = machine::make_datagram_network();
   names::NodeOptions follows;
   follows.connect = connect;

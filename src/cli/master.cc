@@ -22,6 +22,7 @@
 #include "cli/secrets_key.h"
 #include "cli/session.h"
 #include "machine/machine.h"
+#include "machine/server_ports.h"
 #include "machine/signatures.h"
 #include "master/node.h"
 #include "mesos/internal.h"
@@ -367,6 +368,7 @@ void remember_in(const std::string& work_dir, master::Options* options) {
 // Runs until a signal, or until the master may lead no more.
 int serve(machine::Machine& machine, master::Options options) {
   constexpr std::int64_t cpus_for_two_lanes_milli = 3000;
+  const machine::ServerPorts announced("master", {options.listen});
   ports::Lane& controller = machine.start_lane("master");
   ports::Lane& api_server = machine.host().cpus_milli() >= cpus_for_two_lanes_milli
                                 ? machine.start_lane("master-http")

@@ -13,6 +13,7 @@
 #include "cli/session.h"
 #include "machine/datagrams.h"
 #include "machine/machine.h"
+#include "machine/server_ports.h"
 #include "names/dns_server.h"
 #include "services/node.h"
 
@@ -86,6 +87,8 @@ std::unique_ptr<names::DnsServer> dns_of(machine::Machine& machine,
 }
 
 int serve(services::NodeOptions options, const std::string& work_dir, std::uint16_t dns_port) {
+  const machine::ServerPorts announced("scheduler",
+                                       {options.listen, {options.listen.host, dns_port}});
   machine::MachineOptions with;
   with.watches_steps = true;
   machine::Machine machine(with);

@@ -110,6 +110,8 @@ void Node::start(const Bytes& kept) {
     options_.serves->finder = finder_.get();
     service_ports_ =
         std::make_unique<ServicePorts>(ports_.lane, ports_.network, directory_, *options_.serves);
+    port_reports_ = std::make_unique<PortReports>(ports_.lane, ports_.network, options_.tls,
+                                                  *service_ports_, options_.machine);
   }
   std::vector<DnsPlace> places;
   for (const ports::Address& at : options_.dns) {
@@ -129,9 +131,22 @@ void Node::start(const Bytes& kept) {
   }
   dns_ = std::make_unique<DnsServer>(ports_.lane, ports_.network, ports_.datagrams, directory_,
                                      std::move(places));
-  schedulers_ = std::make_unique<Schedulers>(
-      ports_.lane, ports_.network, options_.connect, options_.session_timeout,
-      [this](const std::vector<ports::HostPort>& found) { follower_.follow(found); });
+  schedulers_ = std::make_unique<Schedulers>(ports_.lane, ports_.network, options_.connect,
+                                             options_.session_timeout,
+                                             [this](const std::vector<ports::HostPort>& found) {
+                                               follower_.follow(found);
+                                               if (port_reports_ != nullptr) {
+                                                 port_reports_->send_to(found);
+                                               }
+                                             });
+}
+
+void Node::reserve_ports(const ServerAddresses& reserved) {
+  if (service_ports_ != nullptr) {
+    service_ports_->reserve(reserved);
+  } else if (options_.serves) {
+    options_.serves->reserved = reserved;
+  }
 }
 
 void Node::on_change(const core::Change&) { keep_later(); }

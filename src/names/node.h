@@ -18,6 +18,7 @@
 #include "names/dns_server.h"
 #include "names/follower.h"
 #include "names/interest.h"
+#include "names/port_reports.h"
 #include "names/schedulers.h"
 #include "names/service_ports.h"
 #include "ports/datagrams.h"
@@ -37,6 +38,7 @@ struct NodeOptions {
   std::vector<ports::Address> dns_of_containers = {};
   std::optional<ServiceOptions> serves = {};
   bool follows_used_alone = false;  // interest.h
+  std::string machine = {};         // its name, in reports of service ports
 };
 
 struct NodePorts {
@@ -64,6 +66,9 @@ class Node final : public DirectoryListener {
     return service_ports_ == nullptr ? "" : service_ports_->address_for_containers(row);
   }
 
+  // ServiceOptions::reserved has changed, or not.
+  void reserve_ports(const ServerAddresses& reserved);
+
   void on_change(const core::Change& change) override;
   void on_replaced() override;
 
@@ -81,6 +86,7 @@ class Node final : public DirectoryListener {
   calls::Reporter reporter_;
   std::unique_ptr<calls::CallerFinder> finder_;
   std::unique_ptr<ServicePorts> service_ports_;
+  std::unique_ptr<PortReports> port_reports_;
   std::unique_ptr<DnsServer> dns_;
   std::unique_ptr<Schedulers> schedulers_;
   ports::TimerId keep_timer_;

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <vector>
 
 #include "names/calls/carried.h"
 #include "names/core/turns.h"
 #include "names/dns/answers.h"
+#include "ports/entropy.h"
 
 namespace synod::names {
 namespace {
@@ -293,6 +295,9 @@ void ServicePorts::look(const std::string& app) {
       if (!wanted.contains(at) && door != doors_.end() && door->second.app == app) {
         doors_.erase(door);
       }
+      if (!wanted.contains(at)) {
+        failures_.erase({app, at});
+      }
     }
   }
   if (wanted.empty()) {
@@ -306,10 +311,19 @@ void ServicePorts::look(const std::string& app) {
 }
 
 bool ServicePorts::open(const ports::Address& at, const std::string& app, std::size_t port) {
+  if (const std::string* role = reserved_by(at)) {
+    doors_.erase(at);
+    if (!is_for_containers(at.host)) {
+      failures_[{app, at}] =
+          "the port is in use by Synod's " + *role + "; give the app another port";
+    }
+    return true;  // nothing to try again
+  }
   if (const auto door = doors_.find(at); door != doors_.end()) {
     if (door->second.app == app) {
       door->second.port = port;
     }
+    failures_.erase({app, at});
     return true;  // the first has it
   }
   auto listener = network_.listen(lane_, at, {}, [this, at](std::unique_ptr<ports::Stream> caller) {
@@ -324,13 +338,72 @@ bool ServicePorts::open(const ports::Address& at, const std::string& app, std::s
   });
   if (listener.ok()) {
     doors_[at] = {app, port, std::move(*listener)};
+    failures_.erase({app, at});
     return true;
   }
+  note_failure(at, app, listener.error());
   if (retry_ == ports::TimerId()) {
     // An instance itself may listen there, or another agent of this machine.
     retry_ = lane_.after(door_retry_interval, scope_.wrap([this] { retry(); }));
   }
   return false;
+}
+
+const std::string* ServicePorts::reserved_by(const ports::Address& at) const {
+  for (const std::string& host : {at.host, std::string("0.0.0.0"), std::string("::")}) {
+    if (const auto it = options_.reserved.find({host, at.port}); it != options_.reserved.end()) {
+      return &it->second;
+    }
+  }
+  return nullptr;
+}
+
+void ServicePorts::reserve(const ServerAddresses& reserved) {
+  if (reserved == options_.reserved) {
+    return;
+  }
+  std::set<std::uint16_t> changed;
+  const ServerAddresses before = std::exchange(options_.reserved, reserved);
+  for (const ServerAddresses* all : {&before, &reserved}) {
+    for (const auto& [at, role] : *all) {
+      changed.insert(at.port);
+    }
+  }
+  for (const auto& [app, doors] : wanted_) {
+    for (const auto& [at, port] : doors) {
+      if (changed.contains(at.port)) {
+        open(at, app, port);
+      }
+    }
+  }
+}
+
+// Only the app's own address is promised. Whoever listens at exactly that one is taken for another
+// agent of this machine, which leads to the app as well.
+void ServicePorts::note_failure(const ports::Address& at, const std::string& app,
+                                const Error& error) {
+  failures_.erase({app, at});
+  if (at.host == "127.0.0.1" || is_for_containers(at.host)) {
+    return;
+  }
+  if (error.code != ErrorCode::already_exists) {
+    failures_[{app, at}] = error.message;
+    return;
+  }
+  const std::uint64_t random = lane_.entropy().next();
+  const std::string unused =
+      "127.95." + std::to_string(random & 255) + "." + std::to_string(random >> 8 & 255);
+  if (!network_.listen(lane_, {unused, at.port}, {}, [](std::unique_ptr<ports::Stream>) {}).ok()) {
+    failures_[{app, at}] = "the port is in use by another program, which listens on all addresses";
+  }
+}
+
+std::vector<PortFailure> ServicePorts::failures(std::size_t count_max) const {
+  std::vector<PortFailure> all;
+  for (auto it = failures_.begin(); it != failures_.end() && all.size() < count_max; ++it) {
+    all.push_back({it->first.first, it->first.second, it->second});
+  }
+  return all;
 }
 
 // The addresses of containers come with the first of these: one is tried for all, and often.

@@ -5,6 +5,8 @@
 //   127.0.0.1:PORT    as long as nobody else on the machine has the port
 //   10.87.0.x:PORT    for containers with a network of their own, and nobody else
 //
+// An address that would keep one of Synod's own servers from listening stays closed.
+//
 // A connection goes to one instance after the other until one takes it. Where none runs the port is
 // closed, so that callers fail at once; or, if the app wants so (label discovery.wait), they wait
 // for the first. What it carries is counted (calls/carried.h).
@@ -21,6 +23,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/instant.h"
 #include "names/calls/caller_finder.h"
@@ -35,6 +38,18 @@ namespace synod::names {
 // Of label discovery.wait: "20s", "500ms", "2m"; a number alone is seconds. Zero: it does not wait.
 Duration wait_of(const core::App& app);
 
+// Where Synod's own servers listen on this machine, with the role of each.
+using ServerAddresses = std::map<ports::Address, std::string>;
+
+// An address of an app at which its callers do not reach it.
+struct PortFailure {
+  std::string app;
+  ports::Address at;
+  std::string reason;
+
+  friend bool operator==(const PortFailure&, const PortFailure&) = default;
+};
+
 struct ServiceOptions {
   bool at_loopback = false;  // also at 127.0.0.1
   // "10.87": containers whose addresses begin so reach apps at 10.87.0.x, once there are any; ""
@@ -44,6 +59,7 @@ struct ServiceOptions {
   // Who hears what is carried, and who finds out for whom; none: nobody.
   calls::Sink* counts = nullptr;
   calls::CallerFinder* finder = nullptr;
+  ServerAddresses reserved = {};
 };
 
 class ServicePorts final : public DirectoryListener {
@@ -57,6 +73,10 @@ class ServicePorts final : public DirectoryListener {
   std::string address_of(const core::Row& row) const;
   // The same for containers. "": they reach it where its instances are.
   std::string address_for_containers(const core::Row& row) const;
+
+  // In place of those before: closes and opens what that changes.
+  void reserve(const ServerAddresses& reserved);
+  std::vector<PortFailure> failures(std::size_t count_max) const;
 
   void on_change(const core::Change& change) override;
   void on_replaced() override;
@@ -74,6 +94,9 @@ class ServicePorts final : public DirectoryListener {
   void look(const std::string& app);
   // False: somebody else listens there.
   bool open(const ports::Address& at, const std::string& app, std::size_t port);
+  // The role of the server that needs the address; nullptr: none does.
+  const std::string* reserved_by(const ports::Address& at) const;
+  void note_failure(const ports::Address& at, const std::string& app, const Error& error);
   std::string for_containers(const core::Row& row) const;
   bool is_for_containers(const std::string& host) const;
   void retry();
@@ -81,9 +104,10 @@ class ServicePorts final : public DirectoryListener {
   ports::Lane& lane_;
   ports::Network& network_;
   Directory& directory_;
-  const ServiceOptions options_;
+  ServiceOptions options_;
   Doors doors_;
-  std::map<std::string, std::map<ports::Address, std::size_t>> wanted_;  // by app
+  std::map<std::string, std::map<ports::Address, std::size_t>> wanted_;     // by app
+  std::map<std::pair<std::string, ports::Address>, std::string> failures_;  // by app and address
   std::map<std::uint64_t, std::unique_ptr<Connection>> connections_;
   std::uint64_t connected_ = 0;
   std::uint64_t rounds_ = 0;
