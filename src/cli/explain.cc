@@ -9,6 +9,7 @@
 #include "cli/commands.h"
 #include "cli/explain.h"
 #include "cli/flags.h"
+#include "cli/ingress_hosts.h"
 #include "cli/job.h"
 #include "cli/named.h"
 #include "cli/names.h"
@@ -42,9 +43,7 @@ std::string after_failures(const Json& app) {
                        : fmt::format(", after {} failure{}", failures, failures == 1 ? "" : "s");
 }
 
-}  // namespace
-
-std::string apps_in_trouble(Session& session, const Target& target, const ClusterView& view) {
+std::string failing_apps(Session& session, const Target& target, const ClusterView& view) {
   constexpr int apps_max = 5;
   if (!view.subscribed("synod-services")) {
     return "";
@@ -67,6 +66,13 @@ std::string apps_in_trouble(Session& session, const Target& target, const Cluste
                         reason_in_words(app["why"], session.lane().wall().millis));
   }
   return text;
+}
+
+}  // namespace
+
+std::string apps_in_trouble(Session& session, const Target& target, const ClusterView& view) {
+  return failing_apps(session, target, view) +
+         (view.subscribed("synod-services") ? ingress_notices(session, target) : "");
 }
 
 namespace {
@@ -135,7 +141,7 @@ int explain_cluster(Session& session, const Target& target, bool as_json) {
     return fail("explain", view.error());
   }
   // The masters know their half; whether apps run as they are wanted their scheduler knows.
-  const std::string apps = apps_in_trouble(session, target, *view);
+  const std::string apps = failing_apps(session, target, *view);
   std::string health = view->text("health.text");
   constexpr std::string_view well = "All well. ";
   if (!apps.empty() && health.starts_with(well)) {
@@ -216,6 +222,9 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
               after_failures(*app).c_str());
   tell_notes(*app, instance);
   tell_name(session, target, named.app);
+  for (const Json& warning : (*app)["warnings"].items()) {
+    std::printf(" warning: %s\n", std::string(warning.as_string()).c_str());
+  }
   const std::string because = because_in_words(*app, instance);
   if (!because.empty()) {
     std::printf(" because %s\n", because.c_str());

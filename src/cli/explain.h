@@ -14,7 +14,8 @@ namespace synod::cli {
 // (docs/formats/console.md); "" of none.
 std::string reason_in_words(const json::Value& why, std::int64_t now_ms);
 
-// A line for each app that is not as wanted, and why; "" where all is well or nobody can say.
+// A line for each app that is not as wanted, and why; then the notices of the ingress.
+// "" where all is well or nobody can say.
 std::string apps_in_trouble(Session& session, const Target& target, const ClusterView& view);
 
 }  // namespace synod::cli

@@ -7,6 +7,7 @@
 
 #include "cli/commands.h"
 #include "cli/flags.h"
+#include "cli/ingress_hosts.h"
 #include "cli/session.h"
 #include "http/server.h"
 #include "ingress/door.h"
@@ -131,6 +132,9 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
 }  // namespace
 
 int ingress_main(const std::vector<std::string>& arguments) {
+  if (const auto exit = ingress_hosts_main(arguments)) {
+    return *exit;
+  }
   TargetOptions target_options;
   IngressFlags given;
   Flags flags("ingress", "the way in from outside: apps by host names and paths");
@@ -140,7 +144,10 @@ int ingress_main(const std::vector<std::string>& arguments) {
   flags.text("tls", &target_options.tls, "our node certificate, where the cluster wants one");
   flags.footer(
       "An app says by its label `ingress` for whom it answers: shop.example.com, or\n"
-      "shop.example.com/api. docs/ingress.md tells the rest.");
+      "shop.example.com/api. docs/ingress.md tells the rest.\n\n"
+      "synod ingress hosts                the routes of all apps\n"
+      "synod ingress assign HOST FOLDER   only apps in FOLDER get HOST (administrators)\n"
+      "synod ingress unassign HOST");
   flags.environment_prefix("SYNOD_INGRESS_");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -244,6 +244,9 @@ void print(const Json& app) {
                                       : value_in_words(before) + " -> " + value_in_words(after)});
   }
   std::printf("%s", rows.empty() ? "" : table(rows).c_str());
+  for (const Json& warning : app["warnings"].items()) {
+    std::printf("   warning: %s\n", std::string(warning.as_string()).c_str());
+  }
   if (const Json* place = app.find("where")) {
     std::printf("   %s\n", std::string((*place)["text"].as_string()).c_str());
   }

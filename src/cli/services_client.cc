@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <cstdlib>
 
 #include "cli/locate.h"
@@ -25,6 +26,16 @@ std::string author(Session& session) {
                            : entry != nullptr     ? entry->pw_name
                                                   : std::to_string(::getuid());
   return user + "@" + session.machine().host().name();
+}
+
+// What a change was accepted with, and does not do as its author may believe.
+void print_warnings(const http::Response& response) {
+  for (const auto& [name, value] : response.headers) {
+    const std::size_t first = value.find('"') + 1;
+    if (http::equals_ignoring_case(name, "Warning") && first != 0 && first < value.size()) {
+      std::fprintf(stderr, " warning: %s\n", value.substr(first, value.size() - 1 - first).c_str());
+    }
+  }
 }
 
 }  // namespace
@@ -55,6 +66,7 @@ Result<http::Response> call_services(Session& session, const Target& target,
         }
       }
       if (response.ok() && response->status != 503) {
+        print_warnings(*response);
         auto denial = denial_of(*response, session.proof());
         return denial ? Result<http::Response>(std::move(*denial)) : response;
       }

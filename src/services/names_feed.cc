@@ -30,16 +30,6 @@ std::string trait(const core::Offer& offer, const char* name) {
   return it == offer.traits.end() ? "" : it->second;
 }
 
-names::core::App told_app(const core::App& app) {
-  names::core::App told;
-  told.name = app.name;
-  for (const core::Port& port : app.ports) {
-    told.ports.push_back({port.name, port.number, port.protocol});
-  }
-  told.labels = app.labels;
-  return told;
-}
-
 // "@job/report/20261222" of "job.report-20261222", which is 20261222.report.job.synod; "" of apps.
 std::string row_of_run(std::string_view app) {
   const std::size_t dash = app.rfind('-');
@@ -87,6 +77,16 @@ Weights weights_of(const core::Core::Entry& entry) {
 }
 
 }  // namespace
+
+names::core::App table_app(const core::App& app) {
+  names::core::App told;
+  told.name = app.name;
+  for (const core::Port& port : app.ports) {
+    told.ports.push_back({port.name, port.number, port.protocol});
+  }
+  told.labels = app.labels;
+  return told;
+}
 
 NamesFeed::NamesFeed(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
                      const core::Core& core, Master master, std::function<std::string()> own_name)
@@ -158,6 +158,15 @@ void NamesFeed::tell_others(OtherNames::Endpoints coordinators,
   sources.changed = [this] { changed(""); };
   others_ =
       std::make_unique<OtherNames>(lane_, network_, tls_, directory_, vouch_, std::move(sources));
+}
+
+void NamesFeed::put_host_owners(const names::core::HostOwners& owners) {
+  if (owners.empty()) {
+    directory_.edit().remove(names::core::host_owners_row);
+  } else {
+    directory_.edit().put(names::core::row_of_owners(owners), {});
+  }
+  changed("");
 }
 
 void NamesFeed::hear(const core::Event& event) {
@@ -263,7 +272,7 @@ std::size_t NamesFeed::refresh(const std::string& app) {
   const names::core::Row* before = directory_.table().find(app);
   names::core::Instances instances = told_instances(it->second, before);
   tell_ends(before, instances);
-  directory_.edit().put(told_app(it->second.app), std::move(instances));
+  directory_.edit().put(table_app(it->second.app), std::move(instances));
   return it->second.instances.size();
 }
 

@@ -20,6 +20,7 @@
 #include "http/router.h"
 #include "names/ads/server.h"
 #include "names/api.h"
+#include "names/core/host_claims.h"
 #include "names/departed.h"
 #include "names/directory.h"
 #include "names/follower.h"
@@ -30,6 +31,9 @@
 #include "services/other_names.h"
 
 namespace synod::services {
+
+// The app as the table has it.
+names::core::App table_app(const core::App& app);
 
 class NamesFeed {
  public:
@@ -58,6 +62,8 @@ class NamesFeed {
   void enter(zkclient::Client& client, names::RegistrarOptions options);
   // And tells of what is no app.
   void tell_others(OtherNames::Endpoints coordinators, std::function<std::string()> framework);
+  // For ingresses. Precondition: it leads.
+  void put_host_owners(const names::core::HostOwners& owners);
   // Before the core hears it.
   void hear(const core::Event& event);
   // What the core has done.

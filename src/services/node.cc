@@ -128,6 +128,8 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   job_api_.serve(router_);
   names_.serve(router_);
   calls_.serve(router_);
+  port_failures_.serve(router_);
+  hosts_.serve(router_);
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
   const auto why_no = [this](const core::App& app, const std::string& place) {
@@ -135,6 +137,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   };
   api_.look_for_secrets_by(why_no);
   api_.show_pods_by(pods_);
+  api_.check_exposure_by(hosts_);
   job_api_.look_for_secrets_by(why_no);
   serve_beyond(router_, core_, options_.user);
 }
@@ -380,6 +383,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   quotas_->start();
   jobs_.lead(*store_, token);
   names_.lead(leadership, unreadable);
+  hosts_.lead(*store_, std::move(content.host_owners));
   calls_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});

@@ -32,11 +32,13 @@
 #include "rights/keeper.h"
 #include "services/call_counts.h"
 #include "services/core/core.h"
+#include "services/ingress_hosts.h"
 #include "services/marathon/api.h"
 #include "services/marathon/patience.h"
 #include "services/metronome/job_api.h"
 #include "services/metronome/job_keeper.h"
 #include "services/names_feed.h"
+#include "services/port_failures.h"
 #include "services/quota_feed.h"
 #include "services/records/history.h"
 #include "services/records/record_move.h"
@@ -123,6 +125,8 @@ class Node : public election::ElectionHandler {
   JobKeeper jobs_;
   JobApi job_api_;
   NamesFeed names_;
+  PortFailures port_failures_{lane_};
+  IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};
   CallCounts calls_;
   Patience patience_;
   std::string store_trouble_;

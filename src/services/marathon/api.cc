@@ -48,6 +48,19 @@ std::size_t text_size_of(const core::App& app) {
 // So small that it needs no measuring, however its texts are written.
 bool is_small(const core::App& app) { return text_size_of(app) < record_size_bytes_max / 20; }
 
+// As Kubernetes sends them (RFC 7234, section 5.5): some clients of Marathon reject an app with a
+// field that they do not know.
+void add_warning_fields(const std::vector<std::string>& warnings, http::Response* response) {
+  constexpr std::size_t text_size_max = 350;  // all fit into the 4 KiB that nginx takes by default
+  for (const std::string& warning : warnings) {
+    std::string text = warning.substr(0, text_size_max);
+    for (char& c : text) {
+      c = c == '"' ? '\'' : c < ' ' || c > '~' || c == '\\' ? '?' : c;
+    }
+    response->headers.add("Warning", "299 synod \"" + text + "\"");
+  }
+}
+
 }  // namespace
 
 Api::Api(ports::Lane& lane, ports::Network& network, const ports::Tls& tls, const core::Core& core,
@@ -204,6 +217,19 @@ std::optional<http::Response> Api::why_not(const access::Pass& pass, const core:
   return std::nullopt;
 }
 
+std::optional<http::Response> Api::host_conflict(const access::Pass& pass,
+                                                 const core::Deploy& change) const {
+  const auto found = exposure_ == nullptr ? std::nullopt : exposure_->conflict(pass, change);
+  if (!found) {
+    return std::nullopt;
+  }
+  return answer(409, Json::object({{"message", found->why}, {"host", found->host}}));
+}
+
+std::vector<std::string> Api::warnings_of(const core::App& app) const {
+  return exposure_ == nullptr ? std::vector<std::string>() : exposure_->warnings(app);
+}
+
 void Api::in_turns(std::size_t count, UniqueFunction<void(std::size_t)> each,
                    UniqueFunction<void()> then) {
   constexpr std::size_t few = 20;
@@ -277,6 +303,8 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
       [this, asked, status] {
         if (asked->refused) {
           asked->responder.respond(std::move(*asked->refused));
+        } else if (auto conflict = host_conflict(asked->pass, asked->change)) {
+          refuse(std::move(asked->responder), std::move(*conflict));
         } else if (!turn_away(asked->responder)) {
           submit_change(std::move(asked->change), std::move(asked->responder),
                         std::move(asked->success), status);
@@ -291,13 +319,23 @@ void Api::submit_change(core::Deploy change, http::Responder responder, Success 
   change.at_ms = std::max(lane_.wall().millis, core_.next_version_ms());
   const std::string id = change.id;
   const std::string version = time_text(change.at_ms);
-  change.request = keep(std::move(responder), [id, version, status, success = std::move(success)] {
-    http::Response response =
-        success ? success()
-                : answer(status, Json::object({{"version", version}, {"deploymentId", id}}));
-    response.headers.set("Marathon-Deployment-Id", id);
-    return response;
-  });
+  constexpr std::size_t warnings_max = 8;  // `plan` and `explain` have all
+  std::vector<std::string> warnings;
+  for (std::size_t i = 0; i < change.apps.size() && warnings.size() < warnings_max; ++i) {
+    for (const std::string& text : warnings_of(change.apps[i])) {
+      warnings.push_back("/" + change.apps[i].name + ": " + text);
+    }
+  }
+  warnings.resize(std::min(warnings.size(), warnings_max));
+  change.request =
+      keep(std::move(responder), [id, version, status, warnings, success = std::move(success)] {
+        http::Response response =
+            success ? success()
+                    : answer(status, Json::object({{"version", version}, {"deploymentId", id}}));
+        add_warning_fields(warnings, &response);
+        response.headers.set("Marathon-Deployment-Id", id);
+        return response;
+      });
   submit_(core::Event(std::move(change)));
 }
 

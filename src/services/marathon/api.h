@@ -41,6 +41,7 @@
 #include "services/marathon/app_rows.h"
 #include "services/marathon/app_texts.h"
 #include "services/marathon/events.h"
+#include "services/marathon/exposure_rules.h"
 #include "services/marathon/forward.h"
 #include "services/marathon/group_json.h"
 #include "services/marathon/reach.h"
@@ -89,6 +90,8 @@ class Api {
   void ask_again_by(http::Handler handler) { forward_.ask_again_by(std::move(handler)); }
   // Who knows what the containers of pods do; outlives it.
   void show_pods_by(const Pods& pods) { pods_ = &pods; }
+  // Borrows them.
+  void check_exposure_by(const ExposureRules& rules) { exposure_ = &rules; }
   // A change of many apps is being read: what others change meanwhile would be forgotten by it.
   bool reads_change() const { return reading_ != 0; }
 
@@ -133,6 +136,10 @@ class Api {
   // Why nobody may have the app so: it is too large, or wishes more of its machines than its place
   // has.
   std::optional<http::Response> why_not(const access::Pass& pass, const core::App& app) const;
+  // 409, if it asks for a host that is another namespace's.
+  std::optional<http::Response> host_conflict(const access::Pass& pass,
+                                              const core::Deploy& change) const;
+  std::vector<std::string> warnings_of(const core::App& app) const;
   std::uint64_t keep(http::Responder responder, Success success);
   // Refuses a change for what is there or is not. Said once that is durable: the next leader may
   // see it otherwise.
@@ -285,6 +292,7 @@ class Api {
   std::string trouble_;                            // of the store
   WhyNoSecrets why_no_secrets_;
   const Pods* pods_ = nullptr;
+  const ExposureRules* exposure_ = nullptr;
   Notes notes_;
   AppTexts texts_;
   std::uint64_t requests_ = 0;

@@ -96,6 +96,15 @@ Json Api::whole_app(const Entry& entry, bool is_alone) const {
   }
   app.set("tasks", std::move(tasks)).set("notes", notes_of(entry.app.name));
   app.set("rollout", rollout_view(entry, around_));
+  if (is_alone && exposure_ != nullptr && core::is_shown(entry)) {
+    Json warnings = Json::array();
+    for (const auto& texts : {exposure_->warnings(entry.app), exposure_->obstacles(entry.app)}) {
+      for (const std::string& text : texts) {
+        warnings.push(text);
+      }
+    }
+    app.set("warnings", std::move(warnings));
+  }
   return is_alone ? app.set("versions", versions_view(core_, entry.app.name, around_)) : app;
 }
 

@@ -121,6 +121,10 @@ void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft)
       return;
     }
   }
+  if (auto conflict = host_conflict(reading->request.pass, draft.change())) {
+    reading->responder.respond(std::move(*conflict));
+    return;
+  }
   const std::string steps = json::to_string(steps_to_json(draft.plan()));
   http::answer_at_length(turns_, http::json_response(200, ""), std::move(reading->responder),
                          [this, steps, apps = std::move(draft.change().apps),
@@ -128,8 +132,13 @@ void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft)
                            text += next == 0 ? "{\"steps\":" + steps + ",\"apps\":[" : "";
                            if (next < apps.size()) {
                              const core::App& app = apps[next];
-                             text += (next == 0 ? "" : ",") +
-                                     json::to_string(planned(find(app.name), app));
+                             Json warnings = Json::array();
+                             for (const std::string& warning : warnings_of(app)) {
+                               warnings.push(warning);
+                             }
+                             Json one = planned(find(app.name), app);
+                             one.set("warnings", std::move(warnings));
+                             text += (next == 0 ? "" : ",") + json::to_string(one);
                              ++next;
                            }
                            text += next == apps.size() ? "]}" : "";

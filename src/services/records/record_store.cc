@@ -209,6 +209,18 @@ void RecordStore::set_framework_id(const std::string& id, std::function<void()> 
   write_next();
 }
 
+void RecordStore::store_host_owners(const std::map<std::string, std::string>& owners,
+                                    std::function<void()> done) {
+  json::Value hosts = json::Value::object();
+  for (const auto& [host, owner] : owners) {
+    hosts.append_member(host, owner);
+  }
+  Bytes text = json::to_string(json::Value::object({{"format", 1}, {"hosts", hosts}}));
+  queue_.push_back(
+      {path_of(std::string(hosts_node)), nullptr, std::move(text), false, 0, std::move(done)});
+  write_next();
+}
+
 // The change at `index` of the queue is as the node takes it; what has to stand before or after it
 // does.
 void RecordStore::make_ready(std::size_t index) {

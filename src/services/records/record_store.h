@@ -49,6 +49,7 @@ struct StoreContent {
   std::set<std::string> unreadable;   // apps
   std::map<std::string, Bytes> jobs;  // their records, by id: text to this folder
   std::vector<core::Intent> intents;
+  std::map<std::string, std::string> host_owners;  // by host: a folder or an app
 };
 
 struct RecordStoreOptions {
@@ -91,6 +92,8 @@ class RecordStore {
   void store(const core::StoreIntent& store);
   void erase(const core::EraseIntent& erase);
   void set_framework_id(const std::string& id, std::function<void()> done);
+  void store_host_owners(const std::map<std::string, std::string>& owners,
+                         std::function<void()> done);
   // In one order with those of apps.
   void store_job(const std::string& job, std::function<Bytes()> record, std::uint64_t serial);
   void erase_job(const std::string& job, std::uint64_t serial);
@@ -104,7 +107,7 @@ class RecordStore {
     Bytes data;
     bool remove = false;
     std::uint64_t serial = 0;    // of a Store or Erase; 0: nobody waits for it
-    std::function<void()> done;  // of the framework id
+    std::function<void()> done;  // of what has no serial
     bool ready = false;          // data is what the node will hold
   };
 
