@@ -16,6 +16,7 @@
 #include <cstdlib>
 
 #include "machine/descriptor.h"
+#include "machine/untrusted_paths.h"
 #include "machine/user_number.h"
 
 namespace synod::machine {
@@ -158,11 +159,7 @@ int flags_of(ports::OpenMode mode) {
 }
 
 Result<Descriptor> open_directory(const std::string& path) {
-  Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory.is_open()) {
-    return last_error("open directory " + path);
-  }
-  return directory;
+  return open_path(path, O_RDONLY | O_DIRECTORY);
 }
 
 struct UserIds {
@@ -189,9 +186,8 @@ struct Entry {
 };
 
 // Without "." and "..", unsorted. A symbolic link is not a directory.
-Result<std::vector<Entry>> entries_of(int parent, const std::string& name,
-                                      const std::string& path) {
-  const int fd = ::openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+Result<std::vector<Entry>> entries_of(const Descriptor& opened, const std::string& path) {
+  const int fd = ::fcntl(opened.get(), F_DUPFD_CLOEXEC, 0);
   if (fd < 0) {
     return last_error("open directory " + path);
   }
@@ -217,12 +213,23 @@ Result<std::vector<Entry>> entries_of(int parent, const std::string& name,
   return entries;
 }
 
+// A file, a link or an empty directory.
+Status remove_name(const std::string& path) {
+  SYNOD_TRY_ASSIGN(const Location where, locate(path));
+  const bool removed =
+      ::unlinkat(where.at(), where.name.c_str(), 0) == 0 ||
+      (errno == EISDIR && ::unlinkat(where.at(), where.name.c_str(), AT_REMOVEDIR) == 0);
+  return removed ? Status() : Status(last_error("remove " + path));
+}
+
 // Depth first with a list of our own: how deep a task's sandbox goes is not ours to bound.
 Status remove_below(const std::string& path) {
   std::vector<std::string> pending{path};
   while (!pending.empty()) {
     const std::string directory = pending.back();
-    auto entries = entries_of(AT_FDCWD, directory, directory);
+    auto opened = open_path(directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+    auto entries =
+        opened.ok() ? entries_of(*opened, directory) : Result<std::vector<Entry>>(opened.error());
     if (!entries.ok()) {
       if (entries.error().code == ErrorCode::not_found) {
         pending.pop_back();
@@ -236,13 +243,14 @@ Status remove_below(const std::string& path) {
       if (entry.is_directory) {
         has_directories = true;
         pending.push_back(child);
-      } else if (::unlink(child.c_str()) != 0 && errno != ENOENT) {
+      } else if (::unlinkat(opened->get(), entry.name.c_str(), 0) != 0 && errno != ENOENT) {
         return last_error("remove " + child);
       }
     }
     if (!has_directories) {
-      if (::rmdir(directory.c_str()) != 0 && errno != ENOENT) {
-        return last_error("remove " + directory);
+      if (Status removed = remove_name(directory);
+          !removed.ok() && removed.error().code != ErrorCode::not_found) {
+        return removed;
       }
       pending.pop_back();
     }
@@ -259,6 +267,9 @@ Status sync_names(const std::string& path) {
 
 // From the end: most of the path is there already.
 Status make_with_parents(std::string path, mode_t mode, bool sync) {
+  if (is_untrusted(path)) {
+    return make_untrusted_directories(path, mode, sync);
+  }
   while (path.size() > 1 && path.back() == '/') {
     path.pop_back();
   }
@@ -291,15 +302,14 @@ class KernelDisk final : public ports::Disk {
 
   Result<std::unique_ptr<ports::File>> open(const std::string& path,
                                             ports::OpenMode mode) override {
-    Descriptor file(::open(path.c_str(), flags_of(mode) | O_CLOEXEC, file_mode_));
-    if (!file.is_open()) {
-      return last_error("open " + path);
-    }
+    SYNOD_TRY_ASSIGN(Descriptor file, open_path(path, flags_of(mode), file_mode_));
     return std::unique_ptr<ports::File>(std::make_unique<KernelFile>(std::move(file), path));
   }
 
   Status rename(const std::string& from, const std::string& to) override {
-    return ::rename(from.c_str(), to.c_str()) == 0
+    SYNOD_TRY_ASSIGN(const Location source, locate(from));
+    SYNOD_TRY_ASSIGN(const Location target, locate(to));
+    return ::renameat(source.at(), source.name.c_str(), target.at(), target.name.c_str()) == 0
                ? Status()
                : Status(last_error("rename " + from + " to " + to));
   }
@@ -326,9 +336,7 @@ class KernelDisk final : public ports::Disk {
     return std::unique_ptr<ports::File>(std::make_unique<KernelFile>(std::move(file), path));
   }
 
-  Status remove(const std::string& path) override {
-    return ::remove(path.c_str()) == 0 ? Status() : Status(last_error("remove " + path));
-  }
+  Status remove(const std::string& path) override { return remove_name(path); }
 
   Status sync_directory(const std::string& path) override { return sync_names(path); }
 
@@ -340,8 +348,8 @@ class KernelDisk final : public ports::Disk {
   }
 
   Result<std::vector<std::string>> list(const std::string& path) override {
-    // A trailing slash follows a symbolic link to a directory, which O_NOFOLLOW would refuse.
-    SYNOD_TRY_ASSIGN(const std::vector<Entry> entries, entries_of(AT_FDCWD, path + "/.", path));
+    SYNOD_TRY_ASSIGN(const Descriptor directory, open_directory(path));
+    SYNOD_TRY_ASSIGN(const std::vector<Entry> entries, entries_of(directory, path));
     std::vector<std::string> names;
     for (const Entry& entry : entries) {
       names.push_back(entry.name);
@@ -351,7 +359,13 @@ class KernelDisk final : public ports::Disk {
   }
 
   Result<bool> exists(const std::string& path) override {
-    if (::access(path.c_str(), F_OK) == 0) {
+    const auto where = locate(path);
+    if (!where.ok()) {
+      return where.error().code == ErrorCode::not_found ? Result<bool>(false) : where.error();
+    }
+    struct stat status {};
+    const int flags = where->parent.is_open() ? AT_SYMLINK_NOFOLLOW : 0;
+    if (::fstatat(where->at(), where->name.c_str(), &status, flags) == 0) {
       return true;
     }
     if (errno == ENOENT || errno == ENOTDIR) {
@@ -361,8 +375,12 @@ class KernelDisk final : public ports::Disk {
   }
 
   Status remove_tree(const std::string& path) override {
+    const auto where = locate(path);
+    if (!where.ok()) {
+      return where.error().code == ErrorCode::not_found ? Status() : Status(where.error());
+    }
     struct stat status {};
-    if (::lstat(path.c_str(), &status) != 0) {
+    if (::fstatat(where->at(), where->name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) {
       return errno == ENOENT ? Status() : Status(last_error("remove " + path));
     }
     return S_ISDIR(status.st_mode) ? remove_below(path) : remove(path);
@@ -378,11 +396,17 @@ class KernelDisk final : public ports::Disk {
   }
 
   Status set_owner(const std::string& path, const std::string& user) override {
+    // A directory that a task can swap is named by its descriptor.
+    SYNOD_TRY_ASSIGN(const Descriptor pinned, is_untrusted(path)
+                                                  ? open_path(path, O_PATH | O_DIRECTORY)
+                                                  : Result<Descriptor>(Descriptor()));
+    const std::string name =
+        pinned.is_open() ? "/proc/self/fd/" + std::to_string(pinned.get()) : path;
     if (user.empty()) {  // ours it is
-      return narrow(path, 0750);
+      return narrow(name, 0750);
     }
     SYNOD_TRY_ASSIGN(const UserIds ids, ids_of(user));
-    if (::chown(path.c_str(), ids.user, ids.group) != 0 || ::chmod(path.c_str(), 0750) != 0) {
+    if (::chown(name.c_str(), ids.user, ids.group) != 0 || ::chmod(name.c_str(), 0750) != 0) {
       return last_error("set owner of " + path);
     }
     return {};
@@ -390,8 +414,9 @@ class KernelDisk final : public ports::Disk {
 
   Result<std::unique_ptr<ports::File>> create_for(const std::string& path,
                                                   const std::string& user) override {
-    Descriptor file(
-        ::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0644));
+    SYNOD_TRY_ASSIGN(const Location where, locate(path));
+    Descriptor file(::openat(where.at(), where.name.c_str(),
+                             O_RDWR | O_CREAT | O_EXCL | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0644));
     if (!file.is_open()) {
       return last_error("make " + path);
     }
@@ -405,13 +430,16 @@ class KernelDisk final : public ports::Disk {
   }
 
   Status make_link(const std::string& target, const std::string& path) override {
-    return ::symlink(target.c_str(), path.c_str()) == 0
+    SYNOD_TRY_ASSIGN(const Location where, locate(path));
+    return ::symlinkat(target.c_str(), where.at(), where.name.c_str()) == 0
                ? Status()
                : Status(last_error("make the link " + path + " to " + target));
   }
 
   Status link(const std::string& path, const std::string& name) override {
-    return ::link(path.c_str(), name.c_str()) == 0
+    SYNOD_TRY_ASSIGN(const Location source, locate(path));
+    SYNOD_TRY_ASSIGN(const Location target, locate(name));
+    return ::linkat(source.at(), source.name.c_str(), target.at(), target.name.c_str(), 0) == 0
                ? Status()
                : Status(last_error("link " + path + " to " + name));
   }

@@ -19,6 +19,7 @@
 
 #include "machine/proc.h"
 #include "machine/terminal.h"
+#include "machine/untrusted_paths.h"
 #include "machine/user_number.h"
 
 namespace synod::machine {
@@ -30,6 +31,7 @@ enum class Stage : std::int32_t {
   session,
   cgroup,
   mounts,
+  network,
   limit,
   user,
   directory,
@@ -56,6 +58,7 @@ struct Plan {
   std::vector<int> cgroup_numbers;
   Descriptor birthplace;  // the directory of a cgroup v2
   Descriptor mounts;      // the namespace to enter
+  int network = -1;       // the same
 
   struct Slot {
     int target;
@@ -71,6 +74,7 @@ struct Plan {
   std::vector<gid_t> groups;
 
   const char* directory = nullptr;
+  Descriptor pinned_directory;  // in its place, where a task could swap it for a link
   const ports::ResourceLimit* limits = nullptr;
   std::size_t limits_count = 0;
   bool new_session = false;
@@ -79,6 +83,11 @@ struct Plan {
   int barrier_read = -1;
   int report_write = -1;
 };
+
+Descriptor& network_of_children() {
+  static Descriptor network;
+  return network;
+}
 
 // --- in the child: async-signal-safe calls only
 
@@ -110,6 +119,12 @@ void child_surroundings(const Plan& plan) {
   }
   if (plan.mounts.is_open() && ::syscall(SYS_setns, plan.mounts.get(), CLONE_NEWNS) != 0) {
     child_fails(plan, Stage::mounts);
+  }
+  if (plan.network >= 0 && ::syscall(SYS_setns, plan.network, CLONE_NEWNET) != 0) {
+    child_fails(plan, Stage::network);
+  }
+  if (plan.pinned_directory.is_open() && ::fchdir(plan.pinned_directory.get()) != 0) {
+    child_fails(plan, Stage::directory);
   }
   for (std::size_t i = 0; i < plan.limits_count; ++i) {
     const ports::ResourceLimit& limit = plan.limits[i];
@@ -336,10 +351,8 @@ Result<Descriptor> open_source(const ports::Descriptor& wanted, std::map<int, De
   int fd = -1;
   switch (wanted.kind) {
     case Kind::null: fd = ::open("/dev/null", O_RDWR | O_CLOEXEC); break;
-    case Kind::read_file: fd = ::open(wanted.path.c_str(), O_RDONLY | O_CLOEXEC); break;
-    case Kind::append_file:
-      fd = ::open(wanted.path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
-      break;
+    case Kind::read_file: return open_path(wanted.path, O_RDONLY);
+    case Kind::append_file: return open_path(wanted.path, O_WRONLY | O_APPEND | O_CREAT, 0644);
     default: fd = ::fcntl(wanted.number, F_DUPFD_CLOEXEC, 3); break;
   }
   if (fd < 0) {
@@ -441,7 +454,13 @@ Status prepare(const ports::ProcessSpec& spec, Plan& plan, SpawnedProcess& proce
     }
   }
   SYNOD_TRY(plan_descriptors(spec, plan, process));
-  plan.directory = spec.directory.empty() ? nullptr : spec.directory.c_str();
+  plan.network = network_of_children().get();
+  // A descriptor would lead back out of other mounts; only a sandbox itself is entered there.
+  if (spec.mounts_of == 0 && is_untrusted(spec.directory)) {
+    SYNOD_TRY_ASSIGN(plan.pinned_directory, open_path(spec.directory, O_PATH | O_DIRECTORY));
+  } else if (!spec.directory.empty()) {
+    plan.directory = spec.directory.c_str();
+  }
   plan.limits = spec.limits.data();
   plan.limits_count = spec.limits.size();
   plan.new_session = spec.new_session || plan.terminal;
@@ -455,6 +474,7 @@ const char* name_of(Stage stage) {
     case Stage::session: return "new session";
     case Stage::cgroup: return "enter cgroup";
     case Stage::mounts: return "enter the mounts of another process";
+    case Stage::network: return "enter the network namespace";
     case Stage::limit: return "resource limit";
     case Stage::user: return "switch user";
     case Stage::directory: return "working directory";
@@ -529,6 +549,11 @@ pid_t fork_child(Plan& plan, std::uint64_t namespaces, int& pidfd) {
 }
 
 }  // namespace
+
+Status spawn_in_network(const std::string& file) {
+  SYNOD_TRY_ASSIGN(network_of_children(), open_path(file, O_RDONLY));
+  return {};
+}
 
 Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec) {
   Plan plan;

@@ -34,6 +34,10 @@ struct SpawnedProcess {
   std::string program;              // for messages
 };
 
+// Every later child of this process runs in the network namespace of that file; the process itself
+// stays where it is. Before other threads start children.
+Status spawn_in_network(const std::string& file);
+
 Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec);
 // Lets a child with a barrier run; the outcome of its exec. Without one: success.
 Status release_process(SpawnedProcess& process);
