@@ -14,6 +14,7 @@
 
 #include "cli/agent_names.h"
 #include "cli/agent_socket.h"
+#include "cli/agent_work_dir.h"
 #include "cli/audit_file.h"
 #include "cli/commands.h"
 #include "cli/container_logger.h"
@@ -42,6 +43,7 @@ struct AgentFlags {
   std::int64_t advertise_port = 0;
   std::string isolation = "auto";
   std::string launcher;
+  std::string task_hardening;
   std::string containerizers = "mesos";
   std::string executor_environment_variables;
   std::string docker_config;
@@ -153,6 +155,7 @@ void add_flags(Flags& flags, AgentFlags& given) {
   add_sandbox_flags(flags, given);
   add_oversubscription_flags(flags, given);
   flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
+  flags.text("task_hardening", &given.task_hardening, task_hardening_help);
   flags.text("executor_environment_variables", &given.executor_environment_variables,
              "JSON object of what every executor finds in its environment");
   flags.duration("executor_registration_timeout", &options.executor_registration_timeout,
@@ -449,25 +452,8 @@ bool complete(const Flags& flags, AgentFlags& given) {
   return true;
 }
 
-// Other users of the machine reach what is theirs, and read no lists. What fails is told by whoever
-// needs the directory.
-void close_to_others(ports::Disk& disk, const std::string& work_dir) {
-  const std::vector<std::pair<std::string, unsigned>> directories{
-      {containerizer::journal_directory(work_dir), 0700},
-      {containerizer::provisioner_directory(work_dir), 0700},
-      {containerizer::sandboxes_directory(work_dir), 0711},
-      {work_dir + "/volumes", 0711},
-      {work_dir + "/fetch", 0711}};
-  for (const auto& [directory, mode] : directories) {
-    if (disk.make_directories(directory).ok()) {
-      static_cast<void>(machine::narrow(directory, mode));
-    }
-  }
-}
-
 int serve(const AgentFlags& given) {
   machine::Machine machine({given.log_file, log_level_of(given.logging_level)});
-  close_to_others(machine.disk(), given.options.work_dir);
   ports::Lane& lane = machine.start_lane("agent");
   ports::Lane& journal_lane = machine.start_lane("agent-journal");
   ports::Lane& files_lane = machine.start_lane("agent-files");
@@ -487,6 +473,11 @@ int serve(const AgentFlags& given) {
     }
   });
   agent::Options options = given.options;
+  if (const Status prepared = prepare_work_dir(machine.disk(), given.task_hardening, &options);
+      !prepared.ok()) {
+    std::fprintf(stderr, "synod agent: %s\n", prepared.error().message.c_str());
+    return exit_usage;
+  }
   follow_credentials(given.guests, machine.log(), &options.guests);
   if (const auto connect = zkclient::parse_connect_string(options.master); connect.ok()) {
     options.coordinators = keep_coordinators(machine.main_lane(), options.work_dir, *connect);
