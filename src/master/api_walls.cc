@@ -4,35 +4,11 @@
 
 #include "master/api_server.h"
 #include "master/outgoing.h"
+#include "master/task_notices.h"
 #include "master/visible.h"
 #include "rights/limits.h"
 
 namespace synod::master {
-
-namespace {
-
-// Whom the tasks of each top folder run as.
-std::map<std::string, std::string> users_now(const core::View& view) {
-  const Places places(view);
-  std::map<core::FrameworkId, std::string> users;
-  for (const auto& framework : view.frameworks) {
-    users[framework->id] = framework->info.user;
-  }
-  std::map<std::string, std::string> found;
-  for (const auto& agent : view.agents) {
-    for (const core::TaskView& task : agent->tasks) {
-      const std::string folder = access::top_of(places.of(task));
-      if (const auto user = users.find(task.framework); !core::is_terminal(task.state) &&
-                                                        folder != "/" && user != users.end() &&
-                                                        !user->second.empty()) {
-        found.emplace(folder, user->second);
-      }
-    }
-  }
-  return found;
-}
-
-}  // namespace
 
 std::set<std::string> ApiServer::folders_without_user(const core::EventBody& event,
                                                       const Subscriber* subscriber) const {

@@ -57,7 +57,11 @@ void take_usage(const mesos::internal::AgentCall::Usage& usage, AgentReport& out
   if (usage.tasks_size() > 0) {
     out.task_pids.clear();
   }
+  out.may_be_root.clear();
   for (const auto& task : usage.tasks()) {
+    if (task.may_be_root()) {
+      out.may_be_root.insert({{task.framework_id().value()}, task.task_id().value()});
+    }
     out.task_pids[{{task.framework_id().value()}, task.task_id().value()}] = task.pid();
   }
 }
@@ -102,6 +106,7 @@ void AgentReports::subscribed(core::Stream stream, const mesos::internal::AgentC
   report.pid = call.subscribe().pid();
   report.one_user = call.subscribe().one_user();
   report.has_teams = has_teams_;
+  report.task_hardening = call.subscribe().task_hardening();
   report.protocol = call.versions().protocol();
   report.ip = call.subscribe().has_ip() ? call.subscribe().ip() : peer.host;
   report.is_elsewhere = !ports::is_loopback(peer);

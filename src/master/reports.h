@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,11 +48,13 @@ struct AgentReport {
   std::uint64_t pid = 0;
   std::string one_user;    // whom all its tasks run as; "": they have users of their own
   bool has_teams = false;  // whose tasks it runs: so that it matters
+  bool task_hardening = false;
   double cpus_used = 0;
   double mem_used_mib = 0;
   double disk_used_mib = 0;
   std::map<Key, UsedBy> executors;
   std::map<Key, std::uint64_t> task_pids;
+  std::set<Key> may_be_root;            // tasks that were started without limits that forbid it
   std::map<Key, std::string> launches;  // what tasks that do not run yet wait for
 };
 
