@@ -15,7 +15,10 @@
 #include "executor/node.h"
 #include "executor/shim.h"
 #include "machine/machine.h"
+#include "machine/mounts.h"
+#include "machine/spawn.h"
 #include "machine/terminal_socket.h"
+#include "machine/untrusted_paths.h"
 
 namespace synod::cli {
 
@@ -51,10 +54,38 @@ class AgentsBarrier {
   int descriptor_ = -1;
 };
 
+// Where the kernel or an agent's own container does not allow it, the task runs all the same.
+void hide_other_processes() {
+  constexpr char variable[] = "SYNOD_HIDE_PROCESSES";
+  if (std::getenv(variable) == nullptr) {
+    return;
+  }
+  ::unsetenv(variable);
+  const Status apart = machine::unshare_mounts();
+  if (const Status hidden = apart.ok() ? machine::hide_other_processes() : apart; !hidden.ok()) {
+    std::fprintf(stderr, "synod: warning that the task sees all processes: %s\n",
+                 hidden.error().message.c_str());
+  }
+}
+
+// The command and its checks run in the network of their group, and look names up as it does. No
+// program of root's stands between us and them, so none sees their environment.
+Status join_group_network(const executor::Options& options) {
+  if (options.network_file.empty() || !options.image.bundle.empty()) {
+    return {};
+  }
+  SYNOD_TRY(machine::unshare_mounts());
+  for (const std::string name : {"/hosts", "/resolv.conf"}) {
+    SYNOD_TRY(machine::bind_file(options.network_directory + name, "/etc" + name));
+  }
+  return machine::spawn_in_network(options.network_file);
+}
+
 }  // namespace
 
 int executor_main(const std::vector<std::string>& arguments) {
   see_names_of_agent();
+  hide_other_processes();
   const AgentsBarrier barrier;
   Flags flags("executor", "runs one command task; started by the agent, set up by its environment");
   if (const auto code = flags.parse(arguments)) {
@@ -65,6 +96,12 @@ int executor_main(const std::vector<std::string>& arguments) {
     std::fprintf(stderr, "synod executor: %s\n", options.error().message.c_str());
     return exit_usage;
   }
+  if (const Status joined = join_group_network(*options); !joined.ok()) {
+    std::fprintf(stderr, "synod executor: error in its network: %s\n",
+                 joined.error().message.c_str());
+    return exit_failed;
+  }
+  machine::distrust_below(options->sandbox);
   options->image.listen_for_terminal = machine::listen_for_terminal;
   if (!options->image.bundle.empty()) {
     // A runtime leaves the container's first process to us, and we hear how it ends.
@@ -92,6 +129,7 @@ int executor_main(const std::vector<std::string>& arguments) {
 
 int shim_main(const std::vector<std::string>& arguments) {
   see_names_of_agent();
+  hide_other_processes();
   const AgentsBarrier barrier;
   executor::ShimOptions options;
   Flags flags("shim", "runs a framework's executor and keeps how it ended; started by the agent");
@@ -110,6 +148,7 @@ int shim_main(const std::vector<std::string>& arguments) {
     std::fprintf(stderr, "synod shim: expected --state_directory=DIR -- COMMAND\n");
     return exit_usage;
   }
+  machine::distrust_below(options.state_directory.substr(0, options.state_directory.rfind('/')));
   options.output = executor::take_output_options(&options.environment);
   machine::Machine machine({});
   int code = exit_success;

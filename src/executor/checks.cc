@@ -31,10 +31,30 @@ ports::Address address_of(const CheckPlace& place, std::uint32_t port,
   return {place.address.empty() ? loopback : place.address, static_cast<std::uint16_t>(port)};
 }
 
-std::string path_of(const std::string& asked) { return asked.empty() ? "/" : asked; }
+// Root asks, and local servers know that: no path may end the request line and begin another.
+std::string path_of(const std::string& asked) {
+  constexpr char digits[] = "0123456789ABCDEF";
+  std::string path = asked.empty() ? "/" : "";
+  for (const char c : asked) {
+    const auto byte = static_cast<unsigned char>(c);
+    path += byte > ' ' && byte != 0x7f ? std::string(1, c)
+                                       : std::string{'%', digits[byte >> 4], digits[byte & 15]};
+  }
+  return path;
+}
+
+// As in Mesos, one without a type is what its members say.
+v1::HealthCheck::Type type_of(const v1::HealthCheck& check) {
+  if (check.type() != v1::HealthCheck::UNKNOWN) {
+    return check.type();
+  }
+  return check.has_command() ? v1::HealthCheck::COMMAND
+         : check.has_http()  ? v1::HealthCheck::HTTP
+                             : v1::HealthCheck::UNKNOWN;
+}
 
 Ask question_of(const v1::HealthCheck& check, const CheckPlace& place) {
-  switch (check.type()) {
+  switch (type_of(check)) {
     case v1::HealthCheck::COMMAND: return place.command(check.command());
     case v1::HealthCheck::TCP:
       return ask_by_tcp(place.lane, place.network,

@@ -21,39 +21,6 @@ bool is_private(const std::string& name) {
          name == "SYNOD_SHARED_PORTS" || name.starts_with(secret_prefix);
 }
 
-// In the network's namespace: names are looked up as there, for the machine's own resolver may not
-// be reached. Only root comes so far, and the command's user is next.
-constexpr char join_script[] = R"sh(mount --bind "$1/hosts" /etc/hosts
-mount --bind "$1/resolv.conf" /etc/resolv.conf
-user=${2:-$(id -un)}
-shift 2
-if group=$(id -g "$user" 2>/dev/null); then others=--init-groups
-else group=$user others=--clear-groups; fi
-: "${HOME:=$(getent passwd "$user" | cut -d: -f6)}"
-[ -d "$HOME" ] || HOME=$PWD
-: "${USER:=$user}" "${LOGNAME:=$user}" "${SHELL:=/bin/sh}"
-export HOME USER LOGNAME SHELL
-exec setpriv "--reuid=$user" "--regid=$group" "$others" "$@"
-)sh";
-
-void join_network(const Options& options, ports::ProcessSpec& spec) {
-  std::vector<std::string> argv = {"nsenter",
-                                   "--net=" + options.network_file,
-                                   "unshare",
-                                   "--mount",
-                                   "--propagation=slave",
-                                   "/bin/sh",
-                                   "-ec",
-                                   join_script,
-                                   "sh",
-                                   options.network_directory,
-                                   spec.user};
-  argv.insert(argv.end(), spec.argv.begin(), spec.argv.end());
-  spec.argv = std::move(argv);
-  spec.user.clear();
-  spec.is_login = false;
-}
-
 }  // namespace
 
 void give_secrets(const std::map<std::string, std::string>& of_executor,
@@ -103,9 +70,6 @@ ports::ProcessSpec command_spec(const Options& options, const ::mesos::v1::TaskI
   spec.user = options.command_user;
   spec.is_login = true;
   spec.new_session = true;
-  if (!options.network_file.empty()) {
-    join_network(options, spec);
-  }
   return spec;
 }
 
