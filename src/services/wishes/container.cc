@@ -4,6 +4,7 @@
 #include <set>
 
 #include "containerizer/container.h"
+#include "containerizer/parameters.h"
 #include "mesos/v1.h"
 #include "services/wishes/app_parts.h"
 
@@ -112,13 +113,16 @@ core::Keeps kept_by(const std::string& text) {
       writes_to(core::Keeps::folders);
     }
   }
+  containerizer::Container container;
   for (const Json& parameter : json["docker"]["parameters"].items()) {
-    const std::string_view key = parameter["key"].as_string();
-    const std::string_view value = parameter["value"].as_string();  // NAME:/data[:ro]
-    const std::string_view mode = value.substr(std::min(value.rfind(':'), value.size()));
-    const bool is_read = mode == ":ro" || mode.starts_with(":ro,") || mode.ends_with(",ro");
-    if ((key == "volume" || key == "v") && !is_read) {
-      writes_to(value.starts_with('/') ? core::Keeps::folders : core::Keeps::volumes);
+    // As agents read them; one that they refuse keeps nothing.
+    static_cast<void>(containerizer::apply_parameter(std::string(parameter["key"].as_string()),
+                                                     std::string(parameter["value"].as_string()),
+                                                     container));
+  }
+  for (const containerizer::Mount& mount : container.mounts) {
+    if (!mount.read_only) {
+      writes_to(mount.is_named ? core::Keeps::volumes : core::Keeps::folders);
     }
   }
   return keeps;

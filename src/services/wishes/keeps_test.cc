@@ -29,6 +29,8 @@ TEST(Keeps, says_what_a_container_writes_to_on_its_agent) {
   EXPECT_EQ(keeps(volume("data:/var/lib/db")), core::Keeps::volumes);
   EXPECT_EQ(keeps(volume("data:/var/lib/db:ro")), core::Keeps::nothing);
   EXPECT_EQ(keeps(volume("/srv/db:/var/lib/db")), core::Keeps::folders);
+  EXPECT_EQ(keeps(R"(,"parameters":[{"key":"mount","value":"source=data,target=/db"}]})"),
+            core::Keeps::volumes);
   const auto host = [](const std::string& path, const std::string& mode) {
     return keeps(R"(},"volumes":[{"containerPath":"/d","hostPath":")" + path + R"(","mode":")" +
                  mode + R"("}])");
