@@ -360,6 +360,9 @@ int RightsCommand::set_state(const std::string& state) {
                     ? ""
                     : (", and the cluster is " + open_to_in_words(flags_.local)).c_str());
   }
+  if (state == "on") {
+    print_root_notices(session_, target_, text_in(*answer, "token"));
+  }
   return exit_success;
 }
 

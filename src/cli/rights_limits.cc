@@ -5,6 +5,8 @@
 
 #include "access/rights.h"
 #include "cli/cluster_view.h"
+#include "cli/commands.h"
+#include "cli/notices.h"
 #include "cli/rights_client.h"
 #include "cli/services_client.h"
 
@@ -129,6 +131,27 @@ void print_beyond(Session& session, const Target& target) {
     std::printf("   %s: %s\n", std::string(one["place"].as_string()).c_str(),
                 std::string(one["why"].as_string()).c_str());
   }
+}
+
+void print_root_notices(Session& session, const Target& target, const std::string& token) {
+  if (!token.empty()) {
+    Proof proof;
+    proof.token = token;
+    session.show(proof);
+  }
+  const auto answer = ask_rights(session, target, "GET", "/synod/v1/notices");
+  if (!answer.ok()) {
+    std::fprintf(stderr, " what still runs as root is not known (%s); synod status lists it\n",
+                 answer.error().message.c_str());
+    return;
+  }
+  Json notices = Json::array();
+  for (const Json& notice : (*answer)["notices"].items()) {
+    if (notice["id"].as_string().starts_with("root_")) {
+      notices.push(notice);
+    }
+  }
+  std::fputs(notice_lines(notices).c_str(), stderr);
 }
 
 }  // namespace synod::cli

@@ -18,5 +18,7 @@ int set_limits(Session& session, const Target& target, const std::vector<std::st
 void print_limits(const json::Value& answer);
 // Apps and jobs that run, or are wanted, and would be refused with rights on.
 void print_beyond(Session& session, const Target& target);
+// On standard error: what still runs as root. `token`: one that was just made to ask with, or "".
+void print_root_notices(Session& session, const Target& target, const std::string& token);
 
 }  // namespace synod::cli
