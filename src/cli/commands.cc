@@ -6,6 +6,7 @@ int agent_main(const std::vector<std::string>& arguments);
 int attach_main(const std::vector<std::string>& arguments);
 int audit_main(const std::vector<std::string>& arguments);
 int backup_main(const std::vector<std::string>& arguments);
+int bind_main(const std::vector<std::string>& arguments);
 int coordinator_main(const std::vector<std::string>& arguments);
 int data_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
@@ -114,6 +115,7 @@ std::span<const Command> commands() {
       {"tls", "certificates for servers and clients: init, client", tls_main},
       {"version", "print the version", version_main},
       // started by other subcommands
+      {"bind", "", bind_main},
       {"executor", "", executor_main},
       {"keep", "", keep_main},
       {"sentinel", "", sentinel_main},
