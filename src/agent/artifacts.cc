@@ -94,10 +94,19 @@ bool Artifacts::cancel(const std::string& container) {
   if (it == fetches_.end()) {
     return false;
   }
-  const std::string directory = containerizer::fetch_directory(it->second.wish.sandbox);
+  const std::string sandbox = it->second.wish.sandbox;
   fetches_.erase(it);  // ends its programs
   cache_.release(container);
-  removal_.remove({directory});
+  // `rm` would follow a link in the sandbox, so the files leave it first.
+  const std::string aside = sandbox + "-fetch";
+  auto back = scope_.wrap([this, aside] { removal_.remove({aside}); });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = containerizer::fetch_directory(sandbox), aside, back] {
+                if (disk->rename(directory, aside).ok()) {
+                  post_surely(*journal_lane, *lane, [back]() mutable { back(); });
+                }
+              });
   return true;
 }
 

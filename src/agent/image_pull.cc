@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <sstream>
+#include <utility>
 
 #include "agent/pull_files.h"
+#include "containerizer/confinement.h"
 #include "ports/post.h"
 
 namespace synod::agent {
@@ -11,6 +13,7 @@ namespace synod::agent {
 namespace {
 
 constexpr char layout_image[] = "oci:layout:image";
+constexpr char mounted_file[] = "confined-image";  // in the pull's directory
 constexpr int tries_max = 5;
 constexpr int first_tries_max = 3;  // while nothing has arrived at all: is it there?
 // Less than that is no reason to go on for ever.
@@ -26,6 +29,12 @@ std::string seconds_in_words(Duration duration) {
 
 ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Done done)
     : ports_(ports), wish_(std::move(wish)), known_(std::move(known)), done_(std::move(done)) {
+  if (!is_remote() && !wish_.confined_to.empty()) {
+    confined_file_ = std::exchange(wish_.reference.file, mounted_file);
+    for (std::string& source : wish_.reference.sources) {
+      source.replace(source.find(confined_file_), confined_file_.size(), mounted_file);
+    }
+  }
   if (!is_remote()) {
     identify();
   } else if (wish_.credentials.empty()) {
@@ -51,7 +60,10 @@ void ImagePull::use_credentials(const std::string& text) {
   const auto credentials = containerizer::credentials_for(text, wish_.reference.host);
   if (!credentials.ok()) {
     ports_.lane.after(Duration(), scope_.wrap([this, why = credentials.error()] { finish(why); }));
-  } else if (credentials->helper.empty()) {
+  } else if (credentials->helper.empty() || !wish_.runs_helpers) {
+    if (!credentials->helper.empty()) {
+      login_trouble_ = "a credential helper that a framework names is not run";
+    }
     keep_credentials(credentials->file);
   } else {
     ask_helper(*credentials);
@@ -120,7 +132,11 @@ std::vector<std::string> ImagePull::skopeo(const char* command) const {
 
 void ImagePull::run(std::vector<std::string> argv, Program::Ended ended) {
   ports::ProcessSpec spec;
-  spec.argv = std::move(argv);
+  spec.argv =
+      confined_file_.empty()
+          ? std::move(argv)
+          : containerizer::bind_arguments(
+                wish_.program, {wish_.confined_to, confined_file_, mounted_file, true}, argv);
   spec.env = wish_.environment;
   spec.directory = wish_.directory;
   ++runs_;

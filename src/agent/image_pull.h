@@ -36,6 +36,10 @@ struct PullWish {
   std::string directory;  // exists, is empty and ours
   std::map<std::string, std::string> environment;
   Duration stall_timeout;  // a registry that sends nothing for so long has failed
+  // The credentials are the operator's: a helper that they name may run, as root.
+  bool runs_helpers = true;
+  std::string confined_to = {};  // the directory that an image in a file must not leave
+  std::string program = {};      // this binary, which holds it there
 };
 
 struct Pulled {
@@ -81,6 +85,7 @@ class ImagePull {
 
   LauncherPorts ports_;
   PullWish wish_;
+  std::string confined_file_;  // as the task has named it; wish_ has the place where it is mounted
   Known known_;
   Done done_;
   std::string digest_;

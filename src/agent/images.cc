@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 
+#include "access/digest.h"
 #include "json/value.h"
 #include "ports/entropy.h"
 #include "ports/post.h"
@@ -22,16 +23,20 @@ constexpr std::uint64_t room_parts = 10;
 // runc makes a cgroup in every hierarchy for each container. The mount is in a namespace of its
 // own, which ends with it. Containers may see the cgroups of their machine and yet change nothing.
 // A trial that dies with its agent leaves a cgroup. Pids come again, so its name is $0, a random
-// number. Old ones are removed; young ones may be those of another agent on this machine.
-constexpr char trial_script[] = R"(
+// number. The file `cgroup` has that of the trial before: others may be another agent's.
+constexpr char trial_script[] = R"sh(
 for program in skopeo umoci; do
   command -v $program >/dev/null || { echo "$program is not installed" >&2; exit 1; }
 done
 grep -q ' - cgroup2* ' /proc/self/mountinfo || { echo 'no cgroups are mounted' >&2; exit 1; }
 hint='; an agent in a container needs its --privileged'
 mounted='s/^\([^ ]* \)\{4\}\([^ ]*\) .* - cgroup2* .*/\2/p'
-for cgroups in $(sed -n "$mounted" /proc/self/mountinfo); do
-  find "$cgroups" -maxdepth 1 -name 'synod-trial-*' -mmin +10 -delete 2>/dev/null
+hierarchies=$(sed -n "$mounted" /proc/self/mountinfo)
+for cgroups in $hierarchies; do
+  [ ! -s cgroup ] || rmdir "$cgroups/$(cat cgroup)" 2>/dev/null
+done
+echo "synod-trial-$0" >cgroup
+for cgroups in $hierarchies; do
   group=$cgroups/synod-trial-$0
   why=$(mkdir "$group" 2>&1) || { echo "no cgroup can be made: $why$hint" >&2; exit 1; }
   # Those of a v1's cpuset take nobody before they have processors.
@@ -43,7 +48,7 @@ done
 folders=lowerdir=lower,upperdir=upper,workdir=work
 why=$(unshare --mount mount -t overlay overlay -o $folders root 2>&1) ||
   { echo "$why$hint" >&2; exit 1; }
-)";
+)sh";
 
 std::string text_or_none(ports::Disk& disk, const std::string& path) {
   auto text = ports::read_file(disk, path, file_size_max);
@@ -80,6 +85,13 @@ Status put_in_place(ports::Disk& disk, const std::string& from, const std::strin
   }
   SYNOD_TRY(disk.rename(from, to));
   return disk.sync_directory(to.substr(0, to.rfind('/')));
+}
+
+// What a framework's own credentials have opened is no answer to those who lack them.
+std::string indexed_name(const containerizer::ImageWish& wish) {
+  return wish.credentials.empty()
+             ? wish.image.name
+             : wish.image.name + "#" + access::to_hex(access::sha256(wish.credentials));
 }
 
 std::vector<std::string> names_in(ports::Disk& disk, const std::string& directory) {
@@ -209,7 +221,7 @@ void Images::provide(const containerizer::ImageWish& wish, const std::string& co
     }));
     return;
   }
-  const std::string& name = wish.image.name;
+  const std::string name = indexed_name(wish);
   const std::string* id = id_of(name);
   // Whether a file is still the same is found out like a pull.
   if (id != nullptr && !wish.force_pull && wish.image.file.empty()) {
@@ -229,8 +241,8 @@ const std::string* Images::id_of(const std::string& name) const {
 }
 
 void Images::pull(Asked asked, const std::string& name) {
-  // Those who have other credentials may not share the answer.
-  const std::string key = name + " " + asked.wish.credentials;
+  // Those who have other credentials or limits may not share the answer.
+  const std::string key = name + " " + asked.wish.confined_to;
   std::unique_ptr<Pull>& under_way = pulls_[key];
   if (under_way != nullptr) {
     under_way->asked.push_back(std::move(asked));
@@ -242,6 +254,9 @@ void Images::pull(Asked asked, const std::string& name) {
   PullWish wish{asked.wish.image,
                 asked.wish.credentials.empty() ? options_.credentials : asked.wish.credentials,
                 begun.directory, options_.environment, options_.stall_timeout};
+  wish.runs_helpers = asked.wish.credentials.empty();
+  wish.confined_to = asked.wish.confined_to;
+  wish.program = options_.program;
   ports_.lane.log().info("agent", "pulls the image {}", asked.wish.image.name);
   begun.asked.push_back(std::move(asked));
   auto back = scope_.wrap([this, key, name, wish](const Status& made) {
@@ -388,8 +403,10 @@ bool Images::in_use(const std::string& id) const {
 void Images::prune(const std::set<std::string>& but_for) {
   for (auto& [id, image] : index_) {
     const bool stays =
-        in_use(id) || std::any_of(image.names.begin(), image.names.end(),
-                                  [&](const std::string& name) { return but_for.contains(name); });
+        in_use(id) ||
+        std::any_of(image.names.begin(), image.names.end(), [&](const std::string& name) {
+          return but_for.contains(name.substr(0, name.rfind('#')));
+        });
     if (!stays) {
       image.names.clear();
     }

@@ -30,6 +30,7 @@ namespace synod::agent {
 struct ImagesOptions {
   std::string directory;  // .../provisioner
   std::string runtime;    // program; empty: there is none
+  std::string program;    // this binary
   bool is_root = false;
   std::string credentials;  // docker config.json; empty: those where docker keeps them
   std::map<std::string, std::string> environment;  // of skopeo and umoci

@@ -23,7 +23,10 @@ Status show_volumes(ports::Disk& disk, const containerizer::Plan& plan) {
     if (!there) {
       return Error{ErrorCode::not_found, "the persistent volume is not there: " + volume};
     }
-    SYNOD_TRY(plan.sandbox_owner.empty() ? Status() : disk.set_owner(volume, plan.sandbox_owner));
+    hide_names_above(disk, volume, 2);  // of volumes, and of roles
+    if (!plan.sandbox_owner.empty() && containerizer::runs_as_sandbox_owner(plan)) {
+      SYNOD_TRY(disk.set_owner(volume, plan.sandbox_owner));
+    }
   }
   for (const std::string& directory : plan.shared_directories) {
     SYNOD_TRY_ASSIGN(const bool there, disk.exists(directory));
@@ -66,6 +69,9 @@ Status hold_group(ports::Disk& disk, const containerizer::Cgroups& cgroups,
 Status make_files(ports::Disk& disk, const containerizer::Plan& plan) {
   for (const std::string& directory : plan.directories) {
     SYNOD_TRY(disk.make_passing_directories(directory));
+  }
+  if (!plan.directories.empty()) {
+    hide_task_names(disk, plan.sandbox);
   }
   const std::string ours;
   for (const containerizer::FileWrite& write : plan.private_files) {
@@ -152,14 +158,16 @@ struct Launcher::Launch {
   v1::ExecutorInfo executor;
   std::vector<v1::TaskInfo> tasks;
   Bytes walls;
+  std::vector<containerizer::VolumePath> group_volumes;
   containerizer::Plan plan;
   Images::Provided image;  // once it is at hand
 
-  containerizer::Request request() const { return {key, kind, framework, executor, tasks, walls}; }
+  containerizer::Request request() const {
+    return {key, kind, framework, executor, tasks, walls, group_volumes};
+  }
 };
 
-void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id,
-                     const containerizer::CgroupLimits& group) {
+void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group) {
   const core::ContainerId id = effect.container;
   auto launch = std::make_shared<Launch>();  // shared with the callback that brings its image
   launch->key = sandbox_key(agent_id, effect.executor, id);
@@ -167,6 +175,7 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id,
                      ? containerizer::RunKind::command
                      : containerizer::RunKind::custom;
   launch->walls = effect.executor.walls;
+  launch->group_volumes = group.volumes;
   launch->framework.ParsePartialFromString(effect.framework.info);
   launch->executor.ParsePartialFromString(effect.executor.info);
   for (const core::TaskSpec& task : effect.tasks) {
@@ -174,7 +183,7 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id,
   }
   Container& container = *(containers_[id] = std::make_unique<Container>());
   container.id = id;
-  container.group = group;
+  container.group = group.limits;
   auto plan = containerizer::plan(options_, launch->request());
   if (!plan.ok()) {
     const containerizer::Refusal& why = plan.error();

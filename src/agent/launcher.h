@@ -55,9 +55,12 @@ class Launcher {
   Launcher(const Launcher&) = delete;
   Launcher& operator=(const Launcher&) = delete;
 
-  // `group`: what holds all tasks of its group, if it has one.
-  void spawn(const core::Spawn& effect, const std::string& agent_id,
-             const containerizer::CgroupLimits& group = {});
+  // What all tasks of a group have together; empty for any other.
+  struct Group {
+    containerizer::CgroupLimits limits;
+    std::vector<containerizer::VolumePath> volumes;
+  };
+  void spawn(const core::Spawn& effect, const std::string& agent_id, const Group& group);
   void release(const core::ContainerId& container);
   void watch(const core::ContainerId& container, const core::ProcessRef& process,
              const containerizer::SandboxKey& key);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "agent/convert.h"
 #include "agent/kernel_file.h"
 #include "mesos/v1.h"
 #include "translate/resources.h"
@@ -92,6 +93,24 @@ containerizer::CgroupLimits group_limits_of(const containerizer::Options& option
   sum.cpus_milli_max = holds_cpus ? sum.cpus_milli_max : 0;
   sum.memory_bytes_max = holds_memory ? sum.memory_bytes_max : 0;
   return sum;
+}
+
+std::vector<containerizer::VolumePath> group_volumes_of(const std::string& work_dir,
+                                                        const core::Core& core,
+                                                        const core::ContainerId& group) {
+  resources::Resources all;
+  for (const auto& [key, executor] : core.executors()) {
+    if (!executor.spec.group || executor.spec.group->container != group) {
+      continue;
+    }
+    const ExecutorMessages messages(core, executor);
+    for (const v1::TaskInfo& task : messages.tasks) {
+      if (const auto bag = translate::resources_from(task.resources()); bag.ok()) {
+        all.add(bag->unallocated());
+      }
+    }
+  }
+  return containerizer::volume_paths(work_dir, all);
 }
 
 std::uint64_t disk_quota_of(const core::Core& core, const core::Executor& executor) {

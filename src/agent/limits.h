@@ -31,6 +31,11 @@ containerizer::CgroupLimits limits_of(const containerizer::Options& options, con
 containerizer::CgroupLimits group_limits_of(const containerizer::Options& options,
                                             const core::Core& core, const core::ContainerId& group);
 
+// The persistent volumes of all its tasks.
+std::vector<containerizer::VolumePath> group_volumes_of(const std::string& work_dir,
+                                                        const core::Core& core,
+                                                        const core::ContainerId& group);
+
 // What its files may take; 0: nothing is said of it.
 std::uint64_t disk_quota_of(const core::Core& core, const core::Executor& executor);
 

@@ -49,7 +49,7 @@ void look_up(const LookUp& what, std::function<void(std::vector<core::ContainerF
   std::set<std::string> known;
   for (std::size_t i = 0; i < what.containers.size(); ++i) {
     const LookUp::Container& container = what.containers[i];
-    known.insert(to_string(container.id));
+    known.insert({to_string(container.id), container.group});
     answers->found[i].container = container.id;
     const auto& process = container.process;
     if (process && process->boot_id == what.boot_id &&
@@ -71,7 +71,16 @@ void look_up(const LookUp& what, std::function<void(std::vector<core::ContainerF
                     answers->arrive();
                   });
   }
-  for (const std::string& stray : find_strays(what.processes, what.work_dir, what.port, known)) {
+  const Strays strays =
+      find_strays(what.disk, what.processes, what.work_dir, what.port,
+                  what.cgroups.version != containerizer::CgroupVersion::none, known);
+  for (const ports::ProcessId process : strays.unproven) {
+    what.lane.log().warning("agent", "ends process {}: it belongs to no container that it names",
+                            process.pid);
+    static_cast<void>(what.processes.signal_group(process, ports::signal_kill));
+    static_cast<void>(what.processes.signal(process, ports::signal_kill));
+  }
+  for (const std::string& stray : strays.containers) {
     what.lane.log().warning("agent",
                             "ends container {}: an earlier agent left it on this work directory, "
                             "whose journal does not know it",

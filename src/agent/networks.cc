@@ -7,31 +7,53 @@
 
 namespace synod::agent {
 
+namespace {
+
+// Of ended containers, in one command line.
+constexpr std::size_t released_at_once_max = 50;
+
+Result<std::set<std::string>> with_recorded(ports::Disk& disk, const std::string& directory,
+                                            std::set<std::string> groups) {
+  const std::string records = directory + "/" + containerizer::group_networks_directory;
+  SYNOD_TRY(disk.make_passing_directories(records));
+  SYNOD_TRY_ASSIGN(const auto names, disk.list(records));
+  groups.insert(names.begin(), names.end());
+  return groups;
+}
+
+}  // namespace
+
 Networks::Networks(const LauncherPorts& ports, NetworksOptions options)
     : ports_(ports), options_(std::move(options)) {}
 
 Networks::~Networks() = default;
 
-void Networks::start() {
+void Networks::start(std::set<std::string> groups, std::set<std::string> running) {
   if (!options_.is_possible) {
     return decide("images cannot be run");
   }
-  auto back = scope_.wrap([this](const Status& made) {
-    if (!made.ok()) {
-      return decide(made.error().message);
-    }
-    // What follows an `exit` of the first would not run.
-    const std::string script =
-        "(" + containerizer::disconnect_script("") + ")\n" + containerizer::network_trial_script();
-    run(script, [this](const ProgramEnd& end) {
-      warning_ = end.output.substr(0, end.output.find('\n'));
-      decide(end.well() ? "" : last_words(end.errors));
-    });
-  });
+  auto back =
+      scope_.wrap([this, running = std::move(running)](const Result<std::set<std::string>>& made) {
+        if (!made.ok()) {
+          return decide(made.error().message);
+        }
+        for (const std::string& group : *made) {
+          if (!running.contains(group)) {
+            gone_.push_back(group);
+          }
+        }
+        // What follows an `exit` of the first would not run.
+        const std::string script = "(" + containerizer::disconnect_script("") + ")\n" +
+                                   containerizer::network_trial_script();
+        run(script, [this](const ProgramEnd& end) {
+          warning_ = end.output.substr(0, end.output.find('\n'));
+          decide(end.well() ? "" : last_words(end.errors));
+        });
+      });
   post_surely(ports_.lane, ports_.journal_lane,
               [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = options_.directory, back] {
-                const Status made = disk->make_passing_directories(directory);
+               directory = options_.directory, groups = std::move(groups), back] {
+                const auto made = with_recorded(*disk, directory, groups);
                 post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
               });
 }
@@ -108,8 +130,8 @@ void Networks::go_on() {
     return;
   }
   std::string script;
-  for (const std::string& container : std::exchange(gone_, {})) {
-    script += "(" + containerizer::disconnect_script(container) + ")\n";
+  for (std::size_t i = 0; i < released_at_once_max && !gone_.empty(); ++i, gone_.pop_back()) {
+    script += "(" + containerizer::disconnect_script(gone_.back()) + ")\n";
   }
   run(script, [](const ProgramEnd&) {});
 }

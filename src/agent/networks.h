@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,8 +30,9 @@ class Networks {
   Networks(const Networks&) = delete;
   Networks& operator=(const Networks&) = delete;
 
-  // Takes away what no container of any agent uses, then tries.
-  void start();
+  // Takes away the networks of this agent's groups that do not run any more, then tries. `groups`:
+  // those that its journal names; its directory names those whose end was journaled before.
+  void start(std::set<std::string> groups, std::set<std::string> running);
   // "host, none and bridge", perhaps with a warning; "host and none; bridge is not possible: ...";
   // empty: not known yet.
   std::string in_words() const;

@@ -54,10 +54,12 @@ void Node::perform(const core::Effect& effect) {
       }
     }
   } else if (const auto* spawn = std::get_if<core::Spawn>(&effect)) {
-    const auto& group = spawn->executor.group;
-    launcher_->spawn(*spawn, core_->agent_id(),
-                     group ? group_limits_of(launcher_->options(), *core_, group->container)
-                           : containerizer::CgroupLimits());
+    Launcher::Group group;
+    if (const auto& of = spawn->executor.group) {
+      group = {group_limits_of(launcher_->options(), *core_, of->container),
+               group_volumes_of(options_.work_dir, *core_, of->container)};
+    }
+    launcher_->spawn(*spawn, core_->agent_id(), group);
   } else if (const auto* release = std::get_if<core::Release>(&effect)) {
     launcher_->release(release->container);
   } else if (const auto* watch = std::get_if<core::Watch>(&effect)) {

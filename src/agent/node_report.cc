@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "access/limits.h"
 #include "agent/convert.h"
 #include "agent/node_parts.h"
 #include "mesos/encoding.h"
@@ -21,6 +22,11 @@ namespace v1 = ::mesos::v1;
 using mesos::internal::AgentCall;
 
 double in_seconds(Duration duration) { return static_cast<double>(duration.nanos()) / 1e9; }
+
+bool may_be_root(const core::Executor* executor) {
+  const auto walls = access::walls_from(executor == nullptr ? "" : executor->spec.walls);
+  return !walls.ok() || walls->root;
+}
 
 }  // namespace
 
@@ -66,6 +72,7 @@ void Node::subscribe() {
   if (!options_.is_root || !options_.switch_user) {
     message->set_one_user(options_.own_user);
   }
+  message->set_task_hardening(options_.task_hardening);
   if (core_->master()) {
     set_identity(*core_->master(), message->mutable_highest_seen());
   }
@@ -250,6 +257,8 @@ void Node::send_usage() {
       told->mutable_framework_id()->set_value(key.framework);
       told->mutable_task_id()->set_value(key.task);
       told->set_pid(static_cast<std::uint64_t>(task.process));
+      told->set_may_be_root(options_.is_root && task.container &&
+                            may_be_root(core_->find(*task.container)));
     }
     if (const std::string progress = progress_of(task); !progress.empty()) {
       auto* told = usage->add_launches();

@@ -273,6 +273,7 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.revocable_cpu_low_priority = options_.oversubscription.cpu_low_priority;
   made.switch_user = options_.switch_user;
   made.is_root = options_.is_root;
+  made.hardening = options_.task_hardening;
   made.own_user = options_.own_user;
   made.agent_endpoint = to_string(advertised_);
   made.executor_socket = options_.executor_socket;
@@ -309,6 +310,7 @@ ImagesOptions Node::images_options() const {
   made.directory = containerizer::provisioner_directory(options_.work_dir);
   made.runtime = options_.runtime.substr(0, options_.runtime.find(' '));
   made.is_root = options_.is_root;
+  made.program = options_.program;
   made.credentials = options_.docker_config;
   made.environment = options_.own_environment;
   made.unused_max = options_.image_unused_max;
@@ -390,12 +392,18 @@ void Node::checked(const std::vector<core::ContainerFound>& found) {
   make_launcher();
   isolation_ = containerizer::in_words(opened_->cgroups, options_.cgroups);
   opened_.reset();
+  std::set<std::string> groups;
+  for (const auto& [key, executor] : core_->executors()) {
+    if (executor.spec.group) {
+      groups.insert(to_string(executor.spec.group->container));
+    }
+  }
   step(core::RecoveryChecked{boot_id_, found});
   images_->start(launcher_->containers());
   secrets_->start(launcher_->containers());
   identities_->start(launcher_->containers());
   certificates_->start(launcher_->containers());
-  networks_->start();
+  networks_->start(std::move(groups), launcher_->containers());
   volumes_->start();
   views_->operators().start();
   sandboxes_->start([this] { return launcher_->containers(); });

@@ -101,10 +101,12 @@ const core::Executor* OperatorApi::executor_of(const std::string& container) con
   return nullptr;
 }
 
-// The task's command where it is known, else the executor.
+// The task's command where it is known, else the executor. Root reads its environment and enters
+// its mounts, so a pid that a framework's own executor reports does not count.
 std::int64_t OperatorApi::process_of(const core::Executor& executor) const {
   for (const auto& [key, task] : node_.core_->tasks()) {
-    if (task.container == executor.container && task.process != 0 && !is_terminal(task.state)) {
+    if (executor.spec.kind == core::ExecutorKind::command && task.container == executor.container &&
+        task.process != 0 && !is_terminal(task.state)) {
       return task.process;
     }
   }

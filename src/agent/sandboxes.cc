@@ -11,6 +11,7 @@ namespace {
 
 // slaves / AGENT / frameworks / F / executors / E / runs / C
 constexpr int sandbox_depth = 7;
+constexpr int executors_depth = 4;
 // Of directories read in one turn of the journal Lane, which has better things to do.
 constexpr std::size_t looked_at_once_max = 50;
 // Free files and directories: a task needs about ten. Of small disks a part.
@@ -29,7 +30,8 @@ double part_in_use(std::uint64_t total, std::uint64_t available) {
 struct Found {
   std::vector<std::string> further;                             // directories to look into
   std::vector<std::pair<std::int64_t, std::string>> sandboxes;  // and when each ended
-  std::vector<std::string> open;  // those that earlier releases left open to every user
+  std::vector<std::string> open;      // those that earlier releases left open to every user
+  std::vector<std::string> listable;  // and the directories with names of tasks that they did
 };
 
 int depth_of(const std::string& below) {
@@ -62,6 +64,9 @@ Found look_into(const ports::Host& host, const std::string& slaves,
       }
       if (depth_of(path) < sandbox_depth) {
         found.further.push_back(path);
+        if (depth_of(path) <= executors_depth && (entry.mode & 04U) != 0) {
+          found.listable.push_back(slaves + "/" + path);
+        }
       } else {
         const std::string sandbox = slaves + "/" + path;
         found.sandboxes.emplace_back(end_of(host, sandbox), sandbox);
@@ -129,6 +134,19 @@ void close_above(ports::Disk& disk, const std::string& sandbox) {
   static_cast<void>(disk.set_owner(sandbox.substr(0, sandbox.rfind('/')), ""));
 }
 
+void hide_names_above(ports::Disk& disk, std::string path, int levels) {
+  for (int level = 0; level < levels && path.rfind('/') != std::string::npos; ++level) {
+    path.erase(path.rfind('/'));
+    // Where there are no users, or it is an operator's, it stays as it is.
+    static_cast<void>(disk.make_own_directory(path, ports::Disk::Passage::open));
+  }
+}
+
+void hide_task_names(ports::Disk& disk, const std::string& sandbox) {
+  // frameworks / F / executors / E; no id has a slash, and a container's is no such word.
+  hide_names_above(disk, sandbox.substr(0, sandbox.rfind("/runs/")), 3);
+}
+
 Sandboxes::Sandboxes(const LauncherPorts& ports, const ports::Host& host,
                      const std::string& work_dir, SandboxesOptions options, Removal& removal)
     : ports_(ports),
@@ -166,6 +184,9 @@ void Sandboxes::look(std::vector<std::string> directories) {
                 const Found found = look_into(*host, slaves, now);
                 for (const std::string& sandbox : found.open) {
                   close_above(*disk, sandbox);
+                }
+                for (const std::string& directory : found.listable) {
+                  hide_names_above(*disk, directory + "/", 1);
                 }
                 post_surely(*journal_lane, *lane, [back, found]() mutable { back(found); });
               });

@@ -36,6 +36,10 @@ Duration sandbox_age_max(const SandboxesOptions& options, const ports::Space& sp
 // Nobody but the agent's own user comes to this sandbox from outside. It stays open itself: the
 // user of an image, to whom it is mounted, may be any.
 void close_above(ports::Disk& disk, const std::string& sandbox);
+// Other users pass through so many directories above the path, and cannot list them.
+void hide_names_above(ports::Disk& disk, std::string path, int levels);
+// The same for those above a sandbox that have the ids of frameworks and tasks as their names.
+void hide_task_names(ports::Disk& disk, const std::string& sandbox);
 
 class Sandboxes {
  public:

@@ -1,5 +1,6 @@
 #include "agent/volumes.h"
 
+#include "agent/sandboxes.h"
 #include "containerizer/kept_volumes.h"
 #include "ports/entropy.h"
 #include "ports/post.h"
@@ -41,6 +42,7 @@ Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
   }
   for (const std::string& path : order.make) {
     note(arranged, path, disk.make_directories(path));
+    hide_names_above(disk, path, 2);  // of volumes, and of roles
   }
   return arranged;
 }

@@ -27,6 +27,8 @@ void close_directories(ports::Disk& disk, const agent::Options& options) {
       static_cast<void>(machine::narrow(directory, mode));
     }
   }
+  // The instances of all teams, which earlier releases left open to every task.
+  static_cast<void>(machine::narrow(work_dir + "/names", 0600));
 }
 
 // Tasks of a machine that was set up earlier start as they did, until an operator says otherwise.

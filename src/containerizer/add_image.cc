@@ -49,7 +49,8 @@ std::map<std::string, std::string> told_to_executor(const Options& options, cons
   return told;
 }
 
-// As docker does for a path that is not there; below the sandbox they are the task's own.
+// As docker does for a path that is not there; below the sandbox they are the task's own. What
+// a namespace claims, or what is confined, is made by the container's preparation.
 void make_sources(const Container& container, const std::string& bundle, Plan& plan) {
   for (std::size_t i = 0; i < container.mounts.size(); ++i) {
     const Mount& mount = container.mounts[i];
@@ -59,7 +60,9 @@ void make_sources(const Container& container, const std::string& bundle, Plan& p
       }
     } else if (mount.source.front() != '/') {
       plan.directories.push_back(plan.sandbox + "/" + mount.source);
-    } else if (container.is_docker || mount.is_named) {
+    } else if (mount.is_named
+                   ? container.volumes_namespace.empty()
+                   : container.is_docker && mount.confined_to.empty() && !mount.is_persistent) {
       plan.wanted_directories.push_back(mount.source);
     }
   }
@@ -172,10 +175,45 @@ std::map<std::string, std::string> take_secrets(std::map<std::string, std::strin
   return secrets;
 }
 
-// Whoever runs as their place's user finds no way to another one in the image.
-bool is_held(const Request& request) {
-  const auto walls = access::walls_from(request.walls);
-  return !request.walls.empty() && (!walls.ok() || !walls->root);
+// What the image of a namespace that may not be root can claim by a file's capabilities.
+std::vector<std::string> usable_capabilities(const access::Walls& walls,
+                                             const Container& container) {
+  std::vector<std::string> names = walls.capabilities;
+  names.emplace_back("NET_BIND_SERVICE");
+  if (container.network != Container::Network::host) {
+    names.emplace_back("NET_RAW");  // ping; in the machine's network it reads everybody's packets
+  }
+  return names;
+}
+
+// Whoever runs as their namespace's user finds no way to another one in the image.
+Status choose_user(const Options& options, const Request& request, const HostFiles& host,
+                   Plan& plan, Surroundings& around) {
+  Container& container = *plan.container;
+  access::Walls walls;
+  if (!request.walls.empty()) {
+    SYNOD_TRY_ASSIGN(walls, access::walls_from(request.walls));
+    container.volumes_namespace = access::top_of(walls.place);
+  }
+  const bool held = !request.walls.empty() && !walls.root;
+  if ((!held && container.is_docker) || plan.sandbox_owner.empty()) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(User user, find_user(plan.sandbox_owner, host.passwd, host.group));
+  if (options.hardening && user.gid == 0) {
+    user.gid = user.uid;  // a number that passwd does not have, as without an image
+  }
+  around.user = user;
+  if (held) {
+    container.user.clear();  // it names the same one, by this machine's passwd
+    container.no_new_privileges = true;
+    container.volumes_owner = std::to_string(user.uid) + ":" + std::to_string(user.gid);
+  }
+  if (held && !walls.privileged) {
+    container.forbids_device_files = true;
+    around.usable_capabilities = usable_capabilities(walls, container);
+  }
+  return {};
 }
 
 // What its executor does between the container's creation and its start.
@@ -203,10 +241,13 @@ void add_network(const Options& options, const std::string& id, const std::strin
 
 }  // namespace
 
+bool runs_as_sandbox_owner(const Plan& plan) {
+  return !plan.container || !plan.container->is_docker || !plan.container->volumes_owner.empty();
+}
+
 std::vector<std::string> volumes_in_sandbox(const Plan& plan) {
   std::vector<std::string> found;
-  const bool runs_as_owner =
-      plan.container && (!plan.container->is_docker || !plan.container->volumes_owner.empty());
+  const bool runs_as_owner = plan.container && runs_as_sandbox_owner(plan);
   for (std::size_t i = 0; runs_as_owner && i < plan.container->mounts.size(); ++i) {
     const Mount& mount = plan.container->mounts[i];
     if (!mount.image && !mount.is_named && mount.source.front() != '/') {
@@ -219,7 +260,6 @@ std::vector<std::string> volumes_in_sandbox(const Plan& plan) {
 Status add_image(const Options& options, const Request& request, const ImageFiles& image,
                  const HostFiles& host, Plan& plan) {
   Container& container = *plan.container;
-  const bool held = is_held(request);
   const std::string directory = bundle_directory(options.work_dir, request.key.container_id);
   Surroundings around;
   around.sandbox = plan.sandbox;
@@ -239,18 +279,16 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? told_to_task(options, request) : told_to_executor(options, plan);
   around.capabilities = options.capabilities;
   around.terminal = plan.terminal;
-  if ((held || !container.is_docker) && !plan.sandbox_owner.empty()) {
-    SYNOD_TRY_ASSIGN(around.user, find_user(plan.sandbox_owner, host.passwd, host.group));
-  }
-  if (held && around.user) {
-    container.user.clear();  // it names the same one, by this machine's passwd
-    container.no_new_privileges = true;
-    container.volumes_owner =
-        std::to_string(around.user->uid) + ":" + std::to_string(around.user->gid);
-  }
+  around.hardening = options.hardening;
+  SYNOD_TRY(choose_user(options, request, host, plan, around));
   const v1::CommandInfo& command =
       is_command ? request.tasks.front().command() : request.executor.command();
   SYNOD_TRY_ASSIGN(const Bundle bundle, make_bundle(container, command, image, around));
+  container.owns_persistent = !around.user;
+  if (bundle.user.uid != 0) {
+    container.persistent_owner =
+        std::to_string(bundle.user.uid) + ":" + std::to_string(bundle.user.gid);
+  }
   for (const char* name : {"upper", "work", "rootfs"}) {
     plan.directories.push_back(directory + "/" + name);
   }
@@ -265,7 +303,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   plan.files.push_back(
       {directory + "/resolv.conf", resolv_text(container, host.resolv_conf, options.resolver)});
   add_config(directory, bundle.config, plan);
-  if (const std::string text = preparation(container, request.key.container_id); !text.empty()) {
+  const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
+                               options.program};
+  if (const std::string text = preparation(container, place); !text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }
   part_groups(options, plan);

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "containerizer/preparation.h"
+#include "containerizer/seccomp.h"
 #include "json/value.h"
 #include "mesos/v1.h"
 
@@ -142,7 +143,8 @@ std::map<std::string, std::string> environment_of(const Container& container,
   return environment;
 }
 
-Result<Json> capabilities_of(const Container& container, const Surroundings& around) {
+Result<std::vector<std::string>> capabilities_of(const Container& container,
+                                                 const Surroundings& around) {
   std::set<std::string> wanted = docker_capabilities;
   const std::set<std::string> known(capability_names.begin(), capability_names.end());
   if (container.privileged) {
@@ -151,6 +153,9 @@ Result<Json> capabilities_of(const Container& container, const Surroundings& aro
     wanted = {container.capabilities->begin(), container.capabilities->end()};
   }
   for (const std::string& name : container.capabilities_dropped) {
+    if (around.hardening && name != "ALL" && !known.contains(name)) {
+      return Error{ErrorCode::invalid_argument, "there is no capability " + name + " to drop"};
+    }
     name == "ALL" ? wanted.clear() : static_cast<void>(wanted.erase(name));
   }
   const auto& added = container.capabilities_added;
@@ -176,8 +181,26 @@ Result<Json> capabilities_of(const Container& container, const Surroundings& aro
   if (!wanted.empty()) {
     return Error{ErrorCode::invalid_argument, "there is no capability " + *wanted.begin()};
   }
-  const Json list = strings(names);
-  return Json::object({{"bounding", list}, {"effective", list}, {"permitted", list}});
+  return names;
+}
+
+// no_new_privs lets a program file claim whatever is permitted before its exec. The bounding set
+// stays whole, or the kernel would refuse to run such a file at all.
+Json capability_sets(const std::vector<std::string>& bounding, const Surroundings& around) {
+  std::vector<std::string> permitted = bounding;
+  if (const auto& usable = around.usable_capabilities) {
+    std::erase_if(permitted, [&usable](const std::string& name) {
+      return std::find(usable->begin(), usable->end(), name.substr(4)) == usable->end();
+    });
+  }
+  const Json list = strings(permitted);
+  return Json::object({{"bounding", strings(bounding)}, {"effective", list}, {"permitted", list}});
+}
+
+bool has_seccomp(const Container& container, const Surroundings& around) {
+  return container.seccomp == Container::Seccomp::unspecified
+             ? around.hardening && !container.privileged
+             : container.seccomp == Container::Seccomp::on;
 }
 
 Json mount(const char* target, const char* type, const char* source,
@@ -209,14 +232,19 @@ void add_wished(const Container& container, const Surroundings& around, Json& mo
   std::vector<Json> wished;
   for (std::size_t i = 0; i < container.mounts.size(); ++i) {
     const Mount& wish = container.mounts[i];
-    const std::string source =
-        wish.source.front() == '/' ? wish.source : around.sandbox + "/" + wish.source;
+    const std::string source = !wish.confined_to.empty()    ? pinned_source(around.bundle, i)
+                               : wish.source.front() == '/' ? wish.source
+                                                            : around.sandbox + "/" + wish.source;
     const std::string target =
         wish.target.front() == '/' ? wish.target : around.sandbox_target + "/" + wish.target;
     const char* mode = !wish.read_only ? "rw" : around.binds_read_only_below ? "rro" : "ro";
-    wished.push_back(wish.image && !wish.read_only
-                         ? writable_mount(wish, target, volume_changes(around.bundle, i))
-                         : bind_mount(source, target, mode));
+    Json one = wish.image && !wish.read_only
+                   ? writable_mount(wish, target, volume_changes(around.bundle, i))
+                   : bind_mount(source, target, mode);
+    if (container.forbids_device_files && (wish.image || wish.is_named)) {
+      one.set("options", Json(one["options"]).push("nodev"));
+    }
+    wished.push_back(std::move(one));
   }
   for (const MemoryMount& wish : container.memory_mounts) {
     std::vector<std::string> options = {"nosuid", "nodev", "noexec"};
@@ -394,6 +422,10 @@ std::string volume_changes(const std::string& bundle, std::size_t mount) {
   return bundle + "/volume-" + std::to_string(mount);
 }
 
+std::string pinned_source(const std::string& bundle, std::size_t mount) {
+  return bundle + "/source-" + std::to_string(mount);
+}
+
 Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& command,
                            const ImageFiles& image, const Surroundings& around) {
   const auto whole = json::parse(image.config);
@@ -403,7 +435,7 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
   const Json& config = (*whole)["config"];
   SYNOD_TRY_ASSIGN(const User user, user_of(container, command, image, config, around));
   SYNOD_TRY_ASSIGN(const auto arguments, arguments_of(container, command, config));
-  SYNOD_TRY_ASSIGN(const Json capabilities, capabilities_of(container, around));
+  SYNOD_TRY_ASSIGN(const auto capabilities, capabilities_of(container, around));
   std::vector<std::string> environment;
   for (const auto& [name, value] : environment_of(container, command, config, around, user)) {
     environment.push_back(name + "=" + value);
@@ -421,7 +453,7 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
        {"args", strings(arguments)},
        {"env", strings(environment)},
        {"cwd", directory_of(container, config, around)},
-       {"capabilities", capabilities},
+       {"capabilities", capability_sets(capabilities, around)},
        {"noNewPrivileges", container.no_new_privileges},
        {"rlimits", rlimits_of(container.limits)}});
   if (around.terminal) {
@@ -433,17 +465,21 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
   for (const auto& [name, value] : container.labels) {
     annotations.set(name, value);
   }
+  Json kernel = linux_of(container, around);
+  if (has_seccomp(container, around)) {
+    kernel.set("seccomp", seccomp_profile(capabilities));
+  }
   Json made =
       Json::object({{"ociVersion", "1.0.2"},
                     {"process", process},
                     {"root", Json::object({{"path", "rootfs"}, {"readonly", container.read_only}})},
                     {"mounts", mounts_of(container, around)},
-                    {"linux", linux_of(container, around)},
+                    {"linux", kernel},
                     {"annotations", annotations}});
   if (!container.hostname.empty()) {
     made.set("hostname", container.hostname);
   }
-  return Bundle{json::to_string(made), std::string(config["StopSignal"].as_string())};
+  return Bundle{json::to_string(made), std::string(config["StopSignal"].as_string()), user};
 }
 
 }  // namespace synod::containerizer

@@ -51,6 +51,9 @@ struct Surroundings {
   std::optional<ports::TerminalSize> terminal;     // the runtime makes it
   // What the agent may hand on: bits of capabilities, as the kernel numbers them.
   std::uint64_t capabilities = ~0ULL;
+  // Of its capabilities those that a program file of the image may claim; nullopt: all.
+  std::optional<std::vector<std::string>> usable_capabilities;
+  bool hardening = true;  // Options::hardening
 };
 
 // What containers have unless they say otherwise, as with docker: "CHOWN".
@@ -59,7 +62,11 @@ bool is_usual_capability(const std::string& name);
 struct Bundle {
   std::string config;
   std::string stop_signal;  // "SIGQUIT", "3"; empty: SIGTERM
+  User user;
 };
+
+// Where a source that is confined to a directory is mounted first, for the runtime to find.
+std::string pinned_source(const std::string& bundle, std::size_t mount);
 
 // What the container changes of a volume whose files are an image's.
 std::string volume_changes(const std::string& bundle, std::size_t mount);

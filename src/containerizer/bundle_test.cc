@@ -161,6 +161,14 @@ INSTANTIATE_TEST_SUITE_P(
         Wish{"kernel_setting",
              R"(,"network":"NONE","parameters":[{"key":"sysctl","value":"net.a=1"}])", RUN, "{}",
              "linux.sysctl", R"({"net.a":"1"})"},
+        Wish{"seccomp", "", RUN, "{}", "linux.seccomp.defaultAction", R"("SCMP_ACT_ERRNO")"},
+        Wish{"unconfined", PARAMETER("security-opt", "seccomp=unconfined"), RUN, "{}",
+             "linux.seccomp", ""},
+        Wish{"privileged_unconfined", R"(,"privileged":true)", RUN, "{}", "linux.seccomp", ""},
+        Wish{"read_only_by_true", PARAMETER("mount", "type=bind,src=/a,dst=/b,readonly=True"), RUN,
+             "{}", "mounts.10.options", R"(["rbind","rro"])"},
+        Wish{"read_only_memory", PARAMETER("mount", "type=tmpfs,dst=/b,readonly"), RUN, "{}",
+             "mounts.10.options.3", R"("ro")"},
         Wish{"cgroup", "", RUN, "{}", "linux.cgroupsPath", R"("/mesos/c1/task")"}),
     [](const auto& named) { return named.param.name; });
 
@@ -207,6 +215,24 @@ TEST(Bundle, no_capability_is_given_that_the_agent_lacks) {
       RUN, "{}", around);
   ASSERT_FALSE(more.ok());
   EXPECT_EQ(more.error().message, "the capability KILL is not the agent's to give");
+}
+
+TEST(Bundle, a_misspelt_capability_is_not_silently_kept) {
+  const auto made = bundle(
+      R"({"type":"DOCKER","docker":{"image":"a")" PARAMETER("cap-drop", "NETRAW") "}}", RUN, "{}");
+  ASSERT_FALSE(made.ok());
+  EXPECT_EQ(made.error().message, "there is no capability NETRAW to drop");
+}
+
+TEST(Bundle, without_hardening_only_a_task_that_asks_gets_seccomp) {
+  Surroundings around;
+  around.hardening = false;
+  EXPECT_EQ(bundle(docker, RUN, "{}", around)->at_path("linux.seccomp"), nullptr);
+  const auto asks = bundle(
+      R"({"type":"DOCKER","docker":{"image":"a"},"linux_info":{"seccomp":{"unconfined":false}}})",
+      RUN, "{}", around);
+  ASSERT_TRUE(asks.ok());
+  EXPECT_NE(asks->at_path("linux.seccomp"), nullptr);
 }
 
 TEST(Bundle, a_user_of_this_machine_stands_above_the_images) {
@@ -277,6 +303,16 @@ INSTANTIATE_TEST_SUITE_P(
         NotGiven{"address", R"({"type":"DOCKER","docker":{"image":"a"},
                 "network_infos":[{"ip_addresses":[{"ip_address":"10.0.0.9"}]}]})",
                  "address of the framework's choice"},
+        NotGiven{"read_only_by_yes", DOCKER(PARAMETER("mount", "src=a,dst=/b,readonly=yes")),
+                 "true or false"},
+        NotGiven{"label_of_a_runtime", DOCKER(PARAMETER("label", "run.oci.hooks.stdout=/etc/x")),
+                 "run.oci."},
+        NotGiven{"no_network_and_one", R"({"type":"DOCKER","docker":{"image":"a","network":"NONE"},
+                "network_infos":[{"name":"bridge"}]})",
+                 "network NONE"},
+        NotGiven{"unconfined_by_name", R"({"type":"DOCKER","docker":{"image":"a"},
+                "linux_info":{"seccomp":{"profile_name":"p","unconfined":true}}})",
+                 "seccomp"},
         NotGiven{"seccomp", R"({"type":"DOCKER","docker":{"image":"a"},
                 "linux_info":{"seccomp":{"profile_name":"p"}}})",
                  "seccomp"}),

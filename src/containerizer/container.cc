@@ -141,6 +141,7 @@ Status read_ports(const Mappings& mappings, Container& container) {
 
 // Without a name a container of Mesos' shares the machine's network, unless it maps ports.
 Status read_networks(const v1::ContainerInfo& info, Container& container) {
+  const bool is_cut_off = container.network == Container::Network::none;
   for (const v1::NetworkInfo& network : info.network_infos()) {
     // What Marathon and Docker call the usual one.
     const bool is_usual = network.name() == "mesos-bridge" || network.name() == "bridge";
@@ -156,6 +157,9 @@ Status read_networks(const v1::ContainerInfo& info, Container& container) {
       }
     }
     if (is_usual || network.port_mappings_size() > 0) {
+      if (is_cut_off) {
+        return refused("network_infos together with docker's network NONE");
+      }
       container.network = Container::Network::bridge;
     }
     SYNOD_TRY(read_ports(network.port_mappings(), container));
@@ -203,8 +207,16 @@ std::vector<std::string> names_of(const v1::CapabilityInfo& info) {
 }
 
 Status read_linux(const v1::LinuxInfo& info, Container& container) {
-  if (info.has_seccomp() && !info.seccomp().unconfined()) {
-    return refused("a seccomp profile (linux_info.seccomp)");
+  if (info.seccomp().has_profile_name()) {
+    return refused("a seccomp profile by name (linux_info.seccomp.profile_name)");
+  }
+  if (info.seccomp().has_unconfined()) {
+    container.seccomp =
+        info.seccomp().unconfined() ? Container::Seccomp::off : Container::Seccomp::on;
+  }
+  if (info.has_effective_capabilities() && info.has_capability_info() &&
+      names_of(info.effective_capabilities()) != names_of(info.capability_info())) {
+    return refused("capability_info other than the effective_capabilities");
   }
   if (info.has_effective_capabilities()) {
     container.capabilities = names_of(info.effective_capabilities());

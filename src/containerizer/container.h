@@ -23,7 +23,8 @@ namespace synod::containerizer {
 struct ImageWish {
   ImageReference image;
   bool force_pull = false;
-  std::string credentials;  // a docker config.json of the framework's; empty: the agent's
+  std::string credentials;       // a docker config.json of the framework's; empty: the agent's
+  std::string confined_to = {};  // the directory that an image in a file must not leave
 
   friend bool operator==(const ImageWish&, const ImageWish&) = default;
 };
@@ -38,6 +39,11 @@ struct Mount {
   std::optional<ImageWish> image;  // whose files are the source, once they are at hand
   bool is_filled = true;           // if it is named and empty: with the image's files at its target
   bool is_shared = false;          // with the other tasks of its group; then a relative path
+  bool is_persistent = false;      // the source is a persistent volume, or lies in one
+  // The directory that the source must not leave, whatever links a task has put below it; empty:
+  // the source is mounted by its path.
+  std::string confined_to = {};
+  bool is_host_path = false;  // `confined_to` comes from the limits of a namespace
 
   friend bool operator==(const Mount&, const Mount&) = default;
 };
@@ -71,6 +77,7 @@ struct PortMapping {
 struct Container : ImageWish {
   // bridge: one of its own, with a way out (network.h).
   enum class Network { host, none, bridge };
+  enum class Seccomp { unspecified, on, off };
 
   // Of type DOCKER: what the task does not say the image does, its user included.
   bool is_docker = false;
@@ -99,6 +106,11 @@ struct Container : ImageWish {
   bool no_new_privileges = false;
   // "70000:70000": volumes with names are this user's, or of no use to it; "": anybody's.
   std::string volumes_owner;
+  std::string volumes_namespace;  // "/shop": whose new named volumes are; "": nobody's
+  std::string persistent_owner;   // "1000:1000": gets empty persistent volumes; "": as in the image
+  bool owns_persistent = false;   // they are handed over here, not with the sandbox
+  bool forbids_device_files = false;  // those that its images and named volumes hold
+  Seccomp seccomp = Seccomp::unspecified;
   bool shows_system_paths = false;  // of /proc and /sys, what is hidden otherwise
   bool privileged = false;
   bool read_only = false;

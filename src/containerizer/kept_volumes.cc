@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "containerizer/confinement.h"
 #include "containerizer/plan.h"
 
 namespace synod::containerizer {
@@ -68,6 +69,43 @@ std::string leaving_directory(const std::string& kept) {
   return kept.substr(0, role) + ".leaving";
 }
 
+std::vector<VolumePath> volume_paths(const std::string& work_dir,
+                                     const resources::Resources& resources) {
+  std::vector<VolumePath> volumes;
+  for (const resources::Resource& item : resources) {
+    if (item.is_persistent_volume() && !item.disk->container_path.starts_with('/')) {
+      volumes.push_back({item.disk->container_path, kept_directory(work_dir, item)});
+    }
+  }
+  return volumes;
+}
+
+std::vector<Mount> through_volumes(const std::vector<VolumePath>& volumes, const Mount& mount) {
+  const auto into = [&mount](const VolumePath& volume) {
+    Mount made = mount;
+    made.source = volume.directory;
+    made.is_persistent = true;
+    made.is_shared = false;
+    return made;
+  };
+  std::vector<Mount> mounts{mount};
+  std::optional<std::string> shortest;  // of volumes within each other the inner one counts
+  for (const VolumePath& volume : volumes) {
+    if (const auto rest = path_below(volume.path, mount.source)) {
+      if (!shortest || rest->size() < shortest->size()) {
+        shortest = rest;
+        mounts.front() = into(volume);
+        mounts.front().source += rest->empty() ? "" : "/" + *rest;
+        mounts.front().confined_to = rest->empty() ? "" : volume.directory;
+      }
+    } else if (const auto deeper = path_below(mount.source, volume.path)) {
+      mounts.push_back(into(volume));
+      mounts.back().target += "/" + *deeper;
+    }
+  }
+  return mounts;
+}
+
 Status add_kept_volumes(const std::string& work_dir, const resources::Resources& resources,
                         Plan& plan) {
   for (const resources::Resource& item : resources) {
@@ -82,6 +120,7 @@ Status add_kept_volumes(const std::string& work_dir, const resources::Resources&
       Mount mount;
       mount.source = directory;
       mount.target = path;
+      mount.is_persistent = true;
       plan.container->mounts.push_back(std::move(mount));
     } else {
       SYNOD_TRY(check_plain(path));

@@ -11,7 +11,21 @@
 
 namespace synod::containerizer {
 
+struct Mount;
 struct Plan;
+
+// A persistent volume, and the path below a sandbox at which its holder sees it.
+struct VolumePath {
+  std::string path;
+  std::string directory;
+};
+
+std::vector<VolumePath> volume_paths(const std::string& work_dir,
+                                     const resources::Resources& resources);
+
+// A mount whose source is a path below that sandbox, as the mounts that give the same view: as in
+// Mesos, a path that leads into a volume is the volume's, and one above a volume shows it too.
+std::vector<Mount> through_volumes(const std::vector<VolumePath>& volumes, const Mount& mount);
 
 // Whether the sandbox of a plain task can show a folder by that name.
 Status check_plain(const std::string& path);

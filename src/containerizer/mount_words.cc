@@ -56,7 +56,15 @@ bool is_memory_option(const std::string& option) {
              : values.count(option.substr(0, equals)) != 0 && equals + 1 < option.size();
 }
 
-bool is_yes(const std::string& text) { return text.empty() || text == "true" || text == "1"; }
+// As docker reads it. Anything else is an error: "readonly=yes" must not mean writable.
+Result<bool> switch_of(const std::string& text, const std::string& value) {
+  static const std::set<std::string> yes = {"", "1", "t", "T", "true", "True", "TRUE"};
+  static const std::set<std::string> no = {"0", "f", "F", "false", "False", "FALSE"};
+  if (!yes.contains(text) && !no.contains(text)) {
+    return wrong_parameter("mount", value, "true or false, not " + text);
+  }
+  return yes.contains(text);
+}
 
 }  // namespace
 
@@ -93,9 +101,10 @@ Status read_mount(const std::string& value, Container& container) {
     } else if (name == "target" || name == "dst" || name == "destination") {
       mount.target = said;
     } else if (name == "readonly" || name == "ro") {
-      mount.read_only = is_yes(said);
+      SYNOD_TRY_ASSIGN(mount.read_only, switch_of(said, value));
     } else if (name == "volume-nocopy") {
-      mount.is_filled = !is_yes(said);
+      SYNOD_TRY_ASSIGN(const bool stays_empty, switch_of(said, value));
+      mount.is_filled = !stays_empty;
     } else if (name == "tmpfs-size" || name == "tmpfs-mode") {
       memory.options.push_back(name.substr(6) + "=" + said);
     } else if (name != "consistency" && part != "bind-propagation=rprivate") {
@@ -105,6 +114,9 @@ Status read_mount(const std::string& value, Container& container) {
   }
   if (type == "tmpfs" && mount.source.empty() && mount.target.starts_with('/')) {
     memory.target = mount.target;
+    if (mount.read_only) {
+      memory.options.emplace_back("ro");
+    }
     container.memory_mounts.push_back(std::move(memory));
     return {};
   }

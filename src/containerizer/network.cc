@@ -54,6 +54,10 @@ std::string interface_of(const std::string& container_id) {
   return "synod" + digits;
 }
 
+std::string record_of_group(const std::string& container_id) {
+  return quoted(group_networks_directory + ("/" + container_id));
+}
+
 // Where the search for a free address begins: containers that start together seldom meet.
 unsigned first_try(const std::string& container_id) {
   unsigned number = 0;
@@ -141,7 +145,9 @@ GroupNetwork group_network(const std::string& container_id, const std::string& d
   const std::string name = interface_of(container_id);
   network.file = pinned_networks + name;
   network.directory = directory;
-  network.script = "directory=" + quoted(directory) + " name=" + name + " file=" + network.file;
+  network.script = std::string("mkdir -p ") + group_networks_directory + " && : >" +
+                   record_of_group(container_id) + " || exit 1\n";
+  network.script += "directory=" + quoted(directory) + " name=" + name + " file=" + network.file;
   // The other script is a program of its own: within a condition its `set -e` would say nothing.
   network.script += R"sh(
 mkdir -p "$directory" && cd "$directory" || exit 1
@@ -185,18 +191,12 @@ std::string disconnect_script(const std::string& container_id) {
   if (!container_id.empty()) {
     const std::string name = interface_of(container_id);
     script += "ip link del " + name + " 2>/dev/null\n[ ! -e " + pinned_networks + name +
-              " ] || ip netns del " + name + "\n";
-  } else {
-    // Others may have just made theirs, and have no task in it yet.
-    script += std::string("find ") + pinned_networks + R"sh( -name 'synod*' -mmin +1 2>/dev/null |
-while read -r file; do
-  [ -n "$(ip netns pids "${file##*/}")" ] || ip netns del "${file##*/}"
-done
-)sh";
+              " ] || ip netns del " + name + "\n[ -e " + pinned_networks + name + " ] || rm -f " +
+              record_of_group(container_id) + "\n";
   }
   return script + locked(R"sh(ip -o link show type veth | grep -q ': synod' && exit 0
 nft delete table ip synod 2>/dev/null && firewall -D no
-ip route flush table local proto 87 2>/dev/null
+ip route flush table local type local dev lo proto 87 2>/dev/null
 exit 0
 )sh");
 }

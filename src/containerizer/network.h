@@ -38,8 +38,11 @@ std::string join_script(const GroupNetwork& network, const std::string& hostname
 // "127.0.0.1:31000=80 10.0.0.5:31000=80": what its executor leads into it.
 std::string ports_text(const std::vector<PortMapping>& ports, const std::string& agent_ip);
 
+// Where the scripts of groups are run, a file in this directory is named after each group whose
+// network namespace this agent has made and not removed.
+inline constexpr char group_networks_directory[] = "groups";
 // Takes away what may be left of a container or group, and what is there for all when it was the
-// last. An empty id: the latter alone, and networks of groups in which nothing runs.
+// last. An empty id: the latter alone.
 std::string disconnect_script(const std::string& container_id);
 // Fails on a machine that cannot do it, with the reason on stderr. Touches nothing of the machine.
 // What stands in the way of containers that go out it says on stdout.

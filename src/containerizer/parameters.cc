@@ -90,8 +90,7 @@ Status read_name_word(const std::string& key, const std::string& value,
   return {};
 }
 
-// Docker runs containers with a profile of the kernel's, we run them without one: what turns a
-// profile off is so already.
+// There are no profiles of AppArmor or SELinux here: what turns one off is so already.
 Status read_security(const std::string& value, Container& container) {
   std::string text = value;
   std::replace(text.begin(), text.end(), ':', '=');
@@ -99,15 +98,20 @@ Status read_security(const std::string& value, Container& container) {
     container.no_new_privileges = true;
     return {};
   }
-  if (text == "no-new-privileges=false" || text == "seccomp=unconfined" ||
-      text == "apparmor=unconfined" || text == "label=disable" ||
-      text == "systempaths=unconfined") {
+  if (text == "seccomp=unconfined" || text == "seccomp=builtin") {
+    container.seccomp =
+        text.ends_with("builtin") ? Container::Seccomp::on : Container::Seccomp::off;
+    return {};
+  }
+  if (text == "no-new-privileges=false" || text == "apparmor=unconfined" ||
+      text == "label=disable" || text == "systempaths=unconfined") {
     container.shows_system_paths = container.shows_system_paths || text.starts_with("systempaths");
     return {};
   }
-  return Error{ErrorCode::unsupported, "the docker parameter security-opt=" + value +
-                                           " is not supported by this agent (no-new-privileges "
-                                           "is, and what turns a profile off)"};
+  return Error{ErrorCode::unsupported,
+               "the docker parameter security-opt=" + value +
+                   " is not supported by this agent (no-new-privileges "
+                   "and seccomp=builtin are, and what turns a profile off)"};
 }
 
 Status read_assignment(const std::string& key, const std::string& value,
@@ -118,6 +122,16 @@ Status read_assignment(const std::string& key, const std::string& value,
   }
   target[value.substr(0, equals)] = equals == std::string::npos ? "" : value.substr(equals + 1);
   return {};
+}
+
+// Labels become annotations, and runtimes take these as orders.
+Status read_label(const std::string& value, Container& container) {
+  for (const char* prefix : {"run.oci.", "org.systemd.", "org.criu.", "module.wasm."}) {
+    if (value.starts_with(prefix)) {
+      return wrong("label", value, std::string("a name that does not begin with ") + prefix);
+    }
+  }
+  return read_assignment("label", value, container.labels);
 }
 
 Status read_shared(const std::string& key, const std::string& value, bool& shared) {
@@ -194,7 +208,7 @@ std::optional<Status> apply_structured(const std::string& key, const std::string
     return read_assignment("env", value, container.environment);
   }
   if (key == "label" || key == "l") {
-    return read_assignment("label", value, container.labels);
+    return read_label(value, container);
   }
   if (key == "sysctl") {
     return read_assignment("sysctl", value, container.kernel_settings);

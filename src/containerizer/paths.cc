@@ -39,6 +39,10 @@ std::string volume_directory(const std::string& work_dir, const std::string& nam
   return work_dir + "/volumes/" + name;
 }
 
+std::string volume_namespace_file(const std::string& work_dir, const std::string& name) {
+  return work_dir + "/meta/volume_namespaces/" + name;
+}
+
 std::string provisioner_directory(const std::string& work_dir) { return work_dir + "/provisioner"; }
 
 std::string image_root(const std::string& work_dir, const std::string& image_id) {

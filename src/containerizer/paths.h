@@ -3,6 +3,8 @@
 //   <work_dir>/
 //     meta/journal/                         what the agent must not forget
 //     meta/endpoint                         "ip:port" that executors of any life connect to
+//     meta/task_hardening                   "on" or "off"
+//     meta/volume_namespaces/NAME           the namespace that a named volume belongs to
 //     sockets/agent.sock                    where executors may connect, too
 //     slaves/<agent>/frameworks/<framework>/executors/<executor>/runs/<container>/   the sandbox
 //       containers/<container>/             sandboxes of its tasks, if it is the default executor's
@@ -57,6 +59,7 @@ inline constexpr char shared_sandboxes[] = "containers";
 std::string parent_directory(const std::string& work_dir, const SandboxKey& key);
 
 std::string volume_directory(const std::string& work_dir, const std::string& name);
+std::string volume_namespace_file(const std::string& work_dir, const std::string& name);
 
 // Of images: docs/formats/provisioner.md.
 std::string provisioner_directory(const std::string& work_dir);

@@ -6,6 +6,8 @@
 
 #include "access/seal.h"
 #include "containerizer/checks.h"
+#include "containerizer/confinement.h"
+#include "containerizer/ignored_fields.h"
 #include "containerizer/kept_volumes.h"
 #include "containerizer/walls.h"
 #include "mesos/v1.h"
@@ -91,8 +93,8 @@ std::optional<std::string> invalid(const Request& request) {
 
 // The user a command names, else its framework's, else its place's. A refusal: its place does not
 // allow it to run like this.
-Result<std::string, Refusal> user_for(const Request& request, const v1::CommandInfo& command,
-                                      const Container* container) {
+Result<std::string, Refusal> user_for(const Options& options, const Request& request,
+                                      const v1::CommandInfo& command, Container* container) {
   const std::string of_framework = request.framework.user();
   if (request.walls.empty()) {
     return command.has_user() ? command.user() : of_framework;
@@ -108,8 +110,16 @@ Result<std::string, Refusal> user_for(const Request& request, const v1::CommandI
     return Refusal{false, "the tasks of " + walls->place + " have no Unix user yet; try again",
                    true};
   }
-  if (auto why = why_beyond(*walls, named, container)) {
+  if (auto why = why_beyond(*walls, named, container, options.hardening)) {
     return Refusal{false, *std::move(why), true};
+  }
+  if (options.hardening && options.is_root && !options.switch_user && !walls->root) {
+    return Refusal{false,
+                   "this agent runs every task as root (--switch_user=false), which tasks of " +
+                       access::top_of(walls->place) + " may not be"};
+  }
+  if (container != nullptr && (options.hardening || !walls->root)) {
+    confine_host_paths(*walls, container);
   }
   return user_within(*walls, named, container);
 }
@@ -202,36 +212,100 @@ Status add_volumes(const Options& options, const Request& request, Plan& plan) {
   return {};
 }
 
-// What tasks of a group share beside that: folders of the sandbox above theirs.
-Status add_shared_folders(const Options& options, const Request& request, Plan& plan) {
-  const std::string parent = parent_directory(options.work_dir, request.key);
-  const auto share = [&](const std::string& path) -> Result<std::string> {
-    const bool leaves = path.empty() || ("/" + path + "/").find("/../") != std::string::npos;
-    if (parent.empty() || leaves) {
-      return Error{ErrorCode::invalid_argument,
-                   parent.empty() ? "a task that belongs to no group has no parent's sandbox"
-                                  : "a volume's path must stay in the parent's sandbox: " + path};
-    }
-    plan.shared_directories.push_back(parent + "/" + path);
-    return plan.shared_directories.back();
-  };
-  if (plan.container) {
-    for (Mount& mount : plan.container->mounts) {
-      if (mount.is_shared) {
-        SYNOD_TRY_ASSIGN(mount.source, share(mount.source));
-      }
-    }
-    return {};
+// Of its own resources: those of a group's executor lie in the sandbox above.
+std::vector<VolumePath> own_volumes(const Options& options, const Request& request) {
+  resources::Resources all =
+      request.key.parent.empty() ? held(request.executor.resources()) : resources::Resources();
+  for (const v1::TaskInfo& task : request.tasks) {
+    all.add(held(task.resources()));
   }
+  return volume_paths(options.work_dir, all);
+}
+
+// The sandbox above a group's tasks is root's, and so are the agent's names in it.
+Status check_shared(const std::string& parent, const std::string& path) {
+  if (parent.empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 "a task that belongs to no group has no parent's sandbox"};
+  }
+  if (path.empty() || path.starts_with('/') || !path_below("", path)) {
+    return Error{ErrorCode::invalid_argument,
+                 "a volume's path must stay in the parent's sandbox: " + path};
+  }
+  if (path_below(".synod", path) || !path_below(shared_sandboxes, path).value_or("").empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 "the path " + path + " in the parent's sandbox is the agent's own"};
+  }
+  return {};
+}
+
+// Without an image a link stands for the mount.
+Status link_shared_folders(const Request& request, const std::string& parent,
+                           const std::vector<VolumePath>& volumes, Plan& plan) {
   for (const v1::TaskInfo& task : request.tasks) {
     for (const v1::Volume& volume : task.container().volumes()) {
       if (!is_shared_folder(volume)) {
         continue;
       }
-      SYNOD_TRY_ASSIGN(const std::string source, share(volume.source().sandbox_path().path()));
+      Mount wish;
+      wish.source = volume.source().sandbox_path().path();
+      SYNOD_TRY(check_shared(parent, wish.source));
       SYNOD_TRY(check_plain(volume.container_path()));
-      plan.links.push_back({source, plan.sandbox + "/" + volume.container_path()});
+      Mount mount = through_volumes(volumes, wish).front();
+      if (!mount.confined_to.empty()) {
+        return Error{
+            ErrorCode::invalid_argument,
+            "without an image a task shares a whole persistent volume, not " + wish.source};
+      }
+      if (!mount.is_persistent) {
+        mount.source = parent + "/" + mount.source;
+        plan.shared_directories.push_back(mount.source);
+      }
+      plan.links.push_back({mount.source, plan.sandbox + "/" + volume.container_path()});
     }
+  }
+  return {};
+}
+
+// Volumes whose source lies in its sandbox, or in the one that the tasks of a group share.
+Status add_sandbox_volumes(const Options& options, const Request& request, Plan& plan) {
+  const std::string parent = parent_directory(options.work_dir, request.key);
+  const std::vector<VolumePath> own = own_volumes(options, request);
+  std::vector<VolumePath> shared =
+      volume_paths(options.work_dir, held(request.executor.resources()));
+  const auto& of_tasks = request.group_volumes.empty() ? own : request.group_volumes;
+  shared.insert(shared.end(), of_tasks.begin(), of_tasks.end());
+  if (!plan.container) {
+    return link_shared_folders(request, parent, shared, plan);
+  }
+  std::vector<Mount> mounts;
+  for (const Mount& wish : plan.container->mounts) {
+    SYNOD_TRY(wish.is_shared ? check_shared(parent, wish.source) : Status());
+    if (wish.source.starts_with('/')) {
+      mounts.push_back(wish);
+      continue;
+    }
+    for (Mount& mount : through_volumes(wish.is_shared ? shared : own, wish)) {
+      if (mount.is_shared) {
+        mount.source = parent + "/" + mount.source;
+        plan.shared_directories.push_back(mount.source);
+      }
+      if (!mount.is_persistent && !request.walls.empty()) {
+        mount.confined_to = mount.is_shared ? parent : plan.sandbox;
+      }
+      mounts.push_back(std::move(mount));
+    }
+  }
+  plan.container->mounts = std::move(mounts);
+  return {};
+}
+
+// Processes of other users tell a plain task what other teams run. A container has its own.
+Status add_process_hiding(const Options& options, const Request& request, Plan& plan) {
+  const auto walls = access::walls_from(request.walls);
+  if (options.hardening && !plan.container && !plan.sandbox_owner.empty() && walls.ok() &&
+      !walls->root && !walls->privileged) {
+    plan.process.env["SYNOD_HIDE_PROCESSES"] = "1";
   }
   return {};
 }
@@ -254,19 +328,21 @@ ports::ProcessSpec process_of(const Options& options, const Request& request,
   }
   const v1::CommandInfo& command = request.executor.command();
   spec.argv = {options.program, "shim", "--state_directory=" + state_directory(sandbox)};
-  if (has_image(request.executor.container())) {
-    return spec;  // its bundle says what to run, and as whom
-  }
+  // With an image too: its output is that user's, and is rotated with their rights.
   if (options.switch_user && options.is_root && !user.empty()) {
     spec.argv.push_back("--user=" + user);
+  }
+  if (has_image(request.executor.container())) {
+    return spec;  // its bundle says what to run, and as whom
   }
   spec.argv.push_back("--");
   for (std::string& word : argv_of(command)) {
     spec.argv.push_back(std::move(word));
   }
+  // The shim is root. Like secrets, these get their real names only in its child.
   for (const auto& variable : command.environment().variables()) {
     if (variable.type() != v1::Environment::Variable::SECRET) {
-      spec.env[variable.name()] = variable.value();
+      spec.env[secret_variable_prefix + variable.name()] = variable.value();
     }
   }
   return spec;
@@ -404,8 +480,7 @@ Result<Container, Refusal> container_of(const Options& options, const v1::TaskIn
 // leads those ports into it that are among its resources; those of the executor any of them does.
 Status add_group_network(const Options& options, const Request& request, Plan& plan) {
   const std::string parent = parent_directory(options.work_dir, request.key);
-  const bool has_own =
-      !request.tasks.empty() && request.tasks.front().container().network_infos_size() > 0;
+  const bool has_own = plan.container && plan.container->network != Container::Network::host;
   if (parent.empty() || has_own) {
     return {};
   }
@@ -485,7 +560,7 @@ bool shares_limits(const Request& request) {
   return !linux_info.has_share_cgroups() || linux_info.share_cgroups();
 }
 
-std::optional<Refusal> refusal_of_messages(const Request& request) {
+std::optional<Refusal> refusal_of_messages(const Options& options, const Request& request) {
   if (const auto error = invalid(request)) {
     return Refusal{true, *error};
   }
@@ -497,13 +572,16 @@ std::optional<Refusal> refusal_of_messages(const Request& request) {
       return Refusal{false, *why};
     }
   }
+  if (const auto field = options.hardening ? ignored_field(request) : std::nullopt) {
+    return Refusal{false, *field + " is not supported by this agent"};
+  }
   return std::nullopt;
 }
 
 }  // namespace
 
 Result<Plan, Refusal> plan(const Options& options, const Request& request) {
-  if (auto refusal = refusal_of_messages(request)) {
+  if (auto refusal = refusal_of_messages(options, request)) {
     return *std::move(refusal);
   }
   const bool is_command = request.kind == RunKind::command && !request.tasks.empty();
@@ -522,13 +600,13 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   }
   made.sandbox = sandbox_directory(options.work_dir, request.key);
   made.directories = {made.sandbox, state_directory(made.sandbox)};
-  auto user = user_for(request, command, made.container ? &*made.container : nullptr);
+  auto user = user_for(options, request, command, made.container ? &*made.container : nullptr);
   if (!user.ok()) {
     return std::move(user.error());
   }
   made.sandbox_owner =
       options.switch_user && options.is_root && *user != options.own_user ? *user : "";
-  for (const auto add : {add_shared_folders, add_volumes}) {
+  for (const auto add : {add_sandbox_volumes, add_volumes}) {
     if (const Status added = add(options, request, made); !added.ok()) {
       return Refusal{true, added.error().message};
     }
@@ -546,7 +624,8 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.cgroups = plan_cgroups(options.cgroups, cgroup_name(request.key), made.limits);
   made.process = process_of(options, request, made.sandbox, *user);
   made.process.cgroups = made.cgroups.directories;
-  for (const auto add : {add_group_network, add_terminal, add_executor_socket}) {
+  for (const auto add :
+       {add_group_network, add_terminal, add_executor_socket, add_process_hiding}) {
     if (const Status added = add(options, request, made); !added.ok()) {
       return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
     }

@@ -16,6 +16,7 @@
 #include "containerizer/bundle.h"
 #include "containerizer/cgroups.h"
 #include "containerizer/container.h"
+#include "containerizer/kept_volumes.h"
 #include "containerizer/mesh.h"
 #include "containerizer/network.h"
 #include "containerizer/paths.h"
@@ -41,6 +42,9 @@ struct Options {
   // Run commands as their framework wishes; needs root. Otherwise everything runs as `own_user`.
   bool switch_user = true;
   bool is_root = false;
+  // The restrictions that would stop tasks which an earlier release ran: seccomp, a group other
+  // than root's, and what docs/tasks.md lists with them.
+  bool hardening = true;
   std::string own_user;
   std::string agent_endpoint;        // ip:port
   std::string executor_socket = {};  // where the agent hears executors, too; empty: nowhere
@@ -77,6 +81,7 @@ struct Request {
   const ::mesos::v1::ExecutorInfo& executor;
   const std::vector<::mesos::v1::TaskInfo>& tasks;  // those known at the launch
   std::string walls = {};  // what its place allows it (access/limits.h); "": everything
+  std::vector<VolumePath> group_volumes = {};  // the persistent ones of all tasks of its group
 };
 
 // Why not. `invalid`: no agent could run it as it is written. `is_beyond`: its place does not allow
@@ -122,6 +127,8 @@ struct Plan {
 
 Result<Plan, Refusal> plan(const Options& options, const Request& request);
 
+// Whether its command runs as the sandbox's owner, who then gets its persistent volumes too.
+bool runs_as_sandbox_owner(const Plan& plan);
 // Folders of the sandbox that its container mounts as volumes, where it runs as the sandbox's
 // owner.
 std::vector<std::string> volumes_in_sandbox(const Plan& plan);

@@ -106,7 +106,9 @@ TEST(Plan, a_custom_executor_runs_below_the_shim) {
             (std::vector<std::string>{"/bin/synod", "shim",
                                       "--state_directory=" + made->sandbox + "/.synod",
                                       "--user=root", "--", "/bin/sh", "-c", "./exec -x"}));
-  EXPECT_EQ(made->process.env.at("MESOS_SANDBOX"), "mine");  // the framework has the last word
+  // The framework has the last word, but only in the shim's child.
+  EXPECT_EQ(made->process.env.at("MESOS_SANDBOX"), made->sandbox);
+  EXPECT_EQ(made->process.env.at(secret_variable_prefix + std::string("MESOS_SANDBOX")), "mine");
 }
 
 TEST(Plan, limits_count_the_task_and_the_executor) {
@@ -331,6 +333,17 @@ INSTANTIATE_TEST_SUITE_P(
                 "{" REQUIRED R"(,"check":{"type":"TCP","tcp":{"port":80}},
                 "container":{"type":"DOCKER","docker":{"image":"x","network":"NONE"}}})",
                 "container without a network", false},
+        Refused{"docker_of_another_type",
+                "{" REQUIRED R"(,"container":{"type":"MESOS","docker":{"image":"x"}}})",
+                "'docker' in a container of type MESOS", false},
+        Refused{"mesos_of_another_type", "{" REQUIRED R"(,"container":{"type":"DOCKER",
+                "docker":{"image":"x"},"mesos":{"image":{"type":"DOCKER","docker":{"name":"y"}}}}})",
+                "mesos.image in a container of type DOCKER", false},
+        Refused{"groups_of_a_network",
+                "{" REQUIRED R"(,"container":{"type":"MESOS","network_infos":[{"groups":["a"]}]}})",
+                "groups or labels", false},
+        Refused{"hostname", "{" REQUIRED R"(,"container":{"type":"MESOS","hostname":"h"}})",
+                "hostname without an image", false},
         Refused{"no_such_id",
                 "{"
                 R"("name":"t","task_id":{"value":"a/b"},"agent_id":{"value":"a1"}})",
@@ -404,7 +417,49 @@ TEST(Plan, tasks_of_a_group_share_the_network_of_their_executor) {
   const auto alone =
       plan(world.options, {key, RunKind::command, world.framework, executor, world.tasks});
   ASSERT_TRUE(alone.ok()) << alone.error().message;
-  EXPECT_FALSE(alone->network.has_value()) << "it has asked for one of its own";
+  EXPECT_TRUE(alone->network.has_value()) << "an empty entry does not lead to the machine's";
+}
+
+TEST(Plan, tasks_of_a_group_share_none_of_the_agents_own_names) {
+  World world;
+  v1::Volume& volume = *world.tasks[0].mutable_container()->add_volumes();
+  world.tasks[0].mutable_container()->set_type(v1::ContainerInfo::MESOS);
+  volume.set_mode(v1::Volume::RW);
+  volume.set_container_path("x");
+  volume.mutable_source()->set_type(v1::Volume::Source::SANDBOX_PATH);
+  auto& source = *volume.mutable_source()->mutable_sandbox_path();
+  source.set_type(v1::Volume::Source::SandboxPath::PARENT);
+  const auto is_planned = [&](const char* path) {
+    source.set_path(path);
+    return plan(world.options, {{"a1", "f1", "e", "c1", "c0"},
+                                RunKind::command,
+                                world.framework,
+                                world.executor,
+                                world.tasks})
+        .ok();
+  };
+  EXPECT_TRUE(is_planned("a/b"));
+  for (const char* path : {".synod", "./.synod/network", "containers/c2", "a/../..", "/a"}) {
+    EXPECT_FALSE(is_planned(path)) << path;
+  }
+  volume.set_mode(v1::Volume::RO);
+  EXPECT_FALSE(is_planned("a/b")) << "a link cannot be read-only";
+  world.options.hardening = false;
+  EXPECT_TRUE(is_planned("a/b")) << "as an earlier release did";
+}
+
+TEST(Plan, an_agent_that_does_not_switch_users_runs_no_team_as_root) {
+  World world;
+  world.options.switch_user = false;
+  world.framework.set_user("");
+  const auto made = plan(world.options, {{"a1", "f1", "t1", "c1"},
+                                         RunKind::command,
+                                         world.framework,
+                                         world.executor,
+                                         world.tasks,
+                                         R"({"place":"/shop","user":"70000"})"});
+  ASSERT_FALSE(made.ok());
+  EXPECT_NE(made.error().message.find("--switch_user=false"), std::string::npos);
 }
 
 TEST(Cgroups, process_lists_and_oom_counts_are_read_as_the_kernel_writes_them) {

@@ -11,8 +11,15 @@
 
 namespace synod::containerizer {
 
+struct PreparationPlace {
+  std::string container_id;
+  std::string work_dir;
+  std::string sandbox;
+  std::string program;  // this binary: `PROGRAM bind`
+};
+
 // Empty: nothing is to be done.
-std::string preparation(const Container& container, const std::string& container_id);
+std::string preparation(const Container& container, const PreparationPlace& place);
 
 // Where the first process of a container waits that is not the task's: a namespace, by its file.
 inline constexpr char init_file[] = "/init";

@@ -35,7 +35,7 @@ class Preparing : public testing::Test {
   }
 
   bool prepare(const Container& container) const {
-    write("bundle/prepare", preparation(container, "c1"));
+    write("bundle/prepare", preparation(container, {"c1", root_.string(), "", ""}));
     const std::string command = "cd '" + (root_ / "bundle").string() + "' && . ./prepare";
     return std::system(command.c_str()) == 0;
   }
@@ -79,7 +79,7 @@ TEST_F(Preparing, a_device_gets_the_numbers_of_this_machine) {
   EXPECT_NE(read("bundle/runtime.log").find("there is no device /dev/none"), std::string::npos);
 }
 
-TEST(Preparation, is_nothing_for_most) { EXPECT_EQ(preparation(Container(), "c1"), ""); }
+TEST(Preparation, is_nothing_for_most) { EXPECT_EQ(preparation(Container(), {}), ""); }
 
 }  // namespace
 }  // namespace synod::containerizer

@@ -40,8 +40,8 @@ std::optional<std::string> unsupported_secrets(const ::mesos::v1::CommandInfo& c
 std::optional<std::string> unsupported_secret(const ::mesos::v1::Volume& volume);
 bool is_secret(const ::mesos::v1::Volume& volume);
 
-// Before the names of variables with secrets in the environment of an executor, which gives them to
-// the command alone: to nothing that it runs for itself, such as a loader's LD_PRELOAD.
+// Before the names of secrets, and of a framework's variables, in the environment of an executor or
+// shim, which gives them to the command alone: neither it nor what it runs as root sees LD_PRELOAD.
 inline constexpr char secret_variable_prefix[] = "SYNOD_SECRET_";
 // Where a container with an image finds its files.
 inline constexpr char secrets_in_image[] = "/run/synod-secrets";

@@ -40,6 +40,22 @@ std::vector<std::string> words_of(const v1::CommandInfo& command) {
   return words;
 }
 
+// The process may be the executor, which has the command's variables under a prefix. The token of
+// our own executor would let the task speak for it.
+std::map<std::string, std::string> of_command(const Request& task,
+                                              const std::map<std::string, std::string>& found) {
+  const std::string_view prefix = secret_variable_prefix;
+  std::map<std::string, std::string> environment;
+  for (const auto& [name, value] : found) {
+    if (name.starts_with(prefix)) {
+      environment[name.substr(prefix.size())] = value;
+    } else if (task.kind != RunKind::command || name != "MESOS_EXECUTOR_AUTHENTICATION_TOKEN") {
+      environment.emplace(name, value);
+    }
+  }
+  return environment;
+}
+
 // By the runtime, which stays in front of it: what it reads and writes, its size and its exit
 // status go through. Outside of the task's groups, for its memory is not the task's.
 Status enter_container(const Options& options, const Request& task, const SessionWish& wish,
@@ -73,7 +89,9 @@ Status enter_container(const Options& options, const Request& task, const Sessio
 Result<ports::ProcessSpec> plan_session(const Options& options, const Request& task,
                                         const SessionWish& wish) {
   SYNOD_TRY(check_wish(wish.command));
-  auto of_task = plan(options, task);
+  Options as_started = options;
+  as_started.hardening = false;  // it runs already, perhaps since before that was turned on
+  auto of_task = plan(as_started, task);
   if (!of_task.ok()) {
     return Error{ErrorCode::unsupported, of_task.error().message};
   }
@@ -85,7 +103,7 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
     using Kind = ports::Descriptor::Kind;
     spec.descriptors = {{0, Kind::pipe_in, ""}, {1, Kind::pipe_out, ""}, {2, Kind::pipe_out, ""}};
   }
-  spec.env = of_task->container ? of_task->process.env : wish.environment;
+  spec.env = of_task->container ? of_task->process.env : of_command(task, wish.environment);
   spec.env[session_variable] = wish.id;
   spec.env[session_agent_variable] = task.key.agent_id;
   if (of_task->container) {

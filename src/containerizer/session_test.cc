@@ -34,7 +34,7 @@ struct Beside {
   Result<ports::ProcessSpec> make() {
     return plan_session(
         options, Request{{"a1", "f1", "t1", "c1"}, RunKind::command, framework, executor, tasks},
-        {"c1.s", command, terminal, {{"PATH", "/bin"}, {"COLOUR", "red"}}, 42});
+        {"c1.s", command, terminal, environment, 42});
   }
 
   Options options;
@@ -42,6 +42,7 @@ struct Beside {
   v1::ExecutorInfo executor;
   std::vector<v1::TaskInfo> tasks;
   v1::CommandInfo command;
+  std::map<std::string, std::string> environment{{"PATH", "/bin"}, {"COLOUR", "red"}};
   std::optional<ports::TerminalSize> terminal;
 };
 
@@ -59,6 +60,12 @@ TEST(PlanSession, a_plain_task_is_joined_where_it_is) {
   EXPECT_EQ(spec->mounts_of, beside.options.is_root ? 42 : 0) << "it finds names as the task does";
   EXPECT_EQ(spec->descriptors.size(), 3U);
   EXPECT_FALSE(spec->terminal);
+}
+
+TEST(PlanSession, the_token_of_a_command_executor_stays_with_it) {
+  Beside beside;
+  beside.environment["MESOS_EXECUTOR_AUTHENTICATION_TOKEN"] = "t";
+  EXPECT_EQ(beside.make()->env.count("MESOS_EXECUTOR_AUTHENTICATION_TOKEN"), 0U);
 }
 
 TEST(PlanSession, a_container_is_entered_by_its_runtime) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "containerizer/bundle.h"
+#include "containerizer/confinement.h"
 
 namespace synod::containerizer {
 namespace {
@@ -31,8 +32,7 @@ std::optional<std::string> user_beyond(const Walls& walls, const std::string& us
 }
 
 std::optional<std::string> mount_beyond(const Walls& walls, const Mount& mount) {
-  const bool is_of_host = !mount.is_named && !mount.image && mount.source.starts_with('/');
-  if (!is_of_host || access::covers(walls.host_paths, mount.source, mount.read_only)) {
+  if (!is_of_host(mount) || access::covers(walls.host_paths, mount.source, mount.read_only)) {
     return std::nullopt;
   }
   return beyond_walls(walls,
@@ -70,19 +70,52 @@ std::optional<std::string> privilege_beyond(const Walls& walls, const Container&
              : std::optional(beyond_walls(walls, what, "privileged=yes"));
 }
 
+// What takes back a restriction of task hardening.
+std::optional<std::string> hardening_beyond(const Walls& walls, const Container& container) {
+  if (walls.privileged) {
+    return std::nullopt;
+  }
+  if (container.seccomp == Container::Seccomp::off) {
+    return beyond_walls(walls, "may not run without the seccomp profile", "privileged=yes");
+  }
+  if (container.share_pid) {
+    return beyond_walls(walls, "may not see the processes of the machine", "privileged=yes");
+  }
+  // The runtime sets limits as root, and these two would let it starve other tasks.
+  for (const ProcessLimit& limit : container.limits) {
+    if ((limit.type == "RLIMIT_RTPRIO" || limit.type == "RLIMIT_NICE") && limit.hard > 0 &&
+        capability_beyond(walls, "SYS_NICE")) {
+      return beyond_walls(walls, "may not raise " + limit.type, "capabilities=SYS_NICE");
+    }
+  }
+  return std::nullopt;
+}
+
+// Some images keep their files writable for the group 0. It opens nothing else to a container that
+// sees no files of the machine.
+std::optional<std::string> group_beyond(const Walls& walls, const Container& container) {
+  const bool sees_host = container.share_ipc || container.share_pid || !container.devices.empty() ||
+                         std::any_of(container.mounts.begin(), container.mounts.end(), is_of_host);
+  for (const std::string& group : container.groups) {
+    if (!walls.root && (group != "0" || sees_host)) {
+      return beyond_walls(walls, "may not join the group " + group, "root=yes");
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> why_beyond(const Walls& walls, const std::string& user,
-                                      const Container* container) {
+                                      const Container* container, bool hardening) {
   auto why = user_beyond(walls, user);
   if (container == nullptr) {
     return why;
   }
   why = why ? why : user_beyond(walls, container->user);
   why = why ? why : privilege_beyond(walls, *container);
-  if (!why && !walls.root && !container->groups.empty()) {
-    why = beyond_walls(walls, "may not join the group " + container->groups.front(), "root=yes");
-  }
+  why = why || !hardening ? why : hardening_beyond(walls, *container);
+  why = why ? why : group_beyond(walls, *container);
   why = why ? why : image_beyond(walls, container->image);
   for (const Mount& mount : container->mounts) {
     why = why ? why : mount_beyond(walls, mount);

@@ -14,8 +14,9 @@ namespace synod::containerizer {
 
 // `user`: whom it names to run as; "": nobody. `container`: nullptr: it has none. The answer is a
 // sentence that says what is missing and who can help.
+// `hardening`: Options::hardening.
 std::optional<std::string> why_beyond(const access::Walls& walls, const std::string& user,
-                                      const Container* container);
+                                      const Container* container, bool hardening = true);
 
 // Whom it runs as: "" where its image may say it.
 std::string user_within(const access::Walls& walls, const std::string& user,

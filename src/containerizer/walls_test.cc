@@ -40,6 +40,33 @@ TEST(Walls, NobodyIsSomebodyElse) {
   EXPECT_EQ(user_within(shop(), "", nullptr), "70000");
 }
 
+TEST(Walls, TakingHardeningBackNeedsALimit) {
+  Container unconfined;
+  unconfined.seccomp = Container::Seccomp::off;
+  Container with_pids;
+  with_pids.share_pid = true;
+  Container real_time;
+  real_time.limits = {{"RLIMIT_RTPRIO", 99, 99}};
+  access::Walls privileged = shop();
+  privileged.privileged = true;
+  for (const Container* container : {&unconfined, &with_pids, &real_time}) {
+    EXPECT_TRUE(why_beyond(shop(), "", container));
+    EXPECT_FALSE(why_beyond(privileged, "", container));
+    EXPECT_FALSE(why_beyond(shop(), "", container, false)) << "as an earlier release did";
+  }
+}
+
+TEST(Walls, TheGroupOfRootIsForContainersWithoutFilesOfTheMachine) {
+  access::Walls walls = shop();
+  walls.host_paths = {"/srv"};
+  Container container;
+  container.groups = {"0"};
+  container.mounts = {mount_of("data")};
+  EXPECT_FALSE(why_beyond(walls, "", &container));
+  container.mounts = {mount_of("/srv")};
+  EXPECT_THAT(why_beyond(walls, "", &container), Optional(HasSubstr("group 0")));
+}
+
 TEST(Walls, ContainersHaveNoMoreThanTheirPlace) {
   const auto refused = [](const access::Walls& walls, auto wish) {
     Container container;

@@ -32,8 +32,9 @@ def with_libraries(program):
 class Image:
     """One layer a list of files; later layers lie above earlier ones. `compression` is gzip or zstd."""
 
-    def __init__(self, config, layers, compression='gzip'):
+    def __init__(self, config, layers, compression='gzip', attributes=None):
         self.blobs = {}
+        self.attributes = attributes or {}  # extended ones, by the path of a file
         self.compression = compression
         described = [self.layer(files) for files in layers]
         machine = 'amd64' if os.uname().machine == 'x86_64' else 'arm64'
@@ -73,6 +74,8 @@ class Image:
                     data = content.encode()
                     info.mode = 0o644
                 info.size = len(data)
+                info.pax_headers = {f'SCHILY.xattr.{name}': value
+                                    for name, value in self.attributes.get(path, {}).items()}
                 tar.addfile(info, io.BytesIO(data))
         return self.add(self.compressed(out.getvalue())), digest(out.getvalue())
 

@@ -243,12 +243,14 @@ class Scene:
         try:
             for path in left:
                 os.makedirs(path, exist_ok=True)
-            os.utime(left[0], (0, 0))
+            os.utime(left[1], (0, 0))
+            with open(f'{self.work_dir}/provisioner/trial/cgroup', 'w') as f:
+                f.write(os.path.basename(left[0]) + '\n')
             self.start()
             task = self.framework.launch(container)
             wait_for('a container after a broken trial', lambda: 'TASK_RUNNING' in self.framework.heard(task))
-            if os.path.exists(left[0]):
-                raise Failed(f'{left[0]} is old, and was not removed')
+            if os.path.exists(left[0]) or not os.path.exists(left[1]):
+                raise Failed(f'{left[0]} is its own and should be removed; {left[1]} is not and should stay')
         finally:
             for path in left:
                 with contextlib.suppress(FileNotFoundError):

@@ -130,7 +130,8 @@ class Walls(Company):
             demand(os.path.exists(path), f'there is no {path}')
             read = 'ls' if os.path.isdir(path) else 'cat'
             why = self.beside(self.olga, 'pay/db', f'{read} {path}', 2 if read == 'ls' else 1).stderr
-            demand('Permission denied' in why, f'a task of /pay reads {path}: {why}')
+            hidden = path.startswith('/proc/') and 'No such file' in why
+            demand('Permission denied' in why or hidden, f'a task of /pay reads {path}: {why}')
         found = self.beside(self.olga, 'pay/db', f'find {self.c.directory} -type f -readable 2>/dev/null; true').stdout
         others = [path for path in found.splitlines() if not path.startswith(pay['sandbox'])]
         demand(not others, f'a task of /pay reads {others[:5]}')
@@ -204,7 +205,7 @@ class Walls(Company):
         demand(int(out.split()[0]) >= 70000, f'in an image: {out}')
         demand(wish('pia', '/pay/img', 'cat /data/x; exec sleep 1000')[0] == 201, 'another image')
         why = wait_for('a volume to stay closed',
-                       lambda: self.words_of(self.pia, 'belongs to the user', 'explain', 'pay/img'))
+                       lambda: self.words_of(self.pia, 'belongs to another namespace', 'explain', 'pay/img'))
         demand('hers' not in why, f'pia reads a volume of /shop: {why}')
 
     @staticmethod
