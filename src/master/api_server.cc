@@ -7,6 +7,7 @@
 #include "http/own_address.h"
 #include "master/agent_credentials.h"
 #include "master/outgoing.h"
+#include "master/task_notices.h"
 
 namespace synod::master {
 
@@ -114,6 +115,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   });
   relay_.vouch_by(doors_.voucher());
   apps_rows_.vouch_by(doors_.voucher());
+  notice_sources_.push_back(task_notices);
   if (options_.keep_rows) {
     last_known_ = std::make_shared<const std::string>(options_.kept_rows);
     remember_later();
