@@ -131,14 +131,25 @@ TEST_F(StartsAndEnds, only_what_was_started_for_this_work_directory_is_a_stray) 
                                {"MESOS_AGENT_ENDPOINT", endpoint}},
                               here});
   };
-  add("known", "/w", "10.0.0.1:5051");
-  add("stray", "/w", "10.0.0.1:5051");
-  add("elsewhere", "/v", "10.0.0.1:5051");
-  add("of another port", "/w", "10.0.0.1:15051");
-  add("of another network", "/w", "10.0.0.1:5051", false);
+  const auto id = [](char last) {
+    return std::string("00000000-0000-0000-0000-00000000000") + last;
+  };
+  const std::string known = id('1');
+  const std::string stray = id('2');
+  const std::string of_another_port = id('3');
+  add(known, "/w", "10.0.0.1:5051");
+  add(stray, "/w", "10.0.0.1:5051");
+  add(of_another_port, "/w", "10.0.0.1:15051");
+  add(id('4'), "/v", "10.0.0.1:5051");
+  add(id('5'), "/w", "10.0.0.1:5051", false);
+  add("./" + known, "/w", "10.0.0.1:5051");
+  const auto strays = [&](std::uint16_t port, bool has_cgroups) {
+    return find_strays(process_->disk(), processes_, "/w", port, has_cgroups, {known}).containers;
+  };
   using Ids = std::set<std::string>;
-  EXPECT_EQ(find_strays(processes_, "/w", 5051, {"known"}), (Ids{"stray"}));
-  EXPECT_EQ(find_strays(processes_, "/w", 0, {"known"}), (Ids{"stray", "of another port"}));
+  EXPECT_EQ(strays(5051, false), (Ids{stray}));
+  EXPECT_EQ(strays(0, false), (Ids{stray, of_another_port}));
+  EXPECT_EQ(strays(0, true), Ids{}) << "the kernel has none of them in such a cgroup";
 }
 
 }  // namespace

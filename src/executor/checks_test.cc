@@ -41,7 +41,7 @@ TEST(Checks, a_path_cannot_begin_another_request) {
   ::mesos::v1::HealthCheck check;
   check.set_type(::mesos::v1::HealthCheck::HTTP);
   check.mutable_http()->set_path("/a HTTP/1.1\r\nHost: x\r\n\r\nGET /b");
-  EXPECT_EQ(first_target(check), "/a%20HTTP/1.1%0D%0AHost:%20x%0D%0A%0D%0AGET%20/b");
+  EXPECT_EQ(first_target(check), "/a%20HTTP/1.1%0D%0AHost%3A%20x%0D%0A%0D%0AGET%20/b");
 }
 
 TEST(Checks, a_health_check_without_a_type_is_run) {
