@@ -221,6 +221,10 @@ Status post_app(Session& session, const Target& target, const Json& app) {
   request.body = json::to_string(app);
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
+  if (const auto body = json::parse(response.body);
+      response.status == 409 && body.ok() && body->find("host") != nullptr) {
+    return Error{ErrorCode::invalid_argument, message_of(response)};
+  }
   if (response.status == 409) {
     return Error{ErrorCode::already_exists,
                  "an app of that name is there already; kill it first, or choose another --name"};
