@@ -51,7 +51,8 @@ class Scene:
         for server in self.servers:
             self.move_members(server)
         self.begin_without_the_last()
-        for happens in (self.quotas, self.admin_server, self.members_are_written_down, self.reads_without_a_quorum):
+        for happens in (self.quotas, self.admin_server, self.cluster_state_is_for_the_super_user,
+                        self.members_are_written_down, self.reads_without_a_quorum):
             happens()
             print(f' {happens.__name__}: ok', flush=True)
 
@@ -116,6 +117,18 @@ class Scene:
                 return answer.status, dict(answer.headers), answer.read()
         except urllib.error.HTTPError as refusal:
             return refusal.code, dict(refusal.headers), refusal.read()
+
+    def cluster_state_is_for_the_super_user(self):
+        for masters in ('/mesos', '/deep/below/other'):
+            self.zk('set', '-c', f'{masters}.synod/epoch', '1')
+            for who in ('ip', 'digest ann:secret'):
+                status, _, body = self.ask('/commands/snapshot', number=2, authorization=who)
+                demand(status == 403 and b'super user' in body, f'{who} with masters at {masters}: {status}')
+            status = self.ask('/commands/shed', number=2, authorization='ip', data=b'{"percentage": 0}')[0]
+            demand(status == 403, f'ip may shed connections: {status}')
+            if masters == '/mesos':
+                self.zk('rm', '/mesos.synod/epoch')
+        demand(self.ask('/commands/snapshot', number=2, authorization='digest ' + SUPER)[0] == 200, 'the super user')
 
     def admin_server(self):
         demand(self.ask('/commands/snapshot')[0] == 401, 'a snapshot for anybody')

@@ -110,8 +110,8 @@ void Admin::add_commands() {
 
 Result<access::Pass, http::Response> Admin::guard(const http::Request& request,
                                                   const access::Need& need) {
-  const auto refusal =
-      need.right > access::Right::see ? refuse_admin(edge_, request) : std::nullopt;
+  const auto check = has_cluster_state_ ? refuse_unless_super : refuse_admin;
+  const auto refusal = need.right > access::Right::see ? check(edge_, request) : std::nullopt;
   if (!refusal) {
     return access::Pass::to_all();
   }
@@ -210,14 +210,23 @@ void Admin::give_snapshot(const http::Request& request, http::Responder responde
   Zxid applied;
   edge_.with_state([&](const znode::State& state) { applied = state.last_zxid(); });
   const auto answer = std::make_shared<http::Responder>(std::move(responder));
-  options_.take_snapshot(applied, [this, answer](Result<ForeignSnapshot> snapshot) {
+  const auto not_super = refuse_unless_super(edge_, request);
+  options_.take_snapshot(applied, [this, answer, not_super](Result<ForeignSnapshot> snapshot) {
     takes_snapshot_ = false;
-    if (snapshot.ok()) {
+    // Below another path than the default one, only the walk for a snapshot finds it.
+    has_cluster_state_ = snapshot.ok() ? snapshot->has_cluster_state : has_cluster_state_;
+    const bool is_denied = snapshot.ok() && has_cluster_state_ && not_super.has_value();
+    if (snapshot.ok() && !is_denied) {
       send_snapshot(std::move(snapshot).value(), *answer);
       return;
     }
-    const Json json = Json::object({{"command", "snapshot"}, {"error", snapshot.error().message}});
-    answer->respond(http::json_response(500, to_string(json)));
+    if (is_denied) {
+      snapshot_at_.reset();  // a denied request must not use up the super user's turn
+    }
+    const Json json =
+        Json::object({{"command", "snapshot"},
+                      {"error", is_denied ? not_super->why : snapshot.error().message}});
+    answer->respond(http::json_response(is_denied ? not_super->status : 500, to_string(json)));
   });
 }
 

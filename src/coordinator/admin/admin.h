@@ -33,6 +33,7 @@ namespace synod::coordinator {
 struct ForeignSnapshot {
   Zxid last;
   std::vector<Bytes> pieces;
+  bool has_cluster_state = false;  // see holds_cluster_state()
 };
 using SnapshotTaken = std::function<void(Result<ForeignSnapshot>)>;
 
@@ -73,6 +74,7 @@ class Admin {
 
   Edge& edge_;
   AdminOptions options_;
+  bool has_cluster_state_ = false;  // as the last snapshot showed
   bool takes_snapshot_ = false;
   std::optional<Instant> snapshot_at_;
   http::Audit audit_;  // into the server's log

@@ -3,12 +3,17 @@
 #include <algorithm>
 
 #include "coordinator/zookeeper/authentication.h"
+#include "znode/walk.h"
 
 namespace synod::coordinator {
 namespace {
 
 constexpr int unauthorized = 401;
 constexpr int forbidden = 403;
+
+// Every master writes this node, beside its election path, before it leads.
+constexpr std::string_view epoch_suffix = ".synod/epoch";
+constexpr std::string_view default_epoch_path = "/mesos.synod/epoch";
 
 std::optional<std::vector<zkwire::Id>> identities_of(const Edge& edge, const http::Request& request,
                                                      std::string_view field) {
@@ -39,14 +44,40 @@ std::optional<AdminRefusal> refuse_admin(Edge& edge, const http::Request& reques
     return AdminRefusal{unauthorized, "this Authorization proves nothing"};
   }
   bool may = true;
+  bool has_cluster_state = false;
   edge.with_state([&](const znode::State& state) {
+    has_cluster_state = state.tree().find(default_epoch_path) != nullptr;
     const znode::AclRef& acl = state.tree().acl_of(state.tree().root());
     for (std::int32_t one = 1; one <= zkwire::perm::admin; one *= 2) {
       may = may && znode::permits(*acl, one, *ids, edge.switches());
     }
   });
+  if (has_cluster_state) {
+    return refuse_unless_super(edge, request);
+  }
   return may ? std::nullopt
              : std::optional(AdminRefusal{forbidden, "it takes every permission on the root"});
+}
+
+std::optional<AdminRefusal> refuse_unless_super(Edge& edge, const http::Request& request) {
+  const auto ids = identities_of(edge, request, request.headers.get("authorization"));
+  if (ids && std::any_of(ids->begin(), ids->end(),
+                         [](const zkwire::Id& id) { return id.scheme == "super"; })) {
+    return std::nullopt;
+  }
+  return AdminRefusal{forbidden,
+                      "this ensemble holds the state of a Synod cluster, so only the super user "
+                      "may do this: send `Authorization: digest super:PASSWORD` "
+                      "(DigestAuthenticationProvider.superDigest in zoo.cfg)"};
+}
+
+bool holds_cluster_state(const znode::Tree& tree) {
+  for (znode::TreeWalk walk(tree); walk.next() != nullptr;) {
+    if (walk.path().ends_with(epoch_suffix)) {
+      return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace synod::coordinator
