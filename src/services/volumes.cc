@@ -49,11 +49,15 @@ v1::Resource reserved(v1::Resource resource, const std::string& instance) {
   return resource;
 }
 
+std::string label_of(const core::TaskLaunch& launch) {
+  return core::reservation_name(launch.name, launch.generation);
+}
+
 // Of an instance that has none yet.
 std::vector<v1::Resource> new_volumes(const core::App& app, const core::TaskLaunch& launch) {
   std::vector<v1::Resource> volumes;
   for (const core::Volume& wish : app.volumes) {
-    v1::Resource volume = reserved(scalar("disk", wish.size_milli), launch.name);
+    v1::Resource volume = reserved(scalar("disk", wish.size_milli), label_of(launch));
     v1::Resource::DiskInfo& disk = *volume.mutable_disk();
     // A task's id is never used again, and neither is this one.
     disk.mutable_persistence()->set_id(launch.task_id + "." + wish.path);
@@ -138,7 +142,7 @@ void fill_amounts(const core::App& app, const core::TaskLaunch& launch, v1::Task
   if (launch.kept.resources.empty()) {
     for (const Wish& wish : wishes_of(app)) {
       if (wish.milli > 0) {
-        add(reserved(scalar(wish.name, wish.milli), launch.name), task);
+        add(reserved(scalar(wish.name, wish.milli), label_of(launch)), task);
       }
     }
     for (const v1::Resource& volume : new_volumes(app, launch)) {
@@ -185,7 +189,7 @@ void add_operations(const core::Accept& effect, v1::scheduler::Call::Accept* acc
       for (const Wish& wish : wishes_of(launch.app)) {
         if (wish.milli > 0) {
           *reserve.mutable_reserve()->add_resources() =
-              reserved(scalar(wish.name, wish.milli), task.name);
+              reserved(scalar(wish.name, wish.milli), label_of(task));
         }
       }
       for (const v1::Resource& volume : new_volumes(launch.app, task)) {

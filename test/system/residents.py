@@ -45,6 +45,30 @@ def starts(agent):
     return counts
 
 
+def wipe(cluster, agent, services):
+    """Each way to ask for it leaves one volume, with one start."""
+    def volumes():
+        return set(os.listdir(os.path.join(agent.work_dir, 'persistent', 'synod')))
+
+    def task():
+        tasks = call(services, 'GET', '/v2/apps/shop/db/tasks')['tasks']
+        return tasks and tasks[0]['state'] == 'TASK_RUNNING' and tasks[0]['id']
+    for ask in (lambda id: call(services, 'DELETE', '/v2/apps/shop/db/tasks?wipe=true')['tasks'][0],
+                lambda id: call(services, 'DELETE', f'/v2/apps/shop/db/tasks/{id}?wipe=true')['task'],
+                lambda id: call(services, 'POST', '/v2/tasks/delete?wipe=true', {'ids': [id]})['tasks'][0]):
+        before, running = volumes(), wait_for('a task', task)
+        expect('the answer names the task', ask(running)['id'] == running)
+        wait_for('a new volume in place of the old one',
+                 lambda before=before: not volumes() & before and starts(agent) == [1])
+    cluster.run('restart', 'shop/db')
+    wait_for('a restart, in the new volume', lambda: starts(agent) == [2])
+    cluster.run('stop', 'shop/db')
+    call(services, 'DELETE', '/v2/apps/shop/db/tasks?wipe=true')
+    wait_for('the volume of a stopped app to go', lambda: not volumes())
+    cluster.run('start', 'shop/db')
+    wait_for('a start with a new one', lambda: starts(agent) == [1])
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -73,6 +97,7 @@ def main():
             refused = cluster.run('kill', 'shop/db', check=False)
             expect(f'data are not deleted by the way: {refused}',
                    refused.returncode == 1 and 'persistent volumes' in refused.stderr and starts(agent) == [5])
+            wipe(cluster, agent, services)
             cluster.run('kill', '--wipe', 'shop/db')
             wait_for('the files to be gone', lambda: starts(agent) == [])
             wait_for('the end of the reservation', lambda: 'synod' not in agent.state()['reserved_resources'])

@@ -122,10 +122,14 @@ void Core::take_in(const Record& record, Instant now) {
       instance.task_id.clear();
     }
     instance.home_is_new = false;  // whether it ran there only the leader before knew
-    if (instance.home.empty() && entry.app.keeps == Keeps::volumes) {
+    if (instance.home.empty() && entry.app.keeps == Keeps::volumes &&
+        (stored.generation == 0 || !stored.task_id.empty())) {
       instance.home = stored.agent_id;  // of a task that runs, or of an earlier release
       instance.home_name = stored.agent_name;
       unsaved.insert(sizes_.block_of(stored.index));
+    }
+    if (stored.has_wiped_volumes) {
+      wiping_.insert({entry.app.name, stored.index});
     }
     if (!stored.lost_task.empty()) {
       lost_[stored.lost_task] = {entry.app.name, stored.index};
@@ -282,7 +286,8 @@ void Core::write_records(Effects& effects) {
 // All of them, or of many those that have changed.
 void Core::add_instances(Entry& entry, Store* store) const {
   const auto add = [store](const Instance& instance) {
-    if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase)) {
+    if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase) ||
+        instance.generation != 0) {
       store->record.instances.push_back(instance);
     }
   };

@@ -160,6 +160,15 @@ struct EndTask {
   std::uint64_t request = 0;
   std::string task_id;
 };
+// Destroys the persistent volumes of these instances, after their tasks have ended; those on a lost
+// agent, if it returns. The instances start again with empty volumes, on any agent.
+struct Wipe {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string app;
+  std::vector<std::uint32_t> instances;
+  std::int64_t at_ms = 0;
+};
 // What apps run on the agent is to run elsewhere: each instance ends once another one serves in its
 // place, as in a change. Single runs stay.
 struct Leave {
@@ -200,7 +209,8 @@ struct GoOn {
 };
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
-             Deploy, Abandon, Hold, Retry, EndTask, Leave, SetQuotas, Answered, Stored, Tick, GoOn);
+             Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
+             GoOn);
 
 // --- effects
 
@@ -209,7 +219,8 @@ struct TaskLaunch {
   std::string name;  // "web.1"
   std::uint32_t index = 0;
   std::vector<std::uint32_t> ports;
-  Kept kept = {};  // of an app with volumes; if nothing is, they are made first
+  Kept kept = {};               // of an app with volumes; if nothing is, they are made first
+  std::int64_t generation = 0;  // of these
 };
 struct AppLaunch {
   App app;  // what all of `tasks` run
@@ -651,6 +662,9 @@ class Core {
   static bool has_volumes(const Entry& entry, const Instance& instance);
   void rest(Entry& entry, Instance& instance, Instant now);
   bool release(const Offer& offer, Effects& effects);
+  void on(const Wipe& event, Effects& effects);
+  void abandon_volumes(Entry& entry, Instance& instance);
+  void add_wiped(const Offer& offer, Accept* accept);
   // Why the app cannot have the volumes that it names; "": it can.
   std::string why_not_these_volumes(const App& app) const;
 
@@ -687,6 +701,7 @@ class Core {
   std::map<std::string, Place> lost_;  // tasks given up whose instance has no other one yet
   std::set<std::string> hungry_;       // apps with instances that wait
   std::set<Place> releasing_;  // taken down, and an offer is to bring what they had reserved
+  std::set<Place> wiping_;     // with has_wiped_volumes
   std::set<Place> unsettled_;  // looked at before the step ends; index 0: the app itself
   std::set<std::tuple<Instant, std::string, std::uint32_t>> alarms_;
 

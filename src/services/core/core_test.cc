@@ -191,6 +191,9 @@ class CoreScript : public script::Handler {
     if (verb == "leave") {
       return Leave{now_, 13, c.word(0)};
     }
+    if (verb == "wipe") {
+      return Wipe{now_, 14, c.word(0), {1}, c.number("at_ms", 5)};
+    }
     if (verb == "end") {
       return EndTask{now_, 10, c.word(0)};
     }

@@ -225,6 +225,8 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   if (alive && entry.removed && planted_ == PlantedTaskBug::removed_app_runs_on) {
     drop_task(entry, instance);
     erase(entry, instance.index);
+  } else if (alive && instance.next_generation != 0) {
+    end(entry, instance, now, effects);
   } else if (alive && (surplus || outdated)) {
     if (!stands_in(entry, instance)) {
       stop(entry, instance, now, effects);
@@ -287,6 +289,7 @@ void Core::erase(Entry& entry, std::uint32_t index) {
     hungry_.erase(entry.app.name);
   }
   releasing_.erase({entry.app.name, index});
+  wiping_.erase({entry.app.name, index});
   entry.instances.erase(it);
 }
 
@@ -423,6 +426,9 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   instance.home_is_new = never_ran && !entry.app.volumes.empty();
   if (never_ran && !instance.home_is_new) {
     instance.home.clear();  // it never ran there, and may try elsewhere
+  }
+  if (instance.next_generation != 0) {
+    abandon_volumes(entry, instance);
   }
   if (!instance.home.empty()) {
     store(entry);  // the next leader is to know where its volumes are

@@ -94,9 +94,10 @@ void Core::on(const Offers& event, Effects& effects) {
 // What nobody is to come back to is given back; then the offer is used up.
 bool Core::release(const Offer& offer, Effects& effects) {
   Accept accept{offer.id, offer.agent_id, {}};
+  add_wiped(offer, &accept);
   for (const Place& place : std::set<Place>(releasing_)) {
     Entry& entry = apps_.at(place.first);
-    const Kept own = kept_for(offer, entry.app, place.second);
+    const Kept own = kept_for(offer, entry.app, entry.instances.at(place.second));
     if (!own.resources.empty()) {
       accept.released.push_back(own);
       erase(entry, place.second);
@@ -134,12 +135,12 @@ void Core::open(Round* round, Effects& effects) {
   round->is_open = true;
   round->is_wanted = round->folder.empty() ? !hungry_.empty() || !releasing_.empty()
                                            : guarantees_wanted().contains(round->folder);
-  if (!round->is_wanted) {
-    return;
-  }
   std::vector<Room>& rooms = round->rooms;
   for (Room& room : rooms) {
     room.is_gone = room.is_gone || release(*room.offer, effects);
+  }
+  if (!round->is_wanted) {
+    return;
   }
   std::sort(rooms.begin(), rooms.end(), [](const Room& a, const Room& b) {
     return std::tie(a.offer->agent_name, a.offer->id) < std::tie(b.offer->agent_name, b.offer->id);
@@ -280,7 +281,7 @@ std::optional<Misfit> Core::misfit(const Entry& entry, const InLine& in_line, co
   if (app.keeps == Keeps::volumes && (!is_home || !instance.lost_task.empty())) {
     return Misfit::constraint;
   }
-  const Kept own = kept_for(offer, app, in_line.looked_at);
+  const Kept own = kept_for(offer, app, instance);
   // Where it has run there are its volumes, or nothing begins.
   const bool has_run = !instance.home.empty() && !instance.home_is_new;
   if (!app.volumes.empty() && (!offer.may_reserve || (has_run && own.resources.empty()))) {
@@ -429,7 +430,7 @@ void Core::assign(Entry& entry, Instance& instance, Room& room, Instant now, std
   instance.agent_id = room.offer->agent_id;
   instance.agent_name = room.offer->agent_name;
   instance.host = room.offer->host;
-  const Kept own = kept_for(*room.offer, app, instance.index);
+  const Kept own = kept_for(*room.offer, app, instance);
   instance.ports = room.left.take(app, own, &room.next_port);
   if (!own.resources.empty()) {
     room.kept[instance.task_id] = own;
@@ -484,9 +485,9 @@ void Core::launch(const Pending& pending, Instant now, Effects& effects) {
       group = accept.apps.insert(group, AppLaunch{app, {}});
     }
     const auto own = pending.kept.find(task);
-    group->tasks.push_back(TaskLaunch{task, app.name + "." + std::to_string(place), place,
-                                      instance->ports,
-                                      own == pending.kept.end() ? Kept() : own->second});
+    group->tasks.push_back(
+        TaskLaunch{task, app.name + "." + std::to_string(place), place, instance->ports,
+                   own == pending.kept.end() ? Kept() : own->second, instance->generation});
   }
   if (accept.apps.empty()) {
     effects.push_back(Decline{pending.offer_id, Duration()});
@@ -565,7 +566,7 @@ void Core::want_offers(Effects& effects) {
   if (!subscribed_ || !rounds_.empty()) {
     return;
   }
-  if (hungry_.empty() && releasing_.empty()) {
+  if (hungry_.empty() && releasing_.empty() && wiping_.empty()) {
     hopeful_ = false;
     if (!suppressed_ && offered_) {
       effects.push_back(Suppress{});

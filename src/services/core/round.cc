@@ -24,11 +24,12 @@ std::int64_t disk_of(const App& app, const Kept& own) {
 
 }  // namespace
 
-Kept kept_for(const Offer& offer, const App& app, std::uint32_t index) {
+Kept kept_for(const Offer& offer, const App& app, const Instance& instance) {
   if (app.volumes.empty()) {
     return {};
   }
-  const auto own = offer.kept.find(app.name + "." + std::to_string(place_of(index)));
+  const auto own = offer.kept.find(reservation_name(
+      app.name + "." + std::to_string(place_of(instance.index)), instance.generation));
   return own == offer.kept.end() ? Kept() : own->second;
 }
 

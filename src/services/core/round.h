@@ -62,7 +62,7 @@ struct Room {
 };
 
 // What is reserved in the offer for that instance; its volumes only once.
-Kept kept_for(const Offer& offer, const App& app, std::uint32_t index);
+Kept kept_for(const Offer& offer, const App& app, const Instance& instance);
 
 // What an app asks for that has no wishes but room: many are alike.
 struct Need {

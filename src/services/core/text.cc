@@ -33,6 +33,7 @@ struct Print {
         }
         if (!launch.app.volumes.empty()) {
           out << (task.kept.resources.empty() ? " with new volumes" : " with its volumes");
+          out << reservation_name("", task.generation);
         }
       }
     }

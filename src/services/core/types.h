@@ -207,15 +207,23 @@ struct Instance {
   std::string home;
   std::string home_name;
   bool home_is_new = false;
-  std::uint64_t queued = 0;        // waiting: its number among all that ever did
-  bool proven = false;             // running, and for long enough to replace another one
-  Instant alarm = Instant::max();  // under which the core has its timer
+  // Its reservation is named after this number; those with a lower one were wiped. It is a
+  // WallTime, so that records restored from a backup never take newer volumes for wiped ones.
+  std::int64_t generation = 0;
+  std::int64_t next_generation = 0;  // its volumes are wiped once its task has ended; 0: no
+  bool has_wiped_volumes = false;    // that no offer has brought yet
+  std::uint64_t queued = 0;          // waiting: its number among all that ever did
+  bool proven = false;               // running, and for long enough to replace another one
+  Instant alarm = Instant::max();    // under which the core has its timer
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };
 
 // It runs, after failures that are not forgotten yet.
 bool is_recovering(const Instance& instance);
+
+// "db.1", and after a wipe "db.1#1766738400000".
+std::string reservation_name(const std::string& instance, std::int64_t generation);
 
 // What is stored of an app: enough for the next leader to take over without a second launch.
 struct Record {
@@ -259,7 +267,7 @@ struct Offer {
   std::string host = {};
   std::map<std::string, std::string> traits = {};  // by the names that constraints use
   bool may_reserve = false;                        // it was made to a role of our own
-  std::map<std::string, Kept> kept = {};           // by the instance's name: "web.1"
+  std::map<std::string, Kept> kept = {};           // by reservation_name()
   std::string address = {};                        // of its agent, as numbers
   std::string folder = {};  // made to the role of this one, and for its apps alone
 };

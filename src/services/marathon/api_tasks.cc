@@ -54,6 +54,35 @@ Json tasks_in(const core::Core::Entry& entry, const std::vector<std::string>& st
   return tasks;
 }
 
+// An instance with persistent volumes is also known by the task that was lost with their machine.
+bool is_called(const core::Instance& instance, const std::string& task) {
+  return instance.task_id == task || instance.lost_task == task;
+}
+
+// Of the instances that have persistent volumes, running or not, those that are chosen.
+struct ToWipe {
+  std::vector<std::uint32_t> instances;
+  Json tasks = Json::array();
+};
+
+ToWipe to_wipe(const core::Core::Entry& entry,
+               const std::function<bool(const core::Instance&)>& is_chosen) {
+  ToWipe found;
+  for (const auto& [index, instance] : entry.instances) {
+    const bool has_any = !instance.home.empty() || !instance.task_id.empty();
+    if (!entry.app.volumes.empty() && has_any && is_chosen(instance)) {
+      found.instances.push_back(index);
+      Json task = task_view(entry, instance);
+      if (instance.task_id.empty()) {
+        task.set("id", instance.lost_task)
+            .set("state", instance.lost_task.empty() ? "TASK_KILLED" : "TASK_UNREACHABLE");
+      }
+      found.tasks.push(std::move(task));
+    }
+  }
+  return found;
+}
+
 }  // namespace
 
 // Of the apps in the group that are to be told.
@@ -114,6 +143,23 @@ void Api::delete_app_tasks(const http::Request& request, const std::string& name
   const auto [owner, instance] = core_.look_up(task);
   const bool is_there = instance != nullptr && pass.may(Right::see, place_of(*owner));
   const bool is_seen = pass.may(Right::see, place);
+  const std::string host = query_of(request, "host");
+  const auto is_on_host = [&host](const core::Instance& one) {
+    return host.empty() || host == "*" || one.host == host;
+  };
+  if (const Entry* app = find(name); app != nullptr && flag(request, "wipe") &&
+                                     !flag(request, "scale") && pass.may(Right::change, place)) {
+    ToWipe found = to_wipe(*app, [&](const core::Instance& one) {
+      return task.empty() ? is_on_host(one) : is_called(one, task);
+    });
+    if (!found.instances.empty()) {
+      const Json body = task.empty() ? Json::object({{"tasks", found.tasks}})
+                                     : Json::object({{"task", found.tasks.items().front()}});
+      const std::uint64_t kept = keep(std::move(responder), [body] { return answer(200, body); });
+      submit_(core::Wipe{lane_.now(), kept, name, found.instances, lane_.wall().millis});
+      return;
+    }
+  }
   if (is_seen && !task.empty() && !is_there) {
     // Perhaps one of ours that belongs to no app any more: whoever asks has seen it run.
     if (core::app_of_task(task) == name) {
@@ -142,13 +188,12 @@ void Api::delete_app_tasks(const http::Request& request, const std::string& name
   }
   Chosen chosen;
   chosen.one = !task.empty();
-  const std::string host = query_of(request, "host");
   if (chosen.one) {
     chosen.tasks.push_back(task);
   } else {
     for (const auto& [index, one] : entry->instances) {
       const bool told = !one.task_id.empty() && !one.has_left;  // as in lists
-      if (told && (host.empty() || host == "*" || one.host == host)) {
+      if (told && is_on_host(one)) {
         chosen.tasks.push_back(one.task_id);
       }
     }
@@ -164,6 +209,9 @@ void Api::end_tasks(const http::Request& request, http::Responder responder) {
     return;
   }
   Chosen chosen;
+  const bool wipes = flag(request, "wipe") && !flag(request, "scale");
+  std::map<std::string, std::vector<std::uint32_t>> wiped;  // by app
+  Json tasks = Json::array();
   for (const Json& id : (*json)["ids"].items()) {
     const std::string task(id.as_string());
     if (std::count(task.begin(), task.end(), '.') < 2) {
@@ -178,15 +226,42 @@ void Api::end_tasks(const http::Request& request, http::Responder responder) {
       responder.respond(std::move(*no));
       return;
     }
-    if (entry != nullptr && request.pass.may(Right::see, place_of(*entry))) {
+    const Entry* named = wipes && !carries_run ? find(app) : nullptr;
+    const ToWipe found =
+        named == nullptr ? ToWipe()
+                         : to_wipe(*named, [&](const auto& one) { return is_called(one, task); });
+    if (!found.instances.empty()) {
+      wiped[app].push_back(found.instances.front());
+      tasks.push(found.tasks.items().front());
+    } else if (entry != nullptr && request.pass.may(Right::see, place_of(*entry))) {
       chosen.tasks.push_back(task);  // others have ended already
     }
   }
-  end(request, chosen, std::move(responder));
+  if (wiped.empty()) {
+    end(request, chosen, std::move(responder));
+    return;
+  }
+  for (const std::string& task : chosen.tasks) {
+    const auto [entry, instance] = core_.look_up(task);
+    if (auto no = forbidden(request.pass, Right::change, place_of(*entry))) {
+      responder.respond(std::move(*no));
+      return;
+    }
+    tasks.push(task_view(*entry, *instance));
+  }
+  const std::uint64_t kept = keep(std::move(responder), [tasks] {
+    return answer(200, Json::object({{"tasks", tasks}}));
+  });
+  for (const std::string& task : chosen.tasks) {
+    submit_(core::EndTask{lane_.now(), 0, task});
+  }
+  for (const auto& [app, instances] : wiped) {
+    submit_(core::Wipe{lane_.now(), kept, app, instances, lane_.wall().millis});
+  }
 }
 
 void Api::end(const http::Request& request, const Chosen& chosen, http::Responder responder) {
-  // `wipe` forgets what a task kept for its successor: here that is nothing.
+  // Instances with persistent volumes to wipe do not come here.
   if (flag(request, "scale") && flag(request, "wipe")) {
     responder.respond(refusal(400, "You cannot use scale and wipe at the same time."));
     return;

@@ -110,6 +110,11 @@ Json instance_to_json(const core::Instance& instance) {
       json.set("lost_task", instance.lost_task);
     }
   }
+  if (instance.generation != 0 || instance.next_generation != 0) {
+    json.set("wipe", Json::object({{"generation", instance.generation},
+                                   {"next", instance.next_generation},
+                                   {"left", instance.has_wiped_volumes}}));
+  }
   if (core::is_over(instance.phase)) {
     json.set("phase", core::to_string(instance.phase));
     json.set("last", instance.last);
@@ -140,6 +145,9 @@ core::Instance instance_from_json(const Json& json) {
     instance.home_name = std::string(home[1].as_string());
     instance.lost_task = std::string(json["lost_task"].as_string());
   }
+  instance.generation = json["wipe"]["generation"].as_int();
+  instance.next_generation = json["wipe"]["next"].as_int();
+  instance.has_wiped_volumes = json["wipe"]["left"].as_bool();
   for (const core::Phase phase : {core::Phase::failed, core::Phase::finished}) {
     if (json["phase"].as_string() == core::to_string(phase)) {
       instance.phase = phase;
