@@ -3,7 +3,7 @@
 //   1. its agent takes no new tasks, and what runs there starts elsewhere first
 //   2. its coordinator leaves the ensemble, if the others are a quorum
 //   3. its servers stop and are disabled, its tasks end
-//   4. what they kept is set aside, as PATH.left
+//   4. what they kept is set aside, as PATH.left or, beside an earlier one, PATH.left.N
 //
 // Before the first step it looks whether that harms: who has data here alone is named.
 #include <fmt/format.h>
@@ -16,7 +16,6 @@
 #include <set>
 
 #include "agent/meter.h"
-#include "cli/bound_apps.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/down.h"
@@ -26,8 +25,10 @@
 #include "cli/installed.h"
 #include "cli/join_plan.h"
 #include "cli/join_start.h"
+#include "cli/local_volumes.h"
 #include "cli/secret_file.h"
 #include "cli/services_client.h"
+#include "cli/set_aside.h"
 #include "cli/typed.h"
 #include "cli/word.h"
 #include "machine/proc.h"
@@ -122,7 +123,9 @@ class Leave {
     if (const int code = stop(); code != exit_success) {
       return code;
     }
-    set_aside();
+    if (const Status moved = set_state_aside(); !moved.ok()) {
+      return fail("leave", moved.error());
+    }
     std::printf(" this machine has left its cluster%s\n", remaining_in_words().c_str());
     return exit_success;
   }
@@ -233,37 +236,54 @@ class Leave {
     return right;
   }
 
-  // Apps that write to this machine's disk: what they keep is nowhere else.
-  Status check_data() {
-    if (agent_.is_null() || is_last_) {
-      return {};
+  // As the app scheduler knows them, stopped ones included.
+  Result<std::vector<std::string>> apps_with_data() {
+    if (agent_.is_null()) {
+      return std::vector<std::string>();
     }
     http::Request request;
-    request.target = "/v2/apps?embed=apps.tasks";
-    const auto answer = call_services(session_, target_, std::move(request));
-    if (!answer.ok() || answer->status != 200) {
-      return flags_.lose_data ? Status()
-                              : Status(Error{ErrorCode::unreachable,
-                                             "whether apps have data here cannot be told: " +
-                                                 (answer.ok() ? answer->body.substr(0, 200)
-                                                              : answer.error().message) +
-                                                 "; leave all the same: synod leave --lose-data"});
+    request.method = "POST";
+    request.target = "/synod/v1/leave";
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(Json::object({{"data_on", agent_["id"]}}));
+    SYNOD_TRY_ASSIGN(const auto answer, call_services(session_, target_, std::move(request)));
+    if (answer.status != 200) {
+      return Error{ErrorCode::refused, message_of(answer)};
     }
-    SYNOD_TRY_ASSIGN(const Json apps, json::parse(answer->body));
-    std::string names;
-    const auto bound = apps_with_data_on(agent_["id"].as_string(), apps);
-    for (const std::string& name : bound) {
-      names += (names.empty() ? "" : ", ") + name;
-      bound_apps_.insert(name);
-      bound_apps_.insert(name.substr(name.starts_with('/') ? 1 : 0));  // as people call it
+    SYNOD_TRY_ASSIGN(const Json body, json::parse(answer.body));
+    std::vector<std::string> apps;
+    for (const Json& app : body["apps"].items()) {
+      apps.push_back("/" + std::string(app.as_string()));
+      bound_apps_.emplace(app.as_string());
     }
-    if (names.empty() || flags_.lose_data) {
+    return apps;
+  }
+
+  // The disk also shows what the scheduler does not know: volumes of deleted apps and of
+  // frameworks.
+  Status check_data() {
+    if (is_last_) {
       return {};
     }
+    const auto apps = apps_with_data();
+    std::string found;
+    for (const std::string& app : apps.ok() ? *apps : std::vector<std::string>()) {
+      found += "\n  app     " + app;
+    }
+    for (const std::string& volume : volumes_with_data(agent_work_dir())) {
+      found += "\n  volume  " + volume;
+    }
+    if (flags_.lose_data || (apps.ok() && found.empty())) {
+      return {};
+    }
+    if (found.empty()) {
+      return Error{ErrorCode::unreachable,
+                   "the app scheduler did not say whether apps have data here: " +
+                       apps.error().message + "; to leave anyway: synod leave --lose-data"};
+    }
     return Error{ErrorCode::permission_denied,
-                 fmt::format("{} {} data on this machine that are nowhere else; copy them away, "
-                             "then type: synod leave --lose-data",
-                             names, bound.size() > 1 ? "have" : "has")};
+                 "this machine has data that exists nowhere else:" + found +
+                     "\nCopy it away, then type: synod leave --lose-data"};
   }
 
   std::string agent_work_dir() const {
@@ -360,7 +380,7 @@ class Leave {
   }
 
   // A machine that joins again begins anew; what lay here may still be wanted by somebody.
-  void set_aside() {
+  Status set_state_aside() {
     ports::Disk& disk = session_.machine().disk();
     std::vector<std::string> directories = installed_work_dirs();
     std::vector<std::string> files = {joined_settings_path, joined_zoo_config_path,
@@ -375,19 +395,28 @@ class Leave {
       files = {cluster_file_path(target_.directory), target_.directory + "/super",
                target_.directory + "/login"};
     }
+    Status result;
     for (const std::string& directory : directories) {
-      if (disk.exists(directory).value_or(false)) {
-        const Status cleared = disk.remove_tree(directory + ".left");
-        const Status moved = disk.rename(directory, directory + ".left");
-        if (!cleared.ok() || !moved.ok()) {
-          std::fprintf(stderr, "synod leave: %s stays where it is\n", directory.c_str());
-        }
+      if (!disk.exists(directory).value_or(false)) {
+        continue;
+      }
+      const auto aside = set_aside(disk, directory);
+      if (!aside.ok()) {
+        result = with_context("this machine has left its cluster, but " + directory +
+                                  " must be moved away before it joins one again",
+                              aside.error());
+      } else if (!volumes_with_data(*aside).empty()) {
+        std::printf(" its volumes are now in %s\n", aside->c_str());
       }
     }
     for (const std::string& file : files) {
       const Status removed = disk.remove(file);
-      (void)removed.ok();  // not every machine has each
+      if (!removed.ok() && removed.error().code != ErrorCode::not_found) {
+        result = with_context("this machine has left its cluster, but still has " + file,
+                              removed.error());
+      }
     }
+    return result;
   }
 
   std::string remaining_in_words() const {

@@ -7,6 +7,7 @@ What ran on one goes on elsewhere, nothing is left behind there, and the others 
 told why. Ends with 77 where it may make no namespaces.
 """
 import argparse
+import glob
 import json
 import os
 import re
@@ -45,6 +46,46 @@ def leave(machines: Machines, number: int, *words: str, code: int = 0) -> str:
     return machines.on(number, 'leave', '--dir', machines.folder(number), *words, code=code)
 
 
+def apply(machines: Machines, app: dict) -> None:
+    path = os.path.join(machines.directory, 'app.json')
+    with open(path, 'w', encoding='ascii') as file:
+        json.dump({'cpus': 0.01, 'mem': 16, **app}, file)
+    machines.on(2, 'apply', path, '--dir', machines.folder(2), '--timeout', '60s')
+
+
+def a_secret_file_is_no_data(machines: Machines) -> None:
+    """On the first machine, which is to leave: without TLS only the leading master's is given secrets."""
+    subprocess.run(['nsenter', f'--net=/run/netns/{machines.switch.name(1)}', machines.synod, 'secret', 'set',
+                    '/shop/pw', '--dir', machines.folder(1)], input=b'tiger', capture_output=True, check=True)
+    apply(machines, {'id': '/shop/api', 'cmd': 'exec sleep 1000', 'secrets': {'pw': {'source': 'shop/pw'}},
+                     'constraints': [['hostname', 'IS', machines.switch.address(1)]],
+                     'container': {'type': 'MESOS', 'volumes': [{'containerPath': 'pw', 'secret': 'pw'}]}})
+
+
+def rows_left(machines: Machines) -> list[str]:
+    return glob.glob(machines.folder(4) + '/*.left*/persistent/*/*/row')
+
+
+def data_keeps_a_machine(machines: Machines) -> None:
+    here = {'constraints': [['hostname', 'IS', machines.switch.address(4)]]}
+    volume = {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}
+    apply(machines, {'id': '/shop/db', 'cmd': 'echo 1 >data/row; exec sleep 1000', **here,
+                     'container': {'type': 'MESOS', 'volumes': [volume]}})
+    row = wait_for('the row', lambda: glob.glob(machines.folder(4) + '/*/persistent/*/*/row'))[0]
+    machines.on(2, 'stop', 'shop/db', '--dir', machines.folder(2))
+    expect('a stopped database', leave(machines, 4, code=1), r'app +/shop/db\n +volume +' + re.escape(row[:-4]))
+    expect('--lose-data', leave(machines, 4, '--lose-data'), r'its volumes are now in \S+\.left')
+
+    machines.join(4, machines.switch.address(2))
+    named = row.split('/persistent/')[0] + '/volumes/of-a-deleted-app'
+    os.makedirs(named)
+    with open(named + '/row', 'w', encoding='ascii'):
+        pass
+    expect('a named volume that no app uses', leave(machines, 4, code=1), 'volume +' + re.escape(named))
+    shutil.rmtree(named)
+    print('data keeps a machine in its cluster, whether or not an app runs on it', flush=True)
+
+
 def run(machines: Machines) -> None:
     first = machines.switch.address(1)
     auth = expect('the first', machines.join(1, '--first', first), r'--auth (digest:super:\w+)')[1]
@@ -57,6 +98,7 @@ def run(machines: Machines) -> None:
                 machines.folder(1), '--', 'exec sleep 1000')
     print('four machines are a cluster; who may not leave is told why', flush=True)
 
+    a_secret_file_is_no_data(machines)
     out = leave(machines, 3)
     expect('a coordinator left', out, '2 coordinators remain, and both are needed')
     if left := processes_of(machines.folder(3)):
@@ -68,14 +110,17 @@ def run(machines: Machines) -> None:
     wait_for('all instances elsewhere', lambda: running(machines) == 4)
     print('one with a coordinator left, and its tasks run elsewhere', flush=True)
 
-    leave(machines, 1)
+    leave(machines, 1, '--now')
     machines.on(2, 'zk', 'set', '-c', '/after', 'it', '--dir', machines.folder(2))
     wait_for('all instances on two machines', lambda: running(machines) == 4)
     print('the first machine left, through which all came', flush=True)
 
     expect('it comes back', machines.join(3, machines.switch.address(2), '--coordinator', '--auth', auth),
            'with a coordinator')
+    data_keeps_a_machine(machines)
     leave(machines, 4)
+    if not rows_left(machines):
+        raise Failed('the second leave deleted the volume that the first one had set aside')
     print('one that left joined again, and an agent left', flush=True)
 
 

@@ -1,0 +1,13 @@
+// The volumes in an agent's work directory that hold data, whoever made them and whether or not
+// anything uses them now.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace synod::cli {
+
+// Their paths, sorted. What cannot be read counts as data.
+std::vector<std::string> volumes_with_data(const std::string& work_dir);
+
+}  // namespace synod::cli
