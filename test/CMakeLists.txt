@@ -14,7 +14,8 @@ add_test(NAME history_test COMMAND /usr/bin/python3 -B
 # And the ports that tests which run side by side are given.
 add_test(NAME ports_of_tests COMMAND /usr/bin/python3 -B
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ports_test.py")
-synod_tests_of(test/system TESTS history_test ports_of_tests)
+add_test(NAME purge_test COMMAND /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/system/purge_test.py")
+synod_tests_of(test/system TESTS history_test ports_of_tests purge_test)
 
 # What of the page needs no browser.
 find_program(SYNOD_ESBUILD esbuild REQUIRED)
