@@ -23,6 +23,9 @@ Result<bool> keeps_data(Session& session, const Target& target, const std::strin
   http::Request request;
   request.target = "/v2/apps/" + http::percent_encode(name);
   SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
+  if (answer.status != 200 && answer.status != 404) {
+    return Error{ErrorCode::refused, name + ": " + message_of(answer)};  // it may have volumes
+  }
   const auto told = json::parse(answer.body);
   const Json::Array volumes =
       told.ok() ? (*told)["app"]["container"]["volumes"].items() : Json::Array();
@@ -66,7 +69,7 @@ int end_app(Session& session, const Target& target, const std::string& name, con
   do {
     const auto app = find_app(session, target, name);
     if (!app.ok() && app.error().code == ErrorCode::not_found) {
-      std::printf(" %s ended   %s\n", name.c_str(),
+      std::printf(" %s ended and was deleted, with its version history   %s\n", name.c_str(),
                   span_in_words(waiting.elapsed().millis()).c_str());
       return exit_success;
     }
@@ -106,8 +109,8 @@ int end_named(Session& session, const Target& target, const std::string& typed,
   }
   const int exit = end_task(session, target, named->task_id);
   if (exit == exit_success && named->kind == Named::Kind::instance) {
-    std::printf(" %s starts another one; to end them all: %s\n", named->app.c_str(),
-                as_typed("synod kill " + named->app).c_str());
+    std::printf(" %s starts another one; to stop them all: %s\n", named->app.c_str(),
+                as_typed("synod stop " + named->app).c_str());
   }
   return exit;
 }
@@ -119,7 +122,7 @@ int kill_main(const std::vector<std::string>& arguments) {
   HowToEnd how;
   std::vector<std::string> names;
   std::vector<std::string> tasks;
-  Flags flags("kill", "an app is wanted no longer: its tasks end");
+  Flags flags("kill", "delete an app and its history; `synod stop` keeps both");
   add_target_flags(flags, &options);
   add_timeout_flag(flags, &how.limit);
   flags.toggle("wipe", &how.wipes, "also an app with persistent volumes: its data are deleted");

@@ -227,7 +227,8 @@ Status post_app(Session& session, const Target& target, const Json& app) {
   }
   if (response.status == 409) {
     return Error{ErrorCode::already_exists,
-                 "an app of that name is there already; kill it first, or choose another --name"};
+                 "an app of that name is there already; choose another --name, or change it with "
+                 "synod apply"};
   }
   if (response.status / 100 != 2) {
     return Error{response.status == 422 || response.status == 400 ? ErrorCode::invalid_argument
@@ -316,7 +317,7 @@ class Follower {
                 places.c_str(), static_cast<long long>(app["running"].as_int()),
                 static_cast<long long>(wanted), static_cast<double>(took_ms_) / 1000);
     std::printf("%s\n", as_typed(fmt::format(" logs: synod logs -f {0}   why: synod explain {0}   "
-                                             "stop: synod kill {0}",
+                                             "stop: synod stop {0}",
                                              name_))
                             .c_str());
     return exit_success;
@@ -336,7 +337,7 @@ class Follower {
     }
     std::printf("%s\n", line.c_str());
     std::string next = as_typed(
-        fmt::format(" synod logs {} | synod explain {} | synod kill {}", task, name_, name_));
+        fmt::format(" synod logs {} | synod explain {} | synod stop {}", task, name_, name_));
     for (const Json& other : app["notes"].items()) {
       const std::string_view kind = other["kind"].as_string();
       if (other["task"].as_string() == task && (kind == "restarting" || kind == "gave_up")) {

@@ -52,7 +52,7 @@ class Session:
     def runs_a_service(self):
         out, _ = self.type("synod run --name web --instances 2 --ports 1 -- 'exec python3 -m http.server $PORT0'")
         expect('run web', out, r'web: 2 wanted   offer \d+ ms   launched( a\d:\d+){2}   running 2/2   \d+\.\d+ s',
-               r'^ logs: synod logs -f web   why: synod explain web   stop: synod kill web$')
+               r'^ logs: synod logs -f web   why: synod explain web   stop: synod stop web$')
         out, _ = self.type('synod ps')
         expect('ps', out, r'^ TASK +STATE +AGENT +CPU +MEM +PORTS +RESTARTS +AGE +LAST$',
                *(rf'^ web\.{i}  running  a\d +\d+% of 0\.1  \d+/128 MiB +\d+  0 +\d+m?s +-$' for i in (1, 2)))
@@ -86,9 +86,9 @@ class Session:
                r'^ bad\.1 failed after \d+ ms: exit status 3 \(TASK_FAILED, from the executor\)   '
                r'last line of stderr: no such table$',
                r'^ restarting in 1 s, then 2 s, 4 s \.\.\.   '
-               r'synod logs bad\.1 \| synod explain bad \| synod kill bad$')
+               r'synod logs bad\.1 \| synod explain bad \| synod stop bad$')
         expect('explain bad', self.c.run('explain', 'bad').stdout, r'exit status 3')
-        self.c.run('kill', 'bad')
+        expect('kill bad', self.c.run('kill', 'bad').stdout, r'^ bad ended and was deleted')
 
     def tells_why_a_task_waits(self):
         process = subprocess.Popen(['synod', 'run', '--name', 'huge', '--cpus', '99', '--', 'sleep', '1'],
