@@ -112,7 +112,29 @@ std::string some_of(const std::vector<std::string>& names) {
                                    : fmt::format("{} and {} more", text, names.size() - named_max);
 }
 
-// Says how many tasks are left, until none is.
+Status call_master(Session& session, const ClusterView& view, const Json& call) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/api/v1";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(call);
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   session.call(view.master_leader(), std::move(request), Duration::seconds(5)));
+  if (auto denial = denial_of(answer, session.proof())) {
+    return std::move(*denial);
+  }
+  return answer.status / 100 == 2 ? Status()
+                                  : Status(Error{ErrorCode::refused, sentence_of(answer)});
+}
+
+// The master drains only an agent that it reaches.
+Status forget_unreachable(Session& session, const ClusterView& view, const Json& id) {
+  const Json agent = Json::object({{"agent_id", Json::object({{"value", id}})}});
+  return call_master(session, view,
+                     Json::object({{"type", "MARK_AGENT_GONE"}, {"mark_agent_gone", agent}}));
+}
+
+// Says how many tasks are left, until none is; with `is_gone`, until the agent is removed.
 int follow(Session& session, const Target& target, const Json& agent, bool is_gone,
            Waiting& waiting) {
   const std::string name(agent["name"].as_string());
@@ -125,8 +147,20 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
       continue;
     }
     left = tasks_on(*view, agent["id"].as_string());
+    const auto now = find_agent(*view, std::string(agent["id"].as_string()));
+    const std::string state(now.ok() ? (*now)["state"].as_string() : "gone");
+    if (is_gone && left.empty() && state != "gone") {
+      const Status asked =
+          state == "unreachable" ? forget_unreachable(session, *view, agent["id"]) : Status();
+      if (!asked.ok()) {
+        return fail("drain", asked.error());
+      }
+      waiting.tell(name, "not removed", "the master has not removed it yet");
+      continue;
+    }
     if (left.empty()) {
-      std::printf(" %s is empty   %s\n %s\n", name.c_str(),
+      std::printf(" %s %s   %s\n %s\n", name.c_str(),
+                  state == "unreachable" ? "is unreachable, and may still run tasks" : "is empty",
                   span_in_words(waiting.elapsed().millis()).c_str(),
                   is_gone ? "it never comes back: its machine may be switched off"
                           : as_typed("back into service: synod drain --off " + name).c_str());
@@ -148,21 +182,6 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
   return waiting.exit_code();
 }
 
-Status call_master(Session& session, const ClusterView& view, const Json& call) {
-  http::Request request;
-  request.method = "POST";
-  request.target = "/api/v1";
-  request.headers.set("content-type", "application/json");
-  request.body = json::to_string(call);
-  SYNOD_TRY_ASSIGN(const http::Response answer,
-                   session.call(view.master_leader(), std::move(request), Duration::seconds(5)));
-  if (auto denial = denial_of(answer, session.proof())) {
-    return std::move(*denial);
-  }
-  return answer.status / 100 == 2 ? Status()
-                                  : Status(Error{ErrorCode::refused, sentence_of(answer)});
-}
-
 // Without certificates a master hears operators of its own machine alone.
 int not_drained(const Session& session, const ClusterView& view, const Error& error) {
   const std::string leader = view.master_leader();
@@ -175,13 +194,19 @@ int not_drained(const Session& session, const ClusterView& view, const Error& er
 // --- apps go first
 
 // Apps whose instances there are being replaced elsewhere; none where there is no scheduler.
-std::set<std::string> apps_that_leave(Session& session, const Target& target, const Json& agent) {
+Result<std::set<std::string>> apps_that_leave(Session& session, const Target& target,
+                                              const Json& agent) {
   http::Request request;
   request.method = "POST";
   request.target = "/synod/v1/leave";
   request.headers.set("content-type", "application/json");
   request.body = json::to_string(Json::object({{"agent_id", agent["id"]}}));
   const auto answer = call_services(session, target, std::move(request));
+  const bool is_denied = !answer.ok() && answer.error().code == ErrorCode::permission_denied;
+  // 404: a scheduler from before this route.
+  if (is_denied || (answer.ok() && answer->status != 200 && answer->status != 404)) {
+    return Error{ErrorCode::refused, is_denied ? answer.error().message : message_of(*answer)};
+  }
   const auto json = answer.ok() && answer->status == 200 ? json::parse(answer->body) : Json();
   std::set<std::string> apps;
   for (const Json& app : json.ok() ? (*json)["apps"].items() : Json::Array()) {
@@ -204,7 +229,12 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
                     const std::set<std::string>& bound_apps) {
   constexpr Duration told_after = Duration::seconds(10);
   const std::string name(agent["name"].as_string());
-  std::set<std::string> apps = apps_that_leave(session, target, agent);
+  auto leaving = apps_that_leave(session, target, agent);
+  if (!leaving.ok()) {
+    std::fprintf(stderr, " warning: apps on %s are stopped before their replacements start: %s\n",
+                 name.c_str(), leaving.error().message.c_str());
+  }
+  std::set<std::string> apps = std::move(leaving).value_or({});
   std::erase_if(apps, [&](const std::string& app) { return bound_apps.count(app) > 0; });
   std::size_t told = 0;
   Instant changed = session.lane().now();

@@ -128,6 +128,15 @@ def says_when_no_scheduler_is_left(cluster):
     require('explain', 'no scheduler is connected' in cluster.run('explain').stdout, '')
 
 
+def forgets_agents_that_are_gone(cluster):
+    """One whose machine is dead, and one that runs."""
+    os.kill(next(p['pid'] for p in cluster.of_role('agent') if p['id'] == 'a1'), signal.SIGKILL)
+    for name in ('a1', 'a2'):
+        cluster.run('drain', '--gone', '--now', name, timeout=90)
+        agents = cluster.status()['agents']
+        require(f'{name} after drain --gone', all(a['name'] != name or a['state'] == 'gone' for a in agents), agents)
+
+
 def keeps_every_byte(ensemble, there):
     zk = f'--zk={ensemble.addresses("coordinator")[0]}'
     for data in (b'', b'no end', b'with an end\n', bytes(range(256))):
@@ -309,6 +318,8 @@ def main():
             done('files and waiting')
             says_when_no_scheduler_is_left(cluster)
             done('no scheduler')
+            forgets_agents_that_are_gone(cluster)
+            done('agents that are gone')
     except Failed as failure:
         print(f'command_line: FAILED: {failure}', file=sys.stderr)
         return 1
