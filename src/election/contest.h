@@ -33,6 +33,7 @@ class Election::Contest final : public std::enable_shared_from_this<Election::Co
 
   zkclient::Client& client() { return *client_; }
   void need_rights(bool needed);
+  void give_way(bool gives_way);
   const std::optional<Leader>& leader() const { return leader_; }
   const std::optional<Leadership>& leadership() const { return leadership_; }
 
@@ -46,6 +47,8 @@ class Election::Contest final : public std::enable_shared_from_this<Election::Co
 
   void make_paths();
   void stand();
+  bool wants_to_stand() const;
+  void withdraw();
   void find_own();
   void look_at(std::vector<std::string> names);
   void list();
@@ -77,6 +80,10 @@ class Election::Contest final : public std::enable_shared_from_this<Election::Co
   bool paths_made_ = false;
   bool stand_unknown_ = false;  // a candidate may have been made
   std::string own_path_;
+  bool gives_way_ = false;
+  bool withdrawing_ = false;  // our candidate may be gone already
+  bool has_rivals_ = false;
+  Instant rivals_changed_at_;  // or gives_way_, if that was later
   bool watching_ = false;
   std::optional<Leader> leader_;
   bool leader_told_ = false;

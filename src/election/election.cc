@@ -45,6 +45,7 @@ const std::optional<Leadership>& Election::leadership() const { return contest_-
 bool Election::may_speak() const { return contest_->may_speak(); }
 Instant Election::may_speak_until() const { return contest_->may_speak_until(); }
 void Election::need_rights(bool needed) { contest_->need_rights(needed); }
+void Election::give_way(bool gives_way) { contest_->give_way(gives_way); }
 void Election::resign(std::function<void()> done) { contest_->resign(std::move(done)); }
 
 Election::Contest::Contest(ports::Lane& lane, ports::Network& network, ElectionOptions options,
@@ -93,8 +94,11 @@ void Election::Contest::step() {
   }
   if (!paths_made_) {
     make_paths();
-  } else if (own_path_.empty()) {
+  } else if (own_path_.empty() && (stand_unknown_ || wants_to_stand())) {
     stand_unknown_ ? find_own() : stand();
+  } else if (withdrawing_ || (gives_way_ && has_rivals_ && !own_path_.empty() && leader_ &&
+                              leader_->path != own_path_ && !leadership_)) {
+    withdraw();
   } else if (!watching_) {
     list();
   } else if (leader_ && leader_->path == own_path_ && !leadership_) {
@@ -172,6 +176,34 @@ void Election::Contest::stand() {
       acl_for(options_.connect));
 }
 
+bool Election::Contest::wants_to_stand() const {
+  return !gives_way_ || (watching_ && !has_rivals_ &&
+                         lane_.now() - rivals_changed_at_ >= options_.last_resort_after);
+}
+
+void Election::Contest::give_way(bool gives_way) {
+  if (std::exchange(gives_way_, gives_way) != gives_way) {
+    rivals_changed_at_ = lane_.now();
+    step_later(Duration());
+  }
+}
+
+void Election::Contest::withdraw() {
+  busy_ = true;
+  withdrawing_ = true;
+  client_->remove(own_path_, -1, [this](const zkclient::Answer<void>& removed) {
+    busy_ = false;
+    if (!removed.ok() && removed.error().code != Code::no_node) {
+      retry("withdraw", removed.error());
+      return;
+    }
+    lane_.log().info("election", "withdrew {}", own_path_);
+    withdrawing_ = false;
+    own_path_.clear();
+    step();
+  });
+}
+
 // Whether a candidate of ours exists: its ephemeral owner tells.
 void Election::Contest::find_own() {
   busy_ = true;
@@ -243,8 +275,20 @@ void Election::Contest::list() {
 
 void Election::Contest::on_children(const std::vector<std::string>& names) {
   const auto keep = shared_from_this();
-  if (std::find(names.begin(), names.end(), name_of(own_path_)) == names.end()) {
+  const bool stands = !own_path_.empty();
+  if (stands && std::find(names.begin(), names.end(), name_of(own_path_)) == names.end()) {
     lose("our candidate " + own_path_ + " is gone");
+    return;
+  }
+  const auto candidates = std::count_if(names.begin(), names.end(), [](const std::string& name) {
+    return candidate_sequence(name).has_value();
+  });
+  if (const bool has_rivals = candidates > (stands ? 1 : 0); has_rivals != has_rivals_) {
+    has_rivals_ = has_rivals;
+    rivals_changed_at_ = lane_.now();
+  }
+  if (candidates == 0) {
+    leader_ ? set_leader(std::nullopt) : step();
     return;
   }
   const std::string path = options_.path + "/" + leading_child(names);
@@ -415,6 +459,15 @@ void Election::Contest::tick() {
   if (is_over()) {
     return;
   }
+  if (gives_way_ && leadership_ && has_rivals_ &&
+      now - rivals_changed_at_ >= options_.give_way_after) {
+    const auto keep = shared_from_this();
+    lose("leadership is handed over to a candidate that is better able to lead");
+    return;
+  }
+  if (gives_way_ && own_path_.empty() && wants_to_stand()) {
+    step();
+  }
   const auto due = std::max(confirmed_at_ + timeout / 6, must_confirm_after_);
   if (now >= due) {
     confirm();
@@ -432,20 +485,21 @@ void Election::Contest::confirm() {
   const Instant asked = lane_.now();
   auto synced = std::make_shared<bool>(false);
   client_->sync(own_path_, [synced](zkclient::Answer<void> answer) { *synced = answer.ok(); });
-  client_->exists(own_path_, nullptr,
-                  [this, asked, synced](zkclient::Answer<std::optional<zkwire::Stat>> stat) {
-                    const auto keep = shared_from_this();
-                    confirming_ = false;
-                    if (is_over() || !stat.ok() || !*synced) {
-                      return;
-                    }
-                    if (!*stat || (**stat).ephemeral_owner != client_->credentials().id.value()) {
-                      lose("our candidate " + own_path_ + " is gone");
-                      return;
-                    }
-                    confirmed_at_ = std::max(confirmed_at_, asked);
-                    tell_may_speak();
-                  });
+  client_->exists(
+      own_path_, nullptr,
+      [this, asked, synced, path = own_path_](zkclient::Answer<std::optional<zkwire::Stat>> stat) {
+        const auto keep = shared_from_this();
+        confirming_ = false;
+        if (is_over() || !stat.ok() || !*synced || withdrawing_ || path != own_path_) {
+          return;
+        }
+        if (!*stat || (**stat).ephemeral_owner != client_->credentials().id.value()) {
+          lose("our candidate " + own_path_ + " is gone");
+          return;
+        }
+        confirmed_at_ = std::max(confirmed_at_, asked);
+        tell_may_speak();
+      });
 }
 
 void Election::Contest::tell_may_speak() {

@@ -52,6 +52,9 @@ struct ElectionOptions {
   std::string epoch_path;           // "/mesos.synod/epoch"
   Bytes candidate;
   Duration session_timeout = Duration::seconds(10);
+  Duration last_resort_after = Duration::seconds(10);
+  // A leader gives way only to a candidate that has stood so long: that one may withdraw, too.
+  Duration give_way_after = Duration::seconds(3);
 };
 
 // Of the nodes that masters make: open without credentials; with them, all for whoever has them and
@@ -93,6 +96,10 @@ class Election {
   // Rights are on, or off: whether releases that could not judge anybody may lead after this one.
   // Kept in the epoch's record, from one leader to the next.
   void need_rights(bool needed);
+  // A contender that cannot do all of a leader's work gives way to any other: it withdraws its
+  // candidate or, if it leads, is lost. It stands again only when there has been no candidate for
+  // ElectionOptions::last_resort_after, since a limited leader is better than none.
+  void give_way(bool gives_way);
   // Asked before anything is said to anybody; cheap. See I3.
   bool may_speak() const;
   // Until when may_speak() holds if nothing more is heard: what parts on other Lanes are told.

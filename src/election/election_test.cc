@@ -22,6 +22,8 @@ struct Candidate final : ElectionHandler {
     options.epoch_path = "/mesos.synod/epoch";
     options.candidate = name;
     options.session_timeout = session_timeout;
+    options.last_resort_after = Duration::seconds(1);
+    options.give_way_after = Duration::millis(300);
     election = std::make_unique<Election>(real.lane(), real.machine().network(), options, *this);
   }
 
@@ -134,6 +136,31 @@ TEST_F(ElectionTest, the_first_leads_and_each_next_raises_the_epoch) {
   real.on_lane([&] { c.election->resign([] {}); });
   ASSERT_TRUE(real.eventually([&] { return last_seen() == "none"; }));
   EXPECT_EQ(seen, (std::vector<std::string>{"none", "a", "b", "c", "none"}));
+}
+
+TEST_F(ElectionTest, one_that_gives_way_is_passed_over_and_stands_again_when_it_is_able) {
+  Candidate& a = stand("a");
+  Candidate& b = stand("b");
+  real.on_lane([&] { b.election->give_way(true); });
+  Candidate& c = stand("c");
+  end_session(a);
+  ASSERT_TRUE(real.eventually([&] { return c.leadership && b.leader == "c"; }));
+  EXPECT_FALSE(b.leadership.has_value());
+  EXPECT_EQ(b.lost, 0);
+
+  real.on_lane([&] { b.election->give_way(false); });
+  end_session(c);
+  EXPECT_TRUE(real.eventually([&] { return b.leadership.has_value(); }));
+}
+
+TEST_F(ElectionTest, one_that_gives_way_leads_only_while_there_is_nobody_else) {
+  Candidate& a = stand("a");
+  Candidate& b = stand("b");
+  real.on_lane([&] { b.election->give_way(true); });
+  end_session(a);
+  ASSERT_TRUE(real.eventually([&] { return b.leadership.has_value(); }));
+  stand("c");
+  EXPECT_TRUE(real.eventually([&] { return b.lost == 1; }));
 }
 
 TEST_F(ElectionTest, a_master_is_silent_while_the_coordinators_are_and_goes_on_afterwards) {
