@@ -1,6 +1,7 @@
 #include "access/secrets.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "access/digest.h"
@@ -56,6 +57,45 @@ Result<SecretKeys> secret_keys_from(std::string_view text) {
 }
 
 std::string id_of_secret_key(ByteView key) { return to_hex(sha256(key)).substr(0, 8); }
+
+std::vector<std::string> unreadable_secrets(const Book& book, const SecretKeys& keys) {
+  std::set<std::string> ids;
+  for (const Bytes& key : keys) {
+    ids.insert(id_of_secret_key(key));
+  }
+  std::vector<std::string> places;
+  for (const auto& [place, secret] : book.secrets) {
+    if (!ids.contains(secret.newest().key)) {
+      places.push_back(place);
+    }
+  }
+  return places;
+}
+
+std::string text_of_secret_keys(const SecretKeys& keys) {
+  std::string text;
+  for (const Bytes& key : keys) {
+    text += (text.empty() ? "" : "\n") + to_hex(key);
+  }
+  return text;
+}
+
+std::string key_transfer_proof(std::string_view login, std::string_view challenge) {
+  return to_hex(hmac_sha256(login, "secrets key proof\n" + std::string(challenge)));
+}
+
+Bytes wrapped_keys(std::string_view login, std::string_view challenge, const Nonce& nonce,
+                   const SecretKeys& keys) {
+  return encrypted(hmac_sha256(login, "secrets key transfer"), nonce, challenge,
+                   text_of_secret_keys(keys));
+}
+
+Result<SecretKeys> unwrapped_keys(std::string_view login, std::string_view challenge,
+                                  ByteView wrapped) {
+  const auto text = decrypted(hmac_sha256(login, "secrets key transfer"), challenge, wrapped);
+  return text ? secret_keys_from(*text)
+              : Error{ErrorCode::permission_denied, "the master's answer cannot be decrypted"};
+}
 
 Bytes sealed_secret(ByteView key, const Nonce& nonce, std::string_view place, std::int64_t number,
                     ByteView value) {

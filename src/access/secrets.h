@@ -42,6 +42,18 @@ using SecretKeys = std::vector<Bytes>;
 // A file of keys: 64 hexadecimal digits a line; what begins with # is passed over.
 Result<SecretKeys> secret_keys_from(std::string_view text);
 std::string id_of_secret_key(ByteView key);
+// The secrets whose current value none of these keys decrypts.
+std::vector<std::string> unreadable_secrets(const Book& book, const SecretKeys& keys);
+
+// A machine that joins obtains the keys from a master. Both know the registry's login; it is not
+// sent. `challenge`: random text of the joining machine, to which the answer is bound.
+std::string key_transfer_proof(std::string_view login, std::string_view challenge);
+Bytes wrapped_keys(std::string_view login, std::string_view challenge, const Nonce& nonce,
+                   const SecretKeys& keys);
+Result<SecretKeys> unwrapped_keys(std::string_view login, std::string_view challenge,
+                                  ByteView wrapped);
+// As secret_keys_from reads them.
+std::string text_of_secret_keys(const SecretKeys& keys);
 
 Bytes sealed_secret(ByteView key, const Nonce& nonce, std::string_view place, std::int64_t number,
                     ByteView value);

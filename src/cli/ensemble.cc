@@ -46,20 +46,37 @@ Ensemble::Answered<T> Ensemble::ask(const std::function<void(zkclient::Done<T>)>
   return answer;
 }
 
-Result<std::string> Ensemble::read(const std::string& path) {
-  const auto answer = ask<zkclient::Data>(
-      [&](auto done) { connection_.client().get_data(path, nullptr, std::move(done)); });
-  if (!answer->has_value()) {
+namespace {
+
+template <typename T>
+Result<T> result_of(const std::optional<zkclient::Answer<T>>& answer) {
+  if (!answer.has_value()) {
     return Error{ErrorCode::timed_out, "the coordinator does not answer"};
   }
-  if (!(*answer)->ok()) {
-    const zkclient::Failure& why = (*answer)->error();
+  if (!answer->ok()) {
+    const zkclient::Failure& why = answer->error();
     return Error{why.code == zkwire::Code::no_node   ? ErrorCode::not_found
                  : why.code == zkwire::Code::no_auth ? ErrorCode::permission_denied
                                                      : ErrorCode::internal,
                  zkclient::to_string(why)};
   }
-  return (*answer)->value().data;
+  return answer->value();
+}
+
+}  // namespace
+
+Result<std::string> Ensemble::read(const std::string& path) {
+  const auto answer = ask<zkclient::Data>(
+      [&](auto done) { connection_.client().get_data(path, nullptr, std::move(done)); });
+  SYNOD_TRY_ASSIGN(zkclient::Data node, result_of(*answer));
+  return std::move(node.data);
+}
+
+Result<std::vector<std::string>> Ensemble::children(const std::string& path) {
+  const auto answer = ask<zkclient::Children>(
+      [&](auto done) { connection_.client().get_children(path, nullptr, std::move(done)); });
+  SYNOD_TRY_ASSIGN(zkclient::Children found, result_of(*answer));
+  return std::move(found.names);
 }
 
 Result<bool> Ensemble::change(const std::string& joining, const std::string& leaving) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cli/session.h"
 #include "cli/zk_connection.h"
@@ -23,6 +24,7 @@ class Ensemble {
   void leave() { connection_.leave(); }
 
   Result<std::string> read(const std::string& path);
+  Result<std::vector<std::string>> children(const std::string& path);
   // Takes in a server, by its line, or lets one go, by its number. False asks for another try.
   Result<bool> change(const std::string& joining, const std::string& leaving);
   // Whether we may change the members. The ensemble judges that last, when a new one has caught up;

@@ -13,6 +13,7 @@
 #include "cli/ensemble.h"
 #include "cli/flags.h"
 #include "cli/installed.h"
+#include "cli/join_key.h"
 #include "cli/join_plan.h"
 #include "cli/join_start.h"
 #include "cli/locate.h"
@@ -150,10 +151,19 @@ class Join {
     if (!plan.coordinator || wishes_.super.empty()) {
       return {};
     }
+    const KeyRequest key{zk_through(), wishes_.path, wishes_.super,
+                         units_ ? installed_secrets_key : secrets_key_in(wishes_.directory),
+                         units_ ? installed_user : ""};
+    // Repeated where a cluster began, it must not bring back a key that was rotated out.
+    const bool has_key = !wishes_.own_zoo_config.empty() &&
+                         read_secret(super_path_) == wishes_.super &&
+                         session_.machine().disk().exists(key.file).value_or(false);
     SYNOD_TRY(write_secret(super_path_, wishes_.super));
-    SYNOD_TRY(
-        put_joined_secrets_key(units_ ? installed_secrets_key : secrets_key_in(wishes_.directory),
-                               wishes_.super, units_ ? installed_user : ""));
+    if (!flags_.first) {
+      SYNOD_TRY(obtain_secrets_key(session_, key));
+    } else if (!has_key) {
+      SYNOD_TRY(put_joined_secrets_key(key.file, key.super, key.user));
+    }
     return wishes_.has_login ? write_secret(wishes_.login_path, registry_login(wishes_.super),
                                             units_ ? installed_user : "")
                              : Status();

@@ -10,8 +10,9 @@
 #include "cli/commands.h"
 #include "cli/content.h"
 #include "cli/flags.h"
+#include "cli/rekey.h"
 #include "cli/rights_client.h"
-#include "cli/secrets_key.h"
+#include "cli/secret_value.h"
 #include "cli/services_client.h"
 #include "cli/typed.h"
 #include "http/message.h"
@@ -66,6 +67,10 @@ Result<Users> find_users(Session& session, const Target& target) {
   for (const Json& app : apps["apps"].items()) {
     add_user(app["secrets"], std::string(app["id"].as_string()), &users.apps);
   }
+  SYNOD_TRY_ASSIGN(const Json pods, ask_apps(session, target, "GET", "/v2/pods"));
+  for (const Json& pod : pods.items()) {
+    add_user(pod["secrets"], std::string(pod["id"].as_string()), &users.apps);
+  }
   SYNOD_TRY_ASSIGN(const Json jobs, ask_apps(session, target, "GET", "/v1/jobs"));
   for (const Json& job : jobs.items()) {
     add_user(job["run"]["secrets"], "job " + std::string(job["id"].as_string()), &users.jobs);
@@ -88,9 +93,11 @@ Result<std::string> value_from_input(bool exact) {
                  "the value is read from standard input, so that no list of commands keeps it"};
   }
   SYNOD_TRY_ASSIGN(std::string value, read_content("-"));
-  if (!exact && value.find('\n') == value.size() - 1 && !value.empty()) {
-    value.pop_back();
+  const std::size_t size = exact ? value.size() : without_line_ending(value).size();
+  if (!exact && size == value.size() && !value.empty() && value.find('\n') == size - 1) {
+    std::fputs(" the value is not UTF-8 text, so its final newline byte is kept\n", stderr);
   }
+  value.resize(size);
   return value.empty() ? Result<std::string>(
                              Error{ErrorCode::invalid_argument, "standard input held no value"})
                        : Result<std::string>(std::move(value));
@@ -229,43 +236,6 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
   return exit_success;
 }
 
-// One key in the file: another one is put before it. With one file for all masters that is used at
-// once; else people copy it first, and ask again.
-int change_key(Session& session, const Target& target, const SecretFlags& flags) {
-  const bool is_shared = flags.key.empty();
-  if (is_shared && (target.directory.empty() || target.joined)) {
-    return fail("secret",
-                Error{ErrorCode::invalid_argument,
-                      "where is the file that the masters' --secrets_key names?"},
-                "synod secret rekey --key FILE");
-  }
-  const std::string path = is_shared ? secrets_key_in(target.directory) : flags.key;
-  const auto keys = read_secrets_key(path);
-  if (!keys.ok()) {
-    return fail("secret", keys.error());
-  }
-  if (keys->size() == 1) {
-    if (const Status added = add_secrets_key(path); !added.ok()) {
-      return fail("secret", added.error());
-    }
-    if (!is_shared) {
-      std::printf(" %s has a new key. Copy the file to all machines with a master, then:\n%s\n",
-                  path.c_str(), as_typed(" synod secret rekey --key " + path).c_str());
-      return exit_success;
-    }
-  }
-  const auto answer = ask_rights(session, target, "POST", secrets_path, Json::object());
-  if (!answer.ok()) {
-    return fail("secret", answer.error());
-  }
-  if (const Status dropped = drop_former_keys(path); !dropped.ok()) {
-    return fail("secret", dropped.error());
-  }
-  std::printf(" all secrets are sealed with the new key in %s. Keep a copy of that file%s\n",
-              path.c_str(), is_shared ? "" : ", and copy it to all machines with a master again");
-  return exit_success;
-}
-
 }  // namespace
 
 int secret_main(const std::vector<std::string>& arguments) {
@@ -302,7 +272,7 @@ int secret_main(const std::vector<std::string>& arguments) {
          : verb == "back"   ? go_back(session, *target, given)
          : verb == "list"   ? list_secrets(session, *target, given)
          : verb == "remove" ? remove_secret(session, *target, given)
-                            : change_key(session, *target, given);
+                            : rekey(session, *target, given.key);
 }
 
 }  // namespace synod::cli

@@ -1,5 +1,6 @@
 #include "cli/secret_file.h"
 
+#include <fcntl.h>
 #include <pwd.h>
 #include <unistd.h>
 
@@ -9,6 +10,18 @@
 #include "cli/certificates.h"
 
 namespace synod::cli {
+namespace {
+
+Status flush_path(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const bool flushed = descriptor >= 0 && ::fsync(descriptor) == 0;
+  if (descriptor >= 0) {
+    ::close(descriptor);
+  }
+  return flushed ? Status() : Status(Error{ErrorCode::io, path + " cannot be flushed to disk"});
+}
+
+}  // namespace
 
 std::string read_secret(const std::string& path) {
   std::string line;
@@ -28,8 +41,11 @@ Status write_secret(const std::string& path, const std::string& secret, const st
       return Error{ErrorCode::io, path + " cannot be given to the user " + user};
     }
   }
+  // A key that a power cut turns into an empty file takes all secrets with it.
+  SYNOD_TRY(flush_path(fresh));
   std::filesystem::rename(fresh, path, error);
-  return error ? Status(Error{ErrorCode::io, path + ": " + error.message()}) : Status();
+  return error ? Status(Error{ErrorCode::io, path + ": " + error.message()})
+               : flush_path(std::filesystem::absolute(path).parent_path());
 }
 
 Status take_login(zkclient::ConnectString* connect) {

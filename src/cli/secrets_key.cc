@@ -14,6 +14,8 @@
 namespace synod::cli {
 namespace {
 
+constexpr std::string_view rotation_mark = "# rotation in progress since ";
+
 std::string first_key_in(const std::string& text) {
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
@@ -65,9 +67,13 @@ Status make_secrets_key(const std::string& path, const std::string& user) {
   return write_secret(path, key, user);
 }
 
+Bytes joined_secrets_key(const std::string& super) {
+  return access::key_of_password(super, "secrets");
+}
+
 Status put_joined_secrets_key(const std::string& path, const std::string& super,
                               const std::string& user) {
-  const std::string key = access::to_hex(access::key_of_password(super, "secrets"));
+  const std::string key = access::to_hex(joined_secrets_key(super));
   const auto there = read_content(path);
   const std::string text = there.ok() ? *there : "";
   return text.find(key) != std::string::npos
@@ -75,13 +81,23 @@ Status put_joined_secrets_key(const std::string& path, const std::string& super,
              : write_secret(path, key + (text.empty() ? "" : "\n" + text), user);
 }
 
-Status add_secrets_key(const std::string& path) {
+Status add_secrets_key(const std::string& path, const std::string& when) {
   SYNOD_TRY_ASSIGN(std::string text, read_content(path));
   while (text.ends_with('\n')) {
     text.pop_back();
   }
   SYNOD_TRY_ASSIGN(const std::string key, new_key());
-  return replace(path, key + "\n" + text);
+  return replace(path, key + "\n" + text + "\n" + std::string(rotation_mark) + when);
+}
+
+std::string rotation_started(const std::string& path) {
+  std::istringstream lines(read_content(path).value_or(""));
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(rotation_mark)) {
+      return line.substr(rotation_mark.size());
+    }
+  }
+  return "";
 }
 
 Status drop_former_keys(const std::string& path) {

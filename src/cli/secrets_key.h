@@ -21,11 +21,15 @@ inline std::string secrets_key_in(const std::string& directory) {
 Result<access::SecretKeys> read_secrets_key(const std::string& path);
 // Makes the file, with a key of chance, if there is none. `user`: whose it becomes; empty: ours.
 Status make_secrets_key(const std::string& path, const std::string& user = "");
-// The one that all machines of a cluster make of its super user's login, before any that are there.
+// The first key of a cluster that `synod join --first` begins: made of its super user's login.
+Bytes joined_secrets_key(const std::string& super);
+// That one, before any that are there.
 Status put_joined_secrets_key(const std::string& path, const std::string& super,
                               const std::string& user);
-// A new key before those that are there.
-Status add_secrets_key(const std::string& path);
+// Begins a rotation: a new key before those that are there, and a comment that says since when.
+Status add_secrets_key(const std::string& path, const std::string& when);
+// What that comment says; "": no rotation is in progress. The number of keys does not tell.
+std::string rotation_started(const std::string& path);
 // The first one alone stays.
 Status drop_former_keys(const std::string& path);
 

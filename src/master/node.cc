@@ -1,5 +1,6 @@
 #include "master/node.h"
 
+#include "master/secrets_key_notice.h"
 #include "ports/entropy.h"
 
 namespace synod::master {
@@ -8,6 +9,8 @@ namespace {
 
 // What an election costs frameworks goes first.
 constexpr Duration close_nodes_after = Duration::seconds(1);
+// The key file is replaced while the master runs.
+constexpr Duration key_check_interval = Duration::seconds(1);
 
 zkclient::ConnectString without_path(zkclient::ConnectString connect) {
   connect.path.clear();
@@ -172,8 +175,11 @@ void Node::listened(Status status, const Identity& identity) {
       [this, to_api_server](std::shared_ptr<const access::Book> book) {
         if (book != nullptr) {
           election_->need_rights(book->state == access::State::on);
+          book_ = book;
+          check_secrets_key();
         }
-        static_cast<void>(to_api_server.try_send(RightsKnown{std::move(book)}));
+        unsent_rights_ = std::move(book);
+        send_rights(to_api_server);
       },
       rights::Beginning{options_->local, election::acl_for(options_->zk)});
   controller_ = std::make_unique<Controller>(ports_.controller, *store_, *options_, identity_,
@@ -191,6 +197,15 @@ void Node::listened(Status status, const Identity& identity) {
   if (handlers_.listening) {
     handlers_.listening({identity_.ip, identity_.port});
   }
+}
+
+// A revocation must not be lost to a queue that is full just now.
+void Node::send_rights(const ports::Sender<ToApiServer>& to) {
+  if (!unsent_rights_ || to.try_send(RightsKnown{*unsent_rights_})) {
+    unsent_rights_.reset();
+    return;
+  }
+  ports_.controller.after(Duration::millis(1), scope_.wrap([this, to] { send_rights(to); }));
 }
 
 void Node::stop(std::function<void()> done) {
@@ -267,6 +282,21 @@ void Node::close_nodes() {
   closer_->close(options_->zk.path + ".synod");
 }
 
+// As the leader, a master without the key could start no task that needs a secret.
+void Node::check_secrets_key() {
+  key_checked_at_ = ports_.controller.now();
+  const std::vector<Notice> problems = secrets_key_notices({*options_, book_.get()});
+  if (std::exchange(lacks_key_, !problems.empty()) == !problems.empty()) {
+    return;
+  }
+  if (lacks_key_) {
+    ports_.controller.log().error("master", "{}: {}", problems.front().text, problems.front().step);
+  } else {
+    ports_.controller.log().info("master", "can decrypt all secrets: standing for election");
+  }
+  election_->give_way(lacks_key_);
+}
+
 void Node::on_may_speak(bool may_speak) {
   if (may_speak) {
     tick();
@@ -281,6 +311,9 @@ void Node::tick() {
   const Duration timeout = election_->client().session_timeout();
   if (election_->may_speak()) {
     controller_->vouch(election_->may_speak_until());
+  }
+  if (ports_.controller.now() - key_checked_at_ >= key_check_interval) {
+    check_secrets_key();
   }
   ports_.controller.cancel(tick_);
   tick_ = ports_.controller.after(timeout / 12, scope_.wrap([this] { tick(); }));

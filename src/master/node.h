@@ -73,7 +73,9 @@ class Node : private election::ElectionHandler {
   // The same for what lies sealed beside the rights.
   rights::Secrets::Read read_secret();
   void listened(Status status, const Identity& identity);
+  void send_rights(const ports::Sender<ToApiServer>& to);
   void tick();
+  void check_secrets_key();
   void ask_predecessor(const Identity& before);
   void close_nodes();
   void end(const std::string& why);
@@ -93,6 +95,10 @@ class Node : private election::ElectionHandler {
   std::unique_ptr<Candidates> candidates_;
   std::unique_ptr<AppsLeader> apps_leader_;
   std::unique_ptr<rights::Keeper> rights_;
+  std::shared_ptr<const access::Book> book_;
+  std::optional<std::shared_ptr<const access::Book>> unsent_rights_;
+  bool lacks_key_ = false;  // it cannot decrypt all secrets
+  Instant key_checked_at_;
   std::unique_ptr<election::SentinelKeeper> sentinel_;
   std::optional<Identity> leader_;  // another one, as last heard
   std::optional<LeaderLoss> loss_;

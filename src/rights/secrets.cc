@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "access/digest.h"
 #include "access/records.h"
 #include "base/input_limits.h"
 #include "json/value.h"
@@ -166,12 +167,14 @@ Plan to_seal_again(std::string place, SecretVersion was, Bytes value, Bytes key,
   };
 }
 
-Secrets::Secrets(ports::Lane& lane, const Doors& doors, Api::Change change, Read read, Keys keys)
+Secrets::Secrets(ports::Lane& lane, const Doors& doors, Api::Change change, Read read, Keys keys,
+                 std::string login)
     : lane_(lane),
       doors_(doors),
       change_(std::move(change)),
       read_(std::move(read)),
-      keys_(std::move(keys)) {}
+      keys_(std::move(keys)),
+      login_(std::move(login)) {}
 
 void Secrets::serve(http::Router& router) {
   using access::Where;
@@ -187,6 +190,7 @@ void Secrets::serve(http::Router& router) {
   on("PUT", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::set);
   on("POST", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::go_back);
   on("DELETE", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::remove);
+  on("POST", "/synod/v1/secrets-key", {Right::see, Where::open}, &Secrets::transfer_keys);
 }
 
 std::shared_ptr<const Book> Secrets::book() const {
@@ -254,8 +258,11 @@ void Secrets::list(const http::Request& request, http::Responder responder) {
                                   {"key", newest.key}}));
     }
   }
-  responder.respond(
-      http::json_response(200, json::to_string(Value::object({{"secrets", std::move(secrets)}}))));
+  Value answer = Value::object({{"secrets", std::move(secrets)}});
+  if (const auto keys = keys_ ? keys_() : Error{}; keys.ok()) {
+    answer.set("key", access::id_of_secret_key(keys->front()));
+  }
+  responder.respond(http::json_response(200, json::to_string(answer)));
 }
 
 std::int64_t Secrets::newest(const std::string& source) const {
@@ -307,16 +314,43 @@ struct Secrets::Resealing {
   http::Responder responder;
 };
 
-void Secrets::seal_all_again(const http::Request& /*request*/, http::Responder responder) {
+void Secrets::transfer_keys(const http::Request& request, http::Responder responder) {
+  const Value asked = json::parse(request.body).value_or(Value());
+  const std::string_view challenge = asked["challenge"].as_string();
+  if (login_.empty() || !access::is_same_secret(asked["proof"].as_string(),
+                                                access::key_transfer_proof(login_, challenge))) {
+    responder.respond(http::error_response(
+        403, "The key of secrets is given only to a machine that knows the registry's password"));
+    return;
+  }
+  const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
+  if (!keys.ok()) {
+    responder.respond(
+        http::error_response(503, "This master has no key for secrets: " + keys.error().message));
+    return;
+  }
+  const Bytes wrapped = access::wrapped_keys(login_, challenge, chance(), *keys);
+  responder.respond(http::json_response(
+      200, json::to_string(Value::object({{"keys", access::to_base64url(wrapped)}}))));
+}
+
+void Secrets::seal_all_again(const http::Request& request, http::Responder responder) {
   const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
   if (!keys.ok() || !read_ || !change_) {
     responder.respond(http::error_response(503, "This master has no key for secrets"));
     return;
   }
+  // The caller is about to drop all keys but the one that it names.
+  const std::string newest = access::id_of_secret_key(keys->front());
+  const Value asked = json::parse(request.body).value_or(Value());
+  if (asked.find("key") != nullptr && asked["key"].as_string() != newest) {
+    responder.respond(http::error_response(
+        409, "The leading master does not have the new key yet: copy the file to it"));
+    return;
+  }
   auto work = std::make_shared<Resealing>();  // shared with the answers that it waits for
   work->keys = *keys;
   work->responder = std::move(responder);
-  const std::string newest = access::id_of_secret_key(keys->front());
   const auto rules = book();
   for (const auto& [place, secret] : rules->secrets) {
     for (const SecretVersion& version : secret.versions) {

@@ -227,10 +227,16 @@ class Shop:
                         yield path, file.read()
 
     def what_is_used_is_not_removed(self) -> None:
+        status, body = self.ask('services', 'POST', '/v2/pods', {
+            'id': '/shop/pod', 'scaling': {'kind': 'fixed', 'instances': 0},
+            'secrets': {'p': {'source': 'shop/db-password'}}, 'environment': {'PW': {'secret': 'p'}},
+            'containers': [{'name': 'one', 'exec': {'command': {'shell': 'sleep 1000'}},
+                            'resources': {'cpus': 0.1, 'mem': 32}}]})
+        demand(status == 201, f'{status} {body}')
         out = self.c.run('secret', 'remove', SECRET, check=False)
         demand(out.returncode == 1 and '/shop/web' in out.stderr, f'removed: {out.stdout}{out.stderr}')
         listed = json.loads(self.c.run('secret', 'list', '--output=json').stdout)['secrets']
-        users = sorted(['/shop/api', '/shop/web', 'job shop.report', *self.boxed])
+        users = sorted(['/shop/api', '/shop/pod', '/shop/web', 'job shop.report', *self.boxed])
         demand(listed[0]['used_by'] == users, f'listed: {listed}')
         self.c.run('secret', 'remove', SECRET, '--force')
         demand(not json.loads(self.c.run('secret', 'list', '--output=json').stdout)['secrets'], 'it is still there')
