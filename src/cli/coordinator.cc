@@ -14,6 +14,7 @@
 #include "cli/process_facts.h"
 #include "cli/recover.h"
 #include "cli/zoo_config_file.h"
+#include "coordinator/admin/admin_access.h"
 #include "coordinator/journal/offline.h"
 #include "coordinator/node.h"
 #include "machine/kerberos.h"
@@ -60,6 +61,7 @@ Result<coordinator::ForeignSnapshot> snapshot_for_zookeeper(ports::Disk& disk,
   SYNOD_TRY_ASSIGN(const coordinator::Replayed replayed, coordinator::replay(disk, place, limit));
   coordinator::ForeignSnapshot snapshot;
   snapshot.last = replayed.state.last_zxid();
+  snapshot.has_cluster_state = coordinator::holds_cluster_state(replayed.state.tree());
   SYNOD_TRY(zkdata::write_snapshot(replayed.state, [&snapshot](ByteView piece) {
     snapshot.pieces.emplace_back(piece);
     return Status();
