@@ -1,5 +1,7 @@
 #include "master/api_server.h"
 
+#include "master/secrets_key_notice.h"
+
 #include <algorithm>
 
 #include "access/identity.h"
@@ -75,7 +77,8 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
               [this](const access::Person& person, rights::People::Bound bound) {
                 rights_.bind(person, std::move(bound));
               }),
-      secrets_(lane, doors_, change_rights_, std::move(read_secret), options.secret_keys),
+      secrets_(lane, doors_, change_rights_, std::move(read_secret), options.secret_keys,
+               options.zk.digest),
       audit_(lane, http::named(options.audit, [this] { return address_of(identity_); })),
       router_(doors_.guard(), "master"),
       server_(lane, network, server_options(options, router_),
@@ -103,6 +106,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   add_routes();
   rights_.serve(router_);
   secrets_.serve(router_);
+  notice_sources_.push_back(secrets_key_notices);
   audit_.serve(router_);
   describe_routes();
   notice_sources_.push_back(agent_credential_notices);
