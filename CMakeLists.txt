@@ -1,5 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
-project(synod VERSION 0.3.0 LANGUAGES CXX)
+project(synod VERSION 0.5.0 LANGUAGES CXX)
+# What the program calls itself. A release drops the suffix.
+set(SYNOD_VERSION "${PROJECT_VERSION}-dev" CACHE INTERNAL "")
 
 option(SYNOD_TESTS "build the tests" ON)
 option(SYNOD_FUZZERS "build the fuzzers (clang)" OFF)

@@ -36,14 +36,14 @@ if(NOT EXISTS "${head_log}")
   set(head_log)
 endif()
 add_custom_command(OUTPUT "${build_info_cc}"
-  COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/build_info.py" "${PROJECT_VERSION}" "${build_info_cc}"
+  COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/build_info.py" "${SYNOD_VERSION}" "${build_info_cc}"
   DEPENDS ${head_log} "${PROJECT_SOURCE_DIR}/tools/build_info.py"
   COMMENT "Noting the commit")
 set_source_files_properties("${build_info_cc}" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 add_library(synod_cli STATIC ${sources} "${page_cc}" "${terminal_cc}" "${build_info_cc}")
 target_include_directories(synod_cli PUBLIC "${PROJECT_SOURCE_DIR}/src")
-target_compile_definitions(synod_cli PUBLIC SYNOD_VERSION="${PROJECT_VERSION}")
+target_compile_definitions(synod_cli PUBLIC SYNOD_VERSION="${SYNOD_VERSION}")
 target_link_libraries(synod_cli PUBLIC synod_options synod_base synod_ports CLI11::CLI11
   PRIVATE "${SYNOD_YAML}")
 foreach(folder machine http coordinator zkdata mirror election zkclient master agent services executor names ingress)
