@@ -54,11 +54,12 @@ struct PieceBody {
 
 // Beast keeps the size of a field in 16 bits, and throws if one is longer. It bounds the fields of
 // a head by its header limit, but not those of a trailer, nor the line before a chunk: so it is
-// never shown more than this at once.
+// never shown more than this of a body at once.
 constexpr std::size_t window_bytes = 64 << 10;
 
 struct BytesTaken {
   std::size_t of_head = 0;  // Beast bounds a head only within one call
+  std::size_t of_first_line = 0;
   std::uint64_t of_body = 0;
 };
 
@@ -73,12 +74,16 @@ std::size_t put_bounded(Parser& parser, ByteView input, std::size_t head_size_ma
     fault = beast::error::need_more;
     return 0;
   }
-  const ByteView shown = input.substr(0, window_bytes);
+  const ByteView shown = is_head ? input : input.substr(0, window_bytes);
   const std::size_t used = parser.put(boost::asio::buffer(shown.data(), shown.size()), fault);
+  if (is_head && taken->of_head == 0 && used != 0) {
+    taken->of_first_line = input.find('\n') + 1;
+  }
   taken->of_head += is_head ? used : 0;
   taken->of_body += is_head ? 0 : used;
-  const bool is_stuck = fault == beast::error::need_more && used == 0;
-  if (taken->of_head > head_size_max || (is_stuck && shown.size() == window_bytes)) {
+  const bool is_stuck = !is_head && fault == beast::error::need_more && used == 0;
+  if (taken->of_head - taken->of_first_line > head_size_max ||
+      (is_stuck && shown.size() == window_bytes)) {
     fault = beast::error::header_limit;
   }
   return used;
