@@ -118,7 +118,11 @@ def is_changed(marathon, before):
 
 def outlives_its_scheduler(cluster, marathon):
     before = {i['id'] for i in marathon.stable(2)}
+    old = marathon.ask('GET', 'leader')[1]['leader']
     marathon.ask('DELETE', 'leader')
+    # The old leader answers for another moment.
+    marathon.address = next(address for address in cluster.addresses('services') if address != old)
+    wait_for('another leader', lambda: marathon.ask('GET', 'leader')[1].get('leader') == marathon.address)
     wait_for('the next leader to know them', lambda: {i['id'] for i in marathon.instances('STABLE')} == before)
     out = cluster.run('ps').stdout
     if 'team/pair' not in out:
