@@ -41,7 +41,7 @@ BANNED_OUTSIDE_MACHINE = [
                          r'(\.h)?>'),
     # Beast's parsers take Asio's buffers, which are views and bring no loop.
     ('includes Asio', r'#include <boost/asio(?!/buffer\.hpp)'),
-    ('reads a clock', r'_clock::now\b|\bclock_gettime\b'),
+    ('reads a clock', r'_clock::now\b|\bclock_gettime\s*\('),
     ('sleeps', r'\bsleep_for\b|\busleep\('),
 ]
 # Third-party headers: pattern -> folders that may include it.
