@@ -82,10 +82,10 @@ void add_hardening_notice(const NoticeFacts& facts, std::vector<Notice>* notices
     names += " and " + std::to_string(count - agents_named_max) + " more";
   }
   if (count > 0) {
-    notices->push_back({"task_hardening",
-                        "tasks start without seccomp and the rest of task hardening on " + names,
-                        "start these agents once with --task_hardening=on, or with "
-                        "MESOS_TASK_HARDENING=on in their environment"});
+    notices->push_back(
+        {"task_hardening", "tasks start without seccomp and the rest of task hardening on " + names,
+         "restart these agents with --task_hardening=on, or after writing \"on\" into "
+         "WORK_DIR/meta/task_hardening"});
   }
 }
 
