@@ -34,13 +34,13 @@ ports::Address address_of(const CheckPlace& place, std::uint32_t port,
 // Root asks, and local servers know that: no path may end the request line and begin another.
 std::string path_of(const std::string& asked) {
   constexpr char digits[] = "0123456789ABCDEF";
-  std::string path = asked.empty() ? "/" : "";
+  std::string target = asked.empty() ? "/" : "";
   for (const char c : asked) {
     const auto byte = static_cast<unsigned char>(c);
-    path += byte > ' ' && byte != 0x7f ? std::string(1, c)
-                                       : std::string{'%', digits[byte >> 4], digits[byte & 15]};
+    target += byte > ' ' && byte != 0x7f ? std::string(1, c)
+                                         : std::string{'%', digits[byte >> 4], digits[byte & 15]};
   }
-  return path;
+  return target;
 }
 
 // As in Mesos, one without a type is what its members say.
