@@ -105,7 +105,8 @@ def children_end_with_their_parent(a: Accounts) -> None:
     a.run('token', 'end', parent['id'])
     for name, token in (('child', child), ('grandchild', grandchild), ('token of a session', of_session)):
         a.wait_until_rejected(f'the {name}', token['token'])
-    listed = [one['id'] for one in json.loads(a.run('token', 'list', '--output=json'))['tokens'] if one['name'] == 'bob']
+    tokens = json.loads(a.run('token', 'list', '--output=json'))['tokens']
+    listed = [one['id'] for one in tokens if one['name'] == 'bob']
     demand(listed == [sibling['id']] and a.is_valid(sibling['token']), f'left: {listed}')
 
 

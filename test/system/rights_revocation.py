@@ -87,7 +87,8 @@ class Site(Accounts):
     def __init__(self, cluster: Cluster, folder: str) -> None:
         super().__init__(cluster, folder)
         self.run('run', '--name', 'shop/web', '--mem', '32', '--cpus', '0.1', '--', 'exec sleep 1000')
-        wait_for('the task', lambda: self.run_as(self.env['SYNOD_TOKEN'], 'exec', 'shop/web', '--', 'true').returncode == 0)
+        olga = self.env['SYNOD_TOKEN']
+        wait_for('the task', lambda: self.run_as(olga, 'exec', 'shop/web', '--', 'true').returncode == 0)
         self.leader, self.follower = sorted(cluster.addresses('master'), key=lambda address: not json.loads(
             self.ask(address, 'GET', '/synod/v1/me').text)['master']['leads'])
 
