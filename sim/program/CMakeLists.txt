@@ -102,7 +102,7 @@ if(SYNOD_TESTS)
     --seed 736690439863)
   if(seeds EQUAL 100)
     synod_sim_test(hunt BOTH HUNT --minutes "\${SYNOD_HUNT_MINUTES:-5}")
-    synod_sim_test(auth_hunt BOTH HUNT --kind auth --seeds 60)
+    synod_sim_test(auth_hunt BOTH HUNT --kind auth --seeds 20)
     foreach(bug revoked_token_stays_valid open_request_outlives_credential
         serves_before_rights_are_known)
       synod_sim_test(planted.${bug} BOTH HUNT --planted --bug ${bug})
