@@ -237,8 +237,21 @@ class Guests:
         wait_for('the new principal', lambda: ask(self.master, 'GET', '/state', basic('new'))[0] == 200)
         replace(self.file, 'no JSON')
         demand(ask(self.master, 'GET', '/state', basic('new'))[0] == 200, 'a damaged file shuts everybody out')
+        connection = http.client.HTTPConnection(*self.master.rsplit(':', 1), timeout=10)
+        connection.request('POST', '/api/v1', json.dumps({'type': 'SUBSCRIBE'}),
+                           {**basic('new'), 'Content-Type': 'application/json', 'Accept': 'application/json'})
+        events = connection.getresponse()
+        demand(events.status == 200, f'its event stream: {events.status}')
         replace(self.file, credentials('ci', 'q'))
         wait_for('its end', lambda: ask(self.master, 'GET', '/state', basic('new'))[0] == 401)
+        try:
+            events.read()
+        except http.client.IncompleteRead:
+            pass
+        except TimeoutError as error:
+            raise Failed('its event stream stays open') from error
+        finally:
+            connection.close()
 
     def marathons_password_opens_the_scheduler(self) -> None:
         status, _, headers = ask(self.services, 'GET', '/v2/apps')
