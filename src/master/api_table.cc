@@ -10,6 +10,18 @@
 
 namespace synod::master {
 
+namespace {
+
+// The agent shows its whole audit log to the master, and that is for owners.
+std::optional<http::Response> refuse_agents_audit(const http::Request& request) {
+  const auto no = request.params.at("rest").ends_with("synod/v1/audit")
+                      ? request.pass.judge(access::Right::own, "/")
+                      : std::nullopt;
+  return no ? std::optional(http::text_response(403, no->text)) : std::nullopt;
+}
+
+}  // namespace
+
 // Without TLS operators are heard from this machine alone, frameworks and readers from everywhere.
 access::Rules ApiServer::rules_of(const Options& options) {
   access::Rules rules;
@@ -156,12 +168,7 @@ void ApiServer::add_leader_routes() {
       [this, usual = by_way_to_leader(to(&ApiServer::ask_agent))](http::Request request,
                                                                   http::Responder responder) {
         auto refused = doors_.are_on() ? std::nullopt : http::refuse(rules_, request, Right::enter);
-        // The agent shows its whole audit log to the master, and that is for owners.
-        if (!refused && request.params.at("rest").ends_with("synod/v1/audit")) {
-          if (const auto no = request.pass.judge(Right::own, "/")) {
-            refused = http::text_response(403, no->text);
-          }
-        }
+        refused = refused ? refused : refuse_agents_audit(request);
         if (refused) {
           responder.respond(std::move(*refused));
         } else {

@@ -69,6 +69,18 @@ void fill(const core::Drain& drain, wire::Agent::Drain& out) {
   out.set_since_ms(drain.since.millis);
 }
 
+void fill(const core::AgentRecord& record, wire::Agent& agent) {
+  agent.set_state(wire::Agent::ADMITTED);
+  agent.clear_since_ms();
+  agent.set_hostname(record.hostname);
+  agent.set_ip(record.ip);
+  agent.set_port(record.port);
+  agent.set_info(record.bytes);
+  if (record.user_credential) {
+    agent.set_user_credential(*record.user_credential);
+  }
+}
+
 bool lies_below(const std::string& path, std::string_view parent) {
   return path.size() > parent.size() && path.compare(0, parent.size(), parent) == 0 &&
          path[parent.size()] == '/';
@@ -239,17 +251,7 @@ void Records::apply(const core::ToRegistry& change, std::set<std::string>& dirty
     agents_->put(path, agent);
   };
   auto admit = [&edit](const core::AgentRecord& record) {
-    edit(record.id, [&record](wire::Agent& agent) {
-      agent.set_state(wire::Agent::ADMITTED);
-      agent.clear_since_ms();
-      agent.set_hostname(record.hostname);
-      agent.set_ip(record.ip);
-      agent.set_port(record.port);
-      agent.set_info(record.bytes);
-      if (record.user_credential) {
-        agent.set_user_credential(*record.user_credential);
-      }
-    });
+    edit(record.id, [&record](wire::Agent& agent) { fill(record, agent); });
   };
   auto lose = [&edit](const core::AgentId& id, wire::Agent::State state, WallTime since) {
     edit(id, [&](wire::Agent& agent) {

@@ -273,7 +273,7 @@ def entries_name_their_subject(story: Company) -> None:
         ('/temp', 'limits /temp privileged=true'), ('/', 'POST /synod/v1/names ann', 'shop'))
         if not logged(story, place, *words, result='done')]
     demand(not missing, f'not in the audit log: {missing}')
-    demand(logged(story, '/', 'GET /synod/v1/login', who='olga', result='done'), 'the login by a redirect is not logged')
+    demand(logged(story, '/', 'GET /synod/v1/login', who='olga', result='done'), 'a login by redirect is not logged')
 
 
 def paths_do_not_steer_the_terminal(story: Company) -> None:
