@@ -7,6 +7,7 @@
 #include "master/operator_calls.h"
 #include "master/operator_operations.h"
 #include "master/visible.h"
+#include "mesos/v1.h"
 #include "mesos/v1/master.pb.h"
 
 namespace synod::master {

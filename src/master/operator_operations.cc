@@ -1,5 +1,6 @@
 #include "master/operator_operations.h"
 
+#include "mesos/v1.h"
 #include "mesos/v1/master.pb.h"
 #include "translate/amounts.h"
 #include "translate/resources.h"
