@@ -125,7 +125,7 @@ class Node : public election::ElectionHandler {
   JobKeeper jobs_;
   JobApi job_api_;
   NamesFeed names_;
-  PortFailures port_failures_{lane_};
+  PortFailures port_failures_{lane_, names_.directory()};
   IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};
   CallCounts calls_;
   Patience patience_;

@@ -20,7 +20,7 @@ void PortFailures::serve(http::Router& router) {
 http::Response PortFailures::take(const http::Request& request) {
   constexpr std::size_t report_size_max = 64 << 10;
   constexpr std::size_t reporters_max = 1000;  // enough to show that something is wrong
-  if (auto refused = names::refuse_who_is_no_machine(request)) {
+  if (auto refused = names::refuse_who_is_no_machine(request, directory_)) {
     return *std::move(refused);
   }
   const auto json = json::parse(request.body, {.size_bytes_max = report_size_max});

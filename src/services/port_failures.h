@@ -9,13 +9,15 @@
 #include <vector>
 
 #include "http/router.h"
+#include "names/directory.h"
 #include "ports/lane.h"
 
 namespace synod::services {
 
 class PortFailures {
  public:
-  explicit PortFailures(ports::Lane& lane) : lane_(lane) {}
+  PortFailures(ports::Lane& lane, const names::Directory& directory)
+      : lane_(lane), directory_(directory) {}
 
   void serve(http::Router& router);
   // In words, the first few.
@@ -29,6 +31,7 @@ class PortFailures {
   http::Response take(const http::Request& request);
 
   ports::Lane& lane_;
+  const names::Directory& directory_;
   std::map<std::string, Report> reports_;  // by reporter
   Instant swept_;
 };
