@@ -138,6 +138,13 @@ synod_system_test(system_names_registered 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/names_registered.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_ingress_differential 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_differential.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_ingress_labels 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_labels.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_server_ports 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/server_ports.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_server_ports PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_names_balancers 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/names_balancers.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_names_balancers PROPERTIES SKIP_RETURN_CODE 77)
@@ -186,6 +193,24 @@ synod_system_test(system_audit 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/audit.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_rights_people 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/rights_people.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_rights_credentials 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/rights_credentials.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_rights_provider 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/rights_provider.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_rights_revocation 240 TIMED ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/rights_revocation.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_authorization 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/authorization.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_node_certificates 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/node_certificates.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_volumes 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/volumes.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_volumes PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_task_confinement 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/task_confinement.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_task_confinement PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_task_hardening 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/task_hardening.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_local_users 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/local_users.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_local_users PROPERTIES SKIP_RETURN_CODE 77)
@@ -230,6 +255,9 @@ set_tests_properties(system_first_lost_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_leaving 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/leaving.py"
   --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_leaving PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_joined_secrets 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/joined_secrets.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_joined_secrets PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_packaged 400 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/packaged.py"
   --synod $<TARGET_FILE:synod>)
 synod_system_test(system_container 800 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/container.py"
