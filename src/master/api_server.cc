@@ -106,10 +106,9 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   add_routes();
   rights_.serve(router_);
   secrets_.serve(router_);
-  notice_sources_.push_back(secrets_key_notices);
   audit_.serve(router_);
   describe_routes();
-  notice_sources_.push_back(agent_credential_notices);
+  notice_sources_ = {secrets_key_notices, agent_credential_notices, task_notices};
   rights_.give_users_of(options.task_users);
   rights_.asks_for_provider([this] { return people_.why_no_provider(); });
   rights_.also_asks([this] { return why_no_rights(); });
@@ -119,7 +118,6 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   });
   relay_.vouch_by(doors_.voucher());
   apps_rows_.vouch_by(doors_.voucher());
-  notice_sources_.push_back(task_notices);
   if (options_.keep_rows) {
     last_known_ = std::make_shared<const std::string>(options_.kept_rows);
     remember_later();

@@ -124,6 +124,17 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.vouch_by(doors_.voucher());
   names_.vouch_by(doors_.voucher());
   calls_.vouch_by(doors_.voucher());
+  add_routes();
+  const auto why_no = [this](const core::App& app, const std::string& place) {
+    return why_no_secrets(doors_.book().get(), app, place);
+  };
+  api_.look_for_secrets_by(why_no);
+  api_.show_pods_by(pods_);
+  api_.check_exposure_by(hosts_);
+  job_api_.look_for_secrets_by(why_no);
+}
+
+void Node::add_routes() {
   api_.serve(router_, [this](const std::string& app) { return job_api_.carried_run(app); });
   job_api_.serve(router_);
   names_.serve(router_);
@@ -132,13 +143,6 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   hosts_.serve(router_);
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
-  const auto why_no = [this](const core::App& app, const std::string& place) {
-    return why_no_secrets(doors_.book().get(), app, place);
-  };
-  api_.look_for_secrets_by(why_no);
-  api_.show_pods_by(pods_);
-  api_.check_exposure_by(hosts_);
-  job_api_.look_for_secrets_by(why_no);
   serve_beyond(router_, core_, options_.user);
 }
 

@@ -93,6 +93,7 @@ class Node : public election::ElectionHandler {
   void on_lost(const std::string& why) override;
 
  private:
+  void add_routes();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
   void on_master(const std::optional<election::Leader>& leader);
