@@ -272,7 +272,7 @@ class Join {
     wishes_.has_login = wishes_.closed || is_closed;  // a voter that is told of others stays one
     ensemble.leave();
     SYNOD_TRY(leading_master(session_, zk_through()));
-    SYNOD_TRY_ASSIGN(coordinator::ZooConfig members, parse_members(text));
+    SYNOD_TRY_ASSIGN(coordinator::ZooConfig members, coordinator::parse_members(text));
     if (wishes_.coordinator && members.servers.empty()) {
       return Error{ErrorCode::invalid_argument,
                    "the coordinator there stands alone and can take in no other; a cluster that "

@@ -167,10 +167,6 @@ std::string registry_login(const std::string& super) {
   return "synod:" + password;
 }
 
-Result<coordinator::ZooConfig> parse_members(const std::string& config_node) {
-  return coordinator::parse_server_lines(config_node.substr(0, config_node.rfind("version=")));
-}
-
 JoinPlan plan_join(JoinWishes wishes, const coordinator::ZooConfig& members,
                    const std::string& program) {
   JoinPlan plan;

@@ -45,9 +45,6 @@ struct JoinPlan {
   UpPlan own;                // the processes, if they are ours to keep
 };
 
-// The members that /zookeeper/config tells. malformed.
-Result<coordinator::ZooConfig> parse_members(const std::string& config_node);
-
 // user:password by which masters and schedulers close their nodes to others: whoever may add a
 // coordinator can tell it, and nobody from what zoo.cfg says of the super user.
 std::string registry_login(const std::string& super);

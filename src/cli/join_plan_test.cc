@@ -16,7 +16,7 @@ JoinPlan plan_for(JoinWishes wishes, const std::string& config_node) {
   wishes.directory = "/d";
   wishes.data_dir = "/d/c1";
   wishes.zoo_config = "/d/c1/zoo.cfg";
-  const auto members = parse_members(config_node);
+  const auto members = coordinator::parse_members(config_node);
   EXPECT_TRUE(members.ok());
   return plan_join(wishes, *members, "/usr/bin/synod");
 }

@@ -178,7 +178,7 @@ class Leave {
     SYNOD_TRY(ensemble.connect());
     SYNOD_TRY_ASSIGN(const std::string text, ensemble.read("/zookeeper/config"));
     ensemble.leave();
-    SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, parse_members(text));
+    SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, coordinator::parse_members(text));
     bool votes = false;
     for (const coordinator::ServerLine& server : members.servers) {
       if (server.peer.host == own_host_) {

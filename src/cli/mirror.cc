@@ -9,11 +9,11 @@
 
 #include "cli/commands.h"
 #include "cli/flags.h"
-#include "cli/join_plan.h"
 #include "cli/mirroring.h"
 #include "cli/moved_in.h"
 #include "cli/old_ensemble.h"
 #include "cli/recover.h"
+#include "coordinator/config/zoo_config.h"
 
 namespace synod::cli {
 namespace {
@@ -109,7 +109,7 @@ Status MirrorCommand::join() {
 
 // All voters must be known: one that is overlooked might go on agreeing with the leader.
 Result<std::vector<ports::HostPort>> MirrorCommand::find_followers(const OldEnsemble& ensemble) {
-  const auto members = parse_members(now().config);
+  const auto members = coordinator::parse_members(now().config);
   const auto voters =
       members.ok() ? std::count_if(members->servers.begin(), members->servers.end(),
                                    [](const coordinator::ServerLine& s) { return !s.observer; })

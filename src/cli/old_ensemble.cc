@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/input_limits.h"
-#include "cli/join_plan.h"
 #include "cli/zk_connection.h"
 #include "coordinator/config/zoo_config.h"
 
@@ -92,7 +91,7 @@ Result<OldEnsemble> ensemble_of_servers(Session& session, const std::string& zk)
     return Error{ErrorCode::unreachable, zk + " does not answer"};
   }
   SYNOD_TRY(*text);
-  SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, parse_members(**text));
+  SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, coordinator::parse_members(**text));
   if (members.servers.empty()) {
     return Error{ErrorCode::invalid_argument, zk + no_observers};
   }

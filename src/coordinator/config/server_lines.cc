@@ -289,4 +289,8 @@ std::string config_node_text(const ZooConfig& config) {
   return text + "version=0";
 }
 
+Result<ZooConfig> parse_members(const std::string& config_node) {
+  return parse_server_lines(config_node.substr(0, config_node.rfind("version=")));
+}
+
 }  // namespace synod::coordinator

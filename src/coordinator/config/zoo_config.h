@@ -157,4 +157,7 @@ Status complete_zoo_config(ZooConfig& config, const std::optional<std::string>& 
 // The text of /zookeeper/config.
 std::string config_node_text(const ZooConfig& config);
 
+// The members that /zookeeper/config tells. malformed.
+Result<ZooConfig> parse_members(const std::string& config_node);
+
 }  // namespace synod::coordinator
