@@ -12,7 +12,6 @@
 #include "cli/commands.h"
 #include "cli/flags.h"
 #include "cli/process_facts.h"
-#include "cli/recover.h"
 #include "cli/zoo_config_file.h"
 #include "coordinator/admin/admin_access.h"
 #include "coordinator/journal/offline.h"
@@ -146,7 +145,8 @@ std::optional<int> refuse_to_start(machine::Machine& machine, const std::string&
   if (const Status stores = check_key_stores(config); !stores.ok()) {
     return end_at_start(stores.error().message, exit_usage);
   }
-  const Result<bool> interrupted = recovery_was_interrupted(machine.disk(), config.data_dir);
+  const Result<bool> interrupted =
+      coordinator::recovery_was_interrupted(machine.disk(), config.data_dir);
   if (!interrupted.ok() || *interrupted) {
     const std::string why =
         interrupted.ok() ? "its recovery was interrupted: run synod data recover --yes again first"

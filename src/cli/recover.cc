@@ -29,8 +29,6 @@ std::string parent_of(const std::string& path) {
 
 std::string waiting(const std::string& path) { return path + std::string(recovering); }
 
-std::string marker_of(const std::string& directory) { return directory + "/recovering"; }
-
 // The directories of other members that are not yet under their names, without the suffix.
 Result<std::vector<std::string>> waiting_members(ports::Disk& disk, const std::string& directory) {
   const std::string begin = directory + std::string(member_mark);
@@ -88,7 +86,7 @@ Status take_place(ports::Disk& disk, const std::string& directory,
   for (const std::string& path : members) {
     say_where_to_move(path);
   }
-  SYNOD_TRY(disk.remove(marker_of(directory)));
+  SYNOD_TRY(disk.remove(coordinator::recovery_marker_of(directory)));
   return disk.sync_directory(directory);
 }
 
@@ -220,10 +218,6 @@ void say_where_to_move(const std::string& path) {
   std::printf("%s is the dataDir of server %s: move it there\n", path.c_str(), number.c_str());
 }
 
-Result<bool> recovery_was_interrupted(ports::Disk& disk, const std::string& data_directory) {
-  return disk.exists(marker_of(data_directory));
-}
-
 Result<int> recover_data(machine::Machine& machine, const std::string& directory,
                          const coordinator::DataPlace& place, const RecoverOptions& options) {
   ports::Disk& disk = machine.disk();
@@ -232,7 +226,7 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
   if (log_there) {
     SYNOD_TRY_ASSIGN(lock, disk.lock(place.log));
   }
-  SYNOD_TRY_ASSIGN(const bool interrupted, recovery_was_interrupted(disk, directory));
+  SYNOD_TRY_ASSIGN(const bool interrupted, coordinator::recovery_was_interrupted(disk, directory));
   if (interrupted) {
     std::puts("goes on with a recovery that was interrupted");
     SYNOD_TRY(take_place(disk, directory, place));
@@ -265,7 +259,7 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
   SYNOD_TRY(write_other_members(machine, directory, replayed, founding, self, waiting("")));
   SYNOD_TRY(coordinator::write_founded(disk, {waiting(place.log), waiting(place.snapshots)},
                                        replayed, founding, machine.main_lane().entropy().next()));
-  SYNOD_TRY(ports::write_file_atomically(disk, marker_of(directory), "1\n"));
+  SYNOD_TRY(ports::write_file_atomically(disk, coordinator::recovery_marker_of(directory), "1\n"));
   SYNOD_TRY(take_place(disk, directory, place));
   std::printf("recovered: cluster %016llx begins at zxid %s; start server %u\n",
               static_cast<unsigned long long>(founding.cluster.value()),

@@ -30,10 +30,6 @@ Status write_other_members(machine::Machine& machine, const std::string& directo
                            NodeId self, const std::string& suffix);
 void say_where_to_move(const std::string& path);
 
-// True while a recovery of this dataDir was begun and has not come to its end: old and new files
-// lie beside each other, and no server may start on them.
-Result<bool> recovery_was_interrupted(ports::Disk& disk, const std::string& data_directory);
-
 struct RecoverOptions {
   std::int64_t id = 0;  // 0: as the log says
   std::string members;

@@ -280,4 +280,10 @@ Status write_founded(ports::Disk& disk, const DataPlace& place, Replayed& from,
   return opened.log->flush_witness();
 }
 
+std::string recovery_marker_of(const std::string& directory) { return directory + "/recovering"; }
+
+Result<bool> recovery_was_interrupted(ports::Disk& disk, const std::string& data_directory) {
+  return disk.exists(recovery_marker_of(data_directory));
+}
+
 }  // namespace synod::coordinator

@@ -79,4 +79,11 @@ struct Refounding {
 Status write_founded(ports::Disk& disk, const DataPlace& place, Replayed& from,
                      const Refounding& founding, std::uint64_t nonce);
 
+// The file that exists in a dataDir while its recovery is under way.
+std::string recovery_marker_of(const std::string& directory);
+
+// True while a recovery of this dataDir was begun and has not come to its end: old and new files
+// lie beside each other, and no server may start on them.
+Result<bool> recovery_was_interrupted(ports::Disk& disk, const std::string& data_directory);
+
 }  // namespace synod::coordinator
