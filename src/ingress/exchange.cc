@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "names/service_ports.h"
+#include "names/core/turns.h"
 
 namespace synod::ingress {
 namespace {
@@ -30,7 +30,7 @@ Exchange::Exchange(Means& means, Asked asked, Answered& hears)
       began_(means.lane.now()),
       until_(began_) {
   if (const names::core::Row* row = means_.directory.table().find(asked_.route.app)) {
-    until_ = began_ + names::wait_of(row->app);
+    until_ = began_ + names::core::wait_of(row->app);
   }
   overdue_timer_ = means_.lane.after(names::calls::overdue_after, scope_.wrap([this] {
     if (means_.reports != nullptr && !is_reported_) {

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "names/core/turns.h"
-#include "names/dns/answers.h"
 
 namespace synod::ingress {
 namespace {
@@ -28,7 +27,7 @@ std::optional<Chosen> Instances::next(const std::string& app, std::size_t port,
   const names::core::Row* row = directory_.table().find(app);
   std::vector<const Instance*> all;
   if (row != nullptr) {
-    all = names::dns::serving(*row);
+    all = names::core::serving(*row);
   }
   std::erase_if(all, [&](const Instance* one) {
     return one->address.empty() || port >= one->ports.size() || tried.contains(one->id);

@@ -5,6 +5,7 @@
 
 #include "json/value.h"
 #include "json/writer.h"
+#include "names/core/turns.h"
 #include "names/dns/answers.h"
 #include "names/walk.h"
 
@@ -92,7 +93,7 @@ std::set<std::string> frameworks_of(const core::Rows& rows) {
 
 InstanceText tasks_of(const std::string& framework, const core::Row& row) {
   auto [its_framework, its_task] = task_of_row(row.app.name);
-  const auto serving = dns::serving(row);
+  const auto serving = core::serving(row);
   if (its_framework != framework || serving.empty()) {
     return nullptr;
   }

@@ -8,6 +8,7 @@
 #include "http/members.h"
 #include "machine/datagrams.h"
 #include "names/api.h"
+#include "names/core/turns.h"
 #include "names/dns/told_for_tests.h"
 #include "names/dns_server.h"
 #include "names/follower.h"
@@ -478,7 +479,9 @@ TEST_F(ServicePortsTest, PortsOfTasksAreLeftToThem) {
 }
 
 TEST(WaitOf, ReadsTimes) {
-  const auto of = [](const char* text) { return wait_of(app("x", 1, {{"discovery.wait", text}})); };
+  const auto of = [](const char* text) {
+    return core::wait_of(app("x", 1, {{"discovery.wait", text}}));
+  };
   EXPECT_EQ(of("20s"), Duration::seconds(20));
   EXPECT_EQ(of("20"), Duration::seconds(20));
   EXPECT_EQ(of("500ms"), Duration::millis(500));

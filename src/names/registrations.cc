@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "json/writer.h"
+#include "names/core/turns.h"
 #include "names/dns/answers.h"
 
 namespace synod::names {
@@ -129,7 +130,7 @@ std::map<std::string, Bytes> registrations_of(const Row& row) {
     return all;
   }
   std::size_t count = 0;
-  for (const Instance* instance : dns::serving(row)) {
+  for (const Instance* instance : core::serving(row)) {
     if (instance->address.empty() || instance->ports.empty() || ++count > registrations_max) {
       continue;
     }

@@ -1,7 +1,6 @@
 #include "names/service_ports.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <vector>
 
@@ -40,25 +39,6 @@ std::string ServicePorts::address_of(const core::Row& row) const {
                           std::to_string(place >> 8 & 255) + "." + std::to_string(place & 255);
 }
 
-Duration wait_of(const core::App& app) {
-  const auto label = app.labels.find("discovery.wait");
-  if (label == app.labels.end()) {
-    return {};
-  }
-  const std::string& text = label->second;
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  const std::int64_t ms = unit == "ms"                  ? 1
-                          : unit == "s" || unit.empty() ? 1000
-                          : unit == "m"                 ? 60'000
-                                                        : 0;
-  constexpr std::int64_t most_ms = 3'600'000;
-  return error != std::errc() || number < 0 || number > most_ms
-             ? Duration()
-             : Duration::millis(std::min(number * ms, most_ms));
-}
-
 // A caller and an instance, once one has taken it.
 class ServicePorts::Connection {
  public:
@@ -73,7 +53,7 @@ class ServicePorts::Connection {
         far_(*this) {
     near_.stream = std::move(caller);
     if (const core::Row* row = ports_.directory_.table().find(app_)) {
-      until_ = until_ + wait_of(row->app);
+      until_ = until_ + core::wait_of(row->app);
     }
     count(at);
     dial();
@@ -161,7 +141,7 @@ class ServicePorts::Connection {
     const core::Row* row = ports_.directory_.table().find(app_);
     std::vector<const core::Instance*> all;
     if (row != nullptr) {
-      all = dns::serving(*row);
+      all = core::serving(*row);
     }
     std::erase_if(all, [this](const core::Instance* one) {
       return one->address.empty() || port_ >= one->ports.size() ||
@@ -273,7 +253,7 @@ void ServicePorts::look(const std::string& app) {
     options_.finder->forget(app);
   }
   const std::string own = row == nullptr ? "" : address_of(*row);
-  if (!own.empty() && (!dns::serving(*row).empty() || wait_of(row->app) > Duration())) {
+  if (!own.empty() && (!core::serving(*row).empty() || core::wait_of(row->app) > Duration())) {
     for (std::size_t i = 0; i < row->app.ports.size(); ++i) {
       const core::Port& port = row->app.ports[i];
       if (port.number != 0 && port.protocol.find("tcp") != std::string::npos) {

@@ -35,9 +35,6 @@
 
 namespace synod::names {
 
-// Of label discovery.wait: "20s", "500ms", "2m"; a number alone is seconds. Zero: it does not wait.
-Duration wait_of(const core::App& app);
-
 // Where Synod's own servers listen on this machine, with the role of each.
 using ServerAddresses = std::map<ports::Address, std::string>;
 

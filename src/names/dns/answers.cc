@@ -1,4 +1,5 @@
 #include "names/dns/answers.h"
+#include "names/core/turns.h"
 
 #include <algorithm>
 #include <optional>
@@ -60,7 +61,7 @@ void add_addresses(const View& view, const Question& question, const Row& row, A
   if (!own.empty()) {
     addresses.insert(own);
   } else {
-    for (const Instance* instance : serving(row)) {
+    for (const Instance* instance : core::serving(row)) {
       addresses.insert(instance->address);
     }
   }
@@ -80,7 +81,7 @@ void add_addresses(const View& view, const Question& question, const Row& row, A
 
 void add_ports(const Question& question, const Row& row, std::size_t port, Answer* answer) {
   const bool is_other = core::is_other(row.app.name);
-  for (const Instance* instance : serving(row)) {
+  for (const Instance* instance : core::serving(row)) {
     if (port >= instance->ports.size() || instance->address.empty()) {
       continue;
     }
@@ -294,21 +295,6 @@ Answer answer_reverse(const View& view, const Question& question, const std::str
 }
 
 }  // namespace
-
-std::vector<const Instance*> serving(const Row& row) {
-  std::vector<const Instance*> healthy;
-  std::vector<const Instance*> sick;
-  for (const auto& [id, instance] : row.instances) {
-    if (instance.state == State::healthy) {
-      healthy.push_back(&instance);
-    } else if (instance.state == State::unhealthy) {
-      sick.push_back(&instance);
-    }
-  }
-  const auto panic = row.app.labels.find("discovery.panic");
-  const bool takes_sick = panic != row.app.labels.end() && panic->second == "true";
-  return healthy.empty() && takes_sick ? sick : healthy;
-}
 
 std::vector<std::string> names_needed(const Question& question) {
   std::string name = question.name;

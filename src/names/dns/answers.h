@@ -44,8 +44,4 @@ std::vector<std::string> names_needed(const Question& question);
 
 Answer answer(const View& view, const Question& question);
 
-// Of those to whom new requests may go: the healthy ones; where there are none, and the app wants
-// that (label discovery.panic), those whose checks fail.
-std::vector<const core::Instance*> serving(const core::Row& row);
-
 }  // namespace synod::names::dns
