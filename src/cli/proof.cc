@@ -20,7 +20,7 @@ namespace {
 using Json = json::Value;
 namespace fs = std::filesystem;
 
-constexpr int unauthorized = 401;
+constexpr int status_unauthorized = 401;
 constexpr int forbidden = 403;
 constexpr std::size_t sentence_size_max = 500;
 constexpr char kept_source[] = "synod login";
@@ -156,11 +156,11 @@ std::string sentence_of(const http::Response& response) {
 }
 
 std::optional<Error> denial_of(const http::Response& response, const Proof& shown) {
-  if (response.status != unauthorized && response.status != forbidden) {
+  if (response.status != status_unauthorized && response.status != forbidden) {
     return std::nullopt;
   }
   std::string text = sentence_of(response);
-  if (response.status == unauthorized && shown.token.empty() &&
+  if (response.status == status_unauthorized && shown.token.empty() &&
       text.find("synod login") != std::string::npos) {
     return Error{ErrorCode::permission_denied, text};  // it says all
   }
@@ -170,7 +170,7 @@ std::optional<Error> denial_of(const http::Response& response, const Proof& show
   if (response.status == forbidden && shown.token.empty() && shown.by_certificate) {
     text += ". So says your certificate; with a token you are somebody else: synod login";
   }
-  if (response.status == unauthorized) {
+  if (response.status == status_unauthorized) {
     text += text.ends_with('?') || text.ends_with('.') ? " " : ". ";
     if (shown.token.empty()) {
       text += "Log in: synod login";

@@ -47,7 +47,7 @@ void add_marathon_flags(Flags& flags, MarathonFlags& out) {
   flags.text("plugin_conf", &out.plugin_conf, "refused: rights do what plugins did");
 }
 
-Result<http::Guests> guests_from(const MarathonFlags& given) {
+Result<http::Guests> marathon_guests_from(const MarathonFlags& given) {
   if (!given.plugin_dir.empty() || !given.plugin_conf.empty()) {
     return Error{ErrorCode::invalid_argument,
                  std::string(given.plugin_dir.empty() ? "--plugin_conf" : "--plugin_dir") +
@@ -160,7 +160,7 @@ int services_main(const std::vector<std::string>& arguments) {
     return fail("services", login.error());
   }
   options.zk = *connect;
-  auto guests = guests_from(marathon);
+  auto guests = marathon_guests_from(marathon);
   if (!guests.ok()) {
     return fail("services", guests.error());
   }

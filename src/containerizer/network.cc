@@ -11,7 +11,7 @@ namespace {
 
 // The same for everybody who puts it there. What comes from outside answers a container, or does
 // not get in: its ports are open where they are mapped, and nowhere else.
-constexpr char rules[] = R"sh(nft -f - <<RULES
+constexpr char firewall_rules[] = R"sh(nft -f - <<RULES
 add table ip synod
 delete table ip synod
 table ip synod {
@@ -135,7 +135,7 @@ printf 'nameserver %s\n%s\n' "$net.0.1" "$said" >resolv.conf
   if (!hostname.empty()) {
     script += "printf '%s\\t%s\\n' \"$address\" '" + hostname + "' >>hosts\n";
   }
-  return script + firewall + locked(std::string(rules) + "firewall -I yes\n") +
+  return script + firewall + locked(std::string(firewall_rules) + "firewall -I yes\n") +
          "echo \"$address\"\n";
 }
 
@@ -230,7 +230,7 @@ nft list chains 2>/dev/null | while read -r word name hook rest; do
   esac
 done
 exec unshare --net /bin/sh -ec 'ip link add synodtrial type veth peer name other
-)sh" + std::string(rules) +
+)sh" + std::string(firewall_rules) +
          "'\n";
 }
 

@@ -13,7 +13,7 @@ namespace synod::master {
 
 namespace {
 
-std::optional<Uuid> uuid_of(const std::string& bytes) {
+std::optional<Uuid> reported_uuid_of(const std::string& bytes) {
   Uuid out;
   if (bytes.size() != out.bytes.size()) {
     return std::nullopt;
@@ -67,7 +67,7 @@ Result<core::ReportedTask> task_of(const mesos::v1::Task& message) {
   if (message.has_status_update_state()) {
     out.update_state = translate::task_state_from(message.status_update_state());
   }
-  out.update_uuid = uuid_of(message.status_update_uuid());
+  out.update_uuid = reported_uuid_of(message.status_update_uuid());
   out.bytes = mesos::encode_protobuf(message);
   if (message.statuses_size() > 0) {
     out.status = mesos::encode_protobuf(message.statuses(message.statuses_size() - 1));
@@ -117,7 +117,7 @@ core::TaskStatus status_of(const mesos::v1::TaskStatus& status) {
   out.message = status.message();
   out.agent.value = status.agent_id().value();
   out.executor.value = status.executor_id().value();
-  out.uuid = uuid_of(status.uuid());
+  out.uuid = reported_uuid_of(status.uuid());
   out.timestamp = from_seconds(status.timestamp());
   if (status.has_healthy()) {
     out.healthy = status.healthy();
@@ -127,7 +127,7 @@ core::TaskStatus status_of(const mesos::v1::TaskStatus& status) {
 }
 
 std::optional<core::Leadership> leadership_of(const mesos::internal::MasterEpoch& message) {
-  auto lineage = uuid_of(message.lineage());
+  auto lineage = reported_uuid_of(message.lineage());
   if (!lineage) {
     return std::nullopt;
   }

@@ -16,7 +16,7 @@ using mesos::v1::scheduler::Event;
 
 // Bytes that this master itself made of a message: that they parse is our own business.
 template <typename Message>
-Message parsed(const Bytes& bytes) {
+Message parsed_own(const Bytes& bytes) {
   Message out;
   SYNOD_CHECK(mesos::decode_protobuf(bytes, out).ok());
   return out;
@@ -35,7 +35,7 @@ void set_window(std::int64_t start_ns, std::optional<Duration> duration,
 void fill_offer(const core::Offer& offer, const core::Capabilities& capabilities,
                 const core::FrameworkId& framework, mesos::v1::Offer& out) {
   const core::AgentInfo& agent = *offer.agent_info;
-  const auto description = parsed<mesos::v1::AgentInfo>(agent.bytes);
+  const auto description = parsed_own<mesos::v1::AgentInfo>(agent.bytes);
   out.mutable_id()->set_value(offer.id.value);
   out.mutable_framework_id()->set_value(framework.value);
   out.mutable_agent_id()->set_value(offer.agent.value);
@@ -159,7 +159,7 @@ void fill_epoch(const core::Leadership& leadership, MasterEvent& out) {
 
 mesos::v1::FrameworkInfo framework_info(const core::FrameworkId& id,
                                         const core::FrameworkInfo& info) {
-  auto out = parsed<mesos::v1::FrameworkInfo>(info.bytes);
+  auto out = parsed_own<mesos::v1::FrameworkInfo>(info.bytes);
   out.mutable_id()->set_value(id.value);
   return out;
 }
@@ -167,7 +167,7 @@ mesos::v1::FrameworkInfo framework_info(const core::FrameworkId& id,
 void fill_launch(const core::Launch& launch, MasterEvent::Launch& out) {
   *out.mutable_framework() = framework_info(launch.framework, launch.framework_info);
   auto& task = *out.mutable_task();
-  task = parsed<mesos::v1::TaskInfo>(launch.task.bytes);
+  task = parsed_own<mesos::v1::TaskInfo>(launch.task.bytes);
   task.mutable_agent_id()->set_value(launch.task.agent.value);
   task.clear_resources();
   translate::append_resources(launch.task.resources.allocated_to(launch.role),
@@ -254,12 +254,12 @@ struct AgentBody {
                                   *to.mutable_resources());
     };
     auto& executor = *group.mutable_executor();
-    executor = parsed<mesos::v1::ExecutorInfo>(body.executor.bytes);
+    executor = parsed_own<mesos::v1::ExecutorInfo>(body.executor.bytes);
     executor.mutable_framework_id()->set_value(body.framework.value);
     give(body.executor.resources, executor);
     for (const core::TaskSpec& spec : body.tasks) {
       auto& task = *group.add_tasks();
-      task = parsed<mesos::v1::TaskInfo>(spec.bytes);
+      task = parsed_own<mesos::v1::TaskInfo>(spec.bytes);
       task.mutable_agent_id()->set_value(spec.agent.value);
       give(spec.resources, task);
     }
@@ -269,7 +269,8 @@ struct AgentBody {
     out.mutable_kill()->mutable_framework_id()->set_value(body.framework.value);
     out.mutable_kill()->mutable_task_id()->set_value(body.task.value);
     if (!body.kill_policy.empty()) {
-      *out.mutable_kill()->mutable_kill_policy() = parsed<mesos::v1::KillPolicy>(body.kill_policy);
+      *out.mutable_kill()->mutable_kill_policy() =
+          parsed_own<mesos::v1::KillPolicy>(body.kill_policy);
     }
     if (body.grace_max) {
       out.mutable_kill()->set_grace_max_ms(static_cast<std::uint64_t>(body.grace_max->millis()));
@@ -338,7 +339,7 @@ void repeat_known(const mesos::v1::TaskStatus& known, mesos::v1::TaskStatus& out
 
 void fill(const core::TaskStatus& status, mesos::v1::TaskStatus& out) {
   if (!status.bytes.empty()) {
-    out = parsed<mesos::v1::TaskStatus>(status.bytes);
+    out = parsed_own<mesos::v1::TaskStatus>(status.bytes);
     if (status.reason_is_ours) {
       out.set_reason(static_cast<mesos::v1::TaskStatus::Reason>(*status.reason));
     }
@@ -370,7 +371,7 @@ void fill(const core::TaskStatus& status, mesos::v1::TaskStatus& out) {
     out.mutable_unreachable_time()->set_nanoseconds(status.unreachable_time->millis * 1'000'000);
   }
   if (!status.known.empty()) {
-    repeat_known(parsed<mesos::v1::TaskStatus>(status.known), out);
+    repeat_known(parsed_own<mesos::v1::TaskStatus>(status.known), out);
   }
 }
 
