@@ -112,16 +112,23 @@ if(SYNOD_TESTS)
 endif()
 
 # The folders, floor by floor (docs/design.md, section 2).
-set(SYNOD_PURE_FOLDERS base ports paxos zkwire resources znode allocator master/core agent/core services/core
-  services/jobs names/core names/dns names/xds)
+set(SYNOD_PURE_FOLDERS
+  platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
+  orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
+  orchestration/services/jobs network/names/core network/names/dns network/names/xds)
 set(SYNOD_FOLDERS
-  base json ports
-  paxos zkwire mesos resources
-  machine access znode zkdata mirror storage translate allocator zkclient
-  http containerizer election rights master/core agent/core services/core services/jobs
-  names/core names/dns names/xds names/calls names names/ads services/wishes services/records services/why services/marathon services/metronome
-  coordinator executor master agent services ingress
-  jvm cli)
+  platform/base platform/json platform/ports
+  coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
+  platform/machine platform/access coordination/znode coordination/zkdata coordination/mirror coordination/storage
+  orchestration/translate orchestration/allocator coordination/zkclient
+  platform/http orchestration/containerizer coordination/election orchestration/rights orchestration/master/core
+  orchestration/agent/core orchestration/services/core orchestration/services/jobs
+  network/names/core network/names/dns network/names/xds network/names/calls network/names network/names/ads
+  orchestration/services/wishes orchestration/services/records orchestration/services/why
+  orchestration/services/marathon orchestration/services/metronome
+  coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
+  network/ingress
+  orchestration/jvm cli)
 if(SYNOD_TESTS)
   add_subdirectory(test/script)
 endif()

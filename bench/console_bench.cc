@@ -4,9 +4,9 @@
 #include <memory>
 #include <string>
 
-#include "master/page_rows.h"
-#include "mesos/v1.h"
-#include "resources/text.h"
+#include "orchestration/master/page_rows.h"
+#include "orchestration/mesos/v1.h"
+#include "orchestration/resources/text.h"
 
 namespace synod::bench {
 namespace {

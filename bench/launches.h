@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "master/core/core.h"
-#include "resources/text.h"
+#include "orchestration/master/core/core.h"
+#include "orchestration/resources/text.h"
 
 namespace synod::bench {
 

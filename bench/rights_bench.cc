@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "access/area.h"
+#include "platform/access/area.h"
 
 namespace synod::access {
 namespace {

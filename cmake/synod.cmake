@@ -2,7 +2,8 @@
 # (slashes become underscores) whose link list repeats the arrows of docs/design.md, and, where the
 # folder has *_test.cc, one test program `NAME_test`.
 #
-# NAME   the folder's path below src, such as `paxos` or `master/core`.
+# NAME   the folder's path below src without platform/, coordination/, network/ or orchestration/,
+#        such as `paxos`, `master/core` or `cli/zk`.
 # LINKS  what it may include: synod_base, other folders, third-party targets.
 # TEST_LINKS  what only its tests need.
 # LONG_TESTS  as LONG of synod_test.

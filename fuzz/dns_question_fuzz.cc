@@ -1,7 +1,7 @@
 // What anybody may send to the port of names.
 #include "fuzz/fuzz.h"
-#include "names/dns/answers.h"
-#include "names/dns/told_for_tests.h"
+#include "network/names/dns/answers.h"
+#include "network/names/dns/told_for_tests.h"
 
 namespace synod::fuzz {
 namespace {

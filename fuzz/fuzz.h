@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "base/bytes.h"
-#include "base/check.h"
+#include "platform/base/bytes.h"
+#include "platform/base/check.h"
 
 namespace synod::fuzz {
 

@@ -11,9 +11,9 @@
 #include <fstream>
 #include <iterator>
 
-#include "base/checksum.h"
-#include "base/prng.h"
 #include "fuzz/fuzz.h"
+#include "platform/base/checksum.h"
+#include "platform/base/prng.h"
 
 namespace synod::fuzz {
 

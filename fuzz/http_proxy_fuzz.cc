@@ -1,6 +1,6 @@
 // Requests and responses through the rules of a proxy, and parsed again on the other side.
 #include "fuzz/fuzz.h"
-#include "http/proxy_properties_for_tests.h"
+#include "platform/http/proxy_properties_for_tests.h"
 
 namespace synod::fuzz {
 namespace {

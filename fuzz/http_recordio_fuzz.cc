@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "fuzz/fuzz.h"
-#include "http/reader.h"
-#include "json/value.h"
-#include "mesos/recordio.h"
+#include "orchestration/mesos/recordio.h"
+#include "platform/http/reader.h"
+#include "platform/json/value.h"
 
 namespace synod::fuzz {
 namespace {

@@ -6,10 +6,10 @@
 // them.
 #include <algorithm>
 
+#include "coordination/storage/log.h"
+#include "coordination/storage/log_impl.h"
 #include "fuzz/fuzz.h"
 #include "sim/disk.h"
-#include "storage/log.h"
-#include "storage/log_impl.h"
 
 namespace synod::fuzz {
 namespace {

@@ -1,12 +1,12 @@
 // The records of the log, the headers of its groups, and what the coordinator keeps inside them.
 #include <sstream>
 
-#include "coordinator/messages/log_records.h"
+#include "coordination/coordinator/messages/log_records.h"
+#include "coordination/paxos/membership.h"
+#include "coordination/storage/group.h"
+#include "coordination/storage/log_state.h"
+#include "coordination/storage/record.h"
 #include "fuzz/fuzz.h"
-#include "paxos/membership.h"
-#include "storage/group.h"
-#include "storage/log_state.h"
-#include "storage/record.h"
 
 namespace synod::fuzz {
 namespace {

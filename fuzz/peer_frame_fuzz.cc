@@ -1,9 +1,9 @@
 // What comes in on the port between coordinators: bytes, frames, payloads.
 #include <sstream>
 
-#include "coordinator/peer/messages.h"
+#include "coordination/coordinator/peer/messages.h"
+#include "coordination/paxos/membership.h"
 #include "fuzz/fuzz.h"
-#include "paxos/membership.h"
 
 namespace synod::fuzz {
 namespace {

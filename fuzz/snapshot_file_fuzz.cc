@@ -1,9 +1,9 @@
 // Snapshot files, manifests and record journals of any bytes.
+#include "coordination/storage/record_journal.h"
+#include "coordination/storage/snapshot.h"
+#include "coordination/storage/snapshot_file.h"
 #include "fuzz/fuzz.h"
 #include "sim/disk.h"
-#include "storage/record_journal.h"
-#include "storage/snapshot.h"
-#include "storage/snapshot_file.h"
 
 namespace synod::fuzz {
 namespace {

@@ -1,11 +1,11 @@
 // v1 calls and the internal protocol, in JSON and protobuf, as anybody may post them.
 #include "fuzz/fuzz.h"
-#include "mesos/encoding.h"
-#include "mesos/internal.pb.h"
-#include "mesos/v1/agent.pb.h"
-#include "mesos/v1/executor.pb.h"
-#include "mesos/v1/master.pb.h"
-#include "mesos/v1/scheduler.pb.h"
+#include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/internal.pb.h"
+#include "orchestration/mesos/v1/agent.pb.h"
+#include "orchestration/mesos/v1/executor.pb.h"
+#include "orchestration/mesos/v1/master.pb.h"
+#include "orchestration/mesos/v1/scheduler.pb.h"
 
 namespace synod::fuzz {
 namespace {

@@ -1,7 +1,7 @@
 // What a client may send to the client port, and a server to our client: frames, handshakes,
 // requests, replies, events.
+#include "coordination/zkwire/frame.h"
 #include "fuzz/fuzz.h"
-#include "zkwire/frame.h"
 
 namespace synod::fuzz {
 namespace {

@@ -1,10 +1,10 @@
 // What a slot holds and what a snapshot of the state holds: any batch can be applied, any bytes can
 // be refused. And zoo.cfg, as anybody may write it.
-#include "coordinator/config/zoo_config.h"
+#include "coordination/coordinator/config/zoo_config.h"
+#include "coordination/zkwire/frame.h"
+#include "coordination/znode/command.h"
+#include "coordination/znode/state.h"
 #include "fuzz/fuzz.h"
-#include "zkwire/frame.h"
-#include "znode/command.h"
-#include "znode/state.h"
 
 namespace synod::fuzz {
 namespace {

@@ -1,11 +1,11 @@
 // What an Apache ZooKeeper says to an observer and leaves in files: any bytes end in a tree or in
 // an error, and a tree that was made can be written and read again.
+#include "coordination/zkdata/data_tree.h"
+#include "coordination/zkdata/log_writer.h"
+#include "coordination/zkdata/observer.h"
+#include "coordination/zkdata/packed.h"
+#include "coordination/zkdata/snapshot_writer.h"
 #include "fuzz/fuzz.h"
-#include "zkdata/data_tree.h"
-#include "zkdata/log_writer.h"
-#include "zkdata/observer.h"
-#include "zkdata/packed.h"
-#include "zkdata/snapshot_writer.h"
 
 namespace synod::fuzz {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/checksum.h"
+#include "platform/base/checksum.h"
 #include "sim/disk_node.h"
 
 namespace synod::sim {

@@ -27,9 +27,9 @@
 #include <string>
 #include <vector>
 
-#include "base/instant.h"
-#include "base/prng.h"
-#include "ports/disk.h"
+#include "platform/base/instant.h"
+#include "platform/base/prng.h"
+#include "platform/ports/disk.h"
 #include "sim/image.h"
 
 namespace synod::sim {

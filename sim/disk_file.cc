@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/checksum.h"
+#include "platform/base/checksum.h"
 #include "sim/disk.h"
 #include "sim/disk_node.h"
 

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 #include "sim/machine.h"
 #include "sim/network.h"
 #include "sim/world.h"

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "ports/host.h"
+#include "platform/ports/host.h"
 
 namespace synod::sim {
 

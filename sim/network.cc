@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ports/scope.h"
+#include "platform/ports/scope.h"
 #include "sim/connection.h"
 
 namespace synod::sim {

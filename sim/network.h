@@ -21,10 +21,10 @@
 #include <utility>
 #include <vector>
 
-#include "base/instant.h"
-#include "base/prng.h"
-#include "ports/network.h"
-#include "ports/stream.h"
+#include "platform/base/instant.h"
+#include "platform/base/prng.h"
+#include "platform/ports/network.h"
+#include "platform/ports/stream.h"
 
 namespace synod::sim {
 

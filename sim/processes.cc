@@ -5,7 +5,7 @@
 #include <charconv>
 #include <utility>
 
-#include "ports/scope.h"
+#include "platform/ports/scope.h"
 #include "sim/network.h"
 
 namespace synod::sim {

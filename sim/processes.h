@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "ports/processes.h"
+#include "platform/ports/processes.h"
 #include "sim/machine.h"
 
 namespace synod::sim {

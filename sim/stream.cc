@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/checksum.h"
-#include "ports/scope.h"
+#include "platform/base/checksum.h"
+#include "platform/ports/scope.h"
 #include "sim/connection.h"
 
 namespace synod::sim {

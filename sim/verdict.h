@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/instant.h"
+#include "platform/base/instant.h"
 
 namespace synod::sim {
 

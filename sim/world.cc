@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/checksum.h"
+#include "platform/base/checksum.h"
 #include "sim/machine.h"
 #include "sim/network.h"
 #include "sim/processes.h"

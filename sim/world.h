@@ -25,11 +25,11 @@
 #include <string_view>
 #include <vector>
 
-#include "base/instant.h"
-#include "base/limits.h"
-#include "base/log.h"
-#include "base/prng.h"
-#include "ports/lane.h"
+#include "platform/base/instant.h"
+#include "platform/base/limits.h"
+#include "platform/base/log.h"
+#include "platform/base/prng.h"
+#include "platform/ports/lane.h"
 
 namespace synod::sim {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "ports/processes.h"
-#include "ports/scope.h"
+#include "platform/ports/processes.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
 #include "sim/network.h"
 #include "sim/processes.h"

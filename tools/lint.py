@@ -20,6 +20,11 @@ LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 COLUMNS_MAX = 100
 
+# Every folder may include it.
+BASE = 'platform/base'
+# With their subfolders.
+MAY_CALL_THE_SYSTEM = ('platform/machine/', 'orchestration/jvm/', 'cli/')
+
 # Files above LINES_MAX or with functions above FUNCTION_LINES_MAX, until they are cut. Only shrinks.
 ALLOW = 'tools/lint_allow.txt'
 
@@ -32,7 +37,7 @@ BANNED_IN_PURE = [
     ('orders by address', r'std::(map|set)<\s*(const\s+)?[\w:]+\s*\*'),
     ('computes in floating point', r'\b(float|double)\b'),
     ('sees protobuf', r'#include [<"]google/protobuf|\.pb\.h"'),
-    ('logs', r'#include "base/log\.h"'),
+    ('logs', r'#include "platform/base/log\.h"'),
 ]
 BANNED_OUTSIDE_MACHINE = [
     ('uses threads', r'#include <(thread|mutex|shared_mutex|condition_variable|atomic|future|semaphore|stop_token)>|'
@@ -46,21 +51,22 @@ BANNED_OUTSIDE_MACHINE = [
 ]
 # Third-party headers: pattern -> folders that may include it.
 THIRD_PARTY = [
-    (r'boost/asio/buffer\.hpp', {'http'}),
+    (r'boost/asio/buffer\.hpp', {'platform/http'}),
     (r'boost/asio', set()),
-    (r'boost/json', {'json'}),
-    (r'boost/', {'http'}),
-    (r'openssl/', {'machine', 'access', 'coordinator/zookeeper'}),
-    (r'nghttp2/', {'http'}),
-    (r'spdlog/', {'machine'}),
-    (r'(gssapi|krb5|cjose)/', {'machine'}),
-    (r'google/protobuf/', {'mesos', 'translate', 'master', 'agent', 'services', 'executor', 'containerizer',
-                           'names/ads'}),
-    (r'zstd\.h', {'storage'}),
-    (r'(zlib|snappy-c)\.h', {'zkdata'}),
+    (r'boost/json', {'platform/json'}),
+    (r'boost/', {'platform/http'}),
+    (r'openssl/', {'coordination/coordinator/zookeeper', 'platform/access', 'platform/machine'}),
+    (r'nghttp2/', {'platform/http'}),
+    (r'spdlog/', {'platform/machine'}),
+    (r'(gssapi|krb5|cjose)/', {'platform/machine'}),
+    (r'google/protobuf/', {'network/names/ads', 'orchestration/agent', 'orchestration/containerizer',
+        'orchestration/executor', 'orchestration/master', 'orchestration/mesos', 'orchestration/services',
+        'orchestration/translate'}),
+    (r'zstd\.h', {'coordination/storage'}),
+    (r'(zlib|snappy-c)\.h', {'coordination/zkdata'}),
     (r'CLI/', {'cli'}),
     (r'yaml\.h', {'cli'}),
-    (r're2/', {'services/wishes', 'master'}),
+    (r're2/', {'orchestration/master', 'orchestration/services/wishes'}),
 ]
 BANNED_NAMES = {'util', 'utils', 'common', 'helpers', 'helper', 'manager', 'misc'}
 # Names of functions that object files of pure folders must not want.
@@ -158,7 +164,7 @@ class Lint:
                 target = self.target_of(match.group(1))
                 if target is None:
                     self.find(path, number, 'layers', f'"{match.group(1)}" is in no known folder (paths start at src)')
-                elif target not in (folder, 'base') and '*' not in allowed and target not in allowed:
+                elif target not in (folder, BASE) and '*' not in allowed and target not in allowed:
                     self.find(path, number, 'layers', f'{folder} may not include {target}')
             match = SYSTEM_INCLUDE.match(line)
             if match and not test:
@@ -181,12 +187,12 @@ class Lint:
 
     def check_banned(self, path, folder, lines):
         rules = []
-        if folder not in ('machine', 'cli', 'jvm'):
+        if not f'{folder}/'.startswith(MAY_CALL_THE_SYSTEM):
             rules += BANNED_OUTSIDE_MACHINE
         if folder in self.pure:
             rules += BANNED_IN_PURE
         # base may hash and log; ids and checks print through <cstdio> in check.cc only.
-        if folder == 'base':
+        if folder == BASE:
             rules = [r for r in rules if r[0] not in ('does I/O', 'logs', 'iterates in no order')]
         for number, line in enumerate(lines, 1):
             code = line.split('//', 1)[0]
@@ -203,7 +209,7 @@ class Lint:
         with open(full, encoding='utf-8') as f:
             count = len(f.read().split('\n')) - 1
         # paxos holds the design's paragraph on whole histories as well.
-        if count > 30 and folder != 'paxos':
+        if count > 30 and folder != 'coordination/paxos':
             self.find(path, count, 'readme', f'{count} lines, at most 30')
 
     def check_format(self):
@@ -224,7 +230,7 @@ class Lint:
             if path.endswith('.h') and path.startswith(('src/', 'sim/', 'test/')):
                 out = subprocess.run(
                     ['ccache', 'g++', '-std=c++20', '-fsyntax-only', '-Wall', '-Wextra', '-I', 'src', '-I', '.', '-I',
-                     'build/src', '-I', 'build/src/mesos', '-x', 'c++', path],
+                     'build/src', '-I', 'build/src/orchestration/mesos', '-x', 'c++', path],
                     cwd=self.root, capture_output=True, text=True)
                 if out.returncode != 0:
                     first = next((line for line in out.stderr.split('\n') if 'error' in line), 'does not compile')
@@ -248,7 +254,7 @@ class Lint:
         for line in out.split('\n'):
             match = re.match(r'\S+?:([^:]+):\s+[Uwv]\s+(\S+)', line)
             if match and BANNED_SYMBOLS.match(match.group(2)):
-                if folder == 'base' and match.group(1) == 'check.cc.o':
+                if folder == BASE and match.group(1) == 'check.cc.o':
                     continue
                 self.find(archive, 0, 'objects', f'{match.group(1)} of pure folder {folder} wants {match.group(2)}')
 

@@ -30,11 +30,17 @@ def read(path: str) -> list[Test]:
 
 
 def tidy(word: str) -> str:
-    """As people type them, or let the shell complete them: ./src/paxos/, src/paxos/core.cc."""
+    """As people type them, or let the shell complete them: paxos, ./src/cli/, src/cli/main.cc."""
     folder = os.path.normpath(word)
     if os.path.isfile(folder):
         folder = os.path.dirname(folder)
-    return folder.removeprefix('src/')
+    folder = folder.removeprefix('src/')
+    if not os.path.isdir(os.path.join('src', folder)):
+        # The top folder may be left out: paxos is coordination/paxos.
+        for top in sorted(os.listdir('src')):
+            if top != 'cli' and os.path.isdir(os.path.join('src', top, folder)):
+                return f'{top}/{folder}'
+    return folder
 
 
 def below(folder: str, tests: list[Test]) -> list[Test]:

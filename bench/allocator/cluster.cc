@@ -1,6 +1,6 @@
 #include "bench/allocator/cluster.h"
 
-#include "resources/text.h"
+#include "orchestration/resources/text.h"
 
 namespace synod::bench {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "allocator/allocator.h"
+#include "orchestration/allocator/allocator.h"
 
 namespace synod::bench {
 

@@ -19,7 +19,7 @@
 
 #include "bench/allocator/baseline.h"
 #include "bench/allocator/cluster.h"
-#include "resources/text.h"
+#include "orchestration/resources/text.h"
 
 namespace synod::bench {
 namespace {

@@ -1,6 +1,6 @@
 // The few ZooKeeper frames that a benchmark speaks, written and read in place: no structs, no
-// allocation beyond the buffer. Apart from src/zkwire on purpose: the measure must not get faster
-// or slower with what it measures.
+// allocation beyond the buffer. Apart from src/coordination/zkwire on purpose: the measure must not
+// get faster or slower with what it measures.
 #pragma once
 
 #include <cstdint>

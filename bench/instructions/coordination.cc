@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "bench/instructions/cases.h"
-#include "paxos/core.h"
+#include "coordination/paxos/core.h"
+#include "coordination/storage/log.h"
+#include "coordination/storage/log_index.h"
+#include "coordination/zkwire/frame.h"
+#include "coordination/znode/state.h"
 #include "sim/disk.h"
-#include "storage/log.h"
-#include "storage/log_index.h"
-#include "zkwire/frame.h"
-#include "znode/state.h"
 
 namespace synod::bench {
 namespace {

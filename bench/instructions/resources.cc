@@ -5,10 +5,10 @@
 #include "bench/allocator/cluster.h"
 #include "bench/instructions/cases.h"
 #include "bench/launches.h"
-#include "http/reader.h"
-#include "master/outgoing.h"
-#include "mesos/v1.h"
-#include "resources/text.h"
+#include "orchestration/master/outgoing.h"
+#include "orchestration/mesos/v1.h"
+#include "orchestration/resources/text.h"
+#include "platform/http/reader.h"
 
 namespace synod::bench {
 namespace {

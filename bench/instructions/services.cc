@@ -3,7 +3,7 @@
 #include <string>
 
 #include "bench/instructions/cases.h"
-#include "services/core/core.h"
+#include "orchestration/services/core/core.h"
 
 namespace synod::bench {
 namespace {

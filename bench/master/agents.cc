@@ -3,8 +3,8 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "mesos/internal.h"
-#include "mesos/internal.pb.h"
+#include "orchestration/mesos/internal.h"
+#include "orchestration/mesos/internal.pb.h"
 
 namespace synod::bench {
 

@@ -4,7 +4,7 @@
 #include <stdexcept>
 
 #include "bench/coordination/session.h"
-#include "mesos/v1/scheduler.pb.h"
+#include "orchestration/mesos/v1/scheduler.pb.h"
 
 namespace synod::bench {
 

@@ -1,4 +1,4 @@
-# The Mesos messages, compiled once for all presets: src/mesos/CMakeLists.txt builds this project in
+# The Mesos messages, compiled once for all presets: src/orchestration/mesos/CMakeLists.txt builds this project in
 # build/messages. Without our warnings, and at -O1, which costs half the build time of -O2 and nothing that
 # can be measured at the other end.
 #
@@ -19,7 +19,7 @@ get_filename_component(root "${CMAKE_CURRENT_SOURCE_DIR}/../.." ABSOLUTE)
 synod_generate_messages("${root}/src" "${CMAKE_CURRENT_BINARY_DIR}/generated"
   ${SYNOD_MESSAGES})
 set(sources ${SYNOD_MESSAGES})
-list(TRANSFORM sources PREPEND "${CMAKE_CURRENT_BINARY_DIR}/generated/mesos/")
+list(TRANSFORM sources PREPEND "${CMAKE_CURRENT_BINARY_DIR}/generated/orchestration/mesos/")
 list(TRANSFORM sources APPEND ".pb.cc")
 add_library(synod_messages STATIC ${sources})
 target_include_directories(synod_messages SYSTEM PUBLIC "${CMAKE_CURRENT_BINARY_DIR}/generated")

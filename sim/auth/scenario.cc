@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "access/token.h"
-#include "rights/plans.h"
+#include "orchestration/rights/plans.h"
+#include "platform/access/token.h"
 #include "sim/auth/checker.h"
 #include "sim/auth/workload.h"
 #include "sim/faults.h"

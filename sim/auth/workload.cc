@@ -4,8 +4,8 @@
 
 #include <utility>
 
-#include "access/token.h"
-#include "json/value.h"
+#include "platform/access/token.h"
+#include "platform/json/value.h"
 
 namespace synod::sim::auth {
 namespace {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 #include "sim/auth/history.h"
 #include "sim/resources/raw_http.h"
 

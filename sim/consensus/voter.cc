@@ -5,7 +5,7 @@
 #include <sstream>
 #include <utility>
 
-#include "coordinator/messages/log_records.h"
+#include "coordination/coordinator/messages/log_records.h"
 #include "sim/network.h"
 
 namespace synod::sim::consensus {

@@ -17,10 +17,10 @@
 #include <variant>
 #include <vector>
 
-#include "base/planted.h"
-#include "coordinator/journal/journal.h"
-#include "paxos/core.h"
-#include "ports/scope.h"
+#include "coordination/coordinator/journal/journal.h"
+#include "coordination/paxos/core.h"
+#include "platform/base/planted.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
 
 namespace synod::sim::consensus {

@@ -13,12 +13,12 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
-#include "ports/network.h"
-#include "ports/scope.h"
+#include "coordination/zkwire/frame.h"
+#include "platform/base/prng.h"
+#include "platform/ports/network.h"
+#include "platform/ports/scope.h"
 #include "sim/coordination/history.h"
 #include "sim/machine.h"
-#include "zkwire/frame.h"
 
 namespace synod::sim::coordination {
 

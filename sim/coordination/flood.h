@@ -2,7 +2,7 @@
 // some of them large. It is answered in order, or not at all; what others are answered is judged.
 #pragma once
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 #include "sim/coordination/client.h"
 
 namespace synod::sim::coordination {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/instant.h"
-#include "zkwire/records.h"
+#include "coordination/zkwire/records.h"
+#include "platform/base/instant.h"
 
 namespace synod::sim::coordination {
 

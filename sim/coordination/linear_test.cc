@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 
 namespace synod::sim::coordination {
 namespace {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "zkwire/records.h"
+#include "coordination/zkwire/records.h"
 
 namespace synod::sim::coordination {
 

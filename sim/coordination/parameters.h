@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/limits.h"
+#include "platform/base/limits.h"
 #include "sim/coordination/scenario.h"
 #include "sim/faults.h"
 #include "sim/network.h"

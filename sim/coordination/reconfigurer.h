@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 #include "sim/coordination/client.h"
 
 namespace synod::sim::coordination {

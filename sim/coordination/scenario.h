@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/planted.h"
-#include "ports/address.h"
+#include "platform/base/planted.h"
+#include "platform/ports/address.h"
 #include "sim/machine.h"
 #include "sim/verdict.h"
 

@@ -9,15 +9,15 @@
 #include <utility>
 #include <vector>
 
-#include "ports/network.h"
-#include "ports/scope.h"
+#include "coordination/zkwire/frame.h"
+#include "coordination/znode/reads.h"
+#include "coordination/znode/state.h"
+#include "coordination/znode/watch_table.h"
+#include "platform/ports/network.h"
+#include "platform/ports/scope.h"
 #include "sim/coordination/history.h"
 #include "sim/machine.h"
 #include "sim/world.h"
-#include "zkwire/frame.h"
-#include "znode/reads.h"
-#include "znode/state.h"
-#include "znode/watch_table.h"
 
 namespace synod::sim::coordination {
 

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 #include "sim/coordination/client.h"
 
 namespace synod::sim::coordination {

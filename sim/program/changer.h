@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "ports/scope.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
 #include "sim/resources/raw_http.h"
 

@@ -5,8 +5,8 @@
 #include <memory>
 #include <utility>
 
-#include "coordinator/engine/engine.h"
-#include "coordinator/node.h"
+#include "coordination/coordinator/engine/engine.h"
+#include "coordination/coordinator/node.h"
 #include "sim/program/parts.h"
 
 namespace synod::sim {

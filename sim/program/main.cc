@@ -25,8 +25,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/checksum.h"
-#include "base/prng.h"
+#include "platform/base/checksum.h"
+#include "platform/base/prng.h"
 #include "sim/coordination/parameters.h"
 #include "sim/program/campaign.h"
 #include "sim/program/runs.h"

@@ -7,11 +7,11 @@
 
 #include <cstdlib>
 
-#include "http/members.h"
-#include "names/api.h"
-#include "names/calls/report_json.h"
-#include "names/calls/reporter.h"
-#include "names/interest.h"
+#include "network/names/api.h"
+#include "network/names/calls/report_json.h"
+#include "network/names/calls/reporter.h"
+#include "network/names/interest.h"
+#include "platform/http/members.h"
 #include "sim/machine.h"
 #include "sim/network.h"
 

@@ -3,12 +3,12 @@
 #include <memory>
 #include <utility>
 
-#include "agent/node.h"
-#include "election/sentinel.h"
-#include "executor/node.h"
-#include "executor/shim.h"
-#include "master/node.h"
-#include "services/node.h"
+#include "coordination/election/sentinel.h"
+#include "orchestration/agent/node.h"
+#include "orchestration/executor/node.h"
+#include "orchestration/executor/shim.h"
+#include "orchestration/master/node.h"
+#include "orchestration/services/node.h"
 #include "sim/processes.h"
 #include "sim/program/parts.h"
 

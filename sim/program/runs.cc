@@ -3,7 +3,7 @@
 #include <iostream>
 #include <iterator>
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 #include "sim/auth/scenario.h"
 #include "sim/coordination/scenario.h"
 #include "sim/program/parts.h"

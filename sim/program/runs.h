@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "base/planted.h"
-#include "base/planted_tasks.h"
+#include "platform/base/planted.h"
+#include "platform/base/planted_tasks.h"
 #include "sim/coordination/scenario.h"
 #include "sim/verdict.h"
 

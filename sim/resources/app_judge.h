@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "json/value.h"
+#include "platform/json/value.h"
 #include "sim/resources/app_user.h"
 #include "sim/resources/witness.h"
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::sim::resources {
 namespace {

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
-#include "ports/scope.h"
+#include "platform/base/prng.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
 #include "sim/resources/raw_http.h"
 

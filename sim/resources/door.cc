@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "coordination/zkwire/frame.h"
 #include "sim/coordination/history.h"
-#include "zkwire/frame.h"
 
 namespace synod::sim::resources {
 namespace {

@@ -11,10 +11,10 @@
 #include <memory>
 #include <string>
 
-#include "ports/network.h"
-#include "ports/scope.h"
+#include "coordination/zkwire/records.h"
+#include "platform/ports/network.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
-#include "zkwire/records.h"
 
 namespace synod::sim::resources {
 

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
-#include "json/value.h"
-#include "ports/scope.h"
+#include "platform/base/prng.h"
+#include "platform/json/value.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
 #include "sim/resources/raw_http.h"
 

@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#include "http/server.h"
+#include "platform/http/server.h"
 #include "sim/network.h"
 
 namespace synod::sim::resources {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "json/value.h"
-#include "mesos/registry.pb.h"
+#include "orchestration/mesos/registry.pb.h"
+#include "platform/json/value.h"
 
 namespace synod::sim::resources {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "json/value.h"
-#include "ports/scope.h"
+#include "platform/json/value.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
 #include "sim/resources/raw_http.h"
 

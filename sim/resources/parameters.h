@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "base/prng.h"
+#include "platform/base/prng.h"
 #include "sim/faults.h"
 #include "sim/network.h"
 

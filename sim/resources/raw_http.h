@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "ports/network.h"
-#include "ports/scope.h"
+#include "platform/ports/network.h"
+#include "platform/ports/scope.h"
 #include "sim/machine.h"
 
 namespace synod::sim::resources {

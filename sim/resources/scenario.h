@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "base/planted.h"
-#include "base/planted_tasks.h"
-#include "ports/address.h"
+#include "platform/base/planted.h"
+#include "platform/base/planted_tasks.h"
+#include "platform/ports/address.h"
 #include "sim/coordination/scenario.h"
 #include "sim/machine.h"
 #include "sim/verdict.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "mesos/internal.h"
+#include "orchestration/mesos/internal.h"
 #include "sim/machine.h"
 
 namespace synod::sim::resources {

@@ -1,9 +1,9 @@
 // Reads the wire between agents and masters: an agent never serves an older master_epoch once it
 // has served a newer one.
 //
-// Every call of an agent names the epoch of the stream that it belongs to (mesos/internal.proto).
-// The order of sending is the order of obeying: a call with epoch 1 after a call with epoch 2
-// means that the agent went back.
+// Every call of an agent names the epoch of the stream that it belongs to
+// (orchestration/mesos/internal.proto). The order of sending is the order of obeying: a call with
+// epoch 1 after a call with epoch 2 means that the agent went back.
 #pragma once
 
 #include <cstdint>

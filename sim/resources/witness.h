@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "ports/processes.h"
+#include "platform/ports/processes.h"
 #include "sim/resources/framework.h"
 #include "sim/world.h"
 

@@ -1,5 +1,5 @@
 // `synod agent`: the flags of a Mesos agent, two Lanes, one Node.
-#include "agent/node.h"
+#include "orchestration/agent/node.h"
 
 #include <pwd.h>
 #include <unistd.h>
@@ -26,12 +26,12 @@
 #include "cli/oversubscription.h"
 #include "cli/secrets_key.h"
 #include "cli/session.h"
-#include "containerizer/network.h"
-#include "containerizer/paths.h"
-#include "json/value.h"
-#include "machine/authority.h"
-#include "machine/machine.h"
-#include "machine/server_ports.h"
+#include "orchestration/containerizer/network.h"
+#include "orchestration/containerizer/paths.h"
+#include "platform/json/value.h"
+#include "platform/machine/authority.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/server_ports.h"
 
 namespace synod::cli {
 

@@ -9,12 +9,12 @@
 #include <fstream>
 #include <sstream>
 
-#include "access/digest.h"
-#include "containerizer/mesh.h"
-#include "containerizer/paths.h"
-#include "machine/callers.h"
-#include "machine/datagrams.h"
-#include "machine/disk.h"
+#include "orchestration/containerizer/mesh.h"
+#include "orchestration/containerizer/paths.h"
+#include "platform/access/digest.h"
+#include "platform/machine/callers.h"
+#include "platform/machine/datagrams.h"
+#include "platform/machine/disk.h"
 
 namespace synod::cli {
 namespace {

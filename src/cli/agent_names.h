@@ -8,14 +8,14 @@
 #include <memory>
 #include <string>
 
-#include "agent/options.h"
 #include "cli/flags.h"
 #include "cli/reserved_ports.h"
-#include "machine/machine.h"
-#include "names/ads/door.h"
-#include "names/node.h"
-#include "names/window.h"
-#include "ports/scope.h"
+#include "network/names/ads/door.h"
+#include "network/names/node.h"
+#include "network/names/window.h"
+#include "orchestration/agent/options.h"
+#include "platform/machine/machine.h"
+#include "platform/ports/scope.h"
 
 namespace synod::cli {
 

@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "containerizer/paths.h"
+#include "orchestration/containerizer/paths.h"
 
 namespace synod::cli {
 

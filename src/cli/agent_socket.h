@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "agent/options.h"
 #include "cli/flags.h"
+#include "orchestration/agent/options.h"
 
 namespace synod::cli {
 

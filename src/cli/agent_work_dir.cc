@@ -3,11 +3,11 @@
 #include <utility>
 #include <vector>
 
-#include "access/digest.h"
-#include "agent/options.h"
-#include "containerizer/paths.h"
-#include "machine/disk.h"
-#include "machine/untrusted_paths.h"
+#include "orchestration/agent/options.h"
+#include "orchestration/containerizer/paths.h"
+#include "platform/access/digest.h"
+#include "platform/machine/disk.h"
+#include "platform/machine/untrusted_paths.h"
 
 namespace synod::cli {
 namespace {

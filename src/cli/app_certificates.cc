@@ -3,7 +3,7 @@
 #include <map>
 #include <memory>
 
-#include "machine/authority.h"
+#include "platform/machine/authority.h"
 
 namespace synod::cli {
 

@@ -7,8 +7,8 @@
 #include <functional>
 #include <string>
 
-#include "access/secrets.h"
-#include "master/options.h"
+#include "orchestration/master/options.h"
+#include "platform/access/secrets.h"
 
 namespace synod::cli {
 

@@ -7,9 +7,9 @@
 #include <memory>
 #include <utility>
 
-#include "json/value.h"
-#include "storage/retired.h"
-#include "storage/snapshot_file.h"
+#include "coordination/storage/retired.h"
+#include "coordination/storage/snapshot_file.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 namespace {

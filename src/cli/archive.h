@@ -13,11 +13,11 @@
 #include <string>
 #include <vector>
 
-#include "base/ids.h"
-#include "base/instant.h"
-#include "base/result.h"
-#include "coordinator/journal/offline.h"
-#include "ports/disk.h"
+#include "coordination/coordinator/journal/offline.h"
+#include "platform/base/ids.h"
+#include "platform/base/instant.h"
+#include "platform/base/result.h"
+#include "platform/ports/disk.h"
 
 namespace synod::cli {
 

@@ -3,7 +3,6 @@
 #include <cstdio>
 #include <set>
 
-#include "access/rights.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
@@ -11,8 +10,9 @@
 #include "cli/proof.h"
 #include "cli/rights_client.h"
 #include "cli/services_client.h"
-#include "http/message.h"
-#include "http/printable.h"
+#include "platform/access/rights.h"
+#include "platform/http/message.h"
+#include "platform/http/printable.h"
 
 namespace synod::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "http/audit.h"
+#include "platform/http/audit.h"
 
 namespace synod::cli {
 

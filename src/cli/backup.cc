@@ -16,8 +16,8 @@
 #include "cli/session.h"
 #include "cli/word.h"
 #include "cli/zoo_config_file.h"
-#include "ports/entropy.h"
-#include "storage/snapshot_file.h"
+#include "coordination/storage/snapshot_file.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

@@ -1,11 +1,11 @@
 // `synod bind`: mounts a path that a task chose, unless it leads out of its root. Internal: agents
-// and executors run it, with the arguments of containerizer/confinement.h.
+// and executors run it, with the arguments of orchestration/containerizer/confinement.h.
 #include <unistd.h>
 
 #include <cstdio>
 
 #include "cli/commands.h"
-#include "machine/mounts.h"
+#include "platform/machine/mounts.h"
 
 namespace synod::cli {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "machine/authority.h"
+#include "platform/machine/authority.h"
 
 namespace synod::cli {
 

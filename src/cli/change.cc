@@ -11,7 +11,7 @@
 #include "cli/services_client.h"
 #include "cli/session.h"
 #include "cli/waiting.h"
-#include "http/message.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <string_view>
 
-#include "base/instant.h"
 #include "cli/session.h"
-#include "json/value.h"
+#include "platform/base/instant.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

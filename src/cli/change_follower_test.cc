@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "cli/change.h"
-#include "services/core/words.h"
+#include "orchestration/services/core/words.h"
 
 namespace synod::cli {
 namespace {

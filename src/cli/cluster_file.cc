@@ -1,6 +1,6 @@
 #include "cli/cluster_file.h"
 
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 namespace {

@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
-#include "ports/disk.h"
-#include "ports/processes.h"
+#include "platform/base/result.h"
+#include "platform/ports/disk.h"
+#include "platform/ports/processes.h"
 
 namespace synod::cli {
 

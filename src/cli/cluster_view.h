@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cli/session.h"
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

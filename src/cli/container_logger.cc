@@ -3,8 +3,8 @@
 #include <cstdio>
 
 #include "cli/oversubscription.h"
-#include "json/value.h"
-#include "translate/output.h"
+#include "orchestration/translate/output.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

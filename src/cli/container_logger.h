@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "base/result.h"
-#include "containerizer/rotation.h"
+#include "orchestration/containerizer/rotation.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

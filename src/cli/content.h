@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "base/result.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

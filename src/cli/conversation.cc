@@ -5,9 +5,9 @@
 #include <csignal>
 #include <cstdlib>
 
-#include "mesos/encoding.h"
-#include "mesos/v1/agent.pb.h"
-#include "ports/entropy.h"
+#include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/v1/agent.pb.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

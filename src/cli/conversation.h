@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "cli/task_agent.h"
-#include "machine/console.h"
-#include "mesos/recordio.h"
+#include "orchestration/mesos/recordio.h"
+#include "platform/machine/console.h"
 
 namespace synod::cli {
 

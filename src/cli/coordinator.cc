@@ -13,13 +13,13 @@
 #include "cli/flags.h"
 #include "cli/process_facts.h"
 #include "cli/zoo_config_file.h"
-#include "coordinator/admin/admin_access.h"
-#include "coordinator/journal/offline.h"
-#include "coordinator/node.h"
-#include "machine/kerberos.h"
-#include "machine/machine.h"
-#include "machine/server_ports.h"
-#include "zkdata/snapshot_writer.h"
+#include "coordination/coordinator/admin/admin_access.h"
+#include "coordination/coordinator/journal/offline.h"
+#include "coordination/coordinator/node.h"
+#include "coordination/zkdata/snapshot_writer.h"
+#include "platform/machine/kerberos.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/server_ports.h"
 
 namespace synod::cli {
 namespace {

@@ -13,9 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "ports/disk.h"
-#include "ports/lane.h"
-#include "zkclient/connect_string.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/ports/disk.h"
+#include "platform/ports/lane.h"
 
 namespace synod::cli {
 

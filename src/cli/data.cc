@@ -10,13 +10,13 @@
 #include "cli/commands.h"
 #include "cli/flags.h"
 #include "cli/recover.h"
-#include "coordinator/journal/log_repair.h"
-#include "coordinator/messages/log_records.h"
-#include "json/value.h"
-#include "machine/machine.h"
-#include "ports/entropy.h"
-#include "storage/log_salvage.h"
-#include "storage/snapshot_file.h"
+#include "coordination/coordinator/journal/log_repair.h"
+#include "coordination/coordinator/messages/log_records.h"
+#include "coordination/storage/log_salvage.h"
+#include "coordination/storage/snapshot_file.h"
+#include "platform/json/value.h"
+#include "platform/machine/machine.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

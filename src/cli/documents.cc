@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <set>
 
-#include "base/saved_text.h"
 #include "cli/content.h"
 #include "cli/flags.h"
 #include "cli/yaml.h"
-#include "json/utf8.h"
-#include "services/core/names.h"
+#include "orchestration/services/core/names.h"
+#include "platform/base/saved_text.h"
+#include "platform/json/utf8.h"
 
 namespace synod::cli {
 namespace {

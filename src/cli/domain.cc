@@ -1,7 +1,7 @@
 #include "cli/domain.h"
 
 #include "cli/content.h"
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "base/result.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

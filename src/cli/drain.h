@@ -6,7 +6,7 @@
 
 #include "cli/session.h"
 #include "cli/waiting.h"
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -9,7 +9,7 @@
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/services_client.h"
-#include "services/core/names.h"
+#include "orchestration/services/core/names.h"
 
 namespace synod::cli {
 namespace {

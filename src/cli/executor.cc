@@ -12,13 +12,13 @@
 #include "cli/commands.h"
 #include "cli/flags.h"
 #include "cli/session.h"
-#include "executor/node.h"
-#include "executor/shim.h"
-#include "machine/machine.h"
-#include "machine/mounts.h"
-#include "machine/spawn.h"
-#include "machine/terminal_socket.h"
-#include "machine/untrusted_paths.h"
+#include "orchestration/executor/node.h"
+#include "orchestration/executor/shim.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/mounts.h"
+#include "platform/machine/spawn.h"
+#include "platform/machine/terminal_socket.h"
+#include "platform/machine/untrusted_paths.h"
 
 namespace synod::cli {
 

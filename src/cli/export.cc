@@ -11,10 +11,10 @@
 #include "cli/commands.h"
 #include "cli/flags.h"
 #include "cli/recover.h"
-#include "coordinator/journal/offline.h"
-#include "zkdata/data_tree.h"
-#include "zkdata/snapshot_writer.h"
-#include "znode/node.h"
+#include "coordination/coordinator/journal/offline.h"
+#include "coordination/zkdata/data_tree.h"
+#include "coordination/zkdata/snapshot_writer.h"
+#include "coordination/znode/node.h"
 
 namespace synod::cli {
 namespace {

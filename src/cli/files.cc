@@ -12,8 +12,8 @@
 #include "cli/commands.h"
 #include "cli/flags.h"
 #include "cli/task_agent.h"
-#include "machine/console.h"
-#include "mesos/v1/agent.pb.h"
+#include "orchestration/mesos/v1/agent.pb.h"
+#include "platform/machine/console.h"
 
 namespace synod::cli {
 namespace {

@@ -9,12 +9,12 @@
 #include <cstdlib>
 #include <functional>
 
-#include "base/check.h"
-#include "base/nearest.h"
-#include "base/saved_text.h"
 #include "cli/commands.h"
 #include "cli/content.h"
 #include "cli/typed.h"
+#include "platform/base/check.h"
+#include "platform/base/nearest.h"
+#include "platform/base/saved_text.h"
 
 namespace synod::cli {
 namespace {

@@ -16,9 +16,9 @@
 #include <string>
 #include <vector>
 
-#include "base/instant.h"
-#include "base/log.h"
-#include "base/result.h"
+#include "platform/base/instant.h"
+#include "platform/base/log.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

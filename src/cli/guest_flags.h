@@ -6,10 +6,10 @@
 #include <map>
 #include <string>
 
-#include "access/credentials.h"
-#include "base/log.h"
 #include "cli/flags.h"
-#include "http/guests.h"
+#include "platform/access/credentials.h"
+#include "platform/base/log.h"
+#include "platform/http/guests.h"
 
 namespace synod::cli {
 

@@ -10,7 +10,7 @@
 #include "cli/flags.h"
 #include "cli/moved_in.h"
 #include "cli/recover.h"
-#include "mirror/data_files.h"
+#include "coordination/mirror/data_files.h"
 
 namespace synod::cli {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <cstdlib>
 
-#include "access/identity.h"
 #include "cli/secret_file.h"
-#include "http/client.h"
+#include "platform/access/identity.h"
+#include "platform/http/client.h"
 
 namespace synod::cli {
 

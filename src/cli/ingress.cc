@@ -9,11 +9,11 @@
 #include "cli/flags.h"
 #include "cli/ingress_hosts.h"
 #include "cli/session.h"
-#include "http/server.h"
-#include "ingress/door.h"
-#include "machine/datagrams.h"
-#include "machine/server_ports.h"
-#include "names/node.h"
+#include "network/ingress/door.h"
+#include "network/names/node.h"
+#include "platform/http/server.h"
+#include "platform/machine/datagrams.h"
+#include "platform/machine/server_ports.h"
 
 namespace synod::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "cli/names.h"
 #include "cli/services_client.h"
 #include "cli/typed.h"
-#include "names/core/host_claims.h"
+#include "network/names/core/host_claims.h"
 
 namespace synod::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <sstream>
 
-#include "base/input_limits.h"
+#include "platform/base/input_limits.h"
 
 namespace synod::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "ports/disk.h"
+#include "platform/ports/disk.h"
 
 namespace synod::cli {
 

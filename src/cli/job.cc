@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "base/nearest.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/documents.h"
@@ -13,7 +12,8 @@
 #include "cli/job_client.h"
 #include "cli/named.h"
 #include "cli/typed.h"
-#include "http/message.h"
+#include "platform/base/nearest.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

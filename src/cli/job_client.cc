@@ -1,7 +1,7 @@
 #include "cli/job_client.h"
 
 #include "cli/services_client.h"
-#include "http/message.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 

@@ -5,7 +5,7 @@
 
 #include "cli/logs.h"
 #include "cli/session.h"
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -7,7 +7,6 @@
 #include <memory>
 #include <optional>
 
-#include "base/input_limits.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/ensemble.h"
@@ -21,11 +20,12 @@
 #include "cli/secrets_key.h"
 #include "cli/typed.h"
 #include "cli/word.h"
-#include "coordinator/zookeeper/authentication.h"
-#include "http/members.h"
-#include "machine/key_store.h"
-#include "machine/socket_address.h"
-#include "rights/keeper.h"
+#include "coordination/coordinator/zookeeper/authentication.h"
+#include "orchestration/rights/keeper.h"
+#include "platform/base/input_limits.h"
+#include "platform/http/members.h"
+#include "platform/machine/key_store.h"
+#include "platform/machine/socket_address.h"
 
 namespace synod::cli {
 namespace {

@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <set>
 
-#include "access/digest.h"
 #include "cli/ensemble.h"
 #include "cli/join_plan.h"
 #include "cli/locate.h"
 #include "cli/secret_file.h"
 #include "cli/secrets_key.h"
 #include "cli/set_aside.h"
-#include "ports/entropy.h"
-#include "rights/keeper.h"
+#include "orchestration/rights/keeper.h"
+#include "platform/access/digest.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

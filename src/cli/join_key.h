@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "base/result.h"
 #include "cli/session.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

@@ -6,7 +6,7 @@
 #include <cctype>
 
 #include "cli/secrets_key.h"
-#include "coordinator/zookeeper/authentication.h"
+#include "coordination/coordinator/zookeeper/authentication.h"
 
 namespace synod::cli {
 namespace {

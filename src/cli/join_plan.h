@@ -7,11 +7,11 @@
 
 #include <string>
 
-#include "base/ids.h"
-#include "base/result.h"
 #include "cli/up_plan.h"
-#include "coordinator/config/zoo_config.h"
-#include "ports/address.h"
+#include "coordination/coordinator/config/zoo_config.h"
+#include "platform/base/ids.h"
+#include "platform/base/result.h"
+#include "platform/ports/address.h"
 
 namespace synod::cli {
 

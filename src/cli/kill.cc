@@ -11,7 +11,7 @@
 #include "cli/session.h"
 #include "cli/typed.h"
 #include "cli/waiting.h"
-#include "http/message.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

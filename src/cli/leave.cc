@@ -15,7 +15,6 @@
 #include <functional>
 #include <set>
 
-#include "agent/meter.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/down.h"
@@ -31,7 +30,8 @@
 #include "cli/set_aside.h"
 #include "cli/typed.h"
 #include "cli/word.h"
-#include "machine/proc.h"
+#include "orchestration/agent/meter.h"
+#include "platform/machine/proc.h"
 
 namespace synod::cli {
 namespace {

@@ -1,8 +1,8 @@
 #include "cli/local_users.h"
 
-#include "access/rights.h"
 #include "cli/rights_client.h"
 #include "cli/typed.h"
+#include "platform/access/rights.h"
 
 namespace synod::cli {
 namespace {

@@ -5,9 +5,9 @@
 #include <optional>
 
 #include "cli/cluster_view.h"
-#include "election/detector.h"
-#include "ports/socket_path.h"
-#include "zkclient/connect_string.h"
+#include "coordination/election/detector.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/ports/socket_path.h"
 
 namespace synod::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "cli/job_client.h"
 #include "cli/named.h"
 #include "cli/services_client.h"
-#include "services/core/names.h"
+#include "orchestration/services/core/names.h"
 
 namespace synod::cli {
 namespace {

@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <memory>
 
-#include "access/token.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
@@ -14,7 +13,8 @@
 #include "cli/session.h"
 #include "cli/typed.h"
 #include "cli/typed_secret.h"
-#include "http/members.h"
+#include "platform/access/token.h"
+#include "platform/http/members.h"
 
 namespace synod::cli {
 namespace {

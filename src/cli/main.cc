@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "base/nearest.h"
 #include "cli/commands.h"
 #include "cli/typed.h"
+#include "platform/base/nearest.h"
 
 namespace {
 

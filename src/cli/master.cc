@@ -21,13 +21,13 @@
 #include "cli/secret_file.h"
 #include "cli/secrets_key.h"
 #include "cli/session.h"
-#include "machine/machine.h"
-#include "machine/server_ports.h"
-#include "machine/signatures.h"
-#include "master/node.h"
-#include "mesos/internal.h"
-#include "resources/quantities.h"
-#include "resources/text.h"
+#include "orchestration/master/node.h"
+#include "orchestration/mesos/internal.h"
+#include "orchestration/resources/quantities.h"
+#include "orchestration/resources/text.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/server_ports.h"
+#include "platform/machine/signatures.h"
 
 namespace synod::cli {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "ports/member_tls.h"
+#include "platform/ports/member_tls.h"
 
 namespace synod::cli {
 

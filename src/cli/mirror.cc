@@ -13,7 +13,7 @@
 #include "cli/moved_in.h"
 #include "cli/old_ensemble.h"
 #include "cli/recover.h"
-#include "coordinator/config/zoo_config.h"
+#include "coordination/coordinator/config/zoo_config.h"
 
 namespace synod::cli {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "ports/entropy.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

@@ -9,9 +9,9 @@
 
 #include "cli/old_ensemble.h"
 #include "cli/session.h"
-#include "mirror/follower.h"
-#include "mirror/keeper.h"
-#include "mirror/store.h"
+#include "coordination/mirror/follower.h"
+#include "coordination/mirror/keeper.h"
+#include "coordination/mirror/store.h"
 
 namespace synod::cli {
 

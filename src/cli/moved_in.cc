@@ -6,10 +6,10 @@
 #include <charconv>
 #include <utility>
 
-#include "base/checksum.h"
-#include "base/input_limits.h"
 #include "cli/recover.h"
-#include "ports/entropy.h"
+#include "platform/base/checksum.h"
+#include "platform/base/input_limits.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

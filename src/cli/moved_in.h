@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
-#include "coordinator/journal/offline.h"
-#include "machine/machine.h"
+#include "coordination/coordinator/journal/offline.h"
+#include "platform/base/result.h"
+#include "platform/machine/machine.h"
 
 namespace synod::cli {
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <optional>
 
-#include "base/nearest.h"
 #include "cli/cluster_view.h"
 #include "cli/end_task.h"
 #include "cli/job_client.h"
 #include "cli/services_client.h"
-#include "services/core/names.h"
+#include "orchestration/services/core/names.h"
+#include "platform/base/nearest.h"
 
 namespace synod::cli {
 namespace {

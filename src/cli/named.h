@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cli/session.h"
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -7,7 +7,7 @@
 #include "cli/locate.h"
 #include "cli/services_client.h"
 #include "cli/typed.h"
-#include "http/printable.h"
+#include "platform/http/printable.h"
 
 namespace synod::cli {
 

@@ -6,7 +6,7 @@
 
 #include "cli/cluster_view.h"
 #include "cli/session.h"
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include "base/input_limits.h"
 #include "cli/zk_connection.h"
-#include "coordinator/config/zoo_config.h"
+#include "coordination/coordinator/config/zoo_config.h"
+#include "platform/base/input_limits.h"
 
 namespace synod::cli {
 namespace {

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
 #include "cli/session.h"
 #include "cli/word.h"
-#include "ports/address.h"
-#include "ports/tls.h"
+#include "platform/base/result.h"
+#include "platform/ports/address.h"
+#include "platform/ports/tls.h"
 
 namespace synod::cli {
 

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <map>
 
-#include "json/value.h"
-#include "translate/resources.h"
+#include "orchestration/translate/resources.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "agent/options.h"
+#include "orchestration/agent/options.h"
 
 namespace synod::cli {
 

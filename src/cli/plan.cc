@@ -16,7 +16,7 @@
 #include "cli/services_client.h"
 #include "cli/session.h"
 #include "cli/typed.h"
-#include "http/message.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

@@ -1,7 +1,7 @@
 // What a coordinator's monitors ask about the process and its disks.
 #pragma once
 
-#include "coordinator/edge/options.h"
+#include "coordination/coordinator/edge/options.h"
 
 namespace synod::cli {
 

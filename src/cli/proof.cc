@@ -9,10 +9,10 @@
 #include <filesystem>
 #include <fstream>
 
-#include "access/identity.h"
 #include "cli/secret_file.h"
-#include "json/value.h"
-#include "ports/address.h"
+#include "platform/access/identity.h"
+#include "platform/json/value.h"
+#include "platform/ports/address.h"
 
 namespace synod::cli {
 namespace {

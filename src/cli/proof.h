@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
-#include "http/message.h"
+#include "platform/base/result.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 

@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "cli/commands.h"
-#include "coordinator/journal/owner.h"
-#include "ports/entropy.h"
+#include "coordination/coordinator/journal/owner.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

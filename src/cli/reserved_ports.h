@@ -1,6 +1,6 @@
 // The addresses that an agent leaves to Synod's own servers: those that are announced on its
-// machine (machine/server_ports.h), and those that were until lately, since their servers may be
-// restarting. A file keeps them over a restart of the agent, or of the machine.
+// machine (platform/machine/server_ports.h), and those that were until lately, since their servers
+// may be restarting. A file keeps them over a restart of the agent, or of the machine.
 //
 // Threads  Confined to one Lane.
 #pragma once
@@ -8,10 +8,10 @@
 #include <map>
 #include <string>
 
-#include "base/instant.h"
-#include "base/log.h"
-#include "machine/server_ports.h"
-#include "ports/disk.h"
+#include "platform/base/instant.h"
+#include "platform/base/log.h"
+#include "platform/machine/server_ports.h"
+#include "platform/ports/disk.h"
 
 namespace synod::cli {
 

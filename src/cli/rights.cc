@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <map>
 
-#include "access/rights.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/content.h"
@@ -18,7 +17,8 @@
 #include "cli/services_client.h"
 #include "cli/session.h"
 #include "cli/typed.h"
-#include "http/message.h"
+#include "platform/access/rights.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

@@ -6,9 +6,9 @@
 #include <cstdio>
 #include <ctime>
 
-#include "base/nearest.h"
 #include "cli/commands.h"
 #include "cli/typed.h"
+#include "platform/base/nearest.h"
 
 namespace synod::cli {
 

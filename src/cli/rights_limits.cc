@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "access/rights.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/notices.h"
 #include "cli/rights_client.h"
 #include "cli/services_client.h"
+#include "platform/access/rights.h"
 
 namespace synod::cli {
 namespace {

@@ -8,10 +8,10 @@
 #include "cli/content.h"
 #include "cli/secret_file.h"
 #include "cli/zk_connection.h"
-#include "election/election.h"
-#include "rights/keeper.h"
-#include "rights/plans.h"
-#include "zkclient/connect_string.h"
+#include "coordination/election/election.h"
+#include "coordination/zkclient/connect_string.h"
+#include "orchestration/rights/keeper.h"
+#include "orchestration/rights/plans.h"
 
 namespace synod::cli {
 namespace {

@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <set>
 
-#include "access/rights.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/content.h"
@@ -15,7 +14,8 @@
 #include "cli/secret_value.h"
 #include "cli/services_client.h"
 #include "cli/typed.h"
-#include "http/message.h"
+#include "platform/access/rights.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

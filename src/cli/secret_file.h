@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "base/result.h"
-#include "zkclient/connect_string.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

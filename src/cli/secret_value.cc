@@ -1,6 +1,6 @@
 #include "cli/secret_value.h"
 
-#include "json/utf8.h"
+#include "platform/json/utf8.h"
 
 namespace synod::cli {
 

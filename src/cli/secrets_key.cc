@@ -7,9 +7,9 @@
 #include <fstream>
 #include <sstream>
 
-#include "access/digest.h"
 #include "cli/content.h"
 #include "cli/secret_file.h"
+#include "platform/access/digest.h"
 
 namespace synod::cli {
 namespace {

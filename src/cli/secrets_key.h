@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "access/secrets.h"
-#include "base/result.h"
+#include "platform/access/secrets.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

@@ -6,10 +6,10 @@
 #include <fstream>
 #include <iterator>
 
-#include "access/rights.h"
 #include "cli/certificates.h"
 #include "cli/typed.h"
-#include "zkclient/connect_string.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/access/rights.h"
 
 namespace synod::cli {
 namespace {

@@ -8,9 +8,9 @@
 
 #include <string>
 
-#include "base/result.h"
 #include "cli/cluster_file.h"
 #include "cli/up_plan.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

@@ -1,12 +1,12 @@
 // `synod sentinel`: started by a master, reads its order from standard input
 // (docs/formats/sentinel.md) and closes the master's session when that pipe ends.
-#include "election/sentinel.h"
+#include "coordination/election/sentinel.h"
 
 #include <csignal>
 
 #include "cli/commands.h"
 #include "cli/flags.h"
-#include "machine/machine.h"
+#include "platform/machine/machine.h"
 
 namespace synod::cli {
 

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "ports/disk.h"
+#include "platform/ports/disk.h"
 
 namespace synod::cli {
 

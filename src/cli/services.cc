@@ -11,11 +11,11 @@
 #include "cli/member_tls.h"
 #include "cli/secret_file.h"
 #include "cli/session.h"
-#include "machine/datagrams.h"
-#include "machine/machine.h"
-#include "machine/server_ports.h"
-#include "names/dns_server.h"
-#include "services/node.h"
+#include "network/names/dns_server.h"
+#include "orchestration/services/node.h"
+#include "platform/machine/datagrams.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/server_ports.h"
 
 namespace synod::cli {
 namespace {

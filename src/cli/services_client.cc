@@ -10,7 +10,7 @@
 
 #include "cli/locate.h"
 #include "cli/refusal.h"
-#include "services/marathon/author.h"
+#include "orchestration/services/marathon/author.h"
 
 namespace synod::cli {
 

@@ -9,7 +9,6 @@
 #include <filesystem>
 #include <utility>
 
-#include "access/credentials.h"
 #include "cli/commands.h"
 #include "cli/content.h"
 #include "cli/coordinators_file.h"
@@ -20,9 +19,10 @@
 #include "cli/member_tls.h"
 #include "cli/typed.h"
 #include "cli/word.h"
-#include "http/members.h"
-#include "ports/socket_path.h"
-#include "zkclient/connect_string.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/access/credentials.h"
+#include "platform/http/members.h"
+#include "platform/ports/socket_path.h"
 
 extern char** environ;
 

@@ -12,14 +12,14 @@
 #include <string>
 #include <vector>
 
-#include "base/instant.h"
-#include "base/result.h"
 #include "cli/cluster_file.h"
 #include "cli/proof.h"
-#include "http/client.h"
-#include "json/value.h"
-#include "machine/machine.h"
-#include "zkclient/connect_string.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/base/instant.h"
+#include "platform/base/result.h"
+#include "platform/http/client.h"
+#include "platform/json/value.h"
+#include "platform/machine/machine.h"
 
 namespace synod::cli {
 

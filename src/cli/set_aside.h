@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "base/result.h"
-#include "ports/disk.h"
+#include "platform/base/result.h"
+#include "platform/ports/disk.h"
 
 namespace synod::cli {
 

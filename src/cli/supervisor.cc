@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "cli/server_logs.h"
-#include "machine/disk.h"
+#include "platform/machine/disk.h"
 
 namespace synod::cli {
 namespace {

@@ -16,10 +16,10 @@
 
 #include "cli/cluster_file.h"
 #include "cli/up_plan.h"
-#include "ports/disk.h"
-#include "ports/lane.h"
-#include "ports/processes.h"
-#include "ports/scope.h"
+#include "platform/ports/disk.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/processes.h"
+#include "platform/ports/scope.h"
 
 namespace synod::cli {
 

@@ -6,8 +6,8 @@
 #include "cli/end_task.h"
 #include "cli/job_client.h"
 #include "cli/named.h"
-#include "mesos/encoding.h"
-#include "mesos/v1/agent.pb.h"
+#include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/v1/agent.pb.h"
 
 namespace synod::cli {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "containerizer/plan.h"
-#include "machine/cgroup.h"
-#include "machine/proc.h"
+#include "orchestration/containerizer/plan.h"
+#include "platform/machine/cgroup.h"
+#include "platform/machine/proc.h"
 
 namespace synod::cli {
 namespace {

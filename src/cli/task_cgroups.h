@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "ports/disk.h"
-#include "ports/processes.h"
+#include "platform/ports/disk.h"
+#include "platform/ports/processes.h"
 
 namespace synod::cli {
 

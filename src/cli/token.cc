@@ -1,13 +1,13 @@
 // `synod token`: by which programs and people show whose they are.
 #include <cstdio>
 
-#include "access/rights.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
 #include "cli/rights_client.h"
 #include "cli/session.h"
-#include "http/message.h"
+#include "platform/access/rights.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/end_task.h"
 #include "cli/flags.h"
 #include "cli/task_agent.h"
-#include "machine/console.h"
+#include "platform/machine/console.h"
 
 namespace synod::cli {
 namespace {

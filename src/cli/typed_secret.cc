@@ -5,7 +5,7 @@
 
 #include <cstdio>
 
-#include "machine/console.h"
+#include "platform/machine/console.h"
 
 namespace synod::cli {
 namespace {

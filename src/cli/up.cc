@@ -25,8 +25,8 @@
 #include "cli/supervisor.h"
 #include "cli/typed.h"
 #include "cli/up_plan.h"
-#include "http/members.h"
-#include "ports/entropy.h"
+#include "platform/http/members.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
 #include "cli/cluster_file.h"
 #include "cli/port_use.h"
-#include "ports/disk.h"
-#include "ports/host.h"
+#include "platform/base/result.h"
+#include "platform/ports/disk.h"
+#include "platform/ports/host.h"
 
 namespace synod::cli {
 

@@ -7,7 +7,7 @@
 #include "cli/rights_client.h"
 #include "cli/session.h"
 #include "cli/typed_secret.h"
-#include "http/message.h"
+#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {

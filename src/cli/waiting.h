@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "base/instant.h"
 #include "cli/session.h"
+#include "platform/base/instant.h"
 
 namespace synod::cli {
 

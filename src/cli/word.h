@@ -6,13 +6,13 @@
 #include <optional>
 #include <string>
 
-#include "base/instant.h"
-#include "base/result.h"
 #include "cli/session.h"
-#include "ports/address.h"
-#include "ports/network.h"
-#include "ports/scope.h"
-#include "ports/stream.h"
+#include "platform/base/instant.h"
+#include "platform/base/result.h"
+#include "platform/ports/address.h"
+#include "platform/ports/network.h"
+#include "platform/ports/scope.h"
+#include "platform/ports/stream.h"
 
 namespace synod::cli {
 

@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "base/input_limits.h"
+#include "platform/base/input_limits.h"
 
 namespace synod::cli {
 namespace {

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/result.h"
-#include "json/value.h"
+#include "platform/base/result.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -8,7 +8,6 @@
 #include <functional>
 #include <optional>
 
-#include "base/nearest.h"
 #include "cli/cluster_view.h"
 #include "cli/commands.h"
 #include "cli/content.h"
@@ -20,9 +19,10 @@
 #include "cli/zk_quota.h"
 #include "cli/zk_remove.h"
 #include "cli/zk_words.h"
-#include "json/value.h"
-#include "zkclient/client.h"
-#include "zkclient/connect_string.h"
+#include "coordination/zkclient/client.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/base/nearest.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "cli/cluster_view.h"
 #include "cli/session.h"
 #include "cli/zk_session.h"
-#include "zkclient/client.h"
+#include "coordination/zkclient/client.h"
 
 namespace synod::cli {
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "cli/commands.h"
-#include "json/value.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 namespace {

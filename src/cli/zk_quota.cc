@@ -10,8 +10,8 @@
 
 #include "cli/commands.h"
 #include "cli/zk_ask.h"
-#include "json/value.h"
-#include "znode/quotas.h"
+#include "coordination/znode/quotas.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "base/instant.h"
 #include "cli/zk_connection.h"
+#include "platform/base/instant.h"
 
 namespace synod::cli {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "base/instant.h"
-#include "base/result.h"
 #include "cli/zk_connection.h"
+#include "platform/base/instant.h"
+#include "platform/base/result.h"
 
 namespace synod::cli {
 

@@ -9,8 +9,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "base/bytes.h"
-#include "json/value.h"
+#include "platform/base/bytes.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 namespace {

@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "base/ids.h"
-#include "base/instant.h"
-#include "ports/processes.h"
-#include "zkclient/client.h"
+#include "coordination/zkclient/client.h"
+#include "platform/base/ids.h"
+#include "platform/base/instant.h"
+#include "platform/ports/processes.h"
 
 namespace synod::cli {
 

@@ -1,7 +1,7 @@
 #include "cli/zk_words.h"
 
-#include "json/utf8.h"
-#include "mesos/base64.h"
+#include "orchestration/mesos/base64.h"
+#include "platform/json/utf8.h"
 
 namespace synod::cli {
 

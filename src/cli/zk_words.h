@@ -3,10 +3,10 @@
 
 #include <string>
 
-#include "base/bytes.h"
-#include "base/result.h"
-#include "json/value.h"
-#include "zkclient/client.h"
+#include "coordination/zkclient/client.h"
+#include "platform/base/bytes.h"
+#include "platform/base/result.h"
+#include "platform/json/value.h"
 
 namespace synod::cli {
 

@@ -5,10 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include "base/input_limits.h"
-#include "base/saved_text.h"
-#include "coordinator/journal/owner.h"
-#include "machine/tls.h"
+#include "coordination/coordinator/journal/owner.h"
+#include "platform/base/input_limits.h"
+#include "platform/base/saved_text.h"
+#include "platform/machine/tls.h"
 
 namespace synod::cli {
 namespace {

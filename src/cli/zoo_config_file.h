@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "base/result.h"
-#include "coordinator/config/zoo_config.h"
-#include "ports/disk.h"
+#include "coordination/coordinator/config/zoo_config.h"
+#include "platform/base/result.h"
+#include "platform/ports/disk.h"
 
 namespace synod::cli {
 

@@ -6,12 +6,12 @@
 #include <map>
 #include <sstream>
 
-#include "agent/node.h"
-#include "coordinator/admin/admin.h"
-#include "coordinator/zookeeper/crowded_edge_test.h"
-#include "http/client.h"
-#include "master/api_server.h"
-#include "services/node.h"
+#include "coordination/coordinator/admin/admin.h"
+#include "coordination/coordinator/zookeeper/crowded_edge_test.h"
+#include "orchestration/agent/node.h"
+#include "orchestration/master/api_server.h"
+#include "orchestration/services/node.h"
+#include "platform/http/client.h"
 #include "test/real/real.h"
 #include "test/script/script.h"
 

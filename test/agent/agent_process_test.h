@@ -9,8 +9,8 @@
 #include <fstream>
 #include <sstream>
 
-#include "http/client.h"
-#include "json/value.h"
+#include "platform/http/client.h"
+#include "platform/json/value.h"
 #include "test/agent/test_master.h"
 
 namespace synod::test {

@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "http/server.h"
+#include "platform/http/server.h"
 #include "test/agent/agent_process_test.h"
 
 namespace synod::test {

@@ -4,8 +4,8 @@
 #include <set>
 #include <thread>
 
-#include "mesos/encoding.h"
-#include "mesos/recordio.h"
+#include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/recordio.h"
 
 namespace synod::test {
 

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "http/server.h"
-#include "machine/machine.h"
-#include "mesos/internal.h"
+#include "orchestration/mesos/internal.h"
+#include "platform/http/server.h"
+#include "platform/machine/machine.h"
 
 namespace synod::test {
 

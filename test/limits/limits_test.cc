@@ -1,5 +1,6 @@
-// Walks the table of base/input_limits.h: what keeps to a limit is taken, what passes it by one is
-// refused by the limit's name, soon and in little memory. And docs/limits.md is that table.
+// Walks the table of platform/base/input_limits.h: what keeps to a limit is taken, what passes it
+// by one is refused by the limit's name, soon and in little memory. And docs/limits.md is that
+// table.
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
@@ -15,38 +16,38 @@
 #include <map>
 #include <memory>
 
-#include "access/acls.h"
-#include "access/credentials.h"
-#include "access/seal.h"
-#include "base/input_limits.h"
-#include "base/log.h"
-#include "base/service_limits.h"
 #include "cli/documents.h"
-#include "containerizer/artifact.h"
-#include "http/audit.h"
-#include "http/reader.h"
-#include "http/server.h"
-#include "json/value.h"
-#include "master/core/validate.h"
-#include "mesos/v1.h"
-#include "resources/text.h"
-#include "rights/limits.h"
-#include "rights/plans.h"
-#include "rights/secrets.h"
-#include "services/marathon/events.h"
-#include "services/marathon/group_json.h"
-#include "services/marathon/label_selector.h"
-#include "services/metronome/job_json.h"
-#include "services/metronome/job_limits.h"
-#include "services/metronome/timetable.h"
-#include "services/records/record_json.h"
-#include "services/wishes/app_json.h"
-#include "services/wishes/app_limits.h"
+#include "orchestration/containerizer/artifact.h"
+#include "orchestration/master/core/validate.h"
+#include "orchestration/mesos/v1.h"
+#include "orchestration/resources/text.h"
+#include "orchestration/rights/limits.h"
+#include "orchestration/rights/plans.h"
+#include "orchestration/rights/secrets.h"
+#include "orchestration/services/marathon/events.h"
+#include "orchestration/services/marathon/group_json.h"
+#include "orchestration/services/marathon/label_selector.h"
+#include "orchestration/services/metronome/job_json.h"
+#include "orchestration/services/metronome/job_limits.h"
+#include "orchestration/services/metronome/timetable.h"
+#include "orchestration/services/records/record_json.h"
+#include "orchestration/services/wishes/app_json.h"
+#include "orchestration/services/wishes/app_limits.h"
+#include "orchestration/translate/ids.h"
+#include "orchestration/translate/output.h"
+#include "platform/access/acls.h"
+#include "platform/access/credentials.h"
+#include "platform/access/seal.h"
+#include "platform/base/input_limits.h"
+#include "platform/base/log.h"
+#include "platform/base/service_limits.h"
+#include "platform/http/audit.h"
+#include "platform/http/reader.h"
+#include "platform/http/server.h"
+#include "platform/json/value.h"
 #include "test/limits/names_for_tests.h"
 #include "test/limits/rights_for_tests.h"
 #include "test/real/real.h"
-#include "translate/ids.h"
-#include "translate/output.h"
 
 namespace synod {
 namespace {
@@ -763,7 +764,8 @@ std::string page() {
       "people "
       "bring.\nWhat passes one is refused at once, with a sentence that names it: `an app has more "
       "than 2000 labels (limit\napp_labels)`. What was stored before a limit changed stays as it "
-      "is.\n\nThis page is made of the table that the program uses (`src/base/input_limits.h`). "
+      "is.\n\nThis page is made of the table that the program uses "
+      "(`src/platform/base/input_limits.h`). "
       "After a change there run\n`SYNOD_REWRITE=1 ./dev test test/limits`.\n";
   for (const limits::Part& part : limits::table()) {
     text += "\n## " + std::string(part.title) +

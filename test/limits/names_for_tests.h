@@ -4,9 +4,9 @@
 #include <cstddef>
 #include <string>
 
-#include "json/value.h"
-#include "names/calls/report_json.h"
-#include "names/table_json.h"
+#include "network/names/calls/report_json.h"
+#include "network/names/table_json.h"
+#include "platform/json/value.h"
 
 namespace synod {
 

@@ -1,11 +1,11 @@
-// What the plans of src/rights say of names and secrets.
+// What the plans of src/orchestration/rights say of names and secrets.
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "rights/plans.h"
-#include "rights/secrets.h"
+#include "orchestration/rights/plans.h"
+#include "orchestration/rights/secrets.h"
 
 namespace synod {
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "access/pass.h"
-#include "http/client.h"
-#include "http/router.h"
-#include "http/server.h"
+#include "platform/access/pass.h"
+#include "platform/http/client.h"
+#include "platform/http/router.h"
+#include "platform/http/server.h"
 #include "test/real/real.h"
 
 namespace synod::test {

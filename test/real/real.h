@@ -13,7 +13,7 @@
 #include <string>
 #include <thread>
 
-#include "machine/machine.h"
+#include "platform/machine/machine.h"
 
 namespace synod::test {
 

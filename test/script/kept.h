@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "base/bytes.h"
+#include "platform/base/bytes.h"
 
 namespace synod::script {
 

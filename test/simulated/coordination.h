@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/node.h"
+#include "coordination/coordinator/node.h"
+#include "coordination/zkclient/client.h"
 #include "sim/machine.h"
 #include "sim/network.h"
 #include "sim/world.h"
-#include "zkclient/client.h"
 
 namespace synod::test {
 

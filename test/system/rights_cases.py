@@ -17,7 +17,7 @@
     17 18 frameworks                                walls: a_framework_is_held_to_its_role
     19 tasks                                        identities
     20 33 34 cookies, another master, no quorum     rights_people
-    21 secrets in clear text                        src/rights: a_secret_that_others_could_read_counts_for_nothing
+    21 secrets in clear text                        rights: a_secret_that_others_could_read_counts_for_nothing
     22 23 people of a provider                      interop/openid
     24 paths spelled oddly                          test/access: no_path_opens_a_secured_server_but_that_of_executors
     25 27 28 files, processes, executors            walls: tasks_cannot_read_each_other, an_executor_speaks_for_itself
@@ -28,7 +28,7 @@
     36 the users of one machine                     local_users
     37 certificates from before                     secured, upgrade
     38 a rehearsal                                  a_rehearsal_tells_what_would_be_missing
-    39 older servers                                src/master: an_agent_of_an_earlier_release_is_named; src/election
+    39 older servers                                master: an_agent_of_an_earlier_release_is_named; election
     40 Mesos' principals                            guests
     41 ZooKeeper's clients                          nodes_are_open_to_a_team; interop/kazoo
 

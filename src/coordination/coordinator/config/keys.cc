@@ -1,0 +1,246 @@
+#include "coordination/coordinator/config/keys.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "platform/base/nearest.h"
+
+namespace synod::coordinator {
+namespace {
+
+constexpr KeyGroup obeyed_groups[] = {
+    {KeyFate::obeyed, "clients",
+     "clientPort clientPortAddress clientPortListenBacklog maxClientCnxns maxCnxns "
+     "globalOutstandingLimit jute.maxbuffer minSessionTimeout maxSessionTimeout"},
+    {KeyFate::obeyed, "files",
+     "dataDir dataLogDir snapCount snapSizeLimitInKb autopurge.snapRetainCount "
+     "autopurge.purgeInterval"},
+    {KeyFate::obeyed, "ensemble",
+     "tickTime initLimit syncLimit server.N group.N weight.N dynamicConfigFile peerType "
+     "reconfigEnabled standaloneEnabled quorumListenOnAllIPs readonlymode.enabled"},
+    {KeyFate::obeyed, "rules",
+     "skipACL enforceQuota extendedTypesEnabled znode.container.checkIntervalMs "
+     "znode.container.maxPerMinute znode.container.maxNeverUsedIntervalMs "
+     "DigestAuthenticationProvider.enabled DigestAuthenticationProvider.superDigest "
+     "DigestAuthenticationProvider.digestAlg"},
+    {KeyFate::obeyed, "TLS for clients",
+     "secureClientPort secureClientPortAddress client.portUnification client.certReload "
+     "ssl.keyStore.location ssl.keyStore.password ssl.keyStore.passwordPath ssl.keyStore.type "
+     "ssl.trustStore.location ssl.trustStore.password ssl.trustStore.passwordPath "
+     "ssl.trustStore.type ssl.protocol ssl.enabledProtocols ssl.ciphersuites ssl.clientAuth "
+     "ssl.hostnameVerification ssl.clientHostnameVerification ssl.authProvider"},
+    {KeyFate::obeyed, "TLS between servers",
+     "sslQuorum portUnification sslQuorumReloadCertFiles ssl.quorum.keyStore.location "
+     "ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath ssl.quorum.keyStore.type "
+     "ssl.quorum.trustStore.location ssl.quorum.trustStore.password "
+     "ssl.quorum.trustStore.passwordPath ssl.quorum.trustStore.type ssl.quorum.protocol "
+     "ssl.quorum.enabledProtocols ssl.quorum.ciphersuites ssl.quorum.clientAuth "
+     "ssl.quorum.hostnameVerification ssl.quorum.clientHostnameVerification"},
+    {KeyFate::obeyed, "identities",
+     "authProvider.N enforce.auth.enabled enforce.auth.schemes sessionRequireClientSASLAuth "
+     "allowSaslFailedClients X509AuthenticationProvider.superUser superUser superUser.N "
+     "SASLAuthenticationProvider.superPassword kerberos.removeHostFromPrincipal "
+     "kerberos.removeRealmFromPrincipal security.auth_to_local java.security.auth.login.config "
+     "sasl.serverconfig fips-mode audit.enable"},
+    {KeyFate::obeyed, "watching",
+     "4lw.commands.whitelist admin.enableServer admin.serverPort admin.serverAddress "
+     "admin.commandURL admin.forceHttps admin.portUnification admin.needClientAuth "
+     "admin.snapshot.enabled admin.rateLimiterIntervalInMS metricsProvider.httpPort "
+     "metricsProvider.httpHost"},
+    {KeyFate::obeyed, "ours",
+     "synod.linearizableReads synod.leaseMs synod.slowRequestMs synod.stateLimit synod.backupLog "
+     "synod.rights myid"},
+};
+
+constexpr KeyGroup other_groups[] = {
+    {KeyFate::refused,
+     "servers do not log in to each other; use sslQuorum=true, by which they "
+     "show certificates",
+     "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl"},
+    {KeyFate::refused,
+     "nobody is asked whether certificates are revoked; let them be valid for a short time",
+     "ssl.crl ssl.ocsp ssl.quorum.crl ssl.quorum.ocsp"},
+    {KeyFate::refused, "classes of Java cannot run here",
+     "audit.impl.class ssl.context.supplier.class ssl.quorum.context.supplier.class"},
+    {KeyFate::refused,
+     "a certificate must be for the name or the address that it is shown from, not for a name that "
+     "this address has backwards",
+     "ssl.allowReverseDnsLookup ssl.quorum.allowReverseDnsLookup"},
+    {KeyFate::refused_at_first,
+     "an ACL entry of scheme sasl lets in the one user whom it names; name each of them",
+     "letAnySaslUserDoX"},
+    {KeyFate::refused_at_first,
+     "clients cannot tell by a name which ensemble they mean; give each ensemble ports or "
+     "certificates of its own",
+     "ensembleAuthName"},
+    {KeyFate::refused_at_first,
+     "a client's address is the one that it connects from, since anybody can write a header",
+     "IPAuthenticationProvider.usexforwardedfor"},
+    {KeyFate::refused_at_first,
+     "metrics are at metricsProvider.httpPort by HTTP, and by HTTPS at admin.serverPort with "
+     "admin.forceHttps=true and the files of ssl.quorum.*",
+     "metricsProvider.httpsPort"},
+
+    {KeyFate::without_effect,
+     "servers agree by Multi-Paxos, on one port, and teach each other at a pace of their own; "
+     "nobody decides for a quorum that is missing",
+     "electionAlg electionPortBindRetry connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs "
+     "quorum.cnxn.threads.size fastleader.minNotificationInterval "
+     "fastleader.maxNotificationInterval leader.ackLoggingFrequency leader.closeSocketAsync "
+     "leader.maxConcurrentDiffSyncs leader.maxConcurrentSnapSyncs leader.maxTimeToWaitForEpoch "
+     "leader.nodelay leaderConnectDelayDuringRetryMs follower.nodelay "
+     "follower.skipLearnerRequestToNextProcessor "
+     "forward_learner_requests_to_commit_processor_disabled learner.asyncSending "
+     "learner.closeSocketAsync observer.election.DelayMs observer.reconnectDelayMs "
+     "observer.syncEnabled syncEnabled observerMasterPort observerMaster.sizeLimit commitLogCount "
+     "snapshotSizeFactor forceSnapshotSync oraclePath messageTracker.BufferSize "
+     "messageTracker.Enabled"},
+    {KeyFate::without_effect, "a server has one address, others are refused in its line",
+     "multiAddress.enabled multiAddress.reachabilityCheckEnabled "
+     "multiAddress.reachabilityCheckTimeoutMs"},
+    {KeyFate::without_effect, "they tell servers how to log in to each other, which they do not do",
+     "kerberos.canonicalizeHostNames quorum.auth.kerberos.servicePrincipal "
+     "quorum.auth.learner.saslLoginContext "
+     "quorum.auth.server.saslLoginContext"},
+    {KeyFate::without_effect,
+     "the log is another one: each write is on disk before it is answered, writes that come "
+     "together are flushed together, snapshots are packed and checked",
+     "preAllocSize txnLogSizeLimitInKb snapshot.compression.method "
+     "snapshot.trust.empty forceSync fsync.warningthresholdms flushDelay maxWriteQueuePollTime "
+     "maxBatchSize digest.enabled closeSessionTxn.enabled serializeLastProcessedZxid.enabled "
+     "datadir.autocreate db.autocreate"},
+    {KeyFate::without_effect,
+     "bytes bound what waits, and whoever holds most is slowed (decision 0150)",
+     "request_throttle_max_requests request_throttle_stall_time request_throttle_drop_stale "
+     "request_throttler.shutdownTimeout request_stale_connection_check "
+     "request_stale_latency_check throttled_op_wait_time largeRequestMaxBytes "
+     "largeRequestThreshold connection_throttle_tokens connection_throttle_fill_time "
+     "connection_throttle_fill_count connection_throttle_freeze_time "
+     "connection_throttle_drop_increase connection_throttle_drop_decrease "
+     "connection_throttle_decrease_ratio connection_throttle_weight_enabled "
+     "connection_throttle_global_session_weight connection_throttle_renew_session_weight "
+     "connection_throttle_local_session_weight jute.maxbuffer.extrasize "
+     "netty.advancedFlowControl.enabled netty.server.outstandingHandshake.limit "
+     "netty.server.earlyDropSecureConnectionHandshakes"},
+    {KeyFate::without_effect, "they tune a JVM, its threads and its libraries",
+     "maxResponseCacheSize maxGetChildrenResponseCacheSize nio.numSelectorThreads "
+     "nio.numWorkerThreads nio.sessionlessCnxnTimeout nio.shutdownTimeout nio.directBufferBytes "
+     "commitProcessor.numWorkerThreads commitProcessor.maxReadBatchSize "
+     "commitProcessor.maxCommitBatchSize commitProcessor.shutdownTimeout serverCnxnFactory "
+     "watchManagerName watcherCleanIntervalInSeconds watcherCleanThreadsNum watcherCleanThreshold "
+     "maxInProcessingDeadWatchers bitHashCacheSize intBufferStartingSizeBytes jvm.pause.monitor "
+     "jvm.pause.warn-threshold.ms jvm.pause.info-threshold.ms jvm.pause.sleep.time.ms "
+     "jmx.log4j.disable jmx.log4j.mbean ssl.sslProvider ssl.quorum.sslProvider "
+     "ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis "
+     "admin.httpVersion admin.idleTimeout"},
+    {KeyFate::without_effect,
+     "metrics are always served in the form of Prometheus, by the server itself",
+     "metricsProvider.className metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads "
+     "metricsProvider.maxQueueSize metricsProvider.workerShutdownTimeoutMs "
+     "metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds metricsProvider.httpVersion "
+     "metricsProvider.ssl.N pathStats.enabled "
+     "pathStats.delay pathStats.initialDelay pathStats.maxDepth pathStats.sampleRate "
+     "pathStats.slotCapacity pathStats.slotDuration pathStats.topPathMax"},
+    {KeyFate::without_effect,
+     "every server serves clients, every session is global, access is judged once, where a write "
+     "takes effect; pings find connections that are dead",
+     "leaderServes localSessionsEnabled localSessionsUpgradingEnabled enableEagerACLCheck "
+     "clientTcpKeepAlive tcpKeepAlive"},
+    {KeyFate::without_effect,
+     "the admin server has no restore: synod restore and synod import do it",
+     "admin.restore.enabled"},
+    {KeyFate::without_effect, "a keytab is read anew by itself, and needs no program",
+     "kerberos.minReLoginTimeMs kinit requireKerberosConfig"},
+    {KeyFate::without_effect, "it is for snapshots of 3.5.3, a test release", "emulate353TTLNodes"},
+    {KeyFate::without_effect, "they are of clients",
+     "client.secure clientCnxnSocket disableAutoWatchReset "
+     "hostProvider.dnsSrvRefreshIntervalSeconds request.timeout "
+     "sasl.client sasl.client.allowReverseDnsLookup sasl.client.canonicalize.hostname "
+     "sasl.client.username sasl.clientconfig server.principal server.realm shuffleDnsResponse"},
+    {KeyFate::without_effect, "they are of ZooKeeper's own tests and files",
+     "configuration controllerPort test.allowDiscontinuousProposals testingonly.initialZxid "
+     "version"},
+};
+
+const std::vector<KeyGroup>& all_groups() {
+  static const std::vector<KeyGroup> all = [] {
+    std::vector<KeyGroup> groups(std::begin(obeyed_groups), std::end(obeyed_groups));
+    groups.insert(groups.end(), std::begin(other_groups), std::end(other_groups));
+    return groups;
+  }();
+  return all;
+}
+
+template <typename F>
+void for_each_name(std::string_view names, F&& f) {
+  while (!names.empty()) {
+    const std::size_t size = std::min(names.find(' '), names.size());
+    f(names.substr(0, size));
+    names.remove_prefix(std::min(size + 1, names.size()));
+  }
+}
+
+bool stands_for(std::string_view name, std::string_view key) {
+  return name == key || (name.ends_with(".N") && key.size() + 1 > name.size() &&
+                         key.starts_with(name.substr(0, name.size() - 1)));
+}
+
+}  // namespace
+
+std::span<const KeyGroup> key_groups() { return all_groups(); }
+
+// A whole name counts more than one that stands for many: server.principal is no server.
+const KeyGroup* find_key(std::string_view key) {
+  const KeyGroup* found = nullptr;
+  for (const KeyGroup& group : all_groups()) {
+    for_each_name(group.names, [&](std::string_view name) {
+      if (name == key || (found == nullptr && stands_for(name, key))) {
+        found = &group;
+      }
+    });
+  }
+  return found;
+}
+
+std::optional<std::string> key_meant(std::string_view key) {
+  const auto small = [](std::string_view text) {
+    std::string letters(text);
+    std::transform(letters.begin(), letters.end(), letters.begin(),
+                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    return letters;
+  };
+  std::vector<std::string> names;
+  std::vector<std::string> small_names;
+  for (const KeyGroup& group : all_groups()) {
+    for_each_name(group.names, [&](std::string_view name) {
+      names.emplace_back(name);
+      small_names.push_back(small(name));
+    });
+  }
+  const std::optional<std::string> meant = nearest(small(key), small_names);
+  if (!meant.has_value()) {
+    return std::nullopt;
+  }
+  const auto at = std::find(small_names.begin(), small_names.end(), *meant);
+  return names[static_cast<std::size_t>(at - small_names.begin())];
+}
+
+std::string key_rows(KeyFate fate) {
+  std::string rows;
+  for (const KeyGroup& group : all_groups()) {
+    if (group.fate != fate) {
+      continue;
+    }
+    std::string names;
+    for_each_name(group.names, [&](std::string_view name) {
+      names += fmt::format("{}{}", names.empty() ? "" : ", ", name);
+    });
+    rows += fate == KeyFate::obeyed ? fmt::format("| {} | {} |\n", group.about, names)
+                                    : fmt::format("| {} | {} |\n", names, group.about);
+  }
+  return rows;
+}
+
+}  // namespace synod::coordinator

@@ -1,0 +1,131 @@
+#include "coordination/coordinator/config/properties.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace synod::coordinator {
+namespace {
+
+bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\f' || c == '\r'; }
+
+// A logical line: an odd number of backslashes at the end joins the next one.
+std::string next_line(std::string_view& rest, int& line) {
+  std::string joined;
+  for (;;) {
+    const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
+    std::string_view piece = trim(rest.substr(0, end));
+    rest.remove_prefix(end + (rest.substr(end).starts_with("\r\n") ? 2
+                              : end < rest.size()                  ? 1
+                                                                   : 0));
+    ++line;
+    const std::size_t last = piece.find_last_not_of('\\');
+    const std::size_t slashes = piece.size() - (last == std::string_view::npos ? 0 : last + 1);
+    const bool comment = joined.empty() && !piece.empty() && (piece[0] == '#' || piece[0] == '!');
+    if (comment || slashes % 2 == 0 || rest.empty()) {
+      joined += piece;
+      return joined;
+    }
+    joined += piece.substr(0, piece.size() - 1);
+  }
+}
+
+std::string unescape(std::string_view s) {
+  std::string out;
+  for (std::size_t i = 0; i < s.size(); ++i) {
+    if (s[i] == '\\' && i + 1 < s.size()) {
+      ++i;
+      out += s[i] == 't' ? '\t' : s[i] == 'n' ? '\n' : s[i];
+    } else {
+      out += s[i];
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string_view trim(std::string_view s) {
+  while (!s.empty() && is_blank(s.front())) {
+    s.remove_prefix(1);
+  }
+  while (!s.empty() && is_blank(s.back())) {
+    s.remove_suffix(1);
+  }
+  return s;
+}
+
+std::vector<std::string> split(std::string_view text, char by) {
+  std::vector<std::string> parts;
+  for (;;) {
+    const std::size_t end = text.find(by);
+    parts.emplace_back(trim(text.substr(0, end)));
+    if (end == std::string_view::npos) {
+      return parts;
+    }
+    text.remove_prefix(end + 1);
+  }
+}
+
+std::vector<Property> parse_properties(std::string_view text) {
+  std::vector<Property> all;
+  int line = 0;
+  while (!text.empty()) {
+    const int first = line + 1;
+    const std::string joined = next_line(text, line);
+    if (joined.empty() || joined[0] == '#' || joined[0] == '!') {
+      continue;
+    }
+    std::size_t end = 0;
+    while (end < joined.size() && joined[end] != '=' && joined[end] != ':' &&
+           !is_blank(joined[end])) {
+      end += joined[end] == '\\' ? 2 : 1;
+    }
+    end = std::min(end, joined.size());
+    std::string_view value = trim(std::string_view(joined).substr(end));
+    if (!value.empty() && (value[0] == '=' || value[0] == ':')) {
+      value = trim(value.substr(1));
+    }
+    all.push_back({unescape(std::string_view(joined).substr(0, end)), unescape(value), first});
+  }
+  return all;
+}
+
+std::string without_passwords(std::string_view text) {
+  std::string shown;
+  bool goes_on = false;  // a value that was hidden
+  while (!text.empty()) {
+    const std::size_t size = std::min(text.find('\n'), text.size() - 1) + 1;
+    const std::string_view whole = text.substr(0, size);
+    const std::string_view line = trim(whole.substr(0, whole.find('\n')));
+    text.remove_prefix(size);
+    const std::string_view key = line.substr(0, line.find_first_of("=: \t"));
+    const bool secret = !line.starts_with('#') && key.find("assword") != std::string_view::npos &&
+                        key.find("asswordPath") == std::string_view::npos;
+    if (!goes_on) {
+      shown += secret ? std::string(key) + "=...\n" : std::string(whole);
+    }
+    goes_on = (goes_on || secret) && line.ends_with('\\');
+  }
+  return shown;
+}
+
+Error mistake(const Property& p, std::string_view what) {
+  return {ErrorCode::invalid_argument, fmt::format("line {}: {}: {}", p.line, p.key, what)};
+}
+
+Error unexpected(const Property& p, std::string_view wanted) {
+  return mistake(p, fmt::format("expected {}, found \"{}\"", wanted, p.value));
+}
+
+Result<bool> boolean_of(const Property& p) {
+  std::string v(trim(p.value));
+  std::transform(v.begin(), v.end(), v.begin(),
+                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  if (v != "true" && v != "false" && v != "yes" && v != "no") {
+    return unexpected(p, "true or false");
+  }
+  return v == "true" || v == "yes";
+}
+
+}  // namespace synod::coordinator

@@ -1,0 +1,309 @@
+// Changes of members: a client's reconfig on its way into the log, and whom we are connected to.
+//
+// The leader judges a reconfig when everything before it is applied and nothing is under way: then
+// the state that judges is the one that its entry finds, on every replica.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "coordination/coordinator/config/reconfig.h"
+#include "coordination/coordinator/engine/engine.h"
+#include "platform/base/check.h"
+
+namespace synod::coordinator {
+namespace {
+
+zkwire::Code code_of(paxos::ChangeVerdict verdict) {
+  switch (verdict) {
+    case paxos::ChangeVerdict::ok: return zkwire::Code::ok;
+    case paxos::ChangeVerdict::not_leading:
+    case paxos::ChangeVerdict::in_progress: return zkwire::Code::reconfig_in_progress;
+    case paxos::ChangeVerdict::not_synced: return zkwire::Code::new_config_no_quorum;
+    case paxos::ChangeVerdict::older_rules: return zkwire::Code::unimplemented;
+  }
+  return zkwire::Code::new_config_no_quorum;
+}
+
+const char* words_of(paxos::ChangeVerdict verdict) {
+  return verdict == paxos::ChangeVerdict::older_rules
+             ? "a server is of a release that does not know changes of members: upgrade it first"
+             : "no quorum of the new members is connected and has the log";
+}
+
+}  // namespace
+
+// ---- what a client asks for
+
+// Precondition: the queue begins with a reconfig. False if it must wait.
+bool Engine::judge_reconfig() {
+  if (change_ > applier_.applied()) {
+    fail_reconfig(zkwire::Code::reconfig_in_progress, "another one is under way");
+    return true;
+  }
+  if (!role_.serving || applier_.applied() < core_->last()) {
+    reconfig_waits_ = true;
+    return false;
+  }
+  const Result<znode::Command> command = znode::decode_command(queue_.reconfig());
+  if (!command.ok() || !shared_.state.is_next(*command)) {
+    // A repeat, or out of its turn: apply says so.
+    fail_reconfig(zkwire::Code::bad_arguments, "");
+    return true;
+  }
+  const auto& settings = shared_.state.settings();
+  const auto config = settings.find("config");
+  const Reconfigured changed = reconfigure(
+      addressed(core_->membership()), config == settings.end() ? "" : config->second,
+      options_.standalone_enabled, std::get<znode::Reconfigure>(command->request).request);
+  if (changed.code != zkwire::Code::ok) {
+    fail_reconfig(changed.code, changed.why);
+    return true;
+  }
+  if (changed.names_secure_ports && !all_know(znode::rules_version_of_quotas)) {
+    fail_reconfig(zkwire::Code::unimplemented,
+                  "a server is of a release that does not know TLS ports in server lines");
+    return true;
+  }
+  const paxos::ChangeVerdict verdict = core_->may_change(lane_.now(), changed.members);
+  if (verdict != paxos::ChangeVerdict::ok) {
+    fail_reconfig(code_of(verdict), words_of(verdict));
+    return true;
+  }
+  const zkwire::Code allowed = shared_.state.may_write_config(*command, shared_.switches);
+  if (allowed != zkwire::Code::ok) {
+    fail_reconfig(allowed, "its client may not");
+    return true;
+  }
+  znode::Command write = *command;
+  write.request = znode::ConfigWrite{changed.text};
+  queue_.take_reconfig();
+  change_ = core_->last().next();
+  lane_.log().info("engine", "changes the members to: {}", changed.text);
+  step(paxos::ProposeChange{lane_.now(), changed.members,
+                            znode::encode_batch(batch_header(znode::rules_version_of_changes),
+                                                {znode::encode_command(write)})});
+  return true;
+}
+
+// It takes its place in the order, and a zxid, as genuine ZooKeeper logs an error transaction.
+void Engine::fail_reconfig(zkwire::Code code, const std::string& why) {
+  Result<znode::Command> command = znode::decode_command(queue_.take_reconfig());
+  if (!command.ok()) {
+    return;
+  }
+  if (!why.empty()) {
+    lane_.log().info("engine", "a reconfig is refused ({}): {}", zkwire::to_string(code), why);
+  }
+  command->request = znode::FailWrite{code};
+  queue_.put_back(znode::encode_command(*command));
+}
+
+void Engine::perform(paxos::ChangeRefused&& e) {
+  // Asked just before: only a planted bug or an error of ours comes here. The edge asks again.
+  lane_.log().error("engine", "a change of members was refused: {}",
+                    zkwire::to_string(code_of(e.verdict)));
+  renew_path_later();
+}
+
+// Founders have none of their own: the files say where they are.
+paxos::Membership Engine::addressed(const paxos::Membership& members) const {
+  std::vector<paxos::Member> all = members.members();
+  for (paxos::Member& member : all) {
+    const auto configured = options_.addresses.find(member.node);
+    if (member.address.empty() && configured != options_.addresses.end()) {
+      member.address = configured->second;
+    }
+  }
+  return paxos::Membership(std::move(all));
+}
+
+// ---- whom we are connected to
+
+// A server that could not read what this ensemble has written is told so before it reads anything.
+std::string Engine::objection(const peer::Hello& hello) const {
+  const RulesVersion of_members =
+      core_.has_value() ? rules_of(core_->membership()) : RulesVersion(1);
+  const RulesVersion needed = std::max(of_members, applier_.rules_seen());
+  if (hello.rules >= needed || options_.planted == PlantedBug::rules_not_agreed) {
+    return "";
+  }
+  return fmt::format(
+      "node {} is of a release that knows rules through {}: it cannot read the log of this "
+      "ensemble, which was written by rules {}",
+      hello.from.value(), hello.rules.value(), needed.value());
+}
+
+void Engine::open_links() {
+  peers_ = wanted_peers();
+  const bool may_grow =
+      options_.reconfig_enabled && !options_.standalone_enabled && !options_.addresses.empty();
+  if (peers_.empty() && !may_grow) {
+    return;
+  }
+  peer::LinksOptions links;
+  links.self = options_.self;
+  links.listen = options_.peer_listen;
+  links.others = peers_;
+  links.strangers = options_.reconfig_enabled;
+  if (const auto own = options_.addresses.find(options_.self); own != options_.addresses.end()) {
+    links.introduction = own->second;
+  }
+  links.rules = options_.release.rules;
+  links.format = options_.release.peer_format;
+  links.silence_max = options_.election_timeout * 4;
+  links.tls = options_.peer_tls;
+  peer::LinksEvents events;
+  events.on_up = [this](NodeId node) {
+    step(paxos::LinkUp{lane_.now(), node});
+    transfers_.on_link_up(node);
+    if (node == role_.leader) {
+      barriers_.lose();
+      renew_path();
+    }
+    end_turn_soon();
+  };
+  events.on_down = [this](NodeId node, bool refused) {
+    step(paxos::LinkDown{lane_.now(), node, refused});
+    leave_if_alone();
+    end_turn_soon();
+  };
+  events.on_message = [this](NodeId from, peer::PeerMessage message) {
+    hear(from, std::move(message));
+    end_turn_soon();
+  };
+  events.on_silent = [this](NodeId node) {
+    if (guests_.erase(node) != 0) {
+      connect_peers_soon();
+    }
+  };
+  events.identity = [this] {
+    return core_.has_value() ? std::pair(core_->identity().cluster, core_->identity().incarnation)
+                             : repair_.identity();
+  };
+  events.objection = [this](const peer::Hello& hello) {
+    peer_rules_[hello.from] = hello.rules;
+    return objection(hello);
+  };
+  events.on_failed = [this](const Error& error) { fail(error); };
+  links_ = std::make_unique<peer::Links>(lane_, network_, std::move(links), std::move(events));
+}
+
+// Who is a member stands in the log. A file that says otherwise changes nothing, and whoever edited
+// it waits for ever if nobody says so.
+void Engine::compare_with_file() {
+  const paxos::Membership& members = core_->membership();
+  std::string text;
+  for (const paxos::Member& configured : options_.members) {
+    if (!members.empty() && members.find(configured.node) == nullptr) {
+      text += fmt::format(
+          "; server.{0} is no member. If it has left for good, its line may go. If it runs, it "
+          "learns and serves, and does not vote: `synod zk reconfig --add server.{0}=...` makes it "
+          "a member, with reconfigEnabled=true in each zoo.cfg",
+          number_of(configured.node));
+    }
+  }
+  const paxos::Membership file(options_.members);
+  for (const paxos::Member& member : members.members()) {
+    if (file.find(member.node) == nullptr) {
+      text += fmt::format("; server.{} is a member, and has no line", number_of(member.node));
+    }
+  }
+  if (!text.empty() && text != file_said_) {
+    lane_.log().warning("engine", "zoo.cfg differs from the members of the ensemble{}", text);
+  }
+  file_said_ = std::move(text);
+}
+
+void Engine::tell_members() {
+  const auto& settings = shared_.state.settings();
+  const auto config = settings.find("config");
+  if (on_members_ && config != settings.end() && core_->membership().names_addresses() &&
+      config->second != members_told_) {
+    members_told_ = config->second;
+    on_members_(members_told_);
+  }
+}
+
+void Engine::perform(paxos::PeersChanged&& e) {
+  compare_with_file();
+  if (members_ == e.members) {
+    return;
+  }
+  members_ = std::move(e.members);
+  connect_peers_soon();
+}
+
+// The files' servers, until a change of members said who is where; and who came by itself.
+std::map<NodeId, ports::HostPort> Engine::wanted_peers() const {
+  std::map<NodeId, ports::HostPort> wanted;
+  for (const auto& [node, address] : guests_) {
+    if (const auto endpoint = peer_of(address); endpoint.has_value()) {
+      wanted[node] = *endpoint;
+    }
+  }
+  const paxos::Membership members(members_);
+  if (!members.names_addresses()) {
+    for (const auto& [node, endpoint] : options_.peers) {
+      wanted[node] = endpoint;
+    }
+  }
+  const paxos::Membership found = addressed(members);
+  for (const paxos::Member& member : found.members()) {
+    if (const auto endpoint = peer_of(member.address); endpoint.has_value()) {
+      wanted[member.node] = *endpoint;
+    }
+  }
+  wanted.erase(options_.self);
+  return wanted;
+}
+
+// The first one again behind the last; 0: there is none.
+NodeId Engine::peer_behind(NodeId last) const {
+  if (peers_.empty()) {
+    return NodeId();
+  }
+  const auto next = peers_.upper_bound(last);
+  return next == peers_.end() ? peers_.begin()->first : next->first;
+}
+
+// On a turn of its own: a link may be calling just now.
+void Engine::connect_peers_soon() {
+  if (std::exchange(connecting_, true)) {
+    return;
+  }
+  lane_.after(Duration(), scope_.wrap([this] {
+    connecting_ = false;
+    if (links_ == nullptr || phase_ == Phase::failed) {
+      return;
+    }
+    const std::map<NodeId, ports::HostPort> before = std::exchange(peers_, wanted_peers());
+    links_->connect(peers_);
+    for (const auto& [node, endpoint] : before) {
+      const auto now = peers_.find(node);
+      if (now == peers_.end() || !(now->second == endpoint)) {
+        step(paxos::LinkDown{lane_.now(), node, false});
+      }
+    }
+    end_turn_soon();
+  }));
+}
+
+void Engine::hear_own(NodeId from, peer::Introduction&& m) {
+  if (options_.reconfig_enabled || options_.peers.count(from) != 0) {
+    guests_[from] = std::move(m.address);
+    if (peers_.count(from) == 0) {
+      connect_peers_soon();
+    }
+  }
+}
+
+void Engine::hear_own(NodeId from, peer::ChangeAsk&& m) {
+  if (role_.role != paxos::Role::leader || !znode::is_reconfigure(m.command)) {
+    links_->send(from, peer::ForwardDropped{});
+    return;
+  }
+  enqueue(std::move(m.command));
+}
+
+}  // namespace synod::coordinator

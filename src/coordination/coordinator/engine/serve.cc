@@ -1,0 +1,322 @@
+// What the engine does for sessions: batches, forwarding, expiry.
+#include <algorithm>
+#include <utility>
+
+#include "coordination/coordinator/engine/engine.h"
+#include "platform/base/limits.h"
+
+namespace synod::coordinator {
+namespace {
+
+// After a refusal the edges send again a little later, not at the speed of the wire.
+constexpr Duration renewal_delay = Duration::millis(50);
+// An expectation survives this many renewals: its edge has submitted again by then, or is gone.
+constexpr std::uint64_t paths_remembered = 3;
+constexpr std::size_t forward_size_bytes_max = 1 << 20;
+
+bool is_large(const Bytes& command) {
+  return command.size() > limits::older_command_size_bytes_max;
+}
+
+}  // namespace
+
+// ---- edges
+
+void Engine::take(Submit&& m) {
+  applier_.expect(m, path_);
+  if (role_.role == paxos::Role::leader) {
+    sessions_.touch(m.session);
+  }
+  if (role_.leader != NodeId()) {
+    enqueue(std::move(m.command));
+  }
+}
+
+void Engine::take(SyncRequest&& m) { barriers_.ask(m); }
+
+void Engine::take(Touch&& m) {
+  if (role_.role == paxos::Role::leader) {
+    for (SessionId session : m.sessions) {
+      sessions_.touch(session);
+    }
+  } else if (role_.leader != NodeId() && links_ != nullptr &&
+             options_.planted != PlantedBug::touches_lost) {
+    links_->send(role_.leader, peer::Touched{std::move(m.sessions)});
+  }
+}
+
+void Engine::enqueue(Bytes command) {
+  if (!queue_.has_room(command.size())) {
+    renew_path_later();
+    return;
+  }
+  queue_.push(lane_.now(), std::move(command));
+}
+
+// ---- peers
+
+void Engine::hear(NodeId from, peer::PeerMessage message) {
+  if (phase_ != Phase::running && phase_ != Phase::repairing) {
+    return;
+  }
+  const bool runs = phase_ == Phase::running;
+  if (auto* introduction = std::get_if<peer::Introduction>(&message)) {
+    hear_own(from, std::move(*introduction));
+  } else if (auto* ask_repair = std::get_if<peer::RepairAsk>(&message)) {
+    if (ask_repair->snapshot) {
+      transfers_.send(paxos::SendSnapshot{from, paxos::Ballot{}});
+    } else {
+      repair_.hear(from, *ask_repair);
+    }
+  } else if (auto* give = std::get_if<peer::RepairGive>(&message)) {
+    repair_.hear(*give);
+  } else if (auto* begin = std::get_if<peer::SnapshotBegin>(&message)) {
+    transfers_.on(from, *begin, runs ? core_->promised() : paxos::Ballot{});
+  } else if (auto* part = std::get_if<peer::SnapshotPart>(&message)) {
+    transfers_.on(from, *part);
+  } else if (auto* end = std::get_if<peer::SnapshotEnd>(&message)) {
+    transfers_.on(from, *end);
+  } else if (auto* taken = std::get_if<peer::SnapshotTaken>(&message)) {
+    transfers_.on(from, *taken);
+  } else if (auto* go_on = std::get_if<peer::SnapshotFrom>(&message)) {
+    transfers_.on(from, *go_on);
+  } else if (!runs) {
+    return;  // the others belong to a core
+  } else if (auto* m = std::get_if<paxos::Message>(&message)) {
+    step(paxos::Received{lane_.now(), from, std::move(*m)});
+  } else if (auto* forward = std::get_if<peer::Forward>(&message)) {
+    hear_own(from, std::move(*forward));
+  } else if (auto* change = std::get_if<peer::ChangeAsk>(&message)) {
+    hear_own(from, std::move(*change));
+  } else if (auto* dropped = std::get_if<peer::ForwardDropped>(&message)) {
+    hear_own(from, std::move(*dropped));
+  } else if (auto* ask = std::get_if<peer::SyncAsk>(&message)) {
+    hear_own(from, std::move(*ask));
+  } else if (auto* answer = std::get_if<peer::SyncAnswer>(&message)) {
+    hear_own(from, std::move(*answer));
+  } else if (auto* touched = std::get_if<peer::Touched>(&message)) {
+    hear_own(from, std::move(*touched));
+  } else if (auto* digests = std::get_if<peer::DigestsSaid>(&message)) {
+    hear_own(from, *digests);
+  }
+}
+
+void Engine::hear_own(NodeId from, peer::Forward&& m) {
+  std::size_t size_bytes = 0;
+  for (const Bytes& command : m.commands) {
+    size_bytes += command.size();
+  }
+  if (role_.role != paxos::Role::leader || !queue_.has_room(size_bytes)) {
+    links_->send(from, peer::ForwardDropped{});
+    return;
+  }
+  for (Bytes& command : m.commands) {
+    // Now, not once it is applied: a write that a slow link held back may be all that keeps its
+    // session, and the next look at the clock may come before that.
+    sessions_.touch(znode::session_of(command));
+    enqueue(std::move(command));
+  }
+}
+
+void Engine::hear_own(NodeId from, peer::ForwardDropped&&) {
+  if (from == role_.leader) {
+    renew_path_later();
+  }
+}
+
+void Engine::hear_own(NodeId from, peer::SyncAsk&& m) {
+  if (role_.role != paxos::Role::leader) {
+    links_->send(from, peer::SyncAnswer{m.ticket, false, Slot()});
+    return;
+  }
+  barriers_.ask(from, m);
+}
+
+void Engine::hear_own(NodeId, peer::SyncAnswer&& m) { barriers_.hear(m); }
+
+void Engine::hear_own(NodeId, peer::Touched&& m) {
+  if (role_.role == paxos::Role::leader) {
+    for (SessionId session : m.sessions) {
+      sessions_.touch(session);
+    }
+  }
+}
+
+// ---- proposing and forwarding
+
+znode::BatchHeader Engine::batch_header(RulesVersion rules) const {
+  znode::BatchHeader header;
+  header.time = lane_.wall();
+  header.rules = rules;
+  header.switches = shared_.switches;
+  // Before all know it there is no such scheme.
+  header.switches.scheme_synod &= rules >= znode::rules_version_of_synod_ids;
+  return header;
+}
+
+RulesVersion Engine::rules_for(const std::vector<Bytes>& commands) const {
+  if (shared_.switches.scheme_synod && all_know(znode::rules_version_of_synod_ids)) {
+    return znode::rules_version_of_synod_ids;
+  }
+  const bool quotas = shared_.switches.enforce_quota ||
+                      std::any_of(commands.begin(), commands.end(), znode::concerns_quotas);
+  const bool large = std::any_of(commands.begin(), commands.end(), is_large);
+  // While a server of an older release is among the members its rules are everybody's.
+  const RulesVersion wanted = znode::rules_version_of_quotas;
+  return (quotas || large) && all_know(wanted) ? wanted : znode::rules_version_of_writes;
+}
+
+bool Engine::all_know(RulesVersion rules) const {
+  return options_.release.rules >= rules && core_->all_know(rules);
+}
+
+void Engine::refuse_too_large(std::vector<Bytes>& commands, RulesVersion known) {
+  for (Bytes& bytes : commands) {
+    if (!is_large(bytes) || known >= znode::rules_version_of_quotas) {
+      continue;
+    }
+    Result<znode::Command> command = znode::decode_command(bytes);
+    if (command.ok() && znode::is_sequenced(command->request)) {
+      lane_.log().warning("engine",
+                          "a request of {} bytes is refused: a server is of a release that cannot "
+                          "keep it, upgrade it first",
+                          bytes.size());
+      command->request = znode::FailWrite{zkwire::Code::marshalling_error};
+      bytes = znode::encode_command(*command);
+    }
+  }
+}
+
+void Engine::propose_gathered() {
+  while (!queue_.empty() && core_->can_propose() && queue_.may_propose()) {
+    std::vector<Bytes> commands = queue_.take_batch();
+    if (commands.empty()) {
+      if (!judge_reconfig()) {
+        return;
+      }
+      continue;
+    }
+    const bool new_ones = all_know(znode::rules_version_of_quotas);
+    refuse_too_large(commands, new_ones ? znode::rules_version_of_quotas : RulesVersion());
+    const Instant began = lane_.now();
+    stages_.queue.add(queue_.waited(began));
+    ++proposals_;
+    Bytes value = znode::encode_batch(batch_header(rules_for(commands)), commands);
+    const std::size_t size_bytes = value.size();
+    step(paxos::Propose{lane_.now(), paxos::make_entry(paxos::EntryKind::batch, std::move(value))});
+    queue_.proposed(began, core_->last(), persisted_, size_bytes);
+    stages_.propose.add(lane_.now() - began);
+  }
+}
+
+void Engine::forward_gathered() {
+  if (role_.leader == NodeId() || links_ == nullptr) {
+    queue_.clear();
+    return;
+  }
+  while (!queue_.empty()) {
+    peer::Forward forward;
+    forward.commands = queue_.take(SIZE_MAX, forward_size_bytes_max);
+    const bool knows = options_.release.knows_changes() && links_->knows_changes(role_.leader);
+    if (forward.commands.empty() && knows) {
+      links_->send(role_.leader, peer::ChangeAsk{queue_.take_reconfig()});
+      continue;
+    }
+    if (forward.commands.empty()) {
+      // Of which release the leader is, is known once there is a connection to it.
+      if (links_->up(role_.leader)) {
+        fail_reconfig(zkwire::Code::unimplemented, "the leader is of a release without it");
+      } else {
+        fail_reconfig(zkwire::Code::new_config_no_quorum, "the leader is not connected yet");
+      }
+      continue;
+    }
+    if (options_.planted == PlantedBug::reorder_forwarded) {
+      std::reverse(forward.commands.begin(), forward.commands.end());
+    }
+    const auto leader = peer_rules_.find(role_.leader);
+    refuse_too_large(forward.commands,
+                     leader == peer_rules_.end() ? RulesVersion() : leader->second);
+    // If the connection is away they are lost, and the edges send them again when it is back.
+    links_->send(role_.leader, std::move(forward));
+  }
+}
+
+void Engine::propose_own(znode::Command command) { enqueue(znode::encode_command(command)); }
+
+void Engine::renew_path() {
+  ++path_;
+  if (path_ > paths_remembered) {
+    applier_.forget_before(path_ - paths_remembered);
+  }
+  applier_.tell_all(PathRenewed{path_});
+}
+
+void Engine::renew_path_later() {
+  if (std::exchange(renewal_due_, true)) {
+    return;
+  }
+  lane_.after(renewal_delay, scope_.wrap([this] {
+    renewal_due_ = false;
+    if (phase_ == Phase::running && role_.leader != NodeId()) {
+      renew_path();
+    }
+  }));
+}
+
+// ---- what only a leader does
+
+void Engine::lead_on() {
+  const std::map<std::string, std::string>& settings = shared_.state.settings();
+  auto it = settings.find("config");
+  if (!options_.config_text.empty() && !core_->membership().names_addresses() &&
+      (it == settings.end() || it->second != options_.config_text)) {
+    znode::Command command;
+    command.request = znode::UpdateSettings{{{"config", options_.config_text}}};
+    propose_own(std::move(command));
+  }
+  end_turn_soon();
+}
+
+// What the sessions' silence is measured by.
+Instant Engine::session_now() const {
+  switch (options_.planted) {
+    case PlantedBug::expire_by_wall_clock: return Instant() + Duration::millis(lane_.wall().millis);
+    case PlantedBug::expire_early: return lane_.now() + (lane_.now() - Instant());
+    default: return lane_.now();
+  }
+}
+
+void Engine::tick() {
+  const Duration interval = options_.tick / 4;
+  lane_.after(interval, scope_.wrap([this] { tick(); }));
+  compare_digests();
+  snapshot_if_quiet();
+  if (phase_ != Phase::running || !role_.serving || role_.role != paxos::Role::leader) {
+    return;
+  }
+  if (disk_watch_.stalled(lane_.now(), core_->chosen())) {
+    hand_over("the own disk does not answer, those of the others do");
+    return;
+  }
+  const bool leaps = options_.planted == PlantedBug::expire_by_wall_clock ||
+                     options_.planted == PlantedBug::expire_early;
+  const Duration step_max = leaps ? interval * 1'000'000 : interval * 2;
+  for (SessionId id : sessions_.expired(session_now(), step_max, shared_.state)) {
+    znode::Command command;
+    command.session = id;
+    command.request = znode::ExpireSession{shared_.state.find_session(id)->generation};
+    lane_.log().info("engine", "session 0x{:x} is silent: expired",
+                     static_cast<std::uint64_t>(id.value()));
+    tally_.session_expired();
+    propose_own(std::move(command));
+  }
+  for (std::string& path : empty_nodes_.due(lane_.now(), lane_.wall(), shared_.state)) {
+    znode::Command command;
+    command.request = znode::DeleteContainer{std::move(path)};
+    propose_own(std::move(command));
+  }
+  end_turn_soon();
+}
+
+}  // namespace synod::coordinator

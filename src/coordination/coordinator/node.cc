@@ -1,0 +1,427 @@
+#include "coordination/coordinator/node.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "coordination/coordinator/admin/admin.h"
+#include "coordination/coordinator/config/reconfig.h"
+#include "coordination/coordinator/edge/edge.h"
+#include "coordination/coordinator/journal/journal.h"
+#include "coordination/coordinator/zookeeper/door.h"
+#include "platform/ports/post.h"
+#include "platform/ports/resolve.h"
+#include "platform/ports/scope.h"
+
+namespace synod::coordinator {
+namespace {
+
+constexpr std::int64_t heartbeats_per_timeout = 10;
+constexpr Duration own_name_patience = Duration::seconds(60);
+// A snapshot from a peer is loaded beside the old state, and queues and the log want memory, too.
+constexpr std::uint64_t state_part_of_memory = 4;
+
+}  // namespace
+
+EngineOptions engine_options(const ZooConfig& config) {
+  EngineOptions options;
+  options.self = config.my_id.value_or(NodeId(1));
+  options.tick = Duration::millis(config.tick_ms);
+  options.election_timeout = Duration::millis(config.election_timeout_ms());
+  options.heartbeat_interval = options.election_timeout / heartbeats_per_timeout;
+  options.lease = Duration::millis(config.lease_ms);
+  options.snapshots.every = std::max<std::uint64_t>(config.snapshot_count, 1);
+  options.snapshots.every_bytes =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(config.snapshot_log_kb, 0)) << 10;
+  options.empty_nodes.interval = Duration::millis(config.container_check_interval_ms);
+  options.empty_nodes.per_minute_max = config.containers_per_minute_max;
+  options.empty_nodes.never_used = Duration::millis(config.container_never_used_ms);
+  options.state_limit_bytes = config.state_limit_bytes.value_or(0);
+  options.config_text = config_node_text(config);
+  options.not_obeyed = config.not_obeyed;
+  options.peer_tls = peer_tls_of(config);
+  options.reconfig_enabled = config.reconfig_enabled;
+  options.standalone_enabled = config.standalone_enabled;
+  for (paxos::Member& member : members_of(config)) {
+    // The file founds; what it says of addresses is not written down.
+    options.addresses[member.node] = std::exchange(member.address, "");
+    options.members.push_back(std::move(member));
+  }
+  for (const ServerLine& server : config.servers) {
+    if (server.id == options.self) {
+      options.peer_listen = server.peer;
+      if (config.peers_reach_all_addresses) {
+        options.peer_listen.host = "0.0.0.0";
+      }
+    } else {
+      options.peers.emplace(server.id, server.peer);
+    }
+  }
+  if (options.members.empty()) {
+    paxos::Member alone;
+    alone.node = options.self;
+    options.members.push_back(alone);
+  }
+  return options;
+}
+
+// Each part is made, called and destroyed on its own Lane; what crosses are Senders.
+struct Node::Parts {
+  Parts(NodePorts the_ports, NodeOptions the_options)
+      : lanes(std::move(the_ports)),
+        options(std::move(the_options)),
+        shared(lanes.gate, lanes.edges.size()),
+        edges(lanes.edges.size()),
+        zookeeper_doors(lanes.edges.size()) {
+    shared.switches = switches_of(options.config);
+    if (!options.config.state_limit_bytes.has_value()) {
+      options.config.state_limit_bytes = options.memory_bytes / state_part_of_memory;
+    }
+  }
+
+  // A Lane that is full is tried again by the task's own Lane only; at birth none is.
+  static void post(ports::Lane& lane, ports::Task task) {
+    if (!lane.try_post(std::move(task))) {
+      lane.log().error("node", "a Lane takes no task");
+    }
+  }
+
+  // Of ZooKeeper's audit log: what the process does itself.
+  void audit(const char* operation, const char* result) {
+    if (options.config.audit) {
+      lanes.engine.log().info("audit", "user={}\toperation={}\tresult={}", options.machine.user,
+                              operation, result);
+    }
+  }
+
+  void build() {
+    audit("serverStart", "success");
+    // The journal first: what it reports comes to the engine's Lane behind the engine's birth.
+    post(lanes.journal, [this] { build_journal(); });
+    // Nothing of a client can be for the engine before it has answered that client's first request.
+    const ports::Sender<EdgeMessage> to_engine(lanes.engine, [this](EdgeMessage message) {
+      if (engine != nullptr) {
+        engine->on(std::move(message));
+      }
+    });
+    for (EdgeIndex i = 0; i < edges.size(); ++i) {
+      post(*lanes.edges[i], [this, i, to_engine] {
+        EdgeOptions edge = edge_options(options.config, i, edges.size());
+        edge.shares = options.edge_shares.value_or(edge.shares);
+        edge.planted = options.planted;
+        edge.version = options.version;
+        edge.machine = options.machine;
+        edge.kerberos = options.kerberos;
+        edges[i] = std::make_unique<Edge>(*lanes.edges[i], shared, to_engine, std::move(edge));
+        zookeeper_doors[i] = std::make_unique<ZooKeeperDoor>(*edges[i]);
+      });
+    }
+    post(*lanes.edges[0], [this] {
+      listen_to_clients();
+      open_admin();
+    });
+  }
+
+  void build_journal() {
+    JournalOptions journal_options;
+    journal_options.self = options.config.my_id.value_or(NodeId());
+    journal_options.log_directory = options.config.data_log_dir + "/log";
+    journal_options.snapshot_directory = options.config.data_dir + "/snapshots";
+    journal_options.log = options.log;
+    journal_options.log.boot_id = options.boot_id;
+    journal_options.log.retired_size_bytes_max = options.config.backup_log_size_bytes_max;
+    journal_options.ballast_size_bytes = options.ballast_size_bytes;
+    journal_options.snapshot.keep = options.config.snapshots_retained;
+    journal_options.purge_interval =
+        Duration::seconds(std::int64_t{3600} * options.config.purge_interval_hours);
+    journal_options.planted = options.planted;
+    journal_options.log.planted = options.planted;
+    journal_options.snapshot.planted = options.planted;
+    ports::Sender<JournalReport> to_engine(lanes.engine, [this](JournalReport report) {
+      if (engine != nullptr) {
+        engine->on(std::move(report));
+      }
+    });
+    journal = std::make_unique<Journal>(lanes.journal, lanes.packer, lanes.disk,
+                                        std::move(journal_options), std::move(to_engine));
+    post(lanes.engine, [this, commands = journal->commands()] { build_engine(commands); });
+  }
+
+  void build_engine(const ports::Sender<JournalCommand>& commands) {
+    std::vector<ports::Sender<Wake>> wakers;
+    for (EdgeIndex i = 0; i < edges.size(); ++i) {
+      wakers.emplace_back(*lanes.edges[i], [this, i](Wake) {
+        if (edges[i] != nullptr) {
+          edges[i]->wake();
+        }
+      });
+    }
+    EngineOptions engine_opts = engine_options(options.config);
+    engine_opts.planted = options.planted;
+    engine_opts.founds_with_majority = options.founds_with_majority;
+    engine_opts.release = options.release;
+    engine_opts.audit_user = options.config.audit ? options.machine.user : "";
+    engine_opts.log_slots_kept = options.log_slots_kept;
+    engine_opts.queue.batch_commands_max = options.batch_commands_max;
+    engine = std::make_unique<Engine>(
+        EnginePorts{lanes.engine, lanes.network, shared, commands, std::move(wakers),
+                    options.on_failed, options.on_quarantined, members_writer()},
+        std::move(engine_opts));
+  }
+
+  // ---- the clients' ports, on the first edge's Lane
+
+  void listen_to_clients() {
+    const ZooConfig& config = options.config;
+    ports::Tls tls = client_tls_of(config);
+    if (config.secure_client_port.has_value()) {
+      listen({config.secure_client_port_address, *config.secure_client_port}, tls);
+    }
+    if (config.client_port.has_value()) {
+      tls.takes_plain = true;
+      listen({config.client_port_address, *config.client_port},
+             config.client_port_takes_tls ? tls : ports::Tls{});
+    }
+  }
+
+  ports::Address with_ipv6(const ports::Address& at) const {
+    return ports::with_ipv6(lanes.network, at);
+  }
+
+  void listen(const ports::HostPort& at, const ports::Tls& tls) {
+    const auto resolved = scope.wrap([this, tls](auto&& addresses) {
+      if (!addresses.ok()) {
+        tell_failed(with_context("client address", addresses.error()));
+        return;
+      }
+      ports::ListenOptions listen_options;
+      listen_options.backlog = options.config.listen_backlog;
+      listen_options.tls = tls;
+      auto listening = lanes.network.listen(
+          *lanes.edges[0], with_ipv6(addresses->front()), listen_options,
+          [this](std::unique_ptr<ports::Stream> stream) { accept(std::move(stream)); });
+      if (!listening.ok()) {
+        tell_failed(with_context("client port", listening.error()));
+        return;
+      }
+      listeners.push_back(std::move(listening).value());
+      const ports::Address address = listeners.back()->address();
+      post(lanes.engine, [this, address] { options.on_listening(address); });
+    });
+    ports::resolve_own(lanes.network, *lanes.edges[0], at, own_name_patience, resolved);
+  }
+
+  // Nobody's clients need it: what cannot be had is said, and no more.
+  void open_admin() {
+    const ZooConfig& config = options.config;
+    struct Door {
+      std::optional<std::uint16_t> port;
+      const std::string& address;
+    };
+    for (const Door& door :
+         {Door{config.admin_enabled ? config.admin_port : std::nullopt, config.admin_address},
+          Door{config.metrics_port, config.metrics_address}}) {
+      if (!door.port.has_value()) {
+        continue;
+      }
+      if (admin == nullptr) {
+        AdminOptions admin_options;
+        admin_options.commands_url = config.admin_url;
+        admin_options.only_metrics = !config.admin_enabled;
+        admin_options.tls = admin_tls_of(config);
+        admin_options.shed = [this](unsigned percent, std::function<void(std::size_t)> done) {
+          shed(percent, std::move(done));
+        };
+        if (options.take_snapshot && config.admin_gives_snapshots) {
+          admin_options.take_snapshot = [this](Zxid zxid, SnapshotTaken taken) {
+            take_snapshot(zxid, std::move(taken));
+          };
+          admin_options.snapshot_interval = Duration::millis(config.admin_snapshot_interval_ms);
+        }
+        admin = std::make_unique<Admin>(*edges[0], lanes.network, std::move(admin_options));
+      }
+      lanes.network.resolve(
+          *lanes.edges[0], {door.address, *door.port}, scope.wrap([this](auto&& addresses) {
+            Log& log = lanes.edges[0]->log();
+            const Status listening = addresses.ok() ? admin->listen(with_ipv6(addresses->front()))
+                                                    : Status(addresses.error());
+            if (listening.ok()) {
+              log.info("admin", "answers at http://{}", to_string(admin->address()));
+            } else {
+              log.warning("admin", "no admin server: {}", to_string(listening.error()));
+            }
+          }));
+    }
+  }
+
+  // On the packer's Lane tasks may be left when the Node has gone: they take with them what they
+  // need.
+  std::function<void(const std::string&)> members_writer() {
+    if (!options.on_members) {
+      return {};
+    }
+    return [this](const std::string& members) {
+      post_surely(lanes.engine, lanes.packer,
+                  [write = options.on_members, members] { write(members); });
+    };
+  }
+
+  // For as long as that takes nothing else is packed: our own snapshots wait for it.
+  void take_snapshot(Zxid zxid, SnapshotTaken taken) {
+    ports::Lane& home = *lanes.edges[0];
+    ports::Lane& packer = lanes.packer;
+    const std::function<void(Result<ForeignSnapshot>&)> back = scope.wrap(
+        [taken = std::move(taken)](Result<ForeignSnapshot>& made) { taken(std::move(made)); });
+    post_surely(home, packer, [zxid, back, take = options.take_snapshot, &home, &packer] {
+      const auto made = std::make_shared<Result<ForeignSnapshot>>(take(zxid));
+      post_surely(packer, home, [back, made] { back(*made); });
+    });
+  }
+
+  // Of every edge, on its Lane; the sum is told on the first one's.
+  void shed(unsigned percent, std::function<void(std::size_t)> done) {
+    struct Sum {
+      std::size_t left;
+      std::size_t count;
+    };
+    const auto sum = std::make_shared<Sum>(Sum{edges.size(), 0});
+    const auto add = [sum, done = std::move(done)](std::size_t count) {
+      sum->count += count;
+      if (--sum->left == 0) {
+        done(sum->count);
+      }
+    };
+    ports::Lane& home = *lanes.edges[0];
+    for (EdgeIndex i = 0; i < edges.size(); ++i) {
+      post_surely(home, *lanes.edges[i], [this, i, percent, add, &home] {
+        const std::size_t count = edges[i] == nullptr ? 0 : edges[i]->shed(percent);
+        post_surely(*lanes.edges[i], home, [add, count] { add(count); });
+      });
+    }
+  }
+
+  // Round and round the edges.
+  void accept(std::unique_ptr<ports::Stream> stream) {
+    const EdgeIndex to = next_edge;
+    next_edge = static_cast<EdgeIndex>((next_edge + 1) % edges.size());
+    if (to == 0) {
+      zookeeper_doors[0]->accept(std::move(stream));
+      return;
+    }
+    post(*lanes.edges[to], [this, to, stream = std::move(stream)]() mutable {
+      if (edges[to] != nullptr) {
+        zookeeper_doors[to]->accept(std::move(stream));
+      }
+    });
+  }
+
+  // Once, though two ports may fail for one reason: whoever hears it stops us.
+  void tell_failed(const Error& error) {
+    if (std::exchange(failure_told, true)) {
+      return;
+    }
+    post(lanes.engine, [this, error] { options.on_failed(error); });
+  }
+
+  // ---- the end
+
+  void stop() {
+    audit("serverStop", "invoked");
+    post_surely(lanes.engine, *lanes.edges[0], [this] {
+      scope.reset();
+      listeners.clear();
+    });
+    if (engine == nullptr) {
+      drain_edges();
+    } else {
+      engine->leave([this] { drain_edges(); });
+    }
+  }
+
+  void drain_edges() {
+    edges_draining = edges.size();
+    const auto drained = [this] {
+      if (--edges_draining == 0) {
+        applied = engine == nullptr ? Slot() : engine->applied();
+        stop_edge(lanes.engine, 0);
+      }
+    };
+    for (EdgeIndex i = 0; i < edges.size(); ++i) {
+      post_surely(lanes.engine, *lanes.edges[i], [this, i, drained] {
+        const auto tell = [this, i, drained] {
+          post_surely(*lanes.edges[i], lanes.engine, drained);
+        };
+        edges[i] == nullptr ? tell() : edges[i]->drain(tell);
+      });
+    }
+  }
+
+  // Edges, then the journal, then the engine, each on its Lane.
+  void stop_edge(ports::Lane& from, EdgeIndex i) {
+    if (i == edges.size()) {
+      post_surely(from, lanes.journal, [this] {
+        if (journal != nullptr) {
+          journal->finish(applied);
+        }
+        journal.reset();
+        post_surely(lanes.journal, lanes.engine, [this] {
+          engine.reset();
+          run_out(lanes.engine, 0);
+        });
+      });
+      return;
+    }
+    post_surely(from, *lanes.edges[i], [this, i] {
+      if (i == 0) {
+        admin.reset();
+      }
+      edges[i].reset();
+      zookeeper_doors[i].reset();
+      stop_edge(*lanes.edges[i], static_cast<EdgeIndex>(i + 1));
+    });
+  }
+
+  // What the parts sent each other until their ends still lies on the Lanes, and looks for them
+  // here. Only behind all of it may the Node go.
+  void run_out(ports::Lane& from, EdgeIndex i) {
+    if (i == edges.size()) {
+      post_surely(from, lanes.engine, [this] { std::exchange(stopped, nullptr)(); });
+      return;
+    }
+    post_surely(from, *lanes.edges[i],
+                [this, i] { run_out(*lanes.edges[i], static_cast<EdgeIndex>(i + 1)); });
+  }
+
+  NodePorts lanes;
+  NodeOptions options;
+  Shared shared;
+  std::unique_ptr<Journal> journal;
+  std::unique_ptr<Engine> engine;
+  std::vector<std::unique_ptr<Edge>> edges;
+  std::vector<std::unique_ptr<ZooKeeperDoor>> zookeeper_doors;  // one for each edge
+  std::vector<std::unique_ptr<ports::Listener>> listeners;
+  bool failure_told = false;
+  std::unique_ptr<Admin> admin;  // on the first edge's Lane; nullptr: none is configured
+  EdgeIndex next_edge = 0;
+  std::size_t edges_draining = 0;  // on the engine's Lane
+  Slot applied;                    // when the last edge was drained
+  std::function<void()> stopped;
+  ports::Scope scope;  // of the first edge's Lane
+};
+
+Node::Node(NodePorts ports, NodeOptions options)
+    : parts_(std::make_unique<Parts>(std::move(ports), std::move(options))) {
+  parts_->build();
+}
+
+Node::~Node() = default;
+
+void Node::stop(std::function<void()> stopped) {
+  parts_->stopped = std::move(stopped);
+  parts_->stop();
+}
+
+const Engine* Node::engine() const { return parts_->engine.get(); }
+const Shared& Node::shared() const { return parts_->shared; }
+
+}  // namespace synod::coordinator

@@ -1,0 +1,50 @@
+// Where clients that speak ZooKeeper's protocol enter one Edge, and what they have in common.
+//
+// Threads  Confined to the Lane of its Edge.
+// Memory   Borrows the Edge, which owns the connections. These call the door whenever the Edge
+//          gives them a turn, so both end together.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "coordination/coordinator/edge/edge.h"
+#include "coordination/coordinator/zookeeper/rights.h"
+#include "platform/ports/stream.h"
+
+namespace synod::coordinator {
+
+struct EdgeWork;
+
+class ZooKeeperDoor {
+ public:
+  explicit ZooKeeperDoor(Edge& edge);
+  ~ZooKeeperDoor();
+  ZooKeeperDoor(const ZooKeeperDoor&) = delete;
+  ZooKeeperDoor& operator=(const ZooKeeperDoor&) = delete;
+
+  // A client's connection, not attached yet.
+  void accept(std::unique_ptr<ports::Stream> stream);
+
+  // --- for its connections (connection.h)
+  Edge& edge() const { return edge_; }
+  // For a connection that begins something, until all of it is done.
+  std::unique_ptr<EdgeWork> lend_work();
+  void take_back(std::unique_ptr<EdgeWork> work);
+  // The answer to a four-letter word; nullopt if it is none that is known.
+  std::optional<std::string> four_letter_word(std::string_view word);
+  // From which connections have their ids of the scheme synod. Few have any.
+  using RightsLogins = std::map<Edge::ConnectionId, std::vector<RightsLogin>>;
+  RightsLogins& rights_logins() { return rights_logins_; }
+
+ private:
+  Edge& edge_;
+  std::vector<std::unique_ptr<EdgeWork>> spare_work_;
+  RightsLogins rights_logins_;
+};
+
+}  // namespace synod::coordinator

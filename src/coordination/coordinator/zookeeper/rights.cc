@@ -1,0 +1,82 @@
+#include "coordination/coordinator/zookeeper/rights.h"
+
+#include "platform/access/identity.h"
+#include "platform/access/records.h"
+#include "platform/access/token.h"
+#include "platform/access/validity.h"
+
+namespace synod::coordinator {
+namespace {
+
+constexpr char scheme[] = "synod";
+
+// One record, as a server of the masters would read it; what is damaged counts for nothing.
+void read_record(const znode::Tree& tree, const std::string& rights, const std::string& name,
+                 access::Book* book) {
+  if (const znode::Node* node = tree.find(rights + "/" + name)) {
+    static_cast<void>(access::take_record(book, name, node->data()));
+  }
+}
+
+// With its ancestors, and the names that these belong to.
+void read_token(const znode::Tree& tree, const std::string& rights, std::string hash,
+                access::Book* book) {
+  while (!hash.empty() && !book->tokens.contains(hash)) {
+    read_record(tree, rights, "tokens/" + hash, book);
+    const auto token = book->tokens.find(hash);
+    if (token == book->tokens.end()) {
+      return;
+    }
+    read_record(tree, rights, "names/" + token->second.name, book);
+    if (const std::string& account = token->second.parent.account; !account.empty()) {
+      read_record(tree, rights, "names/" + account, book);
+    }
+    hash = token->second.parent.token;
+  }
+}
+
+// Of a task: its place and the folders above it.
+std::vector<zkwire::Id> ids_of_task(std::string place) {
+  std::vector<zkwire::Id> ids;
+  while (place.size() > 1) {
+    ids.push_back({scheme, place});
+    place.resize(place.rfind('/'));
+  }
+  return ids;
+}
+
+}  // namespace
+
+RightsLogin rights_login(const znode::Tree& tree, const std::string& rights, std::string_view token,
+                         WallTime now) {
+  if (!access::looks_like_identity(token)) {
+    return {.token_hash = access::hash_of_token(token)};
+  }
+  access::Book book;
+  read_record(tree, rights, "key", &book);
+  const auto identity = access::identity_in(token, now.millis, book.key);
+  return identity ? RightsLogin{"", identity->place, identity->until_ms} : RightsLogin();
+}
+
+std::optional<std::vector<zkwire::Id>> rights_identities(const znode::Tree& tree,
+                                                         const std::string& rights,
+                                                         const RightsLogin& login, WallTime now) {
+  const std::string& hash = login.token_hash;
+  if (hash.empty()) {
+    return login.until_ms > now.millis ? std::optional(ids_of_task(login.task_of)) : std::nullopt;
+  }
+  access::Book book;
+  read_token(tree, rights, hash, &book);
+  // One with `only` is narrower than its name, which ACLs of nodes cannot tell.
+  if (access::why_invalid(book, {.token = hash}, now.millis) || book.tokens.at(hash).only) {
+    return std::nullopt;
+  }
+  const std::string& name = book.tokens.at(hash).name;
+  std::vector<zkwire::Id> ids{{scheme, name}};
+  for (const std::string& group : book.names[name].groups) {
+    ids.push_back({scheme, "@" + group});
+  }
+  return ids;
+}
+
+}  // namespace synod::coordinator

@@ -1,7 +1,0 @@
-#include "coordinator/messages/edge.h"
-
-namespace synod::coordinator {
-
-SYNOD_ONE_OF_MEMBERS(InboxItem);
-
-}  // namespace synod::coordinator

@@ -1,8 +1,0 @@
-#include "coordinator/messages/journal.h"
-
-namespace synod::coordinator {
-
-SYNOD_ONE_OF_MEMBERS(JournalCommand);
-SYNOD_MOVED_ONE_OF_MEMBERS(JournalReport);
-
-}  // namespace synod::coordinator

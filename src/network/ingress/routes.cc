@@ -1,0 +1,82 @@
+#include "network/ingress/routes.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+namespace synod::ingress {
+
+namespace core = names::core;
+
+bool Routes::is_in_group(const Route& route) const {
+  return route.groups.empty() ||
+         std::any_of(groups_.begin(), groups_.end(), [&route](const std::string& group) {
+           return group == "*" || std::count(route.groups.begin(), route.groups.end(), group) != 0;
+         });
+}
+
+void Routes::put(const core::App& app) {
+  if (app.name == core::host_owners_row) {
+    owners_ = core::owners_of_row(app);
+    return;
+  }
+  remove(app.name);
+  core::Exposure exposure = core::exposure_of(app);
+  for (Route& route : exposure.routes) {
+    if (!is_in_group(route)) {
+      continue;
+    }
+    std::vector<Route>& there = by_host_[route.host];
+    const auto is_before = [](const Route& a, const Route& b) {
+      return std::make_tuple(b.path.size(), a.path, a.app) <
+             std::make_tuple(a.path.size(), b.path, b.app);
+    };
+    there.insert(std::upper_bound(there.begin(), there.end(), route, is_before), std::move(route));
+  }
+}
+
+void Routes::remove(const std::string& app) {
+  if (app == core::host_owners_row) {
+    owners_.clear();
+  }
+  for (auto it = by_host_.begin(); it != by_host_.end();) {
+    std::erase_if(it->second, [&app](const Route& route) { return route.app == app; });
+    it = it->second.empty() ? by_host_.erase(it) : std::next(it);
+  }
+}
+
+void Routes::clear() {
+  by_host_.clear();
+  owners_.clear();
+}
+
+const Route* Routes::find(std::string_view host, std::string_view target) const {
+  const std::string_view path = target.substr(0, target.find('?'));
+  const std::string whole = core::plain_host(host);
+  std::vector<std::string> names = core::wildcards_above(whole);
+  names.insert(names.begin(), whole);
+  names.emplace_back("*");
+  std::set<std::string_view> holders;  // the namespaces at the nearest name that has routes
+  for (const std::string& name : names) {
+    const auto there = by_host_.find(name);
+    if (there == by_host_.end()) {
+      continue;
+    }
+    const bool is_nearest = holders.empty();
+    for (const Route& route : there->second) {
+      if (!core::may_serve(owners_, whole, route.app) ||
+          !core::may_serve(owners_, name, route.app)) {
+        continue;
+      }
+      if (is_nearest) {
+        holders.insert(core::namespace_of(route.app));
+      }
+      if (holders.contains(core::namespace_of(route.app)) && core::is_below(path, route.path)) {
+        return &route;
+      }
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace synod::ingress

@@ -1,0 +1,90 @@
+#include "network/ingress/routes.h"
+
+#include <gtest/gtest.h>
+
+namespace synod::ingress {
+namespace {
+
+names::core::App app(const std::string& name, std::map<std::string, std::string> labels) {
+  names::core::App made;
+  made.name = name;
+  made.ports = {{"http", 80, "tcp"}, {"admin", 81, "tcp"}};
+  made.labels = std::move(labels);
+  return made;
+}
+
+// "shop/web:0", or "-".
+std::string found(const Routes& routes, const std::string& host, const std::string& target) {
+  const Route* route = routes.find(host, target);
+  return route == nullptr ? "-" : route->app + ":" + std::to_string(route->port);
+}
+
+TEST(Routes, TheLongestPathAndTheExactHostWin) {
+  Routes routes;
+  routes.put(app("web", {{"ingress", "Shop.example.com, www.example.com/"}}));
+  routes.put(app("api", {{"ingress", "shop.example.com/api/"}}));
+  routes.put(app("old", {{"ingress", "shop.example.com/api/v1"}, {"ingress.port", "admin"}}));
+  routes.put(app("any", {{"ingress", "*.example.com"}}));
+  const struct {
+    const char* host;
+    const char* target;
+    const char* app;
+  } cases[] = {
+      {"shop.example.com", "/", "web:0"},
+      {"SHOP.example.com.:8080", "/x?y=/api", "web:0"},
+      {"www.example.com", "/api", "web:0"},
+      {"shop.example.com", "/api", "api:0"},
+      {"shop.example.com", "/api?x", "api:0"},
+      {"shop.example.com", "/apis", "web:0"},
+      {"shop.example.com", "/api/v1/x", "old:1"},
+      {"else.example.com", "/", "any:0"},
+      {"a.b.example.com", "/", "any:0"},
+      {"example.com", "/", "-"},
+      {"", "/", "-"},
+      {"[::1]:80", "/", "-"},
+  };
+  for (const auto& one : cases) {
+    EXPECT_EQ(found(routes, one.host, one.target), one.app) << one.host << one.target;
+  }
+  routes.put(app("rest", {{"ingress", "*"}}));
+  EXPECT_EQ(found(routes, "example.com", "/"), "rest:0");
+  routes.put(app("api", {}));
+  EXPECT_EQ(found(routes, "shop.example.com", "/api"), "web:0");
+  routes.remove("web");
+  EXPECT_EQ(found(routes, "shop.example.com", "/api"), "any:0");
+}
+
+TEST(Routes, AnIngressServesItsOwnGroups) {
+  const auto internal = app("in", {{"HAPROXY_0_VHOST", "a.org"}, {"HAPROXY_GROUP", "internal"}});
+  for (const auto& [group, serves] :
+       {std::pair{"external", "-"}, {"internal", "in:0"}, {"*", "in:0"}}) {
+    Routes routes({group});
+    routes.put(internal);
+    routes.put(app("plain", {{"HAPROXY_0_VHOST", "b.org"}}));
+    EXPECT_EQ(found(routes, "a.org", "/"), serves);
+    EXPECT_EQ(found(routes, "b.org", "/"), "plain:0");
+  }
+}
+
+TEST(Routes, OtherPathsOfAHostDoNotGoToAnotherNamespace) {
+  Routes routes;
+  routes.put(app("shop/api", {{"ingress", "shop.example.com/api"}}));
+  routes.put(app("evil/all", {{"ingress", "*,*.example.com"}}));
+  EXPECT_EQ(found(routes, "shop.example.com", "/login"), "-");
+  routes.put(app("shop/all", {{"ingress", "*.com"}}));
+  EXPECT_EQ(found(routes, "shop.example.com", "/login"), "shop/all:0");
+}
+
+TEST(Routes, AnAssignedHostGoesToItsOwnerAlone) {
+  Routes routes;
+  routes.put(app("evil/web", {{"ingress", "a.org,a.org/login,*"}}));
+  routes.put(app("shop/web", {{"ingress", "a.org"}}));
+  routes.put(names::core::row_of_owners({{"a.org", "shop"}, {"b.org", "shop"}}));
+  EXPECT_EQ(found(routes, "a.org", "/login"), "shop/web:0");
+  EXPECT_EQ(found(routes, "b.org", "/"), "-");
+  routes.remove(names::core::host_owners_row);
+  EXPECT_EQ(found(routes, "a.org", "/"), "evil/web:0");
+}
+
+}  // namespace
+}  // namespace synod::ingress

@@ -1,0 +1,334 @@
+#include "network/names/core/exposure.h"
+
+#include <algorithm>
+#include <initializer_list>
+#include <optional>
+
+namespace synod::names::core {
+namespace {
+
+using Words = std::initializer_list<std::string_view>;
+
+constexpr std::string_view haproxy_prefix = "HAPROXY_";
+
+std::string lower_cased(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return lower;
+}
+
+std::vector<std::string> list_items(std::string_view text) {
+  std::vector<std::string> items;
+  for (std::size_t at = 0; at < text.size();) {
+    const std::size_t end = std::min(text.find_first_of(", ", at), text.size());
+    if (end > at) {
+      items.emplace_back(text.substr(at, end - at));
+    }
+    at = end + 1;
+  }
+  return items;
+}
+
+bool is_one_of(std::string_view word, Words words) {
+  return std::find(words.begin(), words.end(), word) != words.end();
+}
+
+bool has_any_part(std::string_view text, Words parts) {
+  return std::any_of(parts.begin(), parts.end(), [text](std::string_view part) {
+    return text.find(part) != std::string_view::npos;
+  });
+}
+
+// As marathon-lb reads a switch.
+bool is_switched_on(std::string_view value) {
+  return is_one_of(lower_cased(value), {"true", "t", "yes", "y"});
+}
+
+// "/api" of "/api/"; "/" of "".
+std::string route_path(std::string path) {
+  while (path.ends_with('/')) {
+    path.pop_back();
+  }
+  return path.starts_with('/') ? path : "/" + path;
+}
+
+// Traefik, Caddy, Fabio and the ingress controllers of Kubernetes.
+bool restricts_at_other_proxy(std::string_view label) {
+  const std::string name = lower_cased(label);
+  if (name.starts_with("urlprefix-")) {
+    return has_any_part(name, {" allow=", " deny=", " auth="});
+  }
+  const bool is_theirs = name.starts_with("traefik.") || name.starts_with("caddy") ||
+                         has_any_part(name, {"ingress.kubernetes.io/", "haproxy.org/"});
+  // ".auth." and the like, not "auth": a router may be called so.
+  return is_theirs &&
+         has_any_part(name, {".auth.basic", ".auth.digest", ".auth.forward", "/auth-", "basicauth",
+                             "basic_auth", "forward_auth", "whitelist", "allowlist", "allow-list",
+                             "denylist", "deny-list", "snippet", ".middlewares", ".tls.options"});
+}
+
+// Tuning and bookkeeping: without them nobody reaches more than with them.
+bool is_harmless_haproxy_option(std::string_view option) {
+  return option.starts_with("DEPLOYMENT_") || has_any_part(option, {"HEALTHCHECK"}) ||
+         is_one_of(option, {"APP_ID", "BACKEND_STICKY_OPTIONS", "BACKEND_WEIGHT", "BALANCE",
+                            "HTTP_BACKEND_REDIR", "HTTP_BACKEND_REVPROXY_PATH", "PORT", "SSL_CERT",
+                            "STICKY", "USE_HSTS", "BACKEND_HSTS_OPTIONS"});
+}
+
+class LabelReader {
+ public:
+  explicit LabelReader(const App& app) : app_(app) {}
+
+  Exposure read() && {
+    add_own_routes();
+    for (std::size_t port = 0; port < app_.ports.size(); ++port) {
+      add_haproxy_routes(port);
+    }
+    for (const auto& [name, value] : app_.labels) {
+      if (name.starts_with("discovery")) {
+        check_discovery_label(name, value);
+      } else if (!result_.routes.empty()) {  // else they are for another proxy alone
+        check_proxy_label(name, value);
+      }
+    }
+    return std::move(result_);
+  }
+
+ private:
+  const std::string* find(const std::string& name) const {
+    const auto it = app_.labels.find(name);
+    return it == app_.labels.end() ? nullptr : &it->second;
+  }
+  std::string value_of(const std::string& name) const {
+    return find(name) == nullptr ? "" : *find(name);
+  }
+  std::optional<std::size_t> port_named(const std::string& name) const {
+    for (std::size_t i = 0; i < app_.ports.size(); ++i) {
+      if (app_.ports[i].name == name) {
+        return i;
+      }
+    }
+    return std::nullopt;
+  }
+  void warn(std::string text) {
+    constexpr std::size_t warnings_max = 20;
+    if (result_.warnings.size() < warnings_max) {
+      result_.warnings.push_back(std::move(text));
+    }
+  }
+
+  void add(const std::string& label, Route route) {
+    route.app = app_.name;
+    if (is_route_host(route.host)) {
+      result_.routes.push_back(std::move(route));
+    } else {
+      warn("label " + label + " is ignored for \"" + route.host + "\": that is not a host name");
+    }
+  }
+
+  void add_own_routes() {
+    const auto items = list_items(value_of("ingress"));
+    if (!items.empty() && app_.ports.empty()) {
+      return warn("label ingress is ignored: the app has no port");
+    }
+    Route route;
+    route.port = find("ingress.port") ? port_named(value_of("ingress.port")).value_or(0) : 0;
+    route.is_https_only = value_of("ingress.https") == "only";
+    for (const std::string& item : items) {
+      const std::size_t slash = std::min(item.find('/'), item.size());
+      route.host = plain_host(item.substr(0, slash));
+      route.path = route_path(item.substr(slash));
+      add("ingress", route);
+    }
+  }
+
+  void add_haproxy_routes(std::size_t port) {
+    const std::string prefix = std::string(haproxy_prefix) + std::to_string(port) + "_";
+    const auto hosts = list_items(value_of(prefix + "VHOST"));
+    if (hosts.empty()) {
+      return;
+    }
+    if (const std::string* enabled = find(prefix + "ENABLED");
+        enabled != nullptr && !is_switched_on(*enabled)) {
+      return warn("the ingress does not serve " + hosts[0] + ": label " + prefix +
+                  "ENABLED is off");
+    }
+    Route route;
+    route.port = port;
+    route.is_https_only = is_switched_on(value_of(prefix + "REDIRECT_TO_HTTPS")) ||
+                          value_of("ingress.https") == "only";
+    const std::string group_label = find(prefix + "GROUP") ? prefix + "GROUP" : "HAPROXY_GROUP";
+    if (const std::string* groups = find(group_label)) {
+      route.groups = list_items(*groups);
+      if (route.groups.empty()) {
+        return warn("the ingress does not serve " + hosts[0] + ": " + group_label + " is empty");
+      }
+      if (std::count(route.groups.begin(), route.groups.end(), default_ingress_group) == 0) {
+        warn("only an ingress with --group=" + route.groups[0] + " serves " + hosts[0] +
+             ": see label " + group_label);
+      }
+    }
+    auto paths = list_items(value_of(prefix + "PATH"));
+    std::erase(paths, "-i");  // HAProxy's flag before a list of paths
+    paths.resize(std::max<std::size_t>(paths.size(), 1));
+    // Both lists are the author's: their product must not be.
+    constexpr std::size_t paths_max = 16;
+    if (paths.size() > paths_max) {
+      paths.resize(paths_max);
+      warn("only the first 16 paths of label " + prefix + "PATH are served");
+    }
+    for (const std::string& host : hosts) {
+      for (const std::string& path : paths) {
+        route.host = plain_host(host);
+        route.path = route_path(path);
+        add(prefix + "VHOST", route);
+      }
+    }
+  }
+
+  // nullopt: of all ports.
+  void block(std::optional<std::size_t> port, const std::string& why) {
+    const Route* first = nullptr;
+    for (Route& route : result_.routes) {
+      if (port.value_or(route.port) == route.port) {
+        route.is_blocked = true;
+        first = first == nullptr ? &route : first;
+      }
+    }
+    if (first != nullptr) {
+      warn("the ingress rejects all requests for " + first->host + ": " + why);
+    }
+  }
+
+  void check_proxy_label(const std::string& name, const std::string& value) {
+    if (name.starts_with(haproxy_prefix)) {
+      check_haproxy_label(name, value);
+    } else if (restricts_at_other_proxy(name)) {
+      block(std::nullopt, unenforced(name));
+    } else if (name == "ingress.port") {
+      if (!value.empty() && !port_named(value)) {
+        block(std::nullopt, "label ingress.port names no port of the app");
+      }
+    } else if (name == "ingress.https") {
+      if (!is_one_of(value, {"only", "", "false", "off"})) {
+        block(std::nullopt, "label ingress.https must be \"only\" or \"off\"");
+      }
+    } else if (name.starts_with("ingress.")) {
+      block(std::nullopt, unenforced(name));
+    }
+  }
+
+  static std::string unenforced(const std::string& label) {
+    return "label " + label + " may restrict access, and is not supported";
+  }
+
+  void check_haproxy_label(const std::string& name, const std::string& value) {
+    std::string_view option = std::string_view(name).substr(haproxy_prefix.size());
+    std::optional<std::size_t> port;
+    const std::size_t digits = option.find_first_not_of("0123456789");
+    if (digits > 0 && digits < 6 && option[digits] == '_') {
+      port = std::stoul(std::string(option.substr(0, digits)));
+      option.remove_prefix(digits + 1);
+    }
+    const bool is_honoured =
+        option == "GROUP" ||
+        (port && (is_one_of(option, {"VHOST", "PATH", "REDIRECT_TO_HTTPS", "ENABLED"}) ||
+                  (option == "MODE" && lower_cased(value) == "http")));
+    if (is_honoured) {
+      return;
+    }
+    if (is_harmless_haproxy_option(option)) {
+      warn("label " + name + " has no effect at the ingress");
+    } else {
+      block(port, unenforced(name));
+    }
+  }
+
+  void check_discovery_label(const std::string& name, const std::string& value) {
+    if (name == "discovery.callers") {
+      check_callers();
+    } else if (name == "discovery") {
+      if (value == "off" && !result_.routes.empty()) {
+        warn("the ingress does not serve an app with the label discovery=off");
+      } else if (!is_one_of(value, {"off", "on"})) {
+        warn("label discovery has no effect: only the value \"off\" hides the app");
+      }
+    } else if (is_one_of(name, {"discovery.tls", "discovery.panic"})) {
+      if (!is_one_of(value, {"true", "false"})) {
+        warn("label " + name + " has no effect: its value must be true or false");
+      }
+    } else if (name.starts_with("discovery.") &&
+               !is_one_of(name, {"discovery.wait", "discovery.drain", "discovery.zookeeper",
+                                 "discovery.serverset", "discovery.nerve"})) {
+      warn("label " + name + " is unknown and has no effect");
+    }
+  }
+
+  // Only the app's own server, or an Envoy that it starts, sees a caller's certificate.
+  void check_callers() {
+    if (!port_named("behind")) {
+      warn(
+          "label discovery.callers is NOT enforced unless the app's server is gRPC with xDS "
+          "credentials: any other server stays open to all callers, and Envoy clients cannot reach "
+          "it. Put an Envoy in front of it, with a port named \"behind\" (docs/names.md)");
+    } else {
+      warn(
+          "label discovery.callers is enforced only at the first port, by the Envoy that the app "
+          "starts: whoever can reach another of its ports, \"behind\" included, is not checked");
+    }
+    if (value_of("ingress.port").empty()) {
+      block(0, "label discovery.callers admits only apps; name a public port by ingress.port");
+    }
+  }
+
+  const App& app_;
+  Exposure result_;
+};
+
+}  // namespace
+
+Exposure exposure_of(const App& app) { return LabelReader(app).read(); }
+
+std::string plain_host(std::string_view host) {
+  const std::size_t port = host.rfind(':');
+  if (port != std::string_view::npos && host.find(']', port) == std::string_view::npos) {
+    host = host.substr(0, port);
+  }
+  if (host.ends_with('.')) {
+    host.remove_suffix(1);
+  }
+  return lower_cased(host);
+}
+
+bool is_route_host(std::string_view host) {
+  constexpr std::size_t size_max = 253;
+  if (host == "*" || host.size() > size_max) {
+    return host == "*";
+  }
+  if (host.starts_with('[') && host.ends_with(']')) {
+    return host.find_first_not_of("0123456789abcdef:.", 1) == host.size() - 1;
+  }
+  host.remove_prefix(host.starts_with("*.") ? 2 : 0);
+  return !host.empty() && !host.starts_with('.') && !host.ends_with('.') &&
+         host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-._") == host.npos;
+}
+
+std::vector<std::string> wildcards_above(std::string_view host) {
+  constexpr std::size_t longest_suffix = 253;  // no route has a longer one
+  std::vector<std::string> wildcards;
+  const std::size_t from = std::max<std::size_t>(
+      host.starts_with("*.") ? 2 : 0, host.size() - std::min(host.size(), longest_suffix));
+  for (std::size_t dot = host.find('.', from); dot != host.npos; dot = host.find('.', dot + 1)) {
+    wildcards.push_back("*" + std::string(host.substr(dot)));
+  }
+  return wildcards;
+}
+
+bool is_below(std::string_view path, std::string_view prefix) {
+  return prefix == "/" || path == prefix ||
+         (path.size() > prefix.size() && path.starts_with(prefix) && path[prefix.size()] == '/');
+}
+
+}  // namespace synod::names::core

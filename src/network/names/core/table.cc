@@ -1,0 +1,247 @@
+#include "network/names/core/table.h"
+
+#include <algorithm>
+
+namespace synod::names::core {
+
+const Row* Table::find(std::string_view app) const {
+  const auto it = rows_.find(app);
+  return it == rows_.end() ? nullptr : &it->second;
+}
+
+const Row* Table::find_by(const Names& names, std::string_view name) const {
+  const auto it = names.find(name);
+  return it == names.end() ? nullptr : find(*it->second.begin());
+}
+
+std::pair<const Row*, const Instance*> Table::find_instance(std::string_view label) const {
+  const auto it = labels_.find(label);
+  if (it == labels_.end()) {
+    return {nullptr, nullptr};
+  }
+  const Row& row = rows_.at(it->second.first);
+  return {&row, &row.instances.at(it->second.second)};
+}
+
+std::vector<const Row*> Table::called(std::string_view name) const {
+  std::vector<const Row*> rows{find_other(name), find_dotted(name)};
+  if (name.ends_with(".i")) {
+    rows.push_back(find_instance(name.substr(0, name.size() - 2)).first);
+  }
+  std::erase(rows, nullptr);
+  return rows;
+}
+
+const Row* Table::find_place(std::uint32_t place) const {
+  const auto it = places_.find(place);
+  return it == places_.end() ? nullptr : find(it->second);
+}
+
+void Table::begin_epoch(std::uint64_t epoch, const std::string& cluster) {
+  version_ = {epoch, 0};
+  cluster_ = cluster;
+}
+
+// By its name, so that a table that is made anew gives the same in nearly all cases.
+std::uint32_t Table::free_place(const std::string& name) const {
+  std::uint32_t hash = 2166136261U;  // FNV-1a
+  for (const char c : cluster_ + name) {
+    hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;
+  }
+  std::uint32_t place = hash % places_max + 1;
+  while (places_.contains(place)) {
+    place = place % places_max + 1;
+  }
+  return place;
+}
+
+void Table::index(const Row& row) {
+  if (is_other(row.app.name)) {
+    return;  // found by its row alone
+  }
+  dotted_[dotted_name(row.app.name)].insert(row.app.name);
+  dashed_[dashed_name(row.app.name)].insert(row.app.name);
+  if (row.app.place != 0) {
+    places_[row.app.place] = row.app.name;
+  }
+  for (const auto& [id, instance] : row.instances) {
+    labels_[as_label(id)] = {row.app.name, id};
+  }
+}
+
+void Table::forget(const Row& row) {
+  if (is_other(row.app.name)) {
+    return;
+  }
+  const auto take_off = [&row](Names& names, const std::string& name) {
+    const auto it = names.find(name);
+    if (it != names.end() && it->second.erase(row.app.name) != 0 && it->second.empty()) {
+      names.erase(it);
+    }
+  };
+  take_off(dotted_, dotted_name(row.app.name));
+  take_off(dashed_, dashed_name(row.app.name));
+  if (const auto it = places_.find(row.app.place);
+      it != places_.end() && it->second == row.app.name) {
+    places_.erase(it);
+  }
+  for (const auto& [id, instance] : row.instances) {
+    labels_.erase(as_label(id));
+  }
+}
+
+AppChange& Table::change_of(const std::string& name) {
+  AppChange& change = changing_[name];
+  change.name = name;
+  return change;
+}
+
+void Table::put(App app, Instances instances) {
+  const auto it = rows_.find(app.name);
+  const bool is_new = it == rows_.end();
+  app.place = is_other(app.name) ? 0 : is_new ? free_place(app.name) : it->second.app.place;
+  Row next{std::move(app), std::move(instances), {}};
+  if (!is_new) {
+    const Row& row = it->second;
+    next.changed = row.changed;
+    if (row == next) {
+      return;
+    }
+  }
+  const Instances none;
+  const Instances& before = is_new ? none : it->second.instances;
+  AppChange& change = change_of(next.app.name);
+  if (is_new || it->second.app != next.app) {
+    change.app = next.app;
+  }
+  for (const auto& [id, instance] : next.instances) {
+    const auto known = before.find(id);
+    if (known != before.end() && known->second == instance) {
+      continue;
+    }
+    std::erase_if(change.instances, [&id](const Instance& other) { return other.id == id; });
+    std::erase(change.gone, id);
+    change.instances.push_back(instance);
+  }
+  for (const auto& [id, instance] : before) {
+    if (!next.instances.contains(id)) {
+      std::erase_if(change.instances, [&id](const Instance& other) { return other.id == id; });
+      change.gone.push_back(id);
+    }
+  }
+  if (!is_new) {
+    forget(it->second);
+  }
+  index(next);
+  rows_[next.app.name] = std::move(next);
+}
+
+void Table::remove(std::string_view app) {
+  const auto it = rows_.find(app);
+  if (it == rows_.end()) {
+    return;
+  }
+  forget(it->second);
+  AppChange gone;
+  gone.name = it->first;
+  gone.is_gone = true;
+  changing_[gone.name] = std::move(gone);
+  rows_.erase(it);
+}
+
+std::optional<Change> Table::take_change() {
+  if (changing_.empty()) {
+    return std::nullopt;
+  }
+  ++version_.serial;
+  Change change;
+  change.to = version_;
+  for (auto& [name, one] : changing_) {
+    if (const auto it = rows_.find(name); it != rows_.end()) {
+      it->second.changed = version_;
+    }
+    removed_at_ = one.is_gone ? version_ : removed_at_;
+    change.apps.push_back(std::move(one));
+  }
+  changing_.clear();
+  return change;
+}
+
+void Table::take(Row row) {
+  if (const auto it = rows_.find(row.app.name); it != rows_.end()) {
+    forget(it->second);
+  }
+  index(row);
+  std::string name = row.app.name;
+  rows_[std::move(name)] = std::move(row);
+}
+
+bool Table::apply(const Change& change) {
+  if (change.to <= version_) {
+    return false;
+  }
+  version_ = change.to;
+  for (const AppChange& one : change.apps) {
+    // It may have gone and come back between two changes: then it is told as a whole.
+    const auto it = rows_.find(one.name);
+    if (one.is_gone) {
+      removed_at_ = change.to;
+      if (it != rows_.end()) {
+        forget(it->second);
+        rows_.erase(it);
+      }
+    }
+    if (one.is_gone && !one.app) {
+      continue;
+    }
+    Row row;
+    if (const auto known = rows_.find(one.name); known != rows_.end()) {
+      forget(known->second);
+      row = std::move(known->second);
+    }
+    if (one.app) {
+      row.app = *one.app;
+    }
+    row.app.name = one.name;
+    for (const std::string& id : one.gone) {
+      row.instances.erase(id);
+    }
+    for (const Instance& instance : one.instances) {
+      row.instances[instance.id] = instance;
+    }
+    row.changed = change.to;
+    index(row);
+    rows_[one.name] = std::move(row);
+  }
+  return true;
+}
+
+std::string Table::check() const {
+  std::size_t instances = 0;
+  std::size_t others = 0;
+  for (const auto& [name, row] : rows_) {
+    if (is_other(name)) {
+      ++others;
+      continue;
+    }
+    const auto place = places_.find(row.app.place);
+    if (place == places_.end() || place->second != name) {
+      return "T3 " + name + " has no place of its own";
+    }
+    if (row.changed > version_) {
+      return "T1 " + name + " changed in " + to_string(row.changed) + ", after " +
+             to_string(version_);
+    }
+    const auto dotted = dotted_.find(dotted_name(name));
+    if (dotted == dotted_.end() || !dotted->second.contains(name)) {
+      return name + " is not found by its dotted name";
+    }
+    instances += row.instances.size();
+  }
+  if (places_.size() + others != rows_.size()) {
+    return "T3 places of apps that are gone";
+  }
+  return labels_.size() == instances ? "" : "labels of instances that are gone";
+}
+
+}  // namespace synod::names::core

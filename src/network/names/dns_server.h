@@ -1,0 +1,91 @@
+// Answers DNS, by UDP and TCP, once what runs is known; until then its ports are closed, so that
+// resolvers go on with what they have.
+//
+// A port that somebody else has is tried again: agents that share a machine take it over from one
+// another.
+//
+// Where some names alone are followed, the first question for another one waits until it has come.
+//
+// Source   RFC 7766 (TCP). What is answered: network/names/dns/answers.h.
+// Bounds   tcp_callers_max at a time, each silent for tcp_silence_max at most.
+// Threads  Confined to its Lane.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "network/names/directory.h"
+#include "network/names/dns/answers.h"
+#include "platform/ports/datagrams.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/network.h"
+#include "platform/ports/scope.h"
+
+namespace synod::names {
+
+// Where it listens, and what those who ask there reach.
+struct DnsPlace {
+  ports::Address at;
+  // The address of an app that never changes, for askers of this place; null: they reach none.
+  std::function<std::string(const core::Row&)> own_address = {};
+};
+
+// Each address by itself, for whoever listens at "0.0.0.0": answers come from where was asked.
+std::vector<std::string> hosts_of(const ports::Network& network, const std::string& ip);
+
+class DnsServer final : public DirectoryListener {
+ public:
+  DnsServer(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams,
+            Directory& directory, std::vector<DnsPlace> places);
+  ~DnsServer() override;
+
+  // Why one of its places is not served; "": all are.
+  const std::string& trouble() const { return trouble_; }
+
+  void on_change(const core::Change& /*change*/) override {}
+  void on_replaced() override;
+
+ private:
+  class Caller;
+  struct Place {
+    DnsPlace place;
+    std::unique_ptr<ports::Datagrams> datagrams;
+    std::unique_ptr<ports::Listener> listener;
+  };
+
+  using Reply = std::function<void(const Bytes&)>;
+  struct Asked {
+    const Place* place = nullptr;
+    dns::Question question;
+    bool by_tcp = false;
+    Reply reply;
+    Instant since;
+  };
+
+  void listen();
+  // False: it is no question. `reply` is called at once, or later.
+  bool hear(const Place& place, ByteView message, bool by_tcp, Reply reply);
+  bool can_answer(const dns::Question& question) const;
+  Bytes answer(const Asked& asked, bool is_known) const;
+  void answer_waiting();
+  void accept(const Place& place, std::unique_ptr<ports::Stream> stream);
+
+  ports::Lane& lane_;
+  ports::Network& network_;
+  ports::DatagramNetwork& datagrams_;
+  Directory& directory_;
+  std::list<Place> places_;  // callers point to them
+  std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
+  std::uint64_t called_ = 0;
+  std::list<Asked> waiting_;
+  ports::TimerId waiting_timer_;
+  std::string trouble_;
+  ports::TimerId retry_;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::names

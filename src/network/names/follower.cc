@@ -1,0 +1,190 @@
+#include "network/names/follower.h"
+
+#include <algorithm>
+
+#include "network/names/table_json.h"
+#include "platform/http/members.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::names {
+namespace {
+
+constexpr Duration pause_first = Duration::millis(50);
+constexpr Duration pause_max = Duration::seconds(2);
+// Three beats of the server, and some.
+constexpr Duration silence_max = Duration::seconds(17);
+// No event is longer: the server parts what is.
+constexpr std::size_t line_size_max = 64 << 20;
+
+}  // namespace
+
+struct Follower::Coming {
+  core::Table table;
+  std::string cluster;
+};
+
+Follower::Follower(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
+                   Directory& directory)
+    : lane_(lane),
+      client_(lane, network, {.tls = tls}),
+      directory_(directory),
+      pause_(pause_first) {}
+
+Follower::~Follower() { lane_.cancel(retry_); }
+
+std::string Follower::server() const { return is_answered_ ? ports::to_string(asked_) : ""; }
+
+void Follower::follow(std::vector<ports::HostPort> servers) {
+  servers_ = std::move(servers);
+  if (call_ != nullptr && std::find(servers_.begin(), servers_.end(), asked_) != servers_.end()) {
+    return;
+  }
+  call_.reset();
+  is_answered_ = false;
+  next_ = lane_.entropy().next() % 1024;  // not all at the same one
+  pause_ = pause_first;
+  ask();
+}
+
+void Follower::follow_only(NameSet names) {
+  only_ = std::move(names);
+  ask_for_other_names();
+}
+
+// Not before the last table has come: else none would, while more and more names are wanted.
+void Follower::ask_for_other_names() {
+  if (call_ != nullptr && is_complete_ && only_ != asked_only_) {
+    lane_.cancel(retry_);
+    retry_ = lane_.after(Duration(), scope_.wrap([this] {
+      // The same server knows at least as much as we do.
+      next_ = static_cast<std::size_t>(std::find(servers_.begin(), servers_.end(), asked_) -
+                                       servers_.begin());
+      ask();
+    }));
+  }
+}
+
+void Follower::ask() {
+  lane_.cancel(retry_);
+  if (servers_.empty()) {
+    return;
+  }
+  asked_ = servers_[next_++ % servers_.size()];
+  line_.clear();
+  event_.clear();
+  data_.clear();
+  coming_.reset();
+  http::Request request;
+  request.target = "/synod/v1/table?others=true";
+  request.headers = {{"Accept", "text/event-stream"}};
+  is_complete_ = false;
+  asked_only_ = only_;
+  if (only_ && !only_->contains(all_names)) {
+    request.method = "POST";
+    request.body = json::to_string(json::Value::object({{"only", names_json(*only_)}}));
+  }
+  http::sign(&request.headers, vouch_, access::of_the_cluster());
+  http::CallOptions options;
+  options.timeout = Duration::seconds(5);
+  options.silence_max = silence_max;
+  http::StreamConsumer consumer;
+  consumer.on_head =
+      scope_.wrap([this](const http::Response& head) { is_answered_ = head.status == 200; });
+  consumer.on_body = scope_.wrap([this](ByteView piece) { on_body(piece); });
+  consumer.on_end = scope_.wrap([this](const Status& end) {
+    if (is_answered_) {
+      lane_.log().info("names", "{} is not followed any more: {}", ports::to_string(asked_),
+                       end.ok() ? "it ended the stream" : end.error().message);
+    }
+    ask_later();
+  });
+  call_ = client_.stream(asked_, std::move(request), options, std::move(consumer));
+}
+
+void Follower::ask_later() {
+  call_.reset();
+  is_answered_ = false;
+  lane_.cancel(retry_);
+  retry_ = lane_.after(pause_, scope_.wrap([this] { ask(); }));
+  pause_ = std::min(pause_ * 2, pause_max);
+}
+
+void Follower::on_body(ByteView piece) {
+  if (!is_answered_) {
+    return;  // the text of a refusal
+  }
+  if (coming_ == nullptr) {
+    directory_.heard();
+  }
+  while (!piece.empty()) {
+    const std::size_t end = piece.find('\n');
+    line_ += piece.substr(0, end);
+    if (end == ByteView::npos) {
+      break;
+    }
+    piece.remove_prefix(end + 1);
+    const std::string line = std::exchange(line_, "");
+    bool is_well = true;
+    if (line.starts_with("event: ")) {
+      event_ = line.substr(7);
+    } else if (line.starts_with("data: ")) {
+      data_ = line.substr(6);
+    } else if (line.empty() && !event_.empty()) {
+      is_well = on_event(std::exchange(event_, ""), std::exchange(data_, ""));
+    }
+    if (!is_well) {
+      lane_.log().warning("names", "{} says what cannot be read", ports::to_string(asked_));
+      return ask_later();
+    }
+    if (call_ == nullptr) {
+      return;  // and the piece with it
+    }
+  }
+  if (line_.size() > line_size_max) {
+    ask_later();
+  }
+}
+
+bool Follower::on_event(const std::string& name, const std::string& data) {
+  const auto json = json::parse(data);
+  if (!json.ok()) {
+    return false;
+  }
+  if (name == "table") {
+    coming_ = std::make_unique<Coming>();
+    coming_->cluster = std::string((*json)["cluster"].as_string());
+  } else if (name == "apps" && coming_ != nullptr) {
+    for (const json::Value& one : (*json)["apps"].items()) {
+      if (auto row = row_of(one)) {
+        coming_->table.take(std::move(*row));
+      }
+    }
+  } else if (name == "complete" && coming_ != nullptr) {
+    coming_->table.complete(core::version_of((*json)["version"].as_string()));
+    const auto whole = std::move(coming_);
+    if (!directory_.replace(std::move(whole->table), whole->cluster, asked_only_)) {
+      // It has not heard yet what we know: the others may have.
+      lane_.log().info("names", "{} knows less than we do", ports::to_string(asked_));
+      return ask_later(), true;
+    }
+    pause_ = pause_first;
+    directory_.heard();
+    lane_.log().info("names", "follows {}: {} apps", ports::to_string(asked_),
+                     directory_.table().rows().size());
+    is_complete_ = true;
+    ask_for_other_names();
+  } else if (name == "change") {
+    const auto change = change_of(*json);
+    if (!change) {
+      return false;
+    }
+    if (coming_ != nullptr) {
+      coming_->table.apply(*change);
+    } else {
+      directory_.apply(*change);
+    }
+  }
+  return true;
+}
+
+}  // namespace synod::names

@@ -1,0 +1,50 @@
+#include "network/names/port_reports.h"
+
+#include "platform/json/value.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::names {
+
+PortReports::PortReports(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
+                         const ServicePorts& ports, std::string machine)
+    : lane_(lane),
+      client_(lane, network, {.tls = tls}),
+      ports_(ports),
+      machine_(std::move(machine)),
+      reporter_(to_string(lane.entropy().uuid())) {
+  look();
+}
+
+void PortReports::send_to(std::vector<ports::HostPort> schedulers) {
+  schedulers_ = std::move(schedulers);
+  repeat_at_ = lane_.now();
+}
+
+void PortReports::look() {
+  using Json = json::Value;
+  timer_ = lane_.after(Duration::seconds(1), scope_.wrap([this] { look(); }));
+  std::vector<PortFailure> failures = ports_.failures(port_failures_max);
+  if (failures == sent_ && (failures.empty() || lane_.now() < repeat_at_)) {
+    return;
+  }
+  Json list = Json::array();
+  for (const PortFailure& one : failures) {
+    list.push(Json::object(
+        {{"app", "/" + one.app}, {"address", ports::to_string(one.at)}, {"reason", one.reason}}));
+  }
+  http::Request request;
+  request.method = "POST";
+  request.target = port_reports_path;
+  request.headers = {{"Content-Type", "application/json"}};
+  request.body = json::to_string(
+      Json::object({{"reporter", reporter_}, {"machine", machine_}, {"failures", list}}));
+  calls_.clear();
+  for (const ports::HostPort& scheduler : schedulers_) {
+    // One that is lost is repeated, or expires.
+    calls_.push_back(client_.request(scheduler, request, {}, [](const Result<http::Response>&) {}));
+  }
+  sent_ = std::move(failures);
+  repeat_at_ = lane_.now() + port_report_interval;
+}
+
+}  // namespace synod::names

@@ -1,0 +1,262 @@
+#include "network/names/streams.h"
+
+#include <algorithm>
+
+#include "network/names/table_json.h"
+
+namespace synod::names {
+namespace {
+
+// More waits until the reader has taken it.
+constexpr std::size_t ahead_bytes_max = 256 << 10;
+// About what one event of the table holds.
+constexpr std::size_t event_bytes = 32 << 10;
+// A reader that hears nothing for three of them may think that we are gone.
+constexpr Duration beat_interval = Duration::seconds(5);
+// So many readers hear it in one step.
+constexpr std::size_t beats_at_once = 250;
+
+// "web.shop" of "shop/web", "h1.agent" of "@agent/h1".
+std::string name_of_row(std::string_view row) {
+  return core::dotted_name(row.substr(core::is_other(row) ? 1 : 0));
+}
+
+}  // namespace
+
+bool asks_for_others(const http::Request& request) {
+  const auto it = request.query.find("others");
+  return it != request.query.end() && it->second == "true";
+}
+
+Streams::Streams(ports::Lane& lane, Directory& directory) : lane_(lane), directory_(directory) {
+  directory_.add(*this);
+}
+
+Streams::~Streams() {
+  directory_.remove(*this);
+  lane_.cancel(beat_);
+}
+
+void Streams::write(Reader& reader, const char* event, const std::string& data) {
+  reader.stream->write_record(std::string("event: ") + event + "\ndata: " + data + "\n\n");
+}
+
+bool Streams::sees(const Reader& reader, const std::string& app) const {
+  if (core::is_other(app) && !reader.sees_others) {
+    return false;
+  }
+  return !reader.pass || reader.pass->at(lane_.wall().millis).may(access::Right::see, "/" + app);
+}
+
+std::uint64_t Streams::open(http::Responder responder) {
+  http::Response head;
+  head.headers = {{"Content-Type", "text/event-stream"}, {"Cache-Control", "no-store"}};
+  const std::uint64_t number = ++readers_made_;
+  Reader& reader = readers_[number];
+  reader.stream = responder.stream(std::move(head));
+  reader.stream->on_closed(scope_.wrap([this, number] { close(number); }));
+  reader.stream->on_drained(scope_.wrap([this, number] {
+    if (const auto it = readers_.find(number); it != readers_.end()) {
+      go_on(it->second);
+    }
+  }));
+  if (beat_ == ports::TimerId()) {
+    beat_ = lane_.after(beat_interval, scope_.wrap([this] { beat(); }));
+  }
+  return number;
+}
+
+void Streams::close(std::uint64_t number) {
+  const auto reader = readers_.extract(number);
+  of_whole_.erase(number);
+  if (!reader || !reader.mapped().only) {
+    return;
+  }
+  for (const std::string& name : *reader.mapped().only) {
+    const auto it = by_name_.find(name);
+    if (it->second.erase(number); it->second.empty()) {
+      by_name_.erase(it);
+    }
+  }
+}
+
+void Streams::follow(const http::Request& request, http::Responder responder, bool sees_all) {
+  const std::uint64_t number = open(std::move(responder));
+  of_whole_.insert(number);
+  Reader& reader = readers_[number];
+  reader.sees_others = asks_for_others(request);
+  if (!sees_all && !request.pass.may_everywhere(access::Right::see)) {
+    reader.pass = request.pass;
+  }
+  begin(reader);
+}
+
+void Streams::follow_only(http::Responder responder, NameSet names) {
+  // Who asks for an instance hears of its app: changes are told by the names of apps.
+  for (const std::string& name : NameSet(names)) {
+    for (const core::Row* row : directory_.table().called(name)) {
+      names.insert(name_of_row(row->app.name));
+    }
+  }
+  const std::uint64_t number = open(std::move(responder));
+  for (const std::string& name : names) {
+    by_name_[name].insert(number);
+  }
+  Reader& reader = readers_[number];
+  reader.only = std::move(names);
+  begin(reader);
+}
+
+void Streams::begin(Reader& reader) {
+  reader.told_to.clear();
+  reader.is_complete = false;
+  write(reader, "table",
+        json::to_string(json::Value::object({{"version", to_string(directory_.table().version())},
+                                             {"cluster", directory_.cluster()}})));
+  if (reader.only) {
+    begin_only(reader);
+  } else {
+    go_on(reader);
+  }
+}
+
+// All at once: they are few, and so no change can come between.
+void Streams::begin_only(Reader& reader) {
+  json::Writer out;
+  out.begin_object().key("apps").begin_array();
+  std::set<std::string_view> told;
+  for (const std::string& name : *reader.only) {
+    for (const core::Row* row : directory_.table().called(name)) {
+      if (told.insert(row->app.name).second) {
+        append_row(out, *row);
+      }
+    }
+  }
+  write(reader, "apps", out.end_array().end_object().take());
+  complete(reader);
+}
+
+void Streams::complete(Reader& reader) {
+  reader.is_complete = true;
+  write(
+      reader, "complete",
+      json::to_string(json::Value::object({{"version", to_string(directory_.table().version())}})));
+}
+
+void Streams::go_on(Reader& reader) {
+  const core::Rows& rows = directory_.table().rows();
+  while (!reader.is_complete && reader.stream->is_open() &&
+         reader.stream->buffered() < ahead_bytes_max) {
+    json::Writer out;
+    out.begin_object().key("apps").begin_array();
+    auto next = rows.upper_bound(reader.told_to);
+    for (; next != rows.end() && out.size() < event_bytes; ++next) {
+      reader.told_to = next->first;
+      if (sees(reader, next->first)) {
+        append_row(out, next->second);
+      }
+    }
+    write(reader, "apps", out.end_array().end_object().take());
+    if (next == rows.end()) {
+      complete(reader);
+    }
+  }
+}
+
+void Streams::on_change(const core::Change& change) {
+  tell_whole(change);
+  tell_by_name(change);
+}
+
+void Streams::tell_by_name(const core::Change& change) {
+  std::map<std::uint64_t, std::vector<std::size_t>> parts;  // of the change, for each reader
+  std::set<std::uint64_t> anew;
+  for (std::size_t i = 0; i < change.apps.size() && !by_name_.empty(); ++i) {
+    const core::AppChange& one = change.apps[i];
+    const std::string name = name_of_row(one.name);
+    const auto readers = by_name_.find(name);
+    if (readers == by_name_.end()) {
+      continue;
+    }
+    // "a.b" and "b/a" have the same name, and readers know of the first alone.
+    const core::Row* const first = directory_.table().find_dotted(name);
+    if (!core::is_other(one.name) && first != nullptr && first->app.name != one.name) {
+      anew.insert(readers->second.begin(), readers->second.end());
+    }
+    for (const std::uint64_t number : readers->second) {
+      parts[number].push_back(i);
+    }
+  }
+  std::map<std::vector<std::size_t>, std::string> texts;  // each is made once
+  for (const auto& [number, part] : parts) {
+    if (anew.contains(number)) {
+      begin(readers_.at(number));
+      continue;
+    }
+    std::string& text = texts[part];
+    if (text.empty()) {
+      core::Change seen{change.to, {}};
+      for (const std::size_t i : part) {
+        seen.apps.push_back(change.apps[i]);
+      }
+      text = change_text(seen);
+    }
+    write(readers_.at(number), "change", text);
+  }
+}
+
+void Streams::tell_whole(const core::Change& change) {
+  std::string whole;  // made once for all who see everything
+  const bool has_others =
+      std::any_of(change.apps.begin(), change.apps.end(),
+                  [](const core::AppChange& one) { return core::is_other(one.name); });
+  for (const std::uint64_t number : of_whole_) {
+    Reader& reader = readers_.at(number);
+    if (reader.is_complete && !reader.pass && (reader.sees_others || !has_others)) {
+      whole = whole.empty() ? change_text(change) : whole;
+      write(reader, "change", whole);
+      continue;
+    }
+    core::Change seen{change.to, {}};
+    for (const core::AppChange& one : change.apps) {
+      if ((reader.is_complete || one.name <= reader.told_to) && sees(reader, one.name)) {
+        seen.apps.push_back(one);
+      }
+    }
+    if (!seen.apps.empty()) {
+      write(reader, "change", change_text(seen));
+    }
+  }
+}
+
+void Streams::on_replaced() {
+  for (auto& [number, reader] : readers_) {
+    begin(reader);
+  }
+}
+
+void Streams::judge_again(const std::function<access::Pass(const access::Who&)>& pass_of) {
+  for (auto& [number, reader] : readers_) {
+    if (reader.pass) {
+      reader.pass = pass_of(reader.pass->who());
+      begin(reader);  // they may see more now, or less
+    }
+  }
+}
+
+void Streams::beat() {
+  beat_ = {};
+  auto next = readers_.upper_bound(beaten_to_);
+  for (std::size_t beats = 0; next != readers_.end() && beats < beats_at_once; ++next, ++beats) {
+    next->second.stream->write_record(":\n\n");
+    beaten_to_ = next->first;
+  }
+  const bool is_through = next == readers_.end();
+  beaten_to_ = is_through ? 0 : beaten_to_;
+  if (!readers_.empty()) {
+    beat_ = lane_.after(is_through ? beat_interval : Duration::millis(1),
+                        scope_.wrap([this] { beat(); }));
+  }
+}
+
+}  // namespace synod::names

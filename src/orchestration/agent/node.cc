@@ -1,0 +1,262 @@
+#include "orchestration/agent/node.h"
+
+#include <algorithm>
+
+#include "orchestration/agent/convert.h"
+#include "orchestration/agent/limits.h"
+#include "orchestration/agent/node_parts.h"
+#include "orchestration/agent/views.h"
+#include "orchestration/mesos/internal.h"
+#include "orchestration/mesos/v1.h"
+#include "orchestration/translate/task_state.h"
+#include "platform/base/trace.h"
+#include "platform/ports/post.h"
+
+namespace synod::agent {
+
+namespace {
+
+using mesos::internal::AgentCall;
+using mesos::internal::MasterEvent;
+
+// How long the last words to master and disk may take.
+constexpr Duration end_patience = Duration::millis(300);
+
+}  // namespace
+
+void Node::stop(const std::string& reason) {
+  if (core_->recovered()) {
+    step(core::StopAsked{reason});
+  } else {
+    end({});
+  }
+}
+
+void Node::step(core::EventBody body) {
+  core::Effects effects;
+  const core::Event event{ports_.lane.now(), ports_.lane.wall(), std::move(body)};
+  trace(ports_.lane.log(), "agent", ">", event);
+  core_->step(event, effects);
+  for (const core::Effect& effect : effects) {
+    trace(ports_.lane.log(), "agent", "<", effect);
+    perform(effect);
+  }
+  arm();
+}
+
+void Node::perform(const core::Effect& effect) {
+  if (const auto* persist = std::get_if<core::Persist>(&effect)) {
+    append(*persist);
+    history_.take(persist->record);
+    if (const auto* added = std::get_if<core::TaskAdded>(&persist->record)) {
+      if (const core::Executor* executor = core_->find(added->container)) {
+        warden_->adjust(*executor);
+      }
+    }
+  } else if (const auto* spawn = std::get_if<core::Spawn>(&effect)) {
+    Launcher::Group group;
+    if (const auto& of = spawn->executor.group) {
+      group = {group_limits_of(launcher_->options(), *core_, of->container),
+               group_volumes_of(options_.work_dir, *core_, of->container)};
+    }
+    launcher_->spawn(*spawn, core_->agent_id(), group);
+  } else if (const auto* release = std::get_if<core::Release>(&effect)) {
+    launcher_->release(release->container);
+  } else if (const auto* watch = std::get_if<core::Watch>(&effect)) {
+    launcher_->watch(
+        watch->container, watch->process,
+        sandbox_key(core_->agent_id(), core_->find(watch->container)->spec, watch->container));
+  } else if (const auto* destroy = std::get_if<core::Destroy>(&effect)) {
+    launcher_->destroy(destroy->container);
+  } else if (const auto* volumes = std::get_if<core::ArrangeVolumes>(&effect)) {
+    volumes_->arrange(*volumes);
+  } else if (const auto* to_executor = std::get_if<core::ToExecutor>(&effect)) {
+    const auto executor = core_->executors().find(to_executor->executor);
+    if (std::holds_alternative<core::ExecutorAccepted>(to_executor->body) &&
+        executor != core_->executors().end()) {
+      launcher_->is_up(executor->second.container);
+    }
+    executor_api_->perform(*to_executor);
+  } else if (std::holds_alternative<core::Subscribe>(effect)) {
+    subscribe();
+  } else if (const auto* disconnect = std::get_if<core::Disconnect>(&effect)) {
+    link_->disconnect(disconnect->reason);
+  } else if (const auto* to_master = std::get_if<core::ToMaster>(&effect)) {
+    perform_master(*to_master);
+  } else if (const auto* note = std::get_if<core::Note>(&effect)) {
+    const LogLevel level = note->level == core::NoteLevel::info      ? LogLevel::info
+                           : note->level == core::NoteLevel::warning ? LogLevel::warning
+                                                                     : LogLevel::error;
+    ports_.lane.log().write(level, "agent", note->text);
+  } else if (std::holds_alternative<core::Exit>(effect)) {
+    ports_.lane.after(end_patience, scope_.wrap([this] { end({}); }));
+  }
+}
+
+void Node::on_executor_event(core::EventBody body) {
+  const auto* updated = std::get_if<core::ExecutorUpdated>(&body);
+  const auto executor =
+      updated == nullptr ? core_->executors().end() : core_->executors().find(updated->executor);
+  if (executor == core_->executors().end() || !is_terminal(updated->update.state)) {
+    return step(std::move(body));
+  }
+  warden_->look_before(executor->second.container,
+                       [this, event = *updated] { step(core::EventBody(event)); });
+}
+
+void Node::perform_master(const core::ToMaster& effect) {
+  AgentCall call;
+  if (const auto* update = std::get_if<core::ForwardUpdate>(&effect.body)) {
+    call.set_type(AgentCall::UPDATE);
+    auto* message = call.mutable_update()->mutable_update();
+    message->mutable_framework_id()->set_value(update->task.framework);
+    *message->mutable_status() =
+        status_from(update->update, update->task, update->executor, core_->agent_id());
+    message->set_latest_state(translate::message_of(update->latest_state));
+  } else if (const auto* answer = std::get_if<core::AnswerUnknown>(&effect.body)) {
+    call.set_type(AgentCall::UPDATE);
+    auto* message = call.mutable_update()->mutable_update();
+    message->mutable_framework_id()->set_value(answer->task.framework);
+    *message->mutable_status() = status_from(*answer, ports_.lane.wall(), core_->agent_id());
+    message->set_latest_state(translate::message_of(answer->state));
+  } else if (const auto* pong = std::get_if<core::Pong>(&effect.body)) {
+    call.set_type(AgentCall::PONG);
+    call.mutable_pong()->set_number(pong->number);
+  } else if (const auto* ended = std::get_if<core::ReportExecutorEnded>(&effect.body)) {
+    call.set_type(AgentCall::EXECUTOR_EXITED);
+    auto* exited = call.mutable_executor_exited();
+    exited->mutable_framework_id()->set_value(ended->executor.framework);
+    exited->mutable_executor_id()->set_value(ended->executor.executor);
+    // As wait() gives it.
+    exited->set_status(ended->status.code     ? *ended->status.code << 8
+                       : ended->status.signal ? *ended->status.signal
+                                              : -1);
+  } else if (std::holds_alternative<core::ReportPressure>(effect.body)) {
+    send_usage();
+    return;
+  } else {
+    call.set_type(AgentCall::GOODBYE);
+  }
+  link_->send(std::move(call));
+}
+
+void Node::arm() {
+  const Instant wake = core_->next_wake();
+  if (wake == wake_at_) {
+    return;
+  }
+  ports_.lane.cancel(wake_timer_);
+  wake_at_ = wake;
+  if (wake == Instant::max()) {
+    return;
+  }
+  wake_timer_ =
+      ports_.lane.after(std::max(wake - ports_.lane.now(), Duration()), scope_.wrap([this] {
+        wake_at_ = Instant::max();
+        step(core::Tick{});
+      }));
+}
+
+void Node::append(const core::Persist& effect) {
+  post_surely(ports_.lane, ports_.journal_lane,
+              [home = journal_, seq = effect.seq.value(), bytes = core::encode(effect.record)] {
+                if (home->writer != nullptr) {
+                  home->writer->append(seq, bytes);
+                }
+              });
+}
+
+void Node::on_durable(std::uint64_t seq, bool is_long) {
+  step(core::Durable{core::JournalSeq(seq)});
+  if (!is_long) {
+    compacting_ = false;
+    return;
+  }
+  if (compacting_) {
+    return;
+  }
+  compacting_ = true;
+  std::vector<Bytes> records;
+  for (const core::Record& record : core_->condensed()) {
+    records.push_back(core::encode(record));
+  }
+  post_surely(ports_.lane, ports_.journal_lane,
+              [home = journal_, seq = core_->last_seq().value(), records] {
+                if (home->writer != nullptr) {
+                  home->writer->compact(seq, records);
+                }
+              });
+}
+
+void Node::on_master(std::optional<ports::HostPort> master) {
+  const bool changed = master != master_;
+  // Known again after a while without: the stream that outlived the while is still the right one.
+  const bool same = master && master == master_before_ && core_->registered();
+  master_ = std::move(master);
+  if (master_) {
+    master_before_ = master_;
+  }
+  if (!core_->recovered() || !changed || same) {
+    return;
+  }
+  if (master_) {
+    ports_.lane.log().info("agent", "the leading master is {}", to_string(*master_));
+    warn_if_unreachable();
+    step(core::MasterDetected{});
+  } else {
+    // The connection, if there is one, may well be good: it ends by itself when it is not.
+    ports_.lane.log().info("agent", "no leading master is known");
+  }
+}
+
+void Node::warn_if_unreachable() {
+  const bool master_is_here =
+      master_->host == "localhost" || ports::is_loopback({master_->host, master_->port});
+  if (ports::is_loopback(advertised_) && !master_is_here) {
+    ports_.lane.log().warning("agent",
+                              "listening on {} alone: other machines do not reach this agent until "
+                              "it is given --ip=ADDRESS",
+                              advertised_.host);
+  }
+}
+
+void Node::on_event(const MasterEvent& event) {
+  const core::MasterIdentity from = identity_from(event.epoch());
+  if (event.type() == MasterEvent::REFUSED) {
+    const auto& refused = event.refused();
+    ports_.lane.log().error("agent", "the master refused us: {}", refused.message());
+    if (refused.reason() == MasterEvent::Refused::GONE) {
+      step(core::MasterSaid{from, core::Shutdown{refused.message()}});
+    }
+    return;
+  }
+  if (event.type() == MasterEvent::RIGHTS) {
+    take_rights(event);
+    return;
+  }
+  auto command = command_from(event, options_.work_dir);
+  if (!command.ok()) {
+    ports_.lane.log().warning("agent", "ignored an event of the master: {}",
+                              command.error().message);
+    return;
+  }
+  if (event.type() == MasterEvent::REGISTERED || event.type() == MasterEvent::PING) {
+    take_rights(event);
+  }
+  const bool was_registered = core_->registered();
+  step(core::MasterSaid{from, std::move(*command)});
+  if (!was_registered && core_->registered()) {
+    send_usage();  // a new master knows neither pids nor usage until it is told
+    identities_->look();
+  }
+}
+
+void Node::end(const Status& why) {
+  if (ended_) {
+    return;
+  }
+  ended_ = true;
+  ports_.lane.after(Duration(), scope_.wrap([this, why] { handler_.ended(why); }));
+}
+
+}  // namespace synod::agent

@@ -1,0 +1,43 @@
+// What an agent asks its leading master beside the stream between them: secrets and identities of
+// the tasks that are placed on it.
+//
+// Source   docs/formats/secrets.md.
+// Threads  Confined to the main Lane.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "platform/http/client.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/scope.h"
+
+namespace synod::agent {
+
+class Questions {
+ public:
+  struct Master {
+    ports::HostPort at;
+    std::string stream_id;  // that registered us; empty: none leads, or we are not registered
+  };
+
+  Questions(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
+            std::function<Master()> master);
+
+  Master master() const { return master_(); }
+  // JSON. Precondition: a master has registered us.
+  void ask(std::string body, std::function<void(Result<http::Response>)> done);
+
+ private:
+  ports::Lane& lane_;
+  http::Client client_;
+  const std::function<Master()> master_;
+  std::map<std::uint64_t, std::unique_ptr<http::Call>> calls_;
+  std::uint64_t calls_made_ = 0;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::agent

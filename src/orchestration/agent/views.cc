@@ -1,0 +1,330 @@
+#include "orchestration/agent/views.h"
+
+#include <algorithm>
+
+#include "orchestration/agent/convert.h"
+#include "orchestration/agent/limits.h"
+#include "orchestration/agent/node.h"
+#include "orchestration/containerizer/paths.h"
+#include "orchestration/mesos/v1.h"
+#include "orchestration/translate/amounts.h"
+#include "orchestration/translate/resources.h"
+#include "platform/http/members.h"
+#include "platform/http/own_address.h"
+
+namespace synod::agent {
+
+namespace {
+
+namespace v1 = ::mesos::v1;
+using Json = json::Value;
+
+constexpr char about_path[] = "/synod/v1/agent";
+
+double seconds_of(Duration duration) { return static_cast<double>(duration.nanos()) / 1e9; }
+double seconds_of(WallTime at) { return static_cast<double>(at.millis) / 1000.0; }
+
+void add_amounts(const char* kind, const resources::Resources& all,
+                 const resources::Resources& used, std::map<std::string, double>& metrics) {
+  for (const char* name : {"cpus", "mem", "disk", "gpus"}) {
+    const double total = translate::milli_to_double(all.scalar(name));
+    const double in_use = translate::milli_to_double(used.scalar(name));
+    const std::string base = std::string("slave/") + name + kind;
+    metrics[base + "_total"] = total;
+    metrics[base + "_used"] = in_use;
+    metrics[base + "_percent"] = total > 0 ? in_use / total : 0;
+  }
+}
+
+}  // namespace
+
+Views::Views(Node& node)
+    : node_(node),
+      rules_(rules_of(node)),
+      operators_(node, rules_, [this] { return metrics(); }),
+      audit_(node.ports_.lane, audit_options(node)),
+      router_([this](const http::Request& request,
+                     const access::Need& need) { return fence(judge(request, need), request); },
+              "slave(1)") {
+  add_routes();
+  audit_.serve(router_);
+}
+
+Result<access::Pass, http::Response> Views::judge(const http::Request& request,
+                                                  const access::Need& need) const {
+  const bool for_all = need.right == access::Right::execute || need.where == access::Where::open;
+  if (node_.masters_only_ && !for_all && !operators_.is_from_master(request)) {
+    return http::text_response(
+        403,
+        "Who may do what is judged by the masters of this cluster: ask one of them, at "
+        "/synod/v1/agents/" +
+            node_.core_->agent_id() + request.path + "\n");
+  }
+  const auto held = operators_.held_to(request);
+  if (held && (need.right == access::Right::execute || !is_about(*held, request))) {
+    return http::text_response(404, "There is nothing of this task at " + request.path + "\n");
+  }
+  const bool is_from_master = operators_.is_from_master(request);
+  const http::Guests& guests = node_.options_.guests;
+  const std::string guest = guests.name_in(request);
+  const std::string realm = guest.empty() && !is_from_master ? guests.asks(request, need) : "";
+  if (!realm.empty() && request.peer.certificate_subject.empty()) {
+    return http::who_are_you(realm);
+  }
+  // Who shows a name of --http_credentials is known, whatever user they are.
+  const bool is_bound = !for_all && !is_from_master && guest.empty();
+  if (const auto why = is_bound ? node_.refuse_outsider(request, need.right) : std::nullopt) {
+    return http::text_response(403, *why + "\n");
+  }
+  return http::guard_by(rules_)(request, need);
+}
+
+// Calls of Mesos' agent API are judged by what their body says.
+bool Views::is_about(const access::AtTask& at, const http::Request& request) const {
+  const auto asked = [&request](const char* name) {
+    const auto it = request.query.find(name);
+    return it == request.query.end() ? "" : it->second;
+  };
+  return request.path.starts_with("/api/v1") || request.path == about_path ||
+         (request.path == "/synod/v1/processes" && operators_.is_at(at, asked("container"))) ||
+         (request.path.starts_with("/files/") && operators_.is_file_at(at, asked("path")));
+}
+
+http::Audit::Options Views::audit_options(const Node& node) const {
+  http::Audit::Options options =
+      http::named(node.options_.audit, [&node] { return to_string(node.advertised_); });
+  options.is_passed_on = [this](const http::Request& request) {
+    return operators_.is_from_master(request);
+  };
+  return options;
+}
+
+// Also for what a master hands on, by the name that it knows: else that would be a way around.
+Result<access::Pass, http::Response> Views::fence(Result<access::Pass, http::Response> verdict,
+                                                  const http::Request& request) const {
+  const http::Guests& guests = node_.options_.guests;
+  if (!verdict.ok() || !guests.acls) {
+    return verdict;
+  }
+  const std::string_view told = request.headers.get(access::principal_header);
+  access::Who who;
+  who.name = operators_.is_from_master(request)
+                 ? http::percent_decode(told, http::Plus::literal).value_or("")
+                 : guests.name_in(request);
+  who.proof = who.name.empty() ? "" : "--http_credentials";
+  access::Pass caller = access::Pass::to_all(std::move(who)).behind(guests.acls);
+  if (auto closed = http::refuse_by_acls(caller, request)) {
+    return *std::move(closed);
+  }
+  return caller;
+}
+
+// Executors of frameworks are told an address, and know no certificates.
+access::Rules Views::rules_of(const Node& node) {
+  access::Rules rules;
+  rules.by_certificate = node.options_.tls.enabled();
+  rules.strangers_may = access::Right::read;
+  rules.names = {node.options_.hostname};
+  rules.is_own_address = http::own_addresses_of(node.ports_.network);
+  return rules;
+}
+
+void Views::add_routes() {
+  using access::Right;
+  using access::Where;
+  router_.add("*", "/api/v1/executor", {Right::execute, Where::behind},
+              [this](http::Request request, http::Responder responder) {
+                node_.executor_api_->handle(std::move(request), std::move(responder));
+              });
+  // What lies below a call's path is that call, as in Mesos: clients post to /api/v1/operator. A
+  // call that does more than read is judged again.
+  router_.add(
+      "*", "/api/v1/{rest...}", {Right::read, Where::root},
+      [this](http::Request request, http::Responder responder) {
+        operators_.handle(std::move(request), std::move(responder));
+      },
+      &OperatorApi::comes_in_pieces);
+  router_.describe("*", "/api/v1/{rest...}", &OperatorApi::describe);
+  router_.add("GET", "/health", {Right::see, Where::open},
+              [](const http::Request&, http::Responder responder) {
+                responder.respond(http::Response{200, {}, ""});
+              });
+  const auto tell = [this](const char* path, Where where, auto make) {
+    router_.add("GET", path, {Right::see, where},
+                [make](const http::Request& request, http::Responder responder) {
+                  responder.respond(http::json_response(200, to_string(make(request))));
+                });
+  };
+  tell("/version", Where::open, [this](const http::Request&) {
+    return Json::object({{"version", node_.options_.version}});
+  });
+  tell("/state", Where::root,
+       [this](const http::Request& request) { return state(node_.fence(request.pass)); });
+  tell("/metrics/snapshot", Where::root, [this](const http::Request&) { return metrics(); });
+  tell("/containers", Where::root,
+       [this](const http::Request& request) { return containers(node_.fence(request.pass)); });
+  // As in Mesos, who may have these at all has them of every container.
+  for (const char* path : {"/monitor/statistics", "/monitor/statistics.json"}) {
+    tell(path, Where::root,
+         [this](const http::Request&) { return containers(node_.fence(access::Pass::to_all())); });
+  }
+  tell(about_path, Where::root, [this](const http::Request& request) {
+    return agent(node_.fence(request.pass), operators_.held_to(request));
+  });
+  using Member = void (Views::*)(const http::Request&, http::Responder);
+  const auto route = [this](const char* path, Member member) {
+    router_.add("GET", path, {Right::read, Where::root},
+                [this, member](const http::Request& request, http::Responder responder) {
+                  (this->*member)(request, std::move(responder));
+                });
+  };
+  if (node_.options_.also_serves) {
+    also_served_ = node_.options_.also_serves(node_.ports_.lane, router_);
+  }
+  route("/synod/v1/logs", &Views::logs);
+  route("/synod/v1/runs", &Views::runs);
+  route("/synod/v1/processes", &Views::processes);
+  route("/files/read", &Views::files_read);
+  route("/files/browse", &Views::files_browse);
+  route("/files/download", &Views::files_download);
+}
+
+Json Views::metrics() const {
+  const core::Core& core = *node_.core_;
+  std::map<std::string, double> values;
+  const auto count = [&values](const std::string& name) { values[name] += 1; };
+  for (const char* name : {"staging", "starting", "running", "killing"}) {
+    values[std::string("slave/tasks_") + name] = 0;
+  }
+  for (const char* name : {"registering", "running", "terminating"}) {
+    values[std::string("slave/executors_") + name] = 0;
+  }
+  resources::Resources used;
+  for (const auto& [key, task] : core.tasks()) {
+    std::string state = core::to_string(task.state);
+    std::transform(state.begin(), state.end(), state.begin(),
+                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    count("slave/tasks_" + state.substr(state.find('_') + 1));
+    if (!is_terminal(task.state)) {
+      v1::TaskInfo info;
+      info.ParsePartialFromString(task.spec.info);
+      if (auto bag = translate::resources_from(info.resources()); bag.ok()) {
+        used.add(bag->unallocated());
+      }
+    }
+  }
+  for (const auto& [key, executor] : core.executors()) {
+    count(executor.state == core::ExecutorState::running  ? "slave/executors_running"
+          : executor.state == core::ExecutorState::ending ? "slave/executors_terminating"
+                                                          : "slave/executors_registering");
+  }
+  add_amounts("", node_.given_, used.nonrevocable(), values);
+  add_amounts("_revocable", node_.options_.oversubscription.revocable, used.revocable(), values);
+  values["slave/executors_preempted"] = static_cast<double>(node_.load_watch_->executors_ended());
+  values["slave/registered"] = core.registered() ? 1 : 0;
+  values["slave/frameworks_active"] = static_cast<double>(core.frameworks().size());
+  values["slave/uptime_secs"] = seconds_of(node_.ports_.lane.now() - node_.started_at_);
+  values["system/cpus_total"] = static_cast<double>(node_.ports_.host.cpus_milli()) / 1000;
+  values["system/mem_total_bytes"] = static_cast<double>(node_.ports_.host.memory_bytes());
+  if (node_.last_.machine) {
+    values["system/load_1min"] = node_.last_.machine->load_one_minute;
+    values["system/mem_free_bytes"] =
+        static_cast<double>(node_.last_.machine->memory_available_bytes);
+  }
+  Json out = Json::object();
+  for (const auto& [name, value] : values) {
+    out.set(name, value);
+  }
+  return out;
+}
+
+Json Views::containers(const Fence& fence) const {
+  const core::Core& core = *node_.core_;
+  Json out = Json::array();
+  for (const auto& [key, executor] : core.executors()) {
+    if (!fence.shows_container(executor)) {
+      continue;
+    }
+    v1::ExecutorInfo info;
+    info.ParsePartialFromString(executor.spec.info);
+    Json one = Json::object();
+    one.set("framework_id", key.framework);
+    one.set("executor_id", key.executor);
+    one.set("executor_name", info.name());
+    one.set("source", info.source());
+    one.set("container_id", to_string(executor.container));
+    if (const auto it = node_.last_.executors.find(key); it != node_.last_.executors.end()) {
+      const auto limits = limits_of(node_.launcher_->options(), core, executor);
+      Json statistics = Json::object();
+      statistics.set("timestamp", seconds_of(node_.ports_.lane.wall()));
+      statistics.set("cpus_user_time_secs", seconds_of(it->second.cpu_user));
+      statistics.set("cpus_system_time_secs", seconds_of(it->second.cpu_system));
+      statistics.set("mem_rss_bytes", it->second.memory_bytes);
+      statistics.set("processes", it->second.processes);
+      statistics.set("cpus_limit", translate::milli_to_double(
+                                       std::max(limits.cpus_milli, limits.cpus_milli_max)));
+      if (limits.memory_bytes_max > 0) {
+        statistics.set("mem_limit_bytes", limits.memory_bytes_max);
+      }
+      if (const std::uint64_t used = node_.warden_->disk_used(executor.container); used > 0) {
+        statistics.set("disk_used_bytes", used);
+        statistics.set("disk_limit_bytes", disk_quota_of(core, executor));
+      }
+      one.set("statistics", std::move(statistics));
+    }
+    if (executor.process) {
+      one.set("status", Json::object({{"executor_pid", executor.process->pid}}));
+    }
+    out.push(std::move(one));
+  }
+  return out;
+}
+
+Json Views::agent(const Fence& fence, const std::optional<access::AtTask>& only) const {
+  const core::Core& core = *node_.core_;
+  Json out = Json::object();
+  out.set("id", core.agent_id());
+  out.set("pid", node_.ports_.processes.self().pid);
+  out.set("master", node_.master_ ? Json(to_string(*node_.master_)) : Json());
+  out.set("registered", core.registered());
+  if (core.master()) {
+    out.set("epoch", core.master()->epoch.value());
+    out.set("lineage", to_string(core.master()->lineage));
+  }
+  out.set("isolation", node_.isolation_);
+  out.set("runtime", node_.options_.runtime);
+  out.set("images", node_.images_->in_words());
+  out.set("networks", node_.networks_->in_words());
+  out.set("accepts_tasks", !core.pressure().any());
+  out.set("why_not", core.pressure().reason);
+  Json tasks = Json::array();
+  for (const auto& [key, task] : core.tasks()) {
+    const bool is_other =
+        only && (key.framework != only->framework || task.executor != only->executor);
+    if (is_other || !fence.shows(task)) {
+      continue;
+    }
+    Json one = Json::object();
+    one.set("id", key.task);
+    one.set("framework_id", key.framework);
+    one.set("state", core::to_string(task.state));
+    one.set("pid", task.process);
+    one.set("progress", node_.progress_of(task));
+    one.set("unacknowledged", static_cast<std::int64_t>(task.updates.size()));
+    const core::Executor* executor = task.container ? core.find(*task.container) : nullptr;
+    if (executor != nullptr) {
+      if (executor->process) {
+        one.set("executor_pid", executor->process->pid);
+      }
+      one.set("container_id", to_string(executor->container));
+      one.set("sandbox", containerizer::sandbox_directory(
+                             node_.options_.work_dir,
+                             sandbox_key(core.agent_id(), executor->spec, executor->container)));
+    }
+    tasks.push(std::move(one));
+  }
+  out.set("tasks", std::move(tasks));
+  return out;
+}
+
+}  // namespace synod::agent

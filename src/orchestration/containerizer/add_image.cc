@@ -1,0 +1,320 @@
+// The part of a plan that needs the image: what its container finds, and how it is run.
+#include <algorithm>
+#include <charconv>
+
+#include "orchestration/containerizer/network.h"
+#include "orchestration/containerizer/plan.h"
+#include "orchestration/containerizer/preparation.h"
+#include "orchestration/mesos/v1.h"
+#include "platform/access/limits.h"
+
+namespace synod::containerizer {
+
+namespace {
+
+namespace v1 = ::mesos::v1;
+
+// What Mesos tells a task, with the paths of the container.
+std::map<std::string, std::string> told_to_task(const Options& options, const Request& request) {
+  const v1::TaskInfo& task = request.tasks.front();
+  std::map<std::string, std::string> told = options.environment;
+  told.erase("PATH");  // this machine's
+  told["MESOS_SANDBOX"] = options.sandbox_directory;
+  told["MESOS_DIRECTORY"] = options.sandbox_directory;
+  told["MESOS_FRAMEWORK_ID"] = request.key.framework_id;
+  told["MESOS_EXECUTOR_ID"] = request.key.executor_id;
+  told["MESOS_SLAVE_ID"] = request.key.agent_id;
+  told["MESOS_AGENT_ENDPOINT"] = options.agent_endpoint;
+  told["MESOS_TASK_ID"] = task.task_id().value();
+  told.merge(mesh_environment(options.mesh, options.sandbox_directory,
+                              options.mesh.identities.empty() ? "" : identity_in_image));
+  for (const auto& resource : task.resources()) {
+    if (resource.has_allocation_info()) {
+      told["MESOS_ALLOCATION_ROLE"] = resource.allocation_info().role();
+    }
+  }
+  told[container_variable] = request.key.container_id;
+  return told;
+}
+
+// The same for an executor of the framework's own: all that it would find without an image, but for
+// what is ours or this machine's.
+std::map<std::string, std::string> told_to_executor(const Options& options, const Plan& plan) {
+  std::map<std::string, std::string> told = plan.process.env;
+  std::erase_if(told, [](const auto& one) {
+    return one.first == "PATH" ||
+           (one.first.starts_with("SYNOD_") && one.first != container_variable);
+  });
+  told["MESOS_SANDBOX"] = told["MESOS_DIRECTORY"] = options.sandbox_directory;
+  return told;
+}
+
+// As docker does for a path that is not there; below the sandbox they are the task's own. What
+// a namespace claims, or what is confined, is made by the container's preparation.
+void make_sources(const Container& container, const std::string& bundle, Plan& plan) {
+  for (std::size_t i = 0; i < container.mounts.size(); ++i) {
+    const Mount& mount = container.mounts[i];
+    if (mount.image) {
+      for (const char* name : {"/upper", "/work"}) {
+        plan.directories.push_back(volume_changes(bundle, i) + name);
+      }
+    } else if (mount.source.front() != '/') {
+      plan.directories.push_back(plan.sandbox + "/" + mount.source);
+    } else if (mount.is_named
+                   ? container.volumes_namespace.empty()
+                   : container.is_docker && mount.confined_to.empty() && !mount.is_persistent) {
+      plan.wanted_directories.push_back(mount.source);
+    }
+  }
+}
+
+std::string hosts_text(const Container& container, const std::string& of_machine,
+                       const std::string& network_prefix) {
+  const std::string gateway =
+      container.network == Container::Network::bridge ? network_prefix + ".0.1" : "127.0.0.1";
+  const std::string wanted = std::string(host_gateway) + "\t";
+  std::string text = of_machine.empty() ? "127.0.0.1\tlocalhost\n::1\tlocalhost\n" : of_machine;
+  text += text.ends_with('\n') ? "" : "\n";
+  for (const std::string& line : container.hosts) {
+    text += (line.starts_with(wanted) ? gateway + line.substr(wanted.size() - 1) : line) + "\n";
+  }
+  return text;
+}
+
+// What the task says, and of the rest what the machine says.
+std::string resolv_text(const Container& container, const std::string& of_machine,
+                        const std::string& resolver) {
+  const auto is_said = [&container](const std::string& line) {
+    return (!container.name_servers.empty() && line.starts_with("nameserver")) ||
+           (!container.name_search.empty() && line.starts_with("search")) ||
+           (!container.name_options.empty() && line.starts_with("options"));
+  };
+  std::string text;
+  if (!resolver.empty() && container.name_servers.empty() &&
+      container.network == Container::Network::host) {
+    text = "nameserver " + resolver + "\n";  // first: it knows what is ours, and refuses the rest
+  }
+  for (std::size_t begin = 0; begin < of_machine.size();) {
+    const std::size_t end = std::min(of_machine.find('\n', begin), of_machine.size());
+    const std::string line = of_machine.substr(begin, end - begin);
+    text += is_said(line) ? "" : line + "\n";
+    begin = end + 1;
+  }
+  for (const std::string& server : container.name_servers) {
+    text += "nameserver " + server + "\n";
+  }
+  const auto add = [&text](const char* name, const std::vector<std::string>& words) {
+    if (words.empty() || words.front() == ".") {  // docker's word for no search at all
+      return;
+    }
+    text += name;
+    for (const std::string& word : words) {
+      text += " " + word;
+    }
+    text += "\n";
+  };
+  add("search", container.name_search);
+  add("options", container.name_options);
+  return text;
+}
+
+// Mounts that are read-only with all below them came with Linux 5.12.
+bool binds_read_only_below(const std::string& kernel) {
+  int major = 0;
+  int minor = 0;
+  const char* end = kernel.data() + kernel.size();
+  const auto [dot, error] = std::from_chars(kernel.data(), end, major);
+  if (error != std::errc() || dot == end) {
+    return true;
+  }
+  std::from_chars(dot + 1, end, minor);
+  return major > 5 || (major == 5 && minor >= 12);
+}
+
+// A v2 group that holds a process hands no controllers down. So the executor gets one beside its
+// task's, which then has limits of its own to show.
+void part_groups(const Options& options, Plan& plan) {
+  if (options.cgroups.version != CgroupVersion::v2 || plan.cgroups.directories.empty()) {
+    return;
+  }
+  const std::string group = plan.cgroups.directories.back();
+  plan.cgroups.directories.push_back(group + "/executor");
+  for (const auto& [has, name] :
+       {std::pair(options.cgroups.cpu, "+cpu"), std::pair(options.cgroups.memory, "+memory")}) {
+    if (has) {
+      plan.cgroups.writes.push_back({group + "/cgroup.subtree_control", name});
+    }
+  }
+  plan.process.cgroups = {group + "/executor"};
+}
+
+// The runtime reads variables from config.json, and may keep a copy beside its state. What holds
+// secrets lies in memory.
+void add_config(const std::string& directory, const std::string& config, Plan& plan) {
+  if (plan.memory.empty()) {
+    plan.files.push_back({directory + "/config.json", config});
+    return;
+  }
+  plan.private_files.push_back({plan.memory + "/config.json", config});
+  plan.directories.push_back(plan.memory + "/state");
+  for (const std::string name : {"/config.json", "/state"}) {
+    plan.links.push_back({plan.memory + name, directory + name});
+  }
+}
+
+std::map<std::string, std::string> take_secrets(std::map<std::string, std::string>& environment) {
+  const std::string prefix = secret_variable_prefix;
+  std::map<std::string, std::string> secrets;
+  for (auto it = environment.begin(); it != environment.end();) {
+    const bool is_secret = it->first.starts_with(prefix);
+    if (is_secret) {
+      secrets[it->first.substr(prefix.size())] = it->second;
+    }
+    it = is_secret ? environment.erase(it) : std::next(it);
+  }
+  return secrets;
+}
+
+// What the image of a namespace that may not be root can claim by a file's capabilities.
+std::vector<std::string> usable_capabilities(const access::Walls& walls,
+                                             const Container& container) {
+  std::vector<std::string> names = walls.capabilities;
+  names.emplace_back("NET_BIND_SERVICE");
+  if (container.network != Container::Network::host) {
+    names.emplace_back("NET_RAW");  // ping; in the machine's network it reads everybody's packets
+  }
+  return names;
+}
+
+// Whoever runs as their namespace's user finds no way to another one in the image.
+Status choose_user(const Options& options, const Request& request, const HostFiles& host,
+                   Plan& plan, Surroundings& around) {
+  Container& container = *plan.container;
+  access::Walls walls;
+  if (!request.walls.empty()) {
+    SYNOD_TRY_ASSIGN(walls, access::walls_from(request.walls));
+    container.volumes_namespace = access::top_of(walls.place);
+  }
+  const bool held = !request.walls.empty() && !walls.root;
+  if ((!held && container.is_docker) || plan.sandbox_owner.empty()) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(User user, find_user(plan.sandbox_owner, host.passwd, host.group));
+  if (options.hardening && user.gid == 0) {
+    user.gid = user.uid;  // a number that passwd does not have, as without an image
+  }
+  around.user = user;
+  if (held) {
+    container.user.clear();  // it names the same one, by this machine's passwd
+    container.no_new_privileges = true;
+    container.volumes_owner = std::to_string(user.uid) + ":" + std::to_string(user.gid);
+  }
+  if (held && !walls.privileged) {
+    container.forbids_device_files = true;
+    around.usable_capabilities = usable_capabilities(walls, container);
+  }
+  return {};
+}
+
+// What its executor does between the container's creation and its start.
+void add_network(const Options& options, const std::string& id, const std::string& directory,
+                 Plan& plan) {
+  const Container& container = *plan.container;
+  if (container.network == Container::Network::host) {
+    return;
+  }
+  plan.process.env["SYNOD_NETWORK"] =
+      container.network == Container::Network::bridge ? "bridge" : "none";
+  if (container.network == Container::Network::none) {
+    return;
+  }
+  if (!container.joined_network.empty()) {
+    plan.files.push_back({directory + "/connect", join_script(*plan.network, container.hostname)});
+    return;  // its ports are known already
+  }
+  plan.files.push_back(
+      {directory + "/connect",
+       connect_script(id, options.network_prefix, container.hostname,
+                      !options.resolver.empty() && container.name_servers.empty())});
+  plan.process.env["SYNOD_PORTS"] = ports_text(container.ports, options.agent_ip);
+}
+
+}  // namespace
+
+bool runs_as_sandbox_owner(const Plan& plan) {
+  return !plan.container || !plan.container->is_docker || !plan.container->volumes_owner.empty();
+}
+
+std::vector<std::string> volumes_in_sandbox(const Plan& plan) {
+  std::vector<std::string> found;
+  const bool runs_as_owner = plan.container && runs_as_sandbox_owner(plan);
+  for (std::size_t i = 0; runs_as_owner && i < plan.container->mounts.size(); ++i) {
+    const Mount& mount = plan.container->mounts[i];
+    if (!mount.image && !mount.is_named && mount.source.front() != '/') {
+      found.push_back(plan.sandbox + "/" + mount.source);
+    }
+  }
+  return found;
+}
+
+Status add_image(const Options& options, const Request& request, const ImageFiles& image,
+                 const HostFiles& host, Plan& plan) {
+  Container& container = *plan.container;
+  const std::string directory = bundle_directory(options.work_dir, request.key.container_id);
+  Surroundings around;
+  around.sandbox = plan.sandbox;
+  around.sandbox_target = options.sandbox_directory;
+  around.bundle = directory;
+  // Below the group that limits the whole container, its executor included.
+  around.cgroup = "/" + options.cgroups.root + "/" + cgroup_name(request.key) + runtime_group;
+  // Shown to programs that size themselves by it.
+  if (options.cgroups.memory) {
+    around.memory_bytes = plan.limits.memory_bytes_max;
+  }
+  around.hides_other_cgroups = options.cgroups.version == CgroupVersion::v2;
+  around.binds_read_only_below = binds_read_only_below(host.kernel);
+  const bool is_command = request.kind == RunKind::command;
+  around.secrets = take_secrets(plan.process.env);
+  around.environment =
+      is_command ? told_to_task(options, request) : told_to_executor(options, plan);
+  around.capabilities = options.capabilities;
+  around.terminal = plan.terminal;
+  around.hardening = options.hardening;
+  SYNOD_TRY(choose_user(options, request, host, plan, around));
+  const v1::CommandInfo& command =
+      is_command ? request.tasks.front().command() : request.executor.command();
+  SYNOD_TRY_ASSIGN(const Bundle bundle, make_bundle(container, command, image, around));
+  container.owns_persistent = !around.user;
+  if (bundle.user.uid != 0) {
+    container.persistent_owner =
+        std::to_string(bundle.user.uid) + ":" + std::to_string(bundle.user.gid);
+  }
+  for (const char* name : {"upper", "work", "rootfs"}) {
+    plan.directories.push_back(directory + "/" + name);
+  }
+  make_sources(container, directory, plan);
+  std::string images = image.id;
+  for (const std::string& id : plan.volume_images) {
+    images += "\n" + id;
+  }
+  plan.files.push_back({directory + "/image", images});
+  plan.files.push_back(
+      {directory + "/hosts", hosts_text(container, host.hosts, options.network_prefix)});
+  plan.files.push_back(
+      {directory + "/resolv.conf", resolv_text(container, host.resolv_conf, options.resolver)});
+  add_config(directory, bundle.config, plan);
+  const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
+                               options.program};
+  if (const std::string text = preparation(container, place); !text.empty()) {
+    plan.files.push_back({directory + "/prepare", text});
+  }
+  part_groups(options, plan);
+  add_network(options, request.key.container_id, directory, plan);
+  plan.process.env["SYNOD_BUNDLE"] = directory;
+  plan.process.env["SYNOD_IMAGE_ROOT"] = image_root_from_bundle(image.id);
+  plan.process.env["SYNOD_RUNTIME"] = options.runtime;
+  plan.process.env["SYNOD_STOP_SIGNAL"] = bundle.stop_signal;
+  return {};
+}
+
+}  // namespace synod::containerizer

@@ -1,0 +1,82 @@
+// The config.json of a container: what its image says, joined with what its task says.
+//
+// Source      OCI image-spec 1.0 (config.md) and runtime-spec 1.0 (config.md). How command, entry
+//             point and environment are joined: Mesos 1.11, docs/docker-containerizer.md and the
+//             table in container-image.md; defaults of rights and mounts: docker run.
+// Purity      Same image, wishes and surroundings, same text.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "orchestration/containerizer/container.h"
+#include "platform/base/result.h"
+#include "platform/ports/processes.h"
+
+namespace mesos::v1 {
+class CommandInfo;
+}
+
+namespace synod::containerizer {
+
+// What is read of an unpacked image.
+struct ImageFiles {
+  std::string id;      // its directory's name
+  std::string config;  // the image's config.json
+  std::string passwd;  // its /etc/passwd and /etc/group; empty: it has none
+  std::string group;
+};
+
+struct User {
+  std::uint32_t uid = 0;
+  std::uint32_t gid = 0;
+  std::vector<std::uint32_t> groups;  // additional ones
+  std::string home;                   // empty: unknown
+};
+
+struct Surroundings {
+  std::string sandbox;                                // on this machine
+  std::string sandbox_target = "/mnt/mesos/sandbox";  // in the container
+  std::string bundle;                                 // the container's own directory
+  std::string cgroup;                                 // below each hierarchy's root
+  bool hides_other_cgroups = false;                   // it sees its own as the root
+  bool binds_read_only_below = true;  // the kernel can: also what is mounted below a volume
+  std::uint64_t memory_bytes = 0;     // 0: the group above limits it
+  std::map<std::string, std::string> environment;  // MESOS_TASK_ID and the like
+  std::map<std::string, std::string> secrets;      // variables
+  std::optional<User> user;                        // this machine's, in place of the image's
+  std::optional<ports::TerminalSize> terminal;     // the runtime makes it
+  // What the agent may hand on: bits of capabilities, as the kernel numbers them.
+  std::uint64_t capabilities = ~0ULL;
+  // Of its capabilities those that a program file of the image may claim; nullopt: all.
+  std::optional<std::vector<std::string>> usable_capabilities;
+  bool hardening = true;  // Options::hardening
+};
+
+// What containers have unless they say otherwise, as with docker: "CHOWN".
+bool is_usual_capability(const std::string& name);
+
+struct Bundle {
+  std::string config;
+  std::string stop_signal;  // "SIGQUIT", "3"; empty: SIGTERM
+  User user;
+};
+
+// Where a source that is confined to a directory is mounted first, for the runtime to find.
+std::string pinned_source(const std::string& bundle, std::size_t mount);
+
+// What the container changes of a volume whose files are an image's.
+std::string volume_changes(const std::string& bundle, std::size_t mount);
+
+// invalid_argument, unsupported: what of the task does not fit its image.
+Result<Bundle> make_bundle(const Container& container, const ::mesos::v1::CommandInfo& command,
+                           const ImageFiles& image, const Surroundings& around);
+
+// "name", "uid", "name:group", "uid:gid" by the texts of passwd and group, as docker does it.
+Result<User> find_user(const std::string& text, const std::string& passwd,
+                       const std::string& group);
+
+}  // namespace synod::containerizer

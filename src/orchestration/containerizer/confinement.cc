@@ -1,0 +1,91 @@
+#include "orchestration/containerizer/confinement.h"
+
+#include <algorithm>
+
+#include "platform/access/rights.h"
+
+namespace synod::containerizer {
+
+namespace {
+
+std::vector<std::string> path_names(const std::string& path) {
+  std::vector<std::string> names;
+  for (std::size_t begin = 0; begin < path.size();) {
+    const std::size_t end = std::min(path.find('/', begin), path.size());
+    if (const std::string name = path.substr(begin, end - begin); !name.empty() && name != ".") {
+      names.push_back(name);
+    }
+    begin = end + 1;
+  }
+  return names;
+}
+
+// The widest one: a narrower entry may lie where the tenant writes.
+std::string allowed_directory(const access::Walls& walls, const std::string& path, bool read_only) {
+  std::string widest = path;
+  for (const std::string& entry : walls.host_paths) {
+    const std::string directory =
+        access::place_of_app(entry.substr(0, entry.size() - (entry.ends_with(":ro") ? 3 : 0)));
+    if (access::covers({entry}, path, read_only) && directory.size() < widest.size()) {
+      widest = directory;
+    }
+  }
+  return widest;
+}
+
+void confine_image(const access::Walls& walls, ImageWish* wish) {
+  if (!wish->image.file.empty()) {
+    wish->confined_to = allowed_directory(walls, access::place_of_app(wish->image.file), true);
+  }
+}
+
+}  // namespace
+
+std::optional<std::string> path_below(const std::string& directory, const std::string& path) {
+  const std::vector<std::string> above = path_names(directory);
+  const std::vector<std::string> names = path_names(path);
+  auto [unmatched, name] = std::mismatch(above.begin(), above.end(), names.begin(), names.end());
+  if (unmatched != above.end() || std::find(name, names.end(), "..") != names.end()) {
+    return std::nullopt;
+  }
+  std::string rest;
+  for (; name != names.end(); ++name) {
+    rest += (rest.empty() ? "" : "/") + *name;
+  }
+  return rest;
+}
+
+bool is_of_host(const Mount& mount) {
+  return !mount.is_named && !mount.image && mount.source.starts_with('/');
+}
+
+void confine_host_paths(const access::Walls& walls, Container* container) {
+  confine_image(walls, container);
+  for (Mount& mount : container->mounts) {
+    if (mount.image) {
+      confine_image(walls, &*mount.image);
+    } else if (is_of_host(mount)) {
+      mount.source = access::place_of_app(mount.source);  // as the limits have judged it: no ".."
+      mount.confined_to = allowed_directory(walls, mount.source, mount.read_only);
+      mount.is_host_path = true;
+    }
+  }
+}
+
+std::vector<std::string> bind_arguments(const std::string& program, const ConfinedBind& bind,
+                                        const std::vector<std::string>& command) {
+  // A source that is not below its root fails there, as one that leads out.
+  const std::string relative =
+      path_below(access::place_of_app(bind.root), access::place_of_app(bind.source)).value_or("..");
+  std::vector<std::string> words{program,
+                                 "bind",
+                                 bind.checks_root ? "check-root" : "trust-root",
+                                 bind.creates ? "create" : "existing",
+                                 bind.root,
+                                 relative,
+                                 bind.target};
+  words.insert(words.end(), command.begin(), command.end());
+  return words;
+}
+
+}  // namespace synod::containerizer

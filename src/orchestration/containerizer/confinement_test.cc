@@ -1,0 +1,34 @@
+#include "orchestration/containerizer/confinement.h"
+
+#include <gtest/gtest.h>
+
+namespace synod::containerizer {
+namespace {
+
+TEST(Confinement, a_path_is_below_a_directory_by_whole_names) {
+  EXPECT_EQ(path_below("a/b", "./a//b/c/d/"), "c/d");
+  EXPECT_EQ(path_below("data", "data/"), "");
+  EXPECT_EQ(path_below(".", "data"), "data");
+  EXPECT_EQ(path_below("data", "database"), std::nullopt);
+  EXPECT_EQ(path_below("data/a", "data"), std::nullopt);
+  EXPECT_EQ(path_below("data", "data/../x"), std::nullopt);
+}
+
+TEST(Confinement, a_host_path_stays_below_the_widest_entry_that_allows_it) {
+  access::Walls walls;
+  walls.host_paths = {"/srv/shop/web", "/srv/shop", "/srv:ro"};
+  Container container;
+  container.image.file = "/srv/images/a.tar";
+  container.mounts = {{"/srv/shop/x/../web/logs", "/a", false, false, {}},
+                      {"/srv/shop/web", "/b", true, false, {}},
+                      {"/w/volumes/db", "/c", false, true, {}}};
+  confine_host_paths(walls, &container);
+  EXPECT_EQ(container.confined_to, "/srv");
+  EXPECT_EQ(container.mounts[0].source, "/srv/shop/web/logs");
+  EXPECT_EQ(container.mounts[0].confined_to, "/srv/shop") << "/srv may only be read";
+  EXPECT_EQ(container.mounts[1].confined_to, "/srv");
+  EXPECT_EQ(container.mounts[2].confined_to, "");
+}
+
+}  // namespace
+}  // namespace synod::containerizer

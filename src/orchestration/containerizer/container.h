@@ -1,0 +1,143 @@
+// What a ContainerInfo asks for, as plain values; or what of it cannot be given, by name.
+//
+// Source      Mesos 1.11, docs/docker-containerizer.md, container-volume.md; docker run.
+// Invariants  B1 every field and parameter is either in the result or refused: nothing is accepted
+//                and forgotten, but for what says nothing here (docker's log options, rm, restart).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "orchestration/containerizer/reference.h"
+#include "platform/base/result.h"
+
+namespace mesos::v1 {
+class ContainerInfo;
+}
+
+namespace synod::containerizer {
+
+struct ImageWish {
+  ImageReference image;
+  bool force_pull = false;
+  std::string credentials;       // a docker config.json of the framework's; empty: the agent's
+  std::string confined_to = {};  // the directory that an image in a file must not leave
+
+  friend bool operator==(const ImageWish&, const ImageWish&) = default;
+};
+
+struct Mount {
+  // Absolute, or below the sandbox; of a volume with a name that name, until the plan knows where
+  // this agent keeps it.
+  std::string source;
+  std::string target;  // in the container; relative: below its sandbox
+  bool read_only = false;
+  bool is_named = false;
+  std::optional<ImageWish> image;  // whose files are the source, once they are at hand
+  bool is_filled = true;           // if it is named and empty: with the image's files at its target
+  bool is_shared = false;          // with the other tasks of its group; then a relative path
+  bool is_persistent = false;      // the source is a persistent volume, or lies in one
+  // The directory that the source must not leave, whatever links a task has put below it; empty:
+  // the source is mounted by its path.
+  std::string confined_to = {};
+  bool is_host_path = false;  // `confined_to` comes from the limits of a namespace
+
+  friend bool operator==(const Mount&, const Mount&) = default;
+};
+
+struct ProcessLimit {
+  std::string type;  // "RLIMIT_NOFILE"
+  std::uint64_t soft = 0;
+  std::uint64_t hard = 0;
+};
+
+// Files in memory, for one container alone.
+struct MemoryMount {
+  std::string target;
+  std::vector<std::string> options;  // mount(8)'s: "size=64m", "exec"
+};
+
+struct Device {
+  std::string source;
+  std::string target;
+  std::string access = "rwm";
+};
+
+// A port of this machine that leads into a container.
+struct PortMapping {
+  std::uint16_t host = 0;
+  std::uint16_t container = 0;
+
+  friend bool operator==(const PortMapping&, const PortMapping&) = default;
+};
+
+struct Container : ImageWish {
+  // bridge: one of its own, with a way out (network.h).
+  enum class Network { host, none, bridge };
+  enum class Seccomp { unspecified, on, off };
+
+  // Of type DOCKER: what the task does not say the image does, its user included.
+  bool is_docker = false;
+  Network network = Network::host;
+  std::vector<PortMapping> ports;  // bridge only
+  std::string joined_network;      // the file of one that others share; empty: it has its own
+  std::string hostname;
+  std::string user;                       // as docker's --user; empty: not said
+  std::vector<std::string> groups;        // in addition to the user's: names or numbers
+  std::string directory;                  // to start in; empty: not said
+  std::optional<std::string> entrypoint;  // in place of the image's
+  std::map<std::string, std::string> environment;
+  std::map<std::string, std::string> labels;
+  std::vector<std::string> hosts;  // lines for /etc/hosts; host_gateway is this machine's address
+  // Empty: as this machine has it.
+  std::vector<std::string> name_servers;
+  std::vector<std::string> name_search;
+  std::vector<std::string> name_options;
+  std::vector<Mount> mounts;
+  std::vector<MemoryMount> memory_mounts;
+  std::vector<Device> devices;
+  std::map<std::string, std::string> kernel_settings;  // sysctl(8)'s, of its own namespaces
+  // A first process that is not the task's: it reaps what the task leaves, and the task's own
+  // process ends by signals that it does not handle.
+  bool has_init = false;
+  bool no_new_privileges = false;
+  // "70000:70000": volumes with names are this user's, or of no use to it; "": anybody's.
+  std::string volumes_owner;
+  std::string volumes_namespace;  // "/shop": whose new named volumes are; "": nobody's
+  std::string persistent_owner;   // "1000:1000": gets empty persistent volumes; "": as in the image
+  bool owns_persistent = false;   // they are handed over here, not with the sandbox
+  bool forbids_device_files = false;  // those that its images and named volumes hold
+  Seccomp seccomp = Seccomp::unspecified;
+  bool shows_system_paths = false;  // of /proc and /sys, what is hidden otherwise
+  bool privileged = false;
+  bool read_only = false;
+  bool share_pid = false;
+  bool share_ipc = false;
+  // Without "CAP_". `capabilities`: these and no others.
+  std::optional<std::vector<std::string>> capabilities;
+  std::vector<std::string> capabilities_added;
+  std::vector<std::string> capabilities_dropped;
+  std::vector<ProcessLimit> limits;
+  std::uint64_t shm_bytes = 64ULL << 20;
+  std::uint32_t processes_max = 0;  // threads included; 0: no limit
+};
+
+// Docker's word for this machine's address, as its containers reach it.
+inline constexpr char host_gateway[] = "host-gateway";
+
+// A volume's name becomes one of a folder: letters, digits, "_", "." and "-", as Docker has it.
+Status check_name(const Mount& mount);
+
+// Precondition: an image is asked for (has_image).
+Result<Container> container_from(const ::mesos::v1::ContainerInfo& info,
+                                 const std::string& default_registry);
+
+bool has_image(const ::mesos::v1::ContainerInfo& info);
+
+// Of a container without an image: `network`, `ports` and `hostname` alone.
+Result<Container> network_from(const ::mesos::v1::ContainerInfo& info);
+
+}  // namespace synod::containerizer

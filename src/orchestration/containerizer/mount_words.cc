@@ -1,0 +1,166 @@
+#include "orchestration/containerizer/mount_words.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <vector>
+
+#include "orchestration/containerizer/container.h"
+#include "orchestration/containerizer/parameters.h"
+
+namespace synod::containerizer {
+
+namespace {
+
+std::vector<std::string> split(const std::string& text, char separator) {
+  std::vector<std::string> parts;
+  for (std::size_t begin = 0; begin <= text.size();) {
+    const std::size_t end = std::min(text.find(separator, begin), text.size());
+    parts.push_back(text.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return parts;
+}
+
+Status add_volume(Mount mount, const std::string& key, const std::string& value,
+                  Container& container) {
+  mount.is_named = !mount.source.starts_with('/');
+  if (!mount.target.starts_with('/')) {
+    return wrong_parameter(key, value, "a path in the container that begins with /");
+  }
+  SYNOD_TRY(check_name(mount));
+  container.mounts.push_back(std::move(mount));
+  return {};
+}
+
+// False: nobody here can do that.
+bool read_mode(const std::string& mode, Mount& mount) {
+  constexpr std::array without_effect = {"rw",        "z",          "Z",       "cached",
+                                         "delegated", "consistent", "private", "rprivate"};
+  mount.read_only = mount.read_only || mode == "ro";
+  mount.is_filled = mount.is_filled && mode != "nocopy";
+  return mode == "ro" || mode == "nocopy" ||
+         std::find(without_effect.begin(), without_effect.end(), mode) != without_effect.end();
+}
+
+// What runc makes flags of, and what tmpfs knows.
+bool is_memory_option(const std::string& option) {
+  static const std::set<std::string> flags = {
+      "rw",    "ro",      "exec",     "noexec",   "suid",       "nosuid", "dev",  "nodev",
+      "atime", "noatime", "relatime", "diratime", "nodiratime", "sync",   "async"};
+  static const std::set<std::string> values = {"size", "mode",      "uid",
+                                               "gid",  "nr_inodes", "nr_blocks"};
+  const std::size_t equals = option.find('=');
+  return equals == std::string::npos
+             ? flags.count(option) != 0
+             : values.count(option.substr(0, equals)) != 0 && equals + 1 < option.size();
+}
+
+// As docker reads it. Anything else is an error: "readonly=yes" must not mean writable.
+Result<bool> switch_of(const std::string& text, const std::string& value) {
+  static const std::set<std::string> yes = {"", "1", "t", "T", "true", "True", "TRUE"};
+  static const std::set<std::string> no = {"0", "f", "F", "false", "False", "FALSE"};
+  if (!yes.contains(text) && !no.contains(text)) {
+    return wrong_parameter("mount", value, "true or false, not " + text);
+  }
+  return yes.contains(text);
+}
+
+}  // namespace
+
+Status read_volume(const std::string& value, Container& container) {
+  const std::vector<std::string> parts = split(value, ':');
+  if (parts.size() != 2 && parts.size() != 3) {
+    return wrong_parameter("volume", value, "/HOST:/CONTAINER[:ro] or NAME:/CONTAINER[:ro]");
+  }
+  Mount mount;
+  mount.source = parts[0];
+  mount.target = parts[1];
+  for (const std::string& mode : parts.size() == 3 ? split(parts[2], ',') : split("rw", ',')) {
+    if (!read_mode(mode, mount)) {
+      return Error{ErrorCode::unsupported,
+                   "the mode \"" + mode + "\" of the docker parameter volume=" + value +
+                       " is not supported by this agent (ro, rw, nocopy, z and Z are)"};
+    }
+  }
+  return add_volume(std::move(mount), "volume", value, container);
+}
+
+Status read_mount(const std::string& value, Container& container) {
+  std::string type = "volume";
+  Mount mount;
+  MemoryMount memory;
+  for (const std::string& part : split(value, ',')) {
+    const std::size_t equals = std::min(part.find('='), part.size());
+    const std::string name = part.substr(0, equals);
+    const std::string said = part.substr(std::min(equals + 1, part.size()));
+    if (name == "type") {
+      type = said;
+    } else if (name == "source" || name == "src") {
+      mount.source = said;
+    } else if (name == "target" || name == "dst" || name == "destination") {
+      mount.target = said;
+    } else if (name == "readonly" || name == "ro") {
+      SYNOD_TRY_ASSIGN(mount.read_only, switch_of(said, value));
+    } else if (name == "volume-nocopy") {
+      SYNOD_TRY_ASSIGN(const bool stays_empty, switch_of(said, value));
+      mount.is_filled = !stays_empty;
+    } else if (name == "tmpfs-size" || name == "tmpfs-mode") {
+      memory.options.push_back(name.substr(6) + "=" + said);
+    } else if (name != "consistency" && part != "bind-propagation=rprivate") {
+      return Error{ErrorCode::unsupported, "\"" + part + "\" of the docker parameter mount=" +
+                                               value + " is not supported by this agent"};
+    }
+  }
+  if (type == "tmpfs" && mount.source.empty() && mount.target.starts_with('/')) {
+    memory.target = mount.target;
+    if (mount.read_only) {
+      memory.options.emplace_back("ro");
+    }
+    container.memory_mounts.push_back(std::move(memory));
+    return {};
+  }
+  const bool is_path = mount.source.starts_with('/');
+  if (!memory.options.empty() || !(type == "bind" ? is_path : type == "volume" && !is_path)) {
+    return wrong_parameter(
+        "mount", value,
+        "type=bind,source=/HOST,target=/CONTAINER, or type=volume with a name, or "
+        "type=tmpfs without a source");
+  }
+  return add_volume(std::move(mount), "mount", value, container);
+}
+
+Status read_memory_mount(const std::string& value, Container& container) {
+  const std::size_t colon = std::min(value.find(':'), value.size());
+  MemoryMount mount{value.substr(0, colon), {}};
+  if (colon + 1 < value.size()) {
+    mount.options = split(value.substr(colon + 1), ',');
+  }
+  const bool known = std::all_of(mount.options.begin(), mount.options.end(), is_memory_option);
+  if (!mount.target.starts_with('/') || !known) {
+    return wrong_parameter("tmpfs", value, "/CONTAINER[:size=64m,mode=1777,exec]");
+  }
+  container.memory_mounts.push_back(std::move(mount));
+  return {};
+}
+
+Status read_device(const std::string& value, Container& container) {
+  std::vector<std::string> parts = split(value, ':');
+  Device device;
+  device.source = parts.front();
+  const auto is_access = [](const std::string& text) {
+    return !text.empty() && text.find_first_not_of("rwm") == std::string::npos;
+  };
+  if (parts.size() > 1 && is_access(parts.back())) {
+    device.access = parts.back();
+    parts.pop_back();
+  }
+  device.target = parts.back();
+  if (parts.size() > 2 || !device.source.starts_with("/dev/") || !device.target.starts_with('/')) {
+    return wrong_parameter("device", value, "/dev/HOST[:/dev/CONTAINER][:rwm]");
+  }
+  container.devices.push_back(std::move(device));
+  return {};
+}
+
+}  // namespace synod::containerizer

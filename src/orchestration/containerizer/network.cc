@@ -1,0 +1,245 @@
+#include "orchestration/containerizer/network.h"
+
+#include <charconv>
+
+#include "orchestration/containerizer/shell_word.h"
+#include "platform/ports/address.h"
+
+namespace synod::containerizer {
+
+namespace {
+
+// The same for everybody who puts it there. What comes from outside answers a container, or does
+// not get in: its ports are open where they are mapped, and nowhere else.
+constexpr char firewall_rules[] = R"sh(nft -f - <<RULES
+add table ip synod
+delete table ip synod
+table ip synod {
+  chain leave {
+    type nat hook postrouting priority 100
+    iifname "synod*" oifname != "synod*" masquerade
+  }
+  chain enter {
+    type filter hook forward priority 0
+    iifname != "synod*" oifname "synod*" ct state != { established, related } drop
+  }
+}
+RULES
+)sh";
+
+// A firewall that forwards nothing by itself, as Docker makes one, is told of these.
+constexpr char firewall[] = R"sh(firewall() {
+  command -v iptables >/dev/null || return 0
+  [ "$1" = -D ] || iptables -S FORWARD 2>/dev/null | grep -q -e '-P FORWARD DROP' || return 0
+  for rule in '-i synod+' '-o synod+ -m conntrack --ctstate RELATED,ESTABLISHED'; do
+    if iptables -C FORWARD $rule -j ACCEPT 2>/dev/null; then there=yes; else there=no; fi
+    [ $there = "$2" ] || iptables "$1" FORWARD $rule -j ACCEPT
+  done
+}
+)sh";
+
+// Whoever changes what is there for all holds the network namespace.
+std::string locked(const std::string& script) {
+  return "exec 9</proc/self/ns/net\nflock 9\n" + script;
+}
+
+constexpr char pinned_networks[] = "/var/run/netns/";  // ip-netns(8)
+
+// Names of interfaces have 15 characters.
+std::string interface_of(const std::string& container_id) {
+  std::string digits;
+  for (const char c : container_id) {
+    digits += c == '-' || digits.size() == 10 ? "" : std::string(1, c);
+  }
+  return "synod" + digits;
+}
+
+std::string record_of_group(const std::string& container_id) {
+  return quoted(group_networks_directory + ("/" + container_id));
+}
+
+// Where the search for a free address begins: containers that start together seldom meet.
+unsigned first_try(const std::string& container_id) {
+  unsigned number = 0;
+  for (const char c : container_id) {
+    number = (number * 31 + static_cast<unsigned char>(c)) % 64516;
+  }
+  return number;
+}
+
+}  // namespace
+
+Result<std::string> network_prefix(const std::string& network) {
+  const Error wrong{ErrorCode::invalid_argument,
+                    "\"" + network + "\" is no network such as 10.87.0.0/16"};
+  const std::string end = ".0.0/16";
+  if (!network.ends_with(end)) {
+    return wrong;
+  }
+  const std::string prefix = network.substr(0, network.size() - end.size());
+  const std::size_t dot = prefix.find('.');
+  if (dot == std::string::npos) {
+    return wrong;
+  }
+  for (const std::string& part : {prefix.substr(0, dot), prefix.substr(dot + 1)}) {
+    unsigned number = 0;
+    const auto [rest, error] = std::from_chars(part.data(), part.data() + part.size(), number);
+    if (error != std::errc() || rest != part.data() + part.size() || number > 255 ||
+        std::to_string(number) != part) {
+      return wrong;
+    }
+  }
+  return prefix;
+}
+
+std::string connect_script(const std::string& container_id, const std::string& prefix,
+                           const std::string& hostname, bool names) {
+  std::string script = "set -e\npid=$1 name=" + interface_of(container_id) + " net=" + prefix +
+                       " n=" + std::to_string(first_try(container_id)) + "\n";
+  script += R"sh(case $pid in /*) at=$pid ;; *) at=/proc/$pid/ns/net ;; esac
+forward=/proc/sys/net/ipv4/ip_forward
+[ "$(cat $forward)" = 1 ] || echo 1 >$forward
+ip link add "$name" type veth peer name eth0 netns "$pid"
+ip addr add "$net.0.1/32" dev "$name"
+ip link set "$name" up
+tries=0
+while :; do
+  address=$net.$((n / 254 + 1)).$((n % 254 + 1))
+  problem=$(ip route add "$address/32" dev "$name" src "$net.0.1" 2>&1) && break
+  tries=$((tries + 1)) n=$(((n + 1) % 64516))
+  case "$tries $problem" in
+    1000*) echo "no address is free in $net.0.0/16" >&2; exit 1;;
+    *exists*) ;;
+    *) echo "$problem" >&2; exit 1;;
+  esac
+done
+nsenter "--net=$at" /bin/sh -ec "ip link set lo up
+  ip addr add $address/32 dev eth0
+  ip link set eth0 up
+  ip route add $net.0.1 dev eth0
+  ip route add default via $net.0.1"
+# A resolver of this machine alone is not reached from in there; what it asks itself is.
+beyond=/run/systemd/resolve/resolv.conf
+if [ -s $beyond ] && ! grep '^nameserver' resolv.conf | grep -qv -e ' 127\.' -e ' ::1'; then
+  others=$(grep -v '^nameserver' resolv.conf)
+  { grep '^nameserver' $beyond; printf '%s\n' "$others"; } >resolv.conf
+fi
+)sh";
+  if (names) {
+    // Apps have addresses beside the gateway's, which are this machine's
+    // (network/names/service_ports.h).
+    script += R"sh(ip route replace local "$net.0.0/24" dev lo proto 87
+said=$(cat resolv.conf)
+printf 'nameserver %s\n%s\n' "$net.0.1" "$said" >resolv.conf
+)sh";
+  }
+  if (!hostname.empty()) {
+    script += "printf '%s\\t%s\\n' \"$address\" '" + hostname + "' >>hosts\n";
+  }
+  return script + firewall + locked(std::string(firewall_rules) + "firewall -I yes\n") +
+         "echo \"$address\"\n";
+}
+
+GroupNetwork group_network(const std::string& container_id, const std::string& directory,
+                           const std::string& prefix, const std::string& hostname, bool names) {
+  GroupNetwork network;
+  const std::string name = interface_of(container_id);
+  network.file = pinned_networks + name;
+  network.directory = directory;
+  network.script = std::string("mkdir -p ") + group_networks_directory + " && : >" +
+                   record_of_group(container_id) + " || exit 1\n";
+  network.script += "directory=" + quoted(directory) + " name=" + name + " file=" + network.file;
+  // The other script is a program of its own: within a condition its `set -e` would say nothing.
+  network.script += R"sh(
+mkdir -p "$directory" && cd "$directory" || exit 1
+[ ! -e "$file" ] || [ ! -s address ] || exit 0
+ip netns del "$name" 2>/dev/null
+ip netns add "$name" || exit 1
+cat /etc/hosts >hosts
+cat /etc/resolv.conf >resolv.conf
+cat >connect <<'END_OF_CONNECT'
+)sh" + connect_script(container_id, prefix, hostname, names) +
+                    R"sh(END_OF_CONNECT
+/bin/sh connect "$file" >address.new && mv address.new address
+)sh";
+  return network;
+}
+
+std::string join_script(const GroupNetwork& network, const std::string& hostname) {
+  std::string script = "set -e\nfrom=" + quoted(network.directory) + R"sh(
+cat "$from/resolv.conf" >resolv.conf
+cat "$from/hosts" >hosts
+)sh";
+  if (!hostname.empty()) {
+    script += "printf '%s\\t%s\\n' \"$(cat \"$from/address\")\" '" + hostname + "' >>hosts\n";
+  }
+  return script + "cat \"$from/address\"\n";
+}
+
+std::string ports_text(const std::vector<PortMapping>& ports, const std::string& agent_ip) {
+  std::string text;
+  for (const PortMapping& mapping : ports) {
+    for (const std::string& host : published_addresses(agent_ip)) {
+      text += (text.empty() ? "" : " ") + to_string(ports::Address{host, mapping.host}) + "=" +
+              std::to_string(mapping.container);
+    }
+  }
+  return text;
+}
+
+std::string disconnect_script(const std::string& container_id) {
+  std::string script = firewall;
+  if (!container_id.empty()) {
+    const std::string name = interface_of(container_id);
+    script += "ip link del " + name + " 2>/dev/null\n[ ! -e " + pinned_networks + name +
+              " ] || ip netns del " + name + "\n[ -e " + pinned_networks + name + " ] || rm -f " +
+              record_of_group(container_id) + "\n";
+  }
+  return script + locked(R"sh(ip -o link show type veth | grep -q ': synod' && exit 0
+nft delete table ip synod 2>/dev/null && firewall -D no
+ip route flush table local type local dev lo proto 87 2>/dev/null
+exit 0
+)sh");
+}
+
+std::string network_trial_script() {
+  return R"sh(for needed in ip=iproute2 nft=nftables nsenter=util-linux flock=util-linux; do
+  command -v "${needed%=*}" >/dev/null ||
+    { echo "there is no program '${needed%=*}': install ${needed#*=}" >&2; exit 1; }
+done
+forward=/proc/sys/net/ipv4/ip_forward
+if [ "$(cat $forward)" != 1 ] && [ ! -w $forward ]; then
+  echo "net.ipv4.ip_forward is 0 and cannot be changed" >&2
+  exit 1
+fi
+# What one chain drops no other lets through. That of iptables is opened with the first container.
+nft list chains 2>/dev/null | while read -r word name hook rest; do
+  case "$word $hook $rest" in
+    table*) table="$name $hook" ;;
+    chain*) chain=$name ;;
+    'type hook forward '*'policy drop'*)
+      case "$table $chain" in
+        'ip filter FORWARD') ! command -v iptables >/dev/null || continue ;;
+        ip\ * | inet\ *) ;;
+        *) continue ;;
+      esac
+      ! nft list chain $table "$chain" | grep -q '"synod' || continue
+      add="nft insert rule $table $chain"
+      echo "the firewall's chain $table $chain keeps them from going out, until you say:" \
+        "$add iifname 'synod*' accept; $add oifname 'synod*' ct state established,related accept"
+      break ;;
+  esac
+done
+exec unshare --net /bin/sh -ec 'ip link add synodtrial type veth peer name other
+)sh" + std::string(firewall_rules) +
+         "'\n";
+}
+
+std::vector<std::string> published_addresses(const std::string& agent_ip) {
+  if (agent_ip == "0.0.0.0" || agent_ip == "::" || agent_ip == "127.0.0.1") {
+    return {agent_ip};
+  }
+  return {"127.0.0.1", agent_ip};
+}
+
+}  // namespace synod::containerizer

@@ -1,0 +1,191 @@
+#include "orchestration/containerizer/preparation.h"
+
+#include "orchestration/containerizer/bundle.h"
+#include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/paths.h"
+#include "orchestration/containerizer/shell_word.h"
+
+namespace synod::containerizer {
+
+namespace {
+
+constexpr char refuse_script[] = R"sh(
+refuse() {
+  why=$(printf %s "$1" | tr -d '"\\' | tr '\n' ' ')
+  printf '{"level":"error","msg":"%s"}\n' "$why" >>runtime.log
+  exit 1
+}
+)sh";
+
+// $1 a named volume, $2 the record of its namespace, $3 ours, $4 whose it must be; empty: whoever
+// may be root uses any. A volume without a record is older than those, and belongs to its owner.
+constexpr char claim_script[] = R"sh(
+claim() {
+  name=${1##*/}
+  mkdir -p -- "${1%/*}" "${2%/*}" && exec 8>>"$2" && flock 8 ||
+    refuse "the namespace of the volume $name cannot be recorded"
+  if [ ! -e "$1" ]; then
+    printf '%s\n' "$3" >"$2" && mkdir -m 755 -- "$1" && sync -- "$2" "${2%/*}" "${1%/*}" ||
+      refuse "the volume $name cannot be made"
+  fi
+  holder=$(cat "$2") user=$(stat -L -c %u "$1")
+  if [ -z "$4" ]; then :
+  elif [ -n "$holder" ] && [ "$holder" != "$3" ]; then
+    refuse "the volume $name belongs to another namespace on this agent: choose another name"
+  elif [ "$user" = "${4%:*}" ]; then :
+  elif [ -n "$holder" ] && [ -z "$(ls -A "$1")" ]; then
+    chown -- "$4" "$1" && chmod 0750 -- "$1" || refuse "the volume $name cannot be handed to $4"
+  else
+    refuse "the volume $name belongs to the user $user, not to ${4%:*}"
+  fi
+  exec 8<&-
+}
+)sh";
+
+// Sets `from` to the directory $1 of the image, or to nothing: no link leads out of the image.
+constexpr char in_image_script[] = R"sh(
+in_image() {
+  from=$(realpath -e "rootfs$1" 2>/dev/null)
+  case $from in "$(realpath rootfs)/"*) [ -d "$from" ] || from= ;; *) from= ;; esac
+}
+)sh";
+
+// $1 a persistent volume, $2 its path in the container, $3 whose it becomes while it is empty;
+// none: as in the image, whose entry point may turn from root into that user.
+constexpr char own_script[] = R"sh(
+own() {
+  [ -z "$(ls -A "$1")" ] || return 0
+  in_image "$2"
+  if [ -n "$3" ]; then chown -- "$3" "$1" && chmod 0750 -- "$1"
+  elif [ -n "$from" ]; then chown --reference="$from" -- "$1" && chmod --reference="$from" -- "$1"
+  fi || refuse "the persistent volume at $2 cannot be handed to the user of the container"
+}
+)sh";
+
+// A command that says why it failed.
+constexpr char must_script[] = R"sh(
+must() {
+  why=$("$@" 2>&1) || refuse "$why"
+}
+)sh";
+
+// $1 a volume, $2 the path in the image, $3 whose all of it becomes, if not as in the image. Only
+// what is empty is filled; whoever else comes waits. The folder stays the same one: others may have
+// it mounted.
+constexpr char fill_script[] = R"sh(
+fill() {
+  exec 8<"$1" && flock 8
+  in_image "$2"
+  if [ -n "$from" ] && [ -z "$(ls -A "$1")" ]; then
+    new=${1%/*}/.new-${1##*/}
+    rm -rf "$new"
+    why=$(cp -a -- "$from" "$new" 2>&1 &&
+      if [ -n "$3" ]; then chown -Rh -- "$3" "$new" 2>&1 && chmod o= -- "$new" 2>&1; fi &&
+      find "$new" -mindepth 1 -maxdepth 1 -exec mv -t "$1" -- {} + 2>&1 &&
+      chown --reference="$new" -- "$1" 2>&1 && chmod --reference="$new" -- "$1" 2>&1) ||
+      { rm -rf "$new"; refuse "the volume ${1##*/} cannot be filled from the image: $why"; }
+    rm -rf "$new"
+  fi
+  exec 8<&-
+}
+)sh";
+
+// $1 a device, $2 what stands for it in config.json.
+constexpr char device_script[] = R"sh(
+device() {
+  if [ -b "$1" ]; then type=b; elif [ -c "$1" ]; then type=c
+  else refuse "there is no device $1 on this agent"; fi
+  sed -i --follow-symlinks -e "s/$2-type/$type/g" \
+    -e "s/\"$2-major\"/$((0x$(stat -L -c %t "$1")))/g" \
+    -e "s/\"$2-minor\"/$((0x$(stat -L -c %T "$1")))/g" config.json
+}
+)sh";
+
+// It waits for whatever is left to it, and ends with the container's groups.
+constexpr char init_script[] = R"sh(
+: >init
+setsid unshare --pid=init --fork --kill-child /bin/sh -c 'sleep infinity & wait' \
+  </dev/null >/dev/null 2>&1 &
+tries=0
+until [ "$(stat -f -c %T init)" = nsfs ]; do
+  tries=$((tries + 1))
+  [ $tries -lt 500 ] || refuse 'its first process (docker parameter init) did not start'
+  sleep 0.01
+done
+)sh";
+
+std::string named_volumes(const Container& container, const PreparationPlace& place) {
+  std::string lines;
+  const std::string owner = quoted(container.volumes_owner);
+  for (const Mount& mount : container.mounts) {
+    if (mount.is_named && !container.volumes_namespace.empty()) {
+      const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
+      lines += "claim " + quoted(mount.source) + " " +
+               quoted(volume_namespace_file(place.work_dir, name)) + " " +
+               quoted(container.volumes_namespace) + " " + owner + "\n";
+    }
+    if (mount.is_named && mount.is_filled && mount.target.starts_with('/')) {
+      lines += "fill " + quoted(mount.source) + " " + quoted(mount.target) + " " + owner + "\n";
+    }
+  }
+  return lines.empty() ? "" : std::string(claim_script) + fill_script + lines;
+}
+
+std::string persistent_volumes(const Container& container) {
+  std::string lines;
+  for (const Mount& mount : container.mounts) {
+    if (mount.is_persistent && !mount.read_only && container.owns_persistent) {
+      const std::string& volume = mount.confined_to.empty() ? mount.source : mount.confined_to;
+      lines += "own " + quoted(volume) + " " + quoted(mount.target) + " " +
+               quoted(container.persistent_owner) + "\n";
+    }
+  }
+  return lines.empty() ? "" : own_script + lines;
+}
+
+std::string confined_sources(const Container& container, const PreparationPlace& place) {
+  std::string lines;
+  for (std::size_t i = 0; i < container.mounts.size(); ++i) {
+    const Mount& mount = container.mounts[i];
+    if (mount.confined_to.empty()) {
+      continue;
+    }
+    const std::string source =
+        mount.source.starts_with('/') ? mount.source : place.sandbox + "/" + mount.source;
+    // As docker does, and Mesos does not, for a path of the machine that is not there.
+    const bool creates = !mount.is_host_path || container.is_docker;
+    lines += "must";
+    for (const std::string& word : bind_arguments(
+             place.program,
+             {mount.confined_to, source, pinned_source(".", i), mount.is_host_path, creates})) {
+      lines += " " + quoted(word);
+    }
+    lines += "\n";
+  }
+  // Its user's other tasks reach these files through /proc, without its rules for devices.
+  lines += container.forbids_device_files ? "must mount -o remount,bind,nodev rootfs\n" : "";
+  return lines.empty() ? "" : must_script + lines;
+}
+
+}  // namespace
+
+std::string preparation(const Container& container, const PreparationPlace& place) {
+  std::string devices;
+  for (std::size_t i = 0; i < container.devices.size() && !container.privileged; ++i) {
+    devices += "device " + quoted(container.devices[i].source) + " " +
+               device_mark(place.container_id, i, "") + "\n";
+  }
+  std::string text = named_volumes(container, place) + persistent_volumes(container);
+  text.insert(0, text.empty() ? "" : in_image_script);
+  text += confined_sources(container, place);
+  text += devices.empty() ? "" : device_script + devices;
+  text += container.has_init ? init_script : "";
+  return text.empty() ? "" : refuse_script + text;
+}
+
+std::string device_mark(const std::string& container_id, std::size_t device, const char* what) {
+  return container_id + "-device-" + std::to_string(device) +
+         (*what == '\0' ? "" : "-" + std::string(what));
+}
+
+}  // namespace synod::containerizer

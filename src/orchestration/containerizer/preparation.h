@@ -1,0 +1,30 @@
+// What root does for a container right before its runtime makes it, where its files are mounted
+// already: a text for the shell, read in the container's directory.
+//
+// Source  docs.docker.com: docker run, "init", "device"; volumes, "populate a volume".
+// Purity  Same container, same text.
+#pragma once
+
+#include <string>
+
+#include "orchestration/containerizer/container.h"
+
+namespace synod::containerizer {
+
+struct PreparationPlace {
+  std::string container_id;
+  std::string work_dir;
+  std::string sandbox;
+  std::string program;  // this binary: `PROGRAM bind`
+};
+
+// Empty: nothing is to be done.
+std::string preparation(const Container& container, const PreparationPlace& place);
+
+// Where the first process of a container waits that is not the task's: a namespace, by its file.
+inline constexpr char init_file[] = "/init";
+
+// What stands in config.json for a device's type and numbers, which only its machine knows.
+std::string device_mark(const std::string& container_id, std::size_t device, const char* what);
+
+}  // namespace synod::containerizer

@@ -1,0 +1,160 @@
+#include "orchestration/containerizer/registry.h"
+
+#include <algorithm>
+#include <array>
+
+namespace synod::containerizer {
+
+namespace {
+
+// $0 the URL of the layers, $1 the seconds after which silence is an end, then the digests. Who
+// may read is asked anew for each try: tokens live for minutes. curl forgets them when it is led to
+// another server.
+constexpr char layers_script[] = R"sh(
+url=$0 stall=$1
+shift
+umask 077
+case $url in http:*) schemes='=http,https' ;; *) schemes='=https' ;; esac
+ask() {
+  setpriv --pdeathsig=KILL -- curl --disable --silent --show-error --globoff --location \
+    --proto "$schemes" --proto-redir "$schemes" --max-redirs 9 --connect-timeout "$stall" \
+    --speed-limit 1 --speed-time "$stall" "$@"
+}
+said() { printf '%s' "$challenge" | sed -n "s/^.*[ ,]$1=\"\([^\"]*\)\".*$/\1/p"; }
+mkdir -p layers layout/blobs/sha256 login
+[ -e login/curl ] || : >login/curl
+for digest; do
+  name=${digest#sha256:}
+  [ ! -e "layout/blobs/sha256/$name" ] || continue
+  challenge=$(ask --head "$url$digest" | tr -d '\r' |
+    sed -n 's/^[Ww][Ww][Ww]-[Aa]uthenticate: *//p' | head -n 1)
+  case $challenge in
+    [Bb]earer*)
+      token=$(ask --config login/curl --get --data-urlencode "service=$(said service)" \
+        --data-urlencode "scope=$(said scope)" "$(said realm)" | tr -d '\n' |
+        sed -n 's/^.*"\(access_\)\{0,1\}token" *: *"\([^"]*\)".*$/\2/p')
+      printf 'header = "Authorization: Bearer %s"\n' "$token" >login/allowed ;;
+    [Bb]asic*) cat login/curl >login/allowed ;;
+    *) : >login/allowed ;;
+  esac
+  ask --config login/allowed --fail --continue-at - --output "layers/$name" "$url$digest" || exit
+  # What is packed otherwise only skopeo makes readable.
+  [ "$(head -c 2 "layers/$name" | od -An -tx1)" = ' 1f 8b' ] || exit 1
+  if [ "$(sha256sum <"layers/$name")" != "$name  -" ]; then
+    rm "layers/$name"
+    exit 1
+  fi
+  mv "layers/$name" "layout/blobs/sha256/$name"
+done
+)sh";
+
+struct KnownFailure {
+  const char* said;
+  const char* why;  // nullptr: what was said
+  bool passes;
+};
+
+constexpr std::array known_failures = {
+    KnownFailure{"no space left on device", "the disk of the agent is full", false},
+    KnownFailure{"disk quota exceeded", "the disk of the agent is full", false},
+    KnownFailure{"manifest unknown",
+                 "the registry has no image of that name and tag (manifest unknown)", false},
+    KnownFailure{"name unknown", "the registry has no image of that name (name unknown)", false},
+    KnownFailure{
+        "toomanyrequests",
+        "the registry wants fewer requests from this address, or credentials (toomanyrequests)",
+        false},
+    KnownFailure{
+        "unauthorized",
+        "the registry gives it to nobody without the right credentials, or has no such image "
+        "(unauthorized)",
+        false},
+    KnownFailure{
+        "access to the resource is denied",
+        "the registry does not give it to these credentials, or has no such image (denied)", false},
+    KnownFailure{
+        "server gave HTTP response to HTTPS client",
+        "the registry has no certificate (it speaks plain HTTP); /etc/containers/registries.conf "
+        "of the agent can allow that with insecure = true",
+        false},
+    KnownFailure{
+        "certificate signed by unknown authority",
+        "the agent knows nobody who signed the registry's certificate; their own belongs into "
+        "/etc/docker/certs.d/HOST/ca.crt",
+        false},
+    KnownFailure{"no image found in", "it has no variant for this machine's processor", false},
+    KnownFailure{"no such host", "the name of the registry's host is not known (no such host)",
+                 false},
+    KnownFailure{"connection refused",
+                 "nobody answers at the registry's address (connection refused)", true},
+    KnownFailure{"deadline exceeded", "the registry does not answer", true},
+    KnownFailure{"i/o timeout", "the registry does not answer", true},
+    KnownFailure{"handshake timeout", "the registry does not answer", true},
+    KnownFailure{"EOF", "the connection to the registry was lost", true},
+    KnownFailure{"connection reset", "the connection to the registry was lost", true},
+    KnownFailure{"broken pipe", "the connection to the registry was lost", true},
+    KnownFailure{"stream error", "the connection to the registry was lost", true},
+    KnownFailure{"network is unreachable", nullptr, true},
+    KnownFailure{"no route to host", nullptr, true},
+    KnownFailure{"server misbehaving", nullptr, true},
+    KnownFailure{"500 Internal", nullptr, true},
+    KnownFailure{"502 Bad", nullptr, true},
+    KnownFailure{"503 Service", nullptr, true},
+    KnownFailure{"504 Gateway", nullptr, true},
+};
+
+}  // namespace
+
+std::vector<std::string> layers_program(const ImageReference& image,
+                                        const std::vector<std::string>& digests,
+                                        Duration stall_timeout) {
+  const std::string host = image.host == "docker.io" ? "registry-1.docker.io" : image.host;
+  // "docker://HOST/PATH"
+  const std::string path = image.repository.substr(
+      image.repository.find(image.host) + std::min(image.host.size(), image.repository.size()));
+  std::vector<std::string> argv = {
+      "/bin/sh", "-c", layers_script,
+      std::string(image.plain_http ? "http" : "https") + "://" + host + "/v2" + path + "/blobs/",
+      std::to_string(std::max<std::int64_t>(stall_timeout.seconds(), 1))};
+  argv.insert(argv.end(), digests.begin(), digests.end());
+  return argv;
+}
+
+bool passes(int curl_code) {
+  // No connection, a part of the file, no answer in time, and what ends a connection.
+  constexpr std::array codes = {6, 7, 16, 18, 28, 35, 52, 55, 56, 92};
+  return std::find(codes.begin(), codes.end(), curl_code) != codes.end();
+}
+
+PullFailure pull_failure(const std::string& said) {
+  for (const KnownFailure& known : known_failures) {
+    if (said.find(known.said) != std::string::npos) {
+      return {known.why == nullptr ? without_secrets(said) : known.why, known.passes};
+    }
+  }
+  return {without_secrets(said), false};
+}
+
+std::string without_secrets(const std::string& text) {
+  std::string made;
+  std::size_t begin = 0;
+  while (begin < text.size()) {
+    const std::size_t scheme = text.find("://", begin);
+    if (scheme == std::string::npos) {
+      break;
+    }
+    const std::size_t start = scheme + 3;
+    const std::size_t end = std::min(text.find_first_of(" \"'\\\n\t", start), text.size());
+    const std::string uri = text.substr(start, end - start);
+    const std::size_t host_end = std::min(uri.find_first_of("/?#"), uri.size());
+    const std::size_t at = uri.rfind('@', host_end);
+    const std::size_t host = at == std::string::npos ? 0 : at + 1;
+    const std::size_t query = std::min(uri.find_first_of("?#"), uri.size());
+    made += text.substr(begin, start - begin) + uri.substr(host, query - host);
+    made += query < uri.size() ? "?..." : "";
+    begin = end;
+  }
+  return made + text.substr(std::min(begin, text.size()));
+}
+
+}  // namespace synod::containerizer

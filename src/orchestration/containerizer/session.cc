@@ -1,0 +1,129 @@
+#include "orchestration/containerizer/session.h"
+
+#include <algorithm>
+
+#include "orchestration/mesos/v1.h"
+
+namespace synod::containerizer {
+
+namespace {
+
+namespace v1 = ::mesos::v1;
+
+Error refused_in_session(const std::string& what) {
+  return Error{ErrorCode::unsupported, what + " is not supported for a command beside a task"};
+}
+
+Status check_wish(const v1::CommandInfo& command) {
+  if (command.value().empty()) {
+    return Error{ErrorCode::invalid_argument, "'command.value' is needed: what to run"};
+  }
+  if (command.uris_size() > 0) {
+    return refused_in_session("fetching URIs (command.uris)");
+  }
+  for (const auto& variable : command.environment().variables()) {
+    if (variable.type() == v1::Environment::Variable::SECRET) {
+      return refused_in_session("a secret environment variable");
+    }
+  }
+  return {};
+}
+
+std::vector<std::string> words_of(const v1::CommandInfo& command) {
+  if (command.shell()) {
+    return {"/bin/sh", "-c", command.value()};
+  }
+  std::vector<std::string> words{command.value()};
+  for (int i = 1; i < command.arguments_size(); ++i) {  // the first is its name, by Mesos' custom
+    words.push_back(command.arguments(i));
+  }
+  return words;
+}
+
+// The process may be the executor, which has the command's variables under a prefix. The token of
+// our own executor would let the task speak for it.
+std::map<std::string, std::string> of_command(const Request& task,
+                                              const std::map<std::string, std::string>& found) {
+  const std::string_view prefix = secret_variable_prefix;
+  std::map<std::string, std::string> environment;
+  for (const auto& [name, value] : found) {
+    if (name.starts_with(prefix)) {
+      environment[name.substr(prefix.size())] = value;
+    } else if (task.kind != RunKind::command || name != "MESOS_EXECUTOR_AUTHENTICATION_TOKEN") {
+      environment.emplace(name, value);
+    }
+  }
+  return environment;
+}
+
+// By the runtime, which stays in front of it: what it reads and writes, its size and its exit
+// status go through. Outside of the task's groups, for its memory is not the task's.
+Status enter_container(const Options& options, const Request& task, const SessionWish& wish,
+                       ports::ProcessSpec& spec) {
+  const std::string& container = task.key.container_id;
+  const std::string bundle = bundle_directory(options.work_dir, container);
+  std::vector<std::string> argv{options.runtime, "--root=" + bundle + "/state", "exec"};
+  if (wish.terminal) {
+    argv.emplace_back("--tty");
+  }
+  if (const std::string& user = wish.command.user(); !user.empty()) {
+    if (user.find_first_not_of("0123456789:") != std::string::npos) {
+      return refused_in_session("a user of a container by name (its number is)");
+    }
+    argv.push_back("--user=" + user);
+  }
+  for (const char* name : {session_variable, session_agent_variable}) {
+    argv.push_back("--env=" + std::string(name) + "=" + spec.env[name]);
+  }
+  for (const auto& variable : wish.command.environment().variables()) {
+    argv.push_back("--env=" + variable.name() + "=" + variable.value());
+  }
+  argv.push_back(container);
+  argv.insert(argv.end(), spec.argv.begin(), spec.argv.end());
+  spec.argv = std::move(argv);
+  return {};
+}
+
+}  // namespace
+
+Result<ports::ProcessSpec> plan_session(const Options& options, const Request& task,
+                                        const SessionWish& wish) {
+  SYNOD_TRY(check_wish(wish.command));
+  Options as_started = options;
+  as_started.hardening = false;  // it runs already, perhaps since before that was turned on
+  auto of_task = plan(as_started, task);
+  if (!of_task.ok()) {
+    return Error{ErrorCode::unsupported, of_task.error().message};
+  }
+  ports::ProcessSpec spec;
+  spec.argv = words_of(wish.command);
+  spec.new_session = true;
+  spec.terminal = wish.terminal;
+  if (!wish.terminal) {
+    using Kind = ports::Descriptor::Kind;
+    spec.descriptors = {{0, Kind::pipe_in, ""}, {1, Kind::pipe_out, ""}, {2, Kind::pipe_out, ""}};
+  }
+  spec.env = of_task->container ? of_task->process.env : of_command(task, wish.environment);
+  spec.env[session_variable] = wish.id;
+  spec.env[session_agent_variable] = task.key.agent_id;
+  if (of_task->container) {
+    SYNOD_TRY(enter_container(options, task, wish, spec));
+    return spec;
+  }
+  for (const auto& variable : wish.command.environment().variables()) {
+    spec.env[variable.name()] = variable.value();
+  }
+  spec.mounts_of = options.is_root ? wish.beside : 0;
+  spec.directory = of_task->sandbox;
+  spec.cgroups = of_task->cgroups.directories;
+  spec.user = of_task->sandbox_owner;
+  if (const std::string& user = wish.command.user(); !user.empty() && user != options.own_user) {
+    if (!options.is_root || !options.switch_user) {
+      return refused_in_session("another user on an agent that cannot switch to it");
+    }
+    spec.user = user;
+  }
+  return spec;
+}
+
+}  // namespace synod::containerizer

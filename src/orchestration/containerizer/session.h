@@ -1,0 +1,37 @@
+// A command beside a task that runs already: in its sandbox, with its user, environment and control
+// groups; or in its container, if it has one.
+//
+// Source   Mesos 1.11, docs/nested-container-and-task-group.md (LAUNCH_NESTED_CONTAINER_SESSION);
+//          runc-exec(8).
+// Purity   Same task and wish, same process.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "orchestration/containerizer/plan.h"
+
+namespace synod::containerizer {
+
+struct SessionWish {
+  std::string id;
+  const ::mesos::v1::CommandInfo& command;
+  std::optional<ports::TerminalSize> terminal;  // else pipes for 0, 1 and 2
+  // The task's own, as its process was given it. A container keeps its own.
+  std::map<std::string, std::string> environment;
+  // A process of the task: without a container the command sees the same files, also those that
+  // tell it names of apps.
+  std::int64_t beside = 0;
+};
+
+// invalid_argument, unsupported: what of the wish cannot be given, by name.
+Result<ports::ProcessSpec> plan_session(const Options& options, const Request& task,
+                                        const SessionWish& wish);
+
+// By the first the processes of one session are found, by the second those that a killed agent has
+// left: its value is the agent's id.
+inline constexpr char session_variable[] = "SYNOD_SESSION";
+inline constexpr char session_agent_variable[] = "SYNOD_SESSION_AGENT";
+
+}  // namespace synod::containerizer

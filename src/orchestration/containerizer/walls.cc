@@ -1,0 +1,138 @@
+#include "orchestration/containerizer/walls.h"
+
+#include <algorithm>
+
+#include "orchestration/containerizer/bundle.h"
+#include "orchestration/containerizer/confinement.h"
+
+namespace synod::containerizer {
+namespace {
+
+using access::Walls;
+
+// Who owns the folder above can set it.
+std::string beyond_walls(const Walls& walls, const std::string& what, const std::string& setting) {
+  const std::string top = access::top_of(walls.place);
+  return "tasks of " + top + " " + what + "; who owns / can allow it: synod rights limit " + top +
+         " " + setting;
+}
+
+// Of its passwd nobody here knows anything: a name may be anybody there.
+bool is_same_user(const Walls& walls, const std::string& user) {
+  return !walls.user.empty() && (user == walls.user || user == walls.user + ":" + walls.user);
+}
+
+std::optional<std::string> user_beyond(const Walls& walls, const std::string& user) {
+  if (user.empty() || walls.root || is_same_user(walls, user)) {
+    return std::nullopt;
+  }
+  const std::string own = walls.user.empty() ? "a user of their own" : "the user " + walls.user;
+  return beyond_walls(walls, "run as " + own + ", not as " + user,
+                      access::is_root(user) ? "root=yes" : "run_as=" + user);
+}
+
+std::optional<std::string> mount_beyond(const Walls& walls, const Mount& mount) {
+  if (!is_of_host(mount) || access::covers(walls.host_paths, mount.source, mount.read_only)) {
+    return std::nullopt;
+  }
+  return beyond_walls(walls,
+                      "may not mount " + mount.source + " of the machine" +
+                          (mount.read_only ? "" : " to write there"),
+                      "host_paths=" + mount.source + (mount.read_only ? ":ro" : ""));
+}
+
+// The agent reads it with its own rights.
+std::optional<std::string> image_beyond(const Walls& walls, const ImageReference& image) {
+  return image.file.empty() || access::covers(walls.host_paths, image.file, true)
+             ? std::nullopt
+             : std::optional(beyond_walls(walls,
+                                          "may not use the image " + image.file + " of the machine",
+                                          "host_paths=" + image.file + ":ro"));
+}
+
+std::optional<std::string> capability_beyond(const Walls& walls, const std::string& name) {
+  return is_usual_capability(name) ||
+                 std::find(walls.capabilities.begin(), walls.capabilities.end(), name) !=
+                     walls.capabilities.end()
+             ? std::nullopt
+             : std::optional(beyond_walls(walls, "may not add the capability " + name,
+                                          "capabilities=" + name));
+}
+
+// What leads out of a container for whoever is root in it, or opens the machine's devices.
+std::optional<std::string> privilege_beyond(const Walls& walls, const Container& container) {
+  const char* what = container.privileged           ? "may not be privileged"
+                     : !container.devices.empty()   ? "may not open devices of the machine"
+                     : container.shows_system_paths ? "may not see all of /proc and /sys"
+                                                    : nullptr;
+  return what == nullptr || walls.privileged
+             ? std::nullopt
+             : std::optional(beyond_walls(walls, what, "privileged=yes"));
+}
+
+// What takes back a restriction of task hardening.
+std::optional<std::string> hardening_beyond(const Walls& walls, const Container& container) {
+  if (walls.privileged) {
+    return std::nullopt;
+  }
+  if (container.seccomp == Container::Seccomp::off) {
+    return beyond_walls(walls, "may not run without the seccomp profile", "privileged=yes");
+  }
+  if (container.share_pid) {
+    return beyond_walls(walls, "may not see the processes of the machine", "privileged=yes");
+  }
+  // The runtime sets limits as root, and these two would let it starve other tasks.
+  for (const ProcessLimit& limit : container.limits) {
+    if ((limit.type == "RLIMIT_RTPRIO" || limit.type == "RLIMIT_NICE") && limit.hard > 0 &&
+        capability_beyond(walls, "SYS_NICE")) {
+      return beyond_walls(walls, "may not raise " + limit.type, "capabilities=SYS_NICE");
+    }
+  }
+  return std::nullopt;
+}
+
+// Some images keep their files writable for the group 0. It opens nothing else to a container that
+// sees no files of the machine.
+std::optional<std::string> group_beyond(const Walls& walls, const Container& container) {
+  const bool sees_host = container.share_ipc || container.share_pid || !container.devices.empty() ||
+                         std::any_of(container.mounts.begin(), container.mounts.end(), is_of_host);
+  for (const std::string& group : container.groups) {
+    if (!walls.root && (group != "0" || sees_host)) {
+      return beyond_walls(walls, "may not join the group " + group, "root=yes");
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> why_beyond(const Walls& walls, const std::string& user,
+                                      const Container* container, bool hardening) {
+  auto why = user_beyond(walls, user);
+  if (container == nullptr) {
+    return why;
+  }
+  why = why ? why : user_beyond(walls, container->user);
+  why = why ? why : privilege_beyond(walls, *container);
+  why = why || !hardening ? why : hardening_beyond(walls, *container);
+  why = why ? why : group_beyond(walls, *container);
+  why = why ? why : image_beyond(walls, container->image);
+  for (const Mount& mount : container->mounts) {
+    why = why ? why : mount_beyond(walls, mount);
+    why = why || !mount.image ? why : image_beyond(walls, mount.image->image);
+  }
+  const std::vector<std::string> all = container->capabilities.value_or(std::vector<std::string>());
+  for (const auto* names : {&container->capabilities_added, &all}) {
+    for (const std::string& name : *names) {
+      why = why || walls.privileged ? why : capability_beyond(walls, name);
+    }
+  }
+  return why;
+}
+
+std::string user_within(const Walls& walls, const std::string& user, const Container* container) {
+  const bool image_says = walls.root && container != nullptr && container->is_docker;
+  return !user.empty() || image_says ? user : walls.user;
+}
+
+}  // namespace synod::containerizer

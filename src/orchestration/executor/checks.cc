@@ -1,0 +1,198 @@
+#include "orchestration/executor/checks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orchestration/mesos/v1.h"
+#include "platform/ports/scope.h"
+
+namespace synod::executor {
+
+namespace {
+
+namespace v1 = ::mesos::v1;
+
+Duration seconds(double number) {
+  constexpr double seconds_max = 1e9;
+  return number > 0
+             ? Duration::nanos(static_cast<std::int64_t>(std::min(number, seconds_max) * 1e9))
+             : Duration();
+}
+
+template <typename Message>
+CheckTimes times_of(const Message& message) {
+  return {seconds(message.delay_seconds()), seconds(message.interval_seconds()),
+          seconds(message.timeout_seconds())};
+}
+
+ports::Address address_of(const CheckPlace& place, std::uint32_t port,
+                          v1::NetworkInfo::Protocol protocol) {
+  const char* loopback = protocol == v1::NetworkInfo::IPv6 ? "::1" : "127.0.0.1";
+  return {place.address.empty() ? loopback : place.address, static_cast<std::uint16_t>(port)};
+}
+
+// Root asks, and local servers know that: no path may end the request line and begin another.
+std::string path_of(const std::string& asked) {
+  constexpr char digits[] = "0123456789ABCDEF";
+  std::string target = asked.empty() ? "/" : "";
+  for (const char c : asked) {
+    const auto byte = static_cast<unsigned char>(c);
+    target += byte > ' ' && byte != 0x7f ? std::string(1, c)
+                                         : std::string{'%', digits[byte >> 4], digits[byte & 15]};
+  }
+  return target;
+}
+
+// As in Mesos, one without a type is what its members say.
+v1::HealthCheck::Type type_of(const v1::HealthCheck& check) {
+  if (check.type() != v1::HealthCheck::UNKNOWN) {
+    return check.type();
+  }
+  return check.has_command() ? v1::HealthCheck::COMMAND
+         : check.has_http()  ? v1::HealthCheck::HTTP
+                             : v1::HealthCheck::UNKNOWN;
+}
+
+Ask question_of(const v1::HealthCheck& check, const CheckPlace& place) {
+  switch (type_of(check)) {
+    case v1::HealthCheck::COMMAND: return place.command(check.command());
+    case v1::HealthCheck::TCP:
+      return ask_by_tcp(place.lane, place.network,
+                        address_of(place, check.tcp().port(), check.tcp().protocol()));
+    case v1::HealthCheck::HTTP:
+      return ask_by_http(
+          place.lane, place.network,
+          HttpQuestion{address_of(place, check.http().port(), check.http().protocol()),
+                       check.http().scheme() == "https", path_of(check.http().path())});
+    case v1::HealthCheck::UNKNOWN: break;
+  }
+  return {};
+}
+
+Ask question_of(const v1::CheckInfo& check, const CheckPlace& place) {
+  switch (check.type()) {
+    case v1::CheckInfo::COMMAND: return place.command(check.command().command());
+    case v1::CheckInfo::TCP:
+      return ask_by_tcp(place.lane, place.network,
+                        address_of(place, check.tcp().port(), v1::NetworkInfo::IPv4));
+    case v1::CheckInfo::HTTP:
+      return ask_by_http(place.lane, place.network,
+                         HttpQuestion{address_of(place, check.http().port(), v1::NetworkInfo::IPv4),
+                                      false, path_of(check.http().path())});
+    case v1::CheckInfo::UNKNOWN: break;
+  }
+  return {};
+}
+
+}  // namespace
+
+// Asks the same question again and again.
+class Checks::Asker {
+ public:
+  Asker(ports::Lane& lane, const CheckTimes& times, Ask ask, Answered heard)
+      : lane_(lane),
+        times_(times),
+        rounds_(times, lane.now()),
+        ask_(std::move(ask)),
+        heard_(std::move(heard)) {
+    if (ask_) {
+      wake_later();
+    }
+  }
+  ~Asker() { lane_.cancel(timer_); }
+
+ private:
+  void wake_later() {
+    lane_.cancel(std::exchange(timer_, ports::TimerId()));
+    if (rounds_.wake() != Instant::max()) {
+      timer_ = lane_.after(rounds_.wake() - lane_.now(), scope_.wrap([this] { wake(); }));
+    }
+  }
+
+  void wake() {
+    switch (rounds_.step(lane_.now())) {
+      case CheckRounds::Due::ask:
+        open_ = ask_(scope_.wrap([this](const Answer& answer) {
+          // It is still speaking.
+          lane_.after(Duration(), [done = std::move(open_)] {});
+          rounds_.answered(lane_.now());
+          wake_later();
+          heard_(answer);
+        }));
+        break;
+      case CheckRounds::Due::give_up:
+        open_.reset();
+        wake_later();
+        heard_(Answer{false, std::nullopt,
+                      "no answer within " + std::to_string(times_.timeout.millis()) + " ms"});
+        return;
+      case CheckRounds::Due::nothing: break;
+    }
+    wake_later();
+  }
+
+  ports::Lane& lane_;
+  CheckTimes times_;
+  CheckRounds rounds_;
+  Ask ask_;
+  Answered heard_;
+  std::unique_ptr<Probe> open_;
+  ports::TimerId timer_;
+  ports::Scope scope_;
+};
+
+Checks::Checks(const v1::TaskInfo& task, const CheckPlace& place, CheckHandler handler)
+    : lane_(place.lane), handler_(std::move(handler)) {
+  if (task.has_health_check()) {
+    const v1::HealthCheck& check = task.health_check();
+    health_ = std::make_unique<Health>(
+        HealthRules{check.consecutive_failures(), seconds(check.grace_period_seconds())},
+        lane_.now());
+    health_asker_ = std::make_unique<Asker>(lane_, times_of(check), question_of(check, place),
+                                            [this](const Answer& answer) { heard_health(answer); });
+  }
+  if (task.has_check()) {
+    none_ = std::make_unique<v1::CheckStatusInfo>(no_result(task.check()));
+    check_asker_ =
+        std::make_unique<Asker>(lane_, times_of(task.check()), question_of(task.check(), place),
+                                [this](const Answer& answer) { heard_check(answer); });
+  }
+}
+
+Checks::~Checks() = default;
+
+void Checks::heard_health(const Answer& answer) {
+  if (const auto verdict = health_->take(answer.passed, lane_.now())) {
+    handler_.on_health(*verdict, answer.words);
+  }
+}
+
+void Checks::heard_check(const Answer& answer) {
+  if (answer.value == result_) {
+    return;
+  }
+  result_ = answer.value;
+  v1::CheckStatusInfo status = *none_;
+  if (result_ && status.has_command()) {
+    status.mutable_command()->set_exit_code(*result_);
+  } else if (result_ && status.has_http()) {
+    status.mutable_http()->set_status_code(static_cast<std::uint32_t>(*result_));
+  } else if (result_ && status.has_tcp()) {
+    status.mutable_tcp()->set_succeeded(*result_ != 0);
+  }
+  handler_.on_check(status);
+}
+
+v1::CheckStatusInfo no_result(const v1::CheckInfo& check) {
+  v1::CheckStatusInfo status;
+  status.set_type(check.type());
+  switch (check.type()) {
+    case v1::CheckInfo::COMMAND: status.mutable_command(); break;
+    case v1::CheckInfo::HTTP: status.mutable_http(); break;
+    case v1::CheckInfo::TCP: status.mutable_tcp(); break;
+    case v1::CheckInfo::UNKNOWN: break;
+  }
+  return status;
+}
+
+}  // namespace synod::executor

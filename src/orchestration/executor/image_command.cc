@@ -1,0 +1,183 @@
+#include "orchestration/executor/image_command.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include "platform/json/value.h"
+
+namespace synod::executor {
+
+namespace {
+
+// The paths are the agent's and plain.
+constexpr char create_script[] =
+    "mount -t overlay overlay -o \"lowerdir=$0,upperdir=upper,workdir=work\" rootfs && "
+    "{ [ ! -e prepare ] || . ./prepare; } && exec \"$@\"";
+
+constexpr char terminal_socket[] = "terminal";  // in the bundle
+
+// The runtime's own log, a JSON object a line: the last error in it.
+std::string error_in(const std::string& log) {
+  std::string error;
+  for (std::size_t begin = 0; begin < log.size();) {
+    const std::size_t end = std::min(log.find('\n', begin), log.size());
+    const auto line = json::parse(std::string_view(log).substr(begin, end - begin));
+    if (line.ok() && (*line)["level"].as_string() == "error") {
+      error = (*line)["msg"].as_string();
+    }
+    begin = end + 1;
+  }
+  return error;
+}
+
+}  // namespace
+
+ImageCommand::ImageCommand(ImageCommandOptions options, Output& output,
+                           std::map<std::string, std::string> environment, ports::Lane& lane,
+                           ports::Disk& disk, ports::Processes& processes,
+                           ImageCommandHandler handler)
+    : options_(std::move(options)),
+      output_(output),
+      environment_(std::move(environment)),
+      lane_(lane),
+      disk_(disk),
+      processes_(processes),
+      handler_(std::move(handler)) {}
+
+void ImageCommand::start() {
+  // What others mount later is seen, what is mounted here is not.
+  std::vector<std::string> argv({"unshare", "--mount", "--propagation=slave", "/bin/sh", "-c",
+                                 create_script, options_.image_root, options_.runtime,
+                                 "--root=state", "--log=runtime.log", "--log-format=json", "create",
+                                 "--bundle=.", "--pid-file=pid"});
+  if (output_.wants_terminal()) {
+    auto socket = options_.listen_for_terminal(options_.bundle, terminal_socket);
+    if (!socket.ok()) {
+      lane_.after(Duration(), scope_.wrap([this, why = socket.error().message] { fail(why); }));
+      return;
+    }
+    terminal_ = std::move(*socket);
+    argv.push_back(std::string("--console-socket=") + terminal_socket);
+  }
+  argv.push_back(options_.container);
+  run(std::move(argv), Output::descriptors(), [this] { created(); });
+}
+
+void ImageCommand::run(std::vector<std::string> argv, std::vector<ports::Descriptor> descriptors,
+                       std::function<void()> then) {
+  const std::string name = argv.front();
+  ports::ProcessSpec spec;
+  spec.argv = std::move(argv);
+  spec.env = environment_;
+  spec.directory = options_.bundle;
+  spec.descriptors = std::move(descriptors);
+  auto child = processes_.spawn(lane_, spec);
+  if (!child.ok()) {
+    lane_.after(Duration(), scope_.wrap([this, why = child.error().message] { fail(why); }));
+    return;
+  }
+  runtime_ = std::move(*child);
+  output_.take(*runtime_);
+  runtime_watch_ = processes_.watch(
+      lane_, runtime_->id(),
+      scope_.wrap([this, name, then = std::move(then)](const ports::ExitStatus& status) {
+        status.code == 0 ? then() : fail(name + ": " + to_string(status));
+      }));
+}
+
+void ImageCommand::created() {
+  const auto process = process_in(disk_, processes_, options_.bundle + "/pid");
+  if (!process.ok()) {
+    return fail("the runtime left no process");
+  }
+  if (terminal_ != nullptr) {
+    auto terminal = terminal_->receive();
+    if (!terminal.ok()) {
+      return fail(terminal.error().message);
+    }
+    output_.take_terminal(std::move(*terminal));
+  }
+  watch_ = processes_.watch(lane_, *process, scope_.wrap([this](const ports::ExitStatus& status) {
+    running_ ? handler_.exited(status) : static_cast<void>(ended_early_ = status);
+  }));
+  if (!options_.connects) {
+    return start_it(*process);
+  }
+  using Kind = ports::Descriptor::Kind;
+  run({"/bin/sh", "connect", std::to_string(process->pid)},
+      {{1, Kind::append_file, options_.bundle + "/address"},
+       {2, Kind::append_file, options_.bundle + "/connect.log"}},
+      [this, id = *process] { connected(id); });
+}
+
+void ImageCommand::connected(ports::ProcessId process) {
+  auto address = ports::read_file(disk_, options_.bundle + "/address", 64);
+  if (!address.ok()) {
+    return fail(address.error().message);
+  }
+  address->erase(std::min(address->find('\n'), address->size()));
+  if (const Status ready = handler_.connected(*address); !ready.ok()) {
+    return fail(ready.error().message);
+  }
+  start_it(process);
+}
+
+void ImageCommand::start_it(ports::ProcessId process) {
+  run({options_.runtime, "--root=state", "--log=runtime.log", "--log-format=json", "start",
+       options_.container},
+      Output::descriptors(), [this, id = process] {
+        running_ = true;
+        handler_.running(id);
+        if (ended_early_) {
+          handler_.exited(*ended_early_);
+        }
+      });
+}
+
+void ImageCommand::fail(const std::string& otherwise) {
+  const auto log = ports::read_file(disk_, options_.bundle + "/runtime.log", 1 << 20);
+  std::string error = log.ok() ? error_in(*log) : "";
+  if (const auto words = ports::read_file(disk_, options_.bundle + "/connect.log", 1 << 16);
+      error.empty() && words.ok() && !words->empty()) {
+    error = "its network: " + words->substr(0, words->find_last_not_of('\n') + 1);
+  }
+  handler_.failed(error.empty() ? otherwise : error);
+}
+
+Result<ports::ProcessId> process_in(ports::Disk& disk, ports::Processes& processes,
+                                    const std::string& pid_path) {
+  SYNOD_TRY_ASSIGN(const Bytes text, ports::read_file(disk, pid_path, 32));
+  std::int64_t pid = 0;
+  std::from_chars(text.data(), text.data() + text.size(), pid);
+  return processes.find(pid);
+}
+
+int signal_from(const std::string& text) {
+  int number = 0;
+  const char* end = text.data() + text.size();
+  if (const auto [rest, error] = std::from_chars(text.data(), end, number);
+      error == std::errc() && rest == end && number > 0 && number < 65) {
+    return number;
+  }
+  // Linux' numbers on all machines that we run on, from 1.
+  constexpr std::array<std::string_view, 31> names = {
+      "HUP",  "INT",  "QUIT", "ILL",    "TRAP",   "ABRT",  "BUS",  "FPE",  "KILL", "USR1", "SEGV",
+      "USR2", "PIPE", "ALRM", "TERM",   "STKFLT", "CHLD",  "CONT", "STOP", "TSTP", "TTIN", "TTOU",
+      "URG",  "XCPU", "XFSZ", "VTALRM", "PROF",   "WINCH", "IO",   "PWR",  "SYS"};
+  const std::string_view name = std::string_view(text).substr(text.starts_with("SIG") ? 3 : 0);
+  if (const auto at = std::find(names.begin(), names.end(), name); at != names.end()) {
+    return static_cast<int>(at - names.begin()) + 1;
+  }
+  // "RTMIN+3", as systemd wants it, and "RTMAX-1": counted as the C library does.
+  constexpr int first = 34;
+  constexpr int last = 64;
+  const std::string_view base = name.substr(0, 5);
+  const std::string_view distance = name.substr(std::min<std::size_t>(6, name.size()));
+  std::from_chars(distance.data(), distance.data() + distance.size(), number = 0);
+  const int counted = base == "RTMIN" ? first + number : base == "RTMAX" ? last - number : 0;
+  return counted >= first && counted <= last ? counted : ports::signal_terminate;
+}
+
+}  // namespace synod::executor

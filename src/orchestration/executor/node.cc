@@ -1,0 +1,456 @@
+#include "orchestration/executor/node.h"
+
+#include <algorithm>
+#include <set>
+
+#include "orchestration/executor/command_spec.h"
+#include "orchestration/executor/end_record.h"
+#include "orchestration/executor/image_exec.h"
+#include "orchestration/mesos/last_line.h"
+#include "orchestration/mesos/v1.h"
+#include "orchestration/mesos/v1/executor.pb.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::executor {
+
+namespace {
+
+namespace v1 = ::mesos::v1;
+
+// Of the agent's patience with a shutdown, what telling it takes.
+constexpr Duration shutdown_reserve = Duration::seconds(1);
+
+std::string words_of(const ports::ExitStatus& status) {
+  if (status.code) {
+    return "Command exited with status " + std::to_string(*status.code);
+  }
+  if (status.signal) {
+    return "Command terminated with signal " + ports::signal_name(*status.signal);
+  }
+  return "Command ended unseen";
+}
+
+Duration grace_of(const v1::KillPolicy& policy, Duration otherwise) {
+  return policy.has_grace_period()
+             ? Duration::nanos(std::max<std::int64_t>(policy.grace_period().nanoseconds(), 0))
+             : otherwise;
+}
+
+constexpr Duration kill_grace = Duration::seconds(3);
+constexpr Duration taken_within = Duration::millis(50);
+constexpr Duration shared_port_interval = Duration::seconds(1);
+
+// Of a shared network: once for each port, wherever that listens.
+void tell_ports(const Options& options, v1::NetworkInfo& network) {
+  std::set<std::uint16_t> told;
+  for (const auto* ports : {&options.ports, &options.shared_ports}) {
+    for (const OpenPort& port : *ports) {
+      if (told.insert(port.at.port).second) {
+        auto& mapping = *network.add_port_mappings();
+        mapping.set_host_port(port.at.port);
+        mapping.set_container_port(port.inside);
+        mapping.set_protocol("tcp");
+      }
+    }
+  }
+}
+
+// What it printed last: complaints first.
+std::vector<std::string> last_words(ports::Disk& disk, const std::string& sandbox) {
+  constexpr std::uint64_t tail_size = 4096;
+  for (const char* name : {"stderr", "stdout"}) {
+    const auto file = disk.open_beneath(sandbox, name);
+    const auto size = file.ok() ? (*file)->size() : Result<std::uint64_t>(file.error());
+    const auto tail = size.ok() ? (*file)->read_at(*size - std::min(*size, tail_size), tail_size)
+                                : Result<Bytes>(size.error());
+    std::vector<std::string> lines =
+        tail.ok() ? mesos::last_lines_in(*tail) : std::vector<std::string>();
+    if (!lines.empty()) {
+      return lines;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Node::Node(const Options& options, ports::Lane& lane, ports::Network& network, ports::Disk& disk,
+           ports::Processes& processes, std::function<void(int)> finished)
+    : options_(options),
+      lane_(lane),
+      network_(network),
+      disk_(disk),
+      processes_(processes),
+      finished_(std::move(finished)),
+      link_(options.link, lane, network, disk,
+            AgentLinkHandler{[this](const v1::executor::Event& event) { on_event(event); },
+                             [this](const std::string& reason) {
+                               lane_.log().error("executor", "gives up: {}", reason);
+                               link_gone_ = true;
+                               shutdown();
+                             }}),
+      output_(options.output, lane, disk, processes),
+      forwarder_(lane, network) {}
+
+Node::~Node() {
+  lane_.cancel(kill_timer_);
+  lane_.cancel(overtime_timer_);
+}
+
+void Node::start() { link_.start(); }
+
+void Node::on_event(const v1::executor::Event& event) {
+  switch (event.type()) {
+    case v1::executor::Event::SUBSCRIBED:
+      for (const auto& capability : event.subscribed().framework_info().capabilities()) {
+        wants_killing_ = wants_killing_ ||
+                         capability.type() == v1::FrameworkInfo::Capability::TASK_KILLING_STATE;
+      }
+      break;
+    case v1::executor::Event::LAUNCH: launch(event.launch().task()); break;
+    case v1::executor::Event::KILL:
+      if (task_ != nullptr && event.kill().task_id().value() == task_->task_id().value()) {
+        kill(grace_of(event.kill().kill_policy(), grace_of(task_->kill_policy(), kill_grace)));
+      }
+      break;
+    case v1::executor::Event::ACKNOWLEDGED: finish_when_settled(); break;
+    case v1::executor::Event::SHUTDOWN: shutdown(); break;
+    default: break;
+  }
+}
+
+void Node::launch(const v1::TaskInfo& task) {
+  if (task_ != nullptr) {
+    if (task_->task_id().value() != task.task_id().value()) {
+      lane_.log().error("executor", "ignored a second task {}", task.task_id().value());
+    }
+    return;
+  }
+  task_ = std::make_unique<v1::TaskInfo>(task);
+  link_.hold_task(task);
+  if (task.has_check()) {
+    check_status_ = std::make_unique<v1::CheckStatusInfo>(no_result(task.check()));
+  }
+  send(v1::TASK_STARTING, "");
+  output_.open();
+  if (!options_.image.bundle.empty()) {
+    return launch_in_image();
+  }
+  ports::ProcessSpec spec = command_spec(options_, *task_, task_->command());
+  output_.connect(spec);
+  const Status joined = join_network();
+  auto child = joined.ok() ? processes_.spawn(lane_, spec)
+                           : Result<std::unique_ptr<ports::Child>>(joined.error());
+  if (!child.ok()) {
+    end(v1::TASK_FAILED, "Failed to start the command: " + child.error().message,
+        ports::ExitStatus{});
+    return;
+  }
+  child_ = std::move(*child);
+  output_.take(*child_);
+  watch_ =
+      processes_.watch(lane_, child_->id(),
+                       scope_.wrap([this](const ports::ExitStatus& status) { on_exit(status); }));
+  on_running(child_->id());
+}
+
+void Node::launch_in_image() {
+  phase_ = Phase::starting;
+  in_image_ = std::make_unique<ImageCommand>(
+      options_.image, output_, options_.environment, lane_, disk_, processes_,
+      ImageCommandHandler{[this](const std::string& address) { return on_connected(address); },
+                          [this](ports::ProcessId command) { on_running(command); },
+                          [this](const std::string& why) {
+                            end(kill_asked_ ? v1::TASK_KILLED : v1::TASK_FAILED,
+                                "Failed to start the container: " + why, ports::ExitStatus{});
+                          },
+                          [this](const ports::ExitStatus& status) { on_exit(status); }});
+  in_image_->start();
+}
+
+Status Node::on_connected(const std::string& address) {
+  address_ = address;
+  for (const OpenPort& port : options_.ports) {
+    SYNOD_TRY(forwarder_.forward(port.at, {address, port.inside}));
+  }
+  for (const OpenPort& port : options_.shared_ports) {
+    forward_when_free(port);
+  }
+  return {};
+}
+
+// Of a task without an image; a container is led there by its runtime.
+Status Node::join_network() {
+  if (options_.network_file.empty()) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(std::string address,
+                   ports::read_file(disk_, options_.network_directory + "/address", 64));
+  address.erase(std::min(address.find('\n'), address.size()));
+  return on_connected(address);
+}
+
+// Another task of the group may lead it in, and end before we do.
+void Node::forward_when_free(const OpenPort& port) {
+  if (!forwarder_.forward(port.at, {address_, port.inside}).ok()) {
+    lane_.after(shared_port_interval, scope_.wrap([this, port] { forward_when_free(port); }));
+  }
+}
+
+void Node::on_running(ports::ProcessId command) {
+  command_ = command;
+  phase_ = Phase::running;
+  lane_.log().info("executor", "task {} runs as pid {}", task_->task_id().value(), command.pid);
+  send(v1::TASK_RUNNING, "");
+  if (task_->has_max_completion_time()) {
+    overtime_timer_ = lane_.after(Duration::nanos(task_->max_completion_time().nanoseconds()),
+                                  scope_.wrap([this] {
+                                    overtime_ = true;
+                                    kill_now();
+                                  }));
+  }
+  start_checks();
+  if (kill_asked_) {
+    kill(*kill_asked_);
+  }
+}
+
+// A command gets it with all its children; of a container the first process, which passes on what
+// it likes and takes the others along at its end.
+Status Node::signal(int number) {
+  if (in_image_ == nullptr) {
+    return processes_.signal_group(*command_, number);
+  }
+  return processes_.signal(*command_,
+                           number == ports::signal_terminate ? options_.image.stop_signal : number);
+}
+
+void Node::kill(Duration grace) {
+  if (phase_ == Phase::starting) {
+    kill_asked_ = std::min(grace, kill_asked_.value_or(grace));
+  }
+  if (phase_ != Phase::running) {
+    return;
+  }
+  const Instant deadline = lane_.now() + grace;
+  if (kill_deadline_ && *kill_deadline_ <= deadline) {
+    return;
+  }
+  kill_deadline_ = deadline;
+  if (!killed_) {
+    killed_ = true;
+    stop_checks();
+    if (wants_killing_) {
+      send(v1::TASK_KILLING, "");
+    }
+    if (const Status sent = signal(ports::signal_terminate); !sent.ok()) {
+      lane_.log().info("executor", "SIGTERM: {}", to_string(sent.error()));
+    }
+  }
+  lane_.cancel(kill_timer_);
+  kill_timer_ = lane_.after(grace, scope_.wrap([this] { kill_now(); }));
+}
+
+void Node::kill_now() {
+  if (phase_ == Phase::running) {
+    if (const Status sent = signal(ports::signal_kill); !sent.ok()) {
+      lane_.log().info("executor", "SIGKILL: {}", to_string(sent.error()));
+    }
+  }
+}
+
+void Node::shutdown() {
+  switch (phase_) {
+    case Phase::waiting: finish(0); return;
+    case Phase::starting:
+    case Phase::running:
+      kill(std::max(options_.shutdown_grace - shutdown_reserve, options_.shutdown_grace / 2));
+      return;
+    case Phase::ended: finish_when_settled(); return;
+  }
+}
+
+// What it left running may write on, and is ended with us.
+void Node::on_exit(const ports::ExitStatus& status) {
+  output_.settle([this, status] { ended(status); });
+}
+
+void Node::ended(const ports::ExitStatus& status) {
+  std::string message = words_of(status);
+  v1::TaskState state = status.code == 0 ? v1::TASK_FINISHED : v1::TASK_FAILED;
+  if (overtime_) {
+    state = v1::TASK_FAILED;
+    message = "Exceeded its max_completion_time: " + message;
+  } else if (killed_) {
+    state = v1::TASK_KILLED;
+    message = unhealthy_.empty() ? message : unhealthy_ + ": " + message;
+  }
+  end(state, message, status);
+}
+
+void Node::end(v1::TaskState state, const std::string& message, const ports::ExitStatus& status) {
+  v1::TaskStatus last = make_status(state, message);
+  if (state == v1::TASK_FAILED) {
+    mesos::set_last_lines(last_words(disk_, options_.sandbox), &last);
+  }
+  phase_ = Phase::ended;
+  stop_checks();
+  lane_.cancel(kill_timer_);
+  lane_.cancel(overtime_timer_);
+  lane_.log().info("executor", "{}", message);
+  // X1. If the disk refuses, telling is all that is left.
+  if (const Status written = write_end_record(disk_, options_.state_directory, status, &last);
+      !written.ok()) {
+    lane_.log().error("executor", "the end is not on disk: {}", to_string(written.error()));
+  }
+  link_.send(last);
+  // An agent that is there takes it within milliseconds, and we are gone by then.
+  lane_.after(taken_within, scope_.wrap([this] { keep_names(disk_, options_.state_directory); }));
+  finish_when_settled();
+}
+
+void Node::send(v1::TaskState state, const std::string& message) {
+  link_.send(make_status(state, message));
+}
+
+v1::TaskStatus Node::make_status(v1::TaskState state, const std::string& message) {
+  v1::TaskStatus status;
+  *status.mutable_task_id() = task_->task_id();
+  status.mutable_executor_id()->set_value(options_.link.executor_id);
+  status.set_state(state);
+  status.set_source(v1::TaskStatus::SOURCE_EXECUTOR);
+  if (!message.empty()) {
+    status.set_message(message);
+  }
+  if (overtime_ && state == v1::TASK_FAILED) {
+    status.set_reason(v1::TaskStatus::REASON_MAX_COMPLETION_TIME_REACHED);
+  }
+  status.set_timestamp(static_cast<double>(lane_.wall().millis) / 1000.0);
+  const Uuid uuid = lane_.entropy().uuid();
+  status.set_uuid(std::string(uuid.bytes.begin(), uuid.bytes.end()));
+  if (check_status_ != nullptr) {
+    *status.mutable_check_status() = *check_status_;
+  }
+  if (healthy_ && (state == v1::TASK_RUNNING || !unhealthy_.empty())) {
+    status.set_healthy(*healthy_);
+  }
+  if (command_) {
+    // The task's pid is the command's.
+    status.mutable_container_status()->set_executor_pid(static_cast<std::uint32_t>(command_->pid));
+  }
+  describe_container(status);
+  return status;
+}
+
+// Of the machine's own network the agent tells. One without any has an entry without an address.
+void Node::describe_container(v1::TaskStatus& status) const {
+  if (options_.network.empty() || (address_.empty() && options_.network != "none")) {
+    return;
+  }
+  v1::NetworkInfo& network = *status.mutable_container_status()->add_network_infos();
+  if (!address_.empty()) {
+    network.add_ip_addresses()->set_ip_address(address_);
+  }
+  const auto tell = [&network](const auto& mappings) {
+    for (const auto& mapping : mappings) {
+      auto& told = *network.add_port_mappings();
+      told.set_host_port(mapping.host_port());
+      told.set_container_port(mapping.container_port());
+      told.set_protocol("tcp");
+    }
+  };
+  tell(task_->container().docker().port_mappings());
+  for (const v1::NetworkInfo& wish : task_->container().network_infos()) {
+    tell(wish.port_mappings());
+  }
+  if (!options_.network_file.empty()) {
+    tell_ports(options_, network);
+  }
+}
+
+void Node::start_checks() {
+  if (!task_->has_health_check() && !task_->has_check()) {
+    return;
+  }
+  checks_ = std::make_unique<Checks>(
+      *task_,
+      CheckPlace{lane_, network_, address_,
+                 [this](const v1::CommandInfo& command) { return ask_by(command); }},
+      CheckHandler{[this](const Health::Verdict& verdict, const std::string& why) {
+                     on_health(verdict, why);
+                   },
+                   [this](const v1::CheckStatusInfo& result) { on_check(result); }});
+}
+
+// On a later turn: it may be the one that speaks.
+void Node::stop_checks() {
+  if (checks_ != nullptr) {
+    lane_.after(Duration(), [stopped = std::move(checks_)] {});
+  }
+}
+
+// What it prints is nobody's; its complaints stand beside the task's own.
+Ask Node::ask_by(const v1::CommandInfo& command) {
+  using Kind = ports::Descriptor::Kind;
+  const std::vector<ports::Descriptor> descriptors = {
+      {2, Kind::append_file, options_.sandbox + "/stderr"}};
+  if (in_image_ == nullptr) {
+    ports::ProcessSpec spec = command_spec(options_, *task_, command);
+    spec.descriptors = descriptors;
+    return ask_by_command(lane_, processes_, spec);
+  }
+  ImageExec exec;
+  exec.argv = argv_of(command);
+  exec.pid_file = "check";
+  for (const auto& variable : command.environment().variables()) {
+    exec.environment[variable.name()] = variable.value();
+  }
+  ports::ProcessSpec runtime;
+  runtime.env = options_.environment;
+  runtime.descriptors = descriptors;
+  return ask_in_image(lane_, disk_, processes_, options_.image, exec, runtime);
+}
+
+void Node::on_health(const Health::Verdict& verdict, const std::string& why) {
+  if (phase_ != Phase::running || killed_) {
+    return;
+  }
+  healthy_ = verdict.healthy;
+  std::string message;
+  if (!verdict.healthy) {
+    message = "Health check failed (" + std::to_string(verdict.failures) + " in a row): " + why;
+    lane_.log().info("executor", "{}", message);
+  }
+  v1::TaskStatus status = make_status(v1::TASK_RUNNING, message);
+  status.set_reason(v1::TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED);
+  link_.send(status);
+  if (verdict.kill) {
+    unhealthy_ = message;
+    kill(grace_of(task_->kill_policy(), kill_grace));
+  }
+}
+
+void Node::on_check(const v1::CheckStatusInfo& result) {
+  if (phase_ != Phase::running || killed_) {
+    return;
+  }
+  *check_status_ = result;
+  v1::TaskStatus status = make_status(v1::TASK_RUNNING, "");
+  status.set_reason(v1::TaskStatus::REASON_TASK_CHECK_STATUS_UPDATED);
+  link_.send(status);
+}
+
+void Node::finish_when_settled() {
+  if (phase_ == Phase::ended && (link_.settled() || link_gone_)) {
+    finish(0);
+  }
+}
+
+void Node::finish(int code) {
+  if (!finishing_) {
+    finishing_ = true;
+    lane_.after(Duration(), scope_.wrap([this, code] { finished_(code); }));
+  }
+}
+
+}  // namespace synod::executor

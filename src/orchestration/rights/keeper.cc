@@ -1,0 +1,438 @@
+#include "orchestration/rights/keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "platform/access/records.h"
+#include "platform/json/value.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::rights {
+namespace {
+
+constexpr char version_node[] = "version";
+constexpr char key_node[] = "key";
+constexpr char first_version[] = R"({"serial":0,"changed":[]})";
+const std::vector<std::string> folders{"names", "places", "tokens", "secrets"};
+constexpr std::size_t changed_max = 100;
+constexpr std::size_t reads_max = 200;
+constexpr Duration pause = Duration::millis(200);
+constexpr int tries_max = 10;
+// Another server may be quicker many times in a row: each time it has made one more of its changes.
+constexpr int races_max = 100;
+
+// Another server has written first.
+bool is_conflict(zkwire::Code code) {
+  return code == zkwire::Code::bad_version || code == zkwire::Code::node_exists;
+}
+
+bool is_transient(zkwire::Code code) {
+  return code == zkwire::Code::connection_loss || code == zkwire::Code::operation_timeout ||
+         code == zkwire::Code::session_moved || code == zkwire::Code::throttled_op;
+}
+
+struct Version {
+  std::int64_t serial = 0;
+  std::vector<std::string> changed;  // the newest last; one a serial
+};
+
+Version version_from(const Bytes& data) {
+  Version version;
+  if (const auto json = json::parse(data); json.ok()) {
+    version.serial = (*json)["serial"].as_int();
+    for (const json::Value& nodes : (*json)["changed"].items()) {
+      version.changed.emplace_back(nodes.as_string());
+    }
+  }
+  return version;
+}
+
+// Several nodes of one change stand in one text, since they count as one.
+std::vector<std::string> split_nodes(const std::string& text) {
+  std::vector<std::string> nodes;
+  for (std::size_t begin = 0; begin < text.size();) {
+    const std::size_t end = std::min(text.find(' ', begin), text.size());
+    nodes.push_back(text.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return nodes;
+}
+
+// Values of secrets are written here too, and read when somebody needs one.
+std::vector<std::string> all_folders() {
+  std::vector<std::string> all = folders;
+  all.emplace_back(access::sealed_folder.substr(0, access::sealed_folder.size() - 1));
+  return all;
+}
+
+}  // namespace
+
+Keeper::Keeper(ports::Lane& lane, zkclient::Client& client, std::string path, zkwire::AclList acl,
+               Told told, Beginning beginning)
+    : lane_(lane),
+      client_(client),
+      path_(std::move(path)),
+      acl_(std::move(acl)),
+      told_(std::move(told)),
+      beginning_(std::move(beginning)) {}
+
+// ---- reading
+
+void Keeper::start() {
+  if (!beginning_.local.empty()) {
+    begin_cluster();
+  }
+  look();
+}
+
+// One step makes the masters' path and the records, or neither: where the path is there already,
+// somebody led before this release, or has just done the same.
+void Keeper::begin_cluster() {
+  const std::string masters = masters_path();
+  if (const std::size_t end = masters.rfind('/'); end != 0 && end != std::string::npos) {
+    client_.create_path(
+        masters.substr(0, end), [](const zkclient::Answer<void>&) {}, beginning_.masters_acl);
+  }
+  std::vector<zkwire::MultiPart> parts;
+  const auto make = [&parts](std::string path, Bytes data, const zkwire::AclList& acl) {
+    parts.push_back(zkclient::create_part(std::move(path), std::move(data),
+                                          zkclient::CreateMode::persistent, acl));
+  };
+  make(masters, "", beginning_.masters_acl);
+  make(path_, "", acl_);
+  for (const std::string& folder : folders) {
+    make(path_of(folder), "", acl_);
+  }
+  make(path_of(key_node), new_key(), acl_);
+  make(path_of("state"), access::record_of_state(access::State::open, beginning_.local), acl_);
+  make(path_of(version_node), first_version, acl_);
+  client_.multi(std::move(parts), [](const zkclient::Answer<std::vector<zkwire::MultiResult>>&) {});
+}
+
+std::string Keeper::masters_path() const {
+  return path_.substr(0, path_.size() - std::string_view(records_path).size());
+}
+
+// All servers of the cluster may read it, and nobody else.
+Bytes Keeper::new_key() {
+  ByteWriter key;
+  for (int i = 0; i < 4; ++i) {
+    key.u64(lane_.entropy().next());
+  }
+  return key.take();
+}
+
+void Keeper::look() {
+  if (reads_) {
+    look_again_ = true;
+    return;
+  }
+  reads_ = true;
+  client_.get_data(path_of(version_node),
+                   scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
+                   scope_.wrap([this](const zkclient::Answer<zkclient::Data>& answer) {
+                     if (answer.ok()) {
+                       take_version(*answer);
+                     } else if (answer.error().code == zkwire::Code::no_node) {
+                       await_version();
+                     } else {
+                       look_later();
+                     }
+                   }));
+}
+
+void Keeper::look_later() {
+  reads_ = false;
+  lane_.after(pause, scope_.wrap([this] { look(); }));
+}
+
+// Nobody has ever given rights here.
+void Keeper::await_version() {
+  // Asked first, since a new cluster gets both at once.
+  client_.exists(masters_path(), scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
+                 scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& answer) {
+                   is_new_ = answer.ok() && !answer->has_value();
+                 }));
+  client_.exists(path_of(version_node),
+                 scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
+                 scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& answer) {
+                   if (!answer.ok()) {
+                     look_later();
+                     return;
+                   }
+                   if (answer->has_value()) {  // made in between
+                     reads_ = false;
+                     look();
+                     return;
+                   }
+                   version_ = std::nullopt;
+                   nodes_.clear();
+                   next_ = std::make_shared<access::Book>();
+                   next_->local = is_new_ ? access::for_owner : access::for_everyone;
+                   next_serial_ = -1;
+                   changed_.clear();
+                   known();
+                 }));
+}
+
+void Keeper::take_version(const zkclient::Data& version) {
+  Version told = version_from(version.data);
+  version_ = version.stat.version;
+  next_serial_ = told.serial;
+  changed_ = std::move(told.changed);
+  const std::int64_t missing = next_serial_ - serial_;
+  if (book_ == nullptr) {
+    told_(nullptr);
+  }
+  if (book_ == nullptr || serial_ < 0 || missing < 0 ||
+      missing > static_cast<std::int64_t>(changed_.size())) {
+    next_ = std::make_shared<access::Book>();
+    list(folders, {"state", key_node, access::limits_node, "provider"});
+    return;
+  }
+  next_ = std::make_shared<access::Book>(*book_);
+  std::set<std::string> nodes;
+  for (auto it = changed_.end() - missing; it != changed_.end(); ++it) {
+    for (std::string& node : split_nodes(*it)) {
+      nodes.insert(std::move(node));
+    }
+  }
+  read({nodes.begin(), nodes.end()}, false);
+}
+
+void Keeper::list(std::vector<std::string> folders_left, std::vector<std::string> found) {
+  if (folders_left.empty()) {
+    read(std::move(found), true);
+    return;
+  }
+  const std::string folder = folders_left.back();
+  folders_left.pop_back();
+  client_.get_children(
+      path_of(folder), nullptr,
+      scope_.wrap([this, folder, left = std::move(folders_left), found = std::move(found)](
+                      const zkclient::Answer<zkclient::Children>& answer) mutable {
+        // An earlier release knew fewer of them.
+        if (!answer.ok() && answer.error().code != zkwire::Code::no_node) {
+          look_later();
+          return;
+        }
+        for (const std::string& name : answer.ok() ? answer->names : std::vector<std::string>()) {
+          found.push_back(folder + "/" + name);
+        }
+        list(std::move(left), std::move(found));
+      }));
+}
+
+void Keeper::read(std::vector<std::string> nodes, bool all) {
+  if (all) {
+    nodes_.clear();
+  }
+  to_read_ = std::move(nodes);
+  failed_ = false;
+  if (to_read_.empty()) {
+    known();
+    return;
+  }
+  read_more();
+}
+
+void Keeper::read_more() {
+  while (!to_read_.empty() && under_way_ < reads_max) {
+    const std::string node = std::move(to_read_.back());
+    to_read_.pop_back();
+    ++under_way_;
+    client_.get_data(path_of(node), nullptr,
+                     scope_.wrap([this, node](const zkclient::Answer<zkclient::Data>& answer) {
+                       take(node, answer);
+                     }));
+  }
+}
+
+void Keeper::take(const std::string& node, const zkclient::Answer<zkclient::Data>& answer) {
+  --under_way_;
+  if (answer.ok()) {
+    nodes_.insert(node);
+    if (const Status read = access::take_record(next_.get(), node, answer->data); !read.ok()) {
+      lane_.log().error("rights", "what {} grants counts for nothing: {}", path_of(node),
+                        read.error().message);
+    }
+  } else if (answer.error().code == zkwire::Code::no_node) {
+    nodes_.erase(node);
+    access::drop_record(next_.get(), node);
+  } else {
+    failed_ = true;
+  }
+  if (!to_read_.empty()) {
+    read_more();
+  } else if (under_way_ == 0 && failed_) {
+    look_later();
+  } else if (under_way_ == 0) {
+    known();
+  }
+}
+
+void Keeper::known() {
+  reads_ = false;
+  serial_ = next_serial_;
+  book_ = std::exchange(next_, nullptr);
+  told_(book_);
+  if (std::exchange(look_again_, false)) {
+    look();
+  } else {
+    change_next();
+  }
+}
+
+// ---- changing
+
+void Keeper::change(Plan plan, std::function<void(Status)> done) {
+  changes_.push_back({std::move(plan), std::move(done)});
+  if (changes_.size() == 1) {
+    change_next();
+  }
+}
+
+// It is made with the first change, also with one that changes nothing.
+void Keeper::need_key() {
+  change([](const access::Book&) { return Writes(); },
+         [this](const Status& made) {
+           if (!made.ok()) {
+             lane_.log().warning("rights", "servers cannot vouch for each other: {}",
+                                 made.error().message);
+           }
+         });
+}
+
+// Begins with the first, if all that is stored is known.
+void Keeper::change_next() {
+  if (changes_.empty() || reads_ || book_ == nullptr) {
+    return;
+  }
+  if (!version_) {
+    make_folders(all_folders());
+    return;
+  }
+  const auto writes = changes_.front().plan(*book_);
+  if (!writes.ok() && changes_.front().may_be_stored) {
+    // The plan may be failing on its own result, such as a token that is gone already.
+    finish(Error{ErrorCode::unreachable,
+                 "the connection to the coordination service broke, so this may have been done: " +
+                     writes.error().message});
+  } else if (!writes.ok()) {
+    finish(writes.error());
+  } else if (writes->empty()) {
+    finish({});
+  } else if (++changes_.front().tries > races_max) {
+    finish(Error{ErrorCode::busy, "others change the rights all the time; try again"});
+  } else {
+    reads_ = true;  // nothing else is done meanwhile
+    write(*writes);
+  }
+}
+
+void Keeper::make_folders(std::vector<std::string> left) {
+  reads_ = true;
+  if (left.empty()) {
+    client_.multi(
+        {zkclient::create_part(path_of(key_node), new_key(), zkclient::CreateMode::persistent,
+                               acl_),
+         zkclient::create_part(path_of(version_node), first_version,
+                               zkclient::CreateMode::persistent, acl_)},
+        scope_.wrap([this](const auto& answer) {
+          const bool is_there = answer.ok() || answer.error().code == zkwire::Code::node_exists;
+          if (!is_there && ++changes_.front().tries > tries_max) {
+            finish(Error{ErrorCode::unreachable,
+                         "the coordination service takes no rights: " + to_string(answer.error())});
+          }
+          look_later();
+        }));
+    return;
+  }
+  const std::string folder = left.back();
+  left.pop_back();
+  client_.create_path(
+      path_of(folder),
+      scope_.wrap([this, left = std::move(left)](const zkclient::Answer<void>& answer) mutable {
+        if (answer.ok()) {
+          make_folders(std::move(left));
+          return;
+        }
+        if (++changes_.front().tries > tries_max) {
+          finish(Error{ErrorCode::unreachable,
+                       "the coordination service takes no rights: " + to_string(answer.error())});
+        }
+        look_later();
+      }),
+      acl_);
+}
+
+void Keeper::write(const Writes& writes) {
+  std::vector<zkwire::MultiPart> parts;
+  std::string names;
+  for (const auto& [node, data] : writes) {
+    const bool is_sealed = node.starts_with(access::sealed_folder);
+    const bool is_there = is_sealed ? !data : nodes_.contains(node);
+    names += is_sealed ? "" : (names.empty() ? "" : " ") + node;
+    if (data && is_there) {
+      parts.push_back(zkclient::set_data_part(path_of(node), *data, -1));
+    } else if (data) {
+      parts.push_back(
+          zkclient::create_part(path_of(node), *data, zkclient::CreateMode::persistent, acl_));
+    } else if (is_there) {
+      parts.push_back(zkclient::remove_part(path_of(node), -1));
+    }
+  }
+  json::Value changed = json::Value::array();
+  const std::size_t kept = std::min(changed_.size(), changed_max - 1);
+  for (auto it = changed_.end() - static_cast<std::ptrdiff_t>(kept); it != changed_.end(); ++it) {
+    changed.push(*it);
+  }
+  changed.push(names);
+  const std::string version = json::to_string(
+      json::Value::object({{"serial", serial_ + 1}, {"changed", std::move(changed)}}));
+  parts.push_back(zkclient::set_data_part(path_of(version_node), version, *version_));
+  client_.multi(
+      std::move(parts),
+      scope_.wrap([this](const zkclient::Answer<std::vector<zkwire::MultiResult>>& answer) {
+        written(answer);
+      }));
+}
+
+void Keeper::written(const zkclient::Answer<std::vector<zkwire::MultiResult>>& answer) {
+  reads_ = false;
+  if (answer.ok()) {
+    // Told once it is known here: who changes something and looks sees it.
+    Change change = std::move(changes_.front());
+    changes_.pop_front();
+    changes_.push_front({[](const access::Book&) { return Writes(); }, std::move(change.done)});
+    look();
+    return;
+  }
+  const zkclient::Failure& failure = answer.error();
+  Change& change = changes_.front();
+  change.may_be_stored = change.may_be_stored || failure.certainty == zkclient::Certainty::unknown;
+  if (failure.code == zkwire::Code::no_node) {
+    make_folders(all_folders());  // an earlier release made fewer
+  } else if (is_conflict(failure.code)) {
+    look();  // the plan is made again of what is there
+  } else if (is_transient(failure.code) && ++change.failures <= tries_max) {
+    reads_ = true;  // no write before it is known what became of this one
+    lane_.after(pause, scope_.wrap([this] {
+      reads_ = false;
+      look();
+    }));
+  } else {
+    look();
+    finish(Error{ErrorCode::io,
+                 "the coordination service did not store the change: " + to_string(failure)});
+  }
+}
+
+void Keeper::finish(const Status& status) {
+  Change change = std::move(changes_.front());
+  changes_.pop_front();
+  change.done(status);
+  change_next();
+}
+
+}  // namespace synod::rights

@@ -1,0 +1,213 @@
+#include "orchestration/rights/limits.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "orchestration/rights/api.h"
+#include "platform/base/input_limits.h"
+
+namespace synod::rights {
+namespace {
+
+using access::Limits;
+using access::LimitsBook;
+
+constexpr char own_user[] = "own";  // a new number
+
+Error impossible(std::string why) { return {ErrorCode::invalid_argument, std::move(why)}; }
+
+Error unreadable_limits() {
+  return {ErrorCode::busy, "the record of limits cannot be read here: a newer release wrote it"};
+}
+
+Result<std::string> next_user(LimitsBook* book, const UserRange& range) {
+  const std::uint32_t next = std::max(book->next_user, range.first);
+  if (next > range.last) {
+    return Error{ErrorCode::busy,
+                 "no number is left for the tasks of one more folder: give the "
+                 "masters a larger --task_uids"};
+  }
+  book->next_user = next + 1;
+  return std::to_string(next);
+}
+
+Writes written(const LimitsBook& before, const LimitsBook& after) {
+  return before == after ? Writes()
+                         : Writes{{access::limits_node, Bytes(access::record_of(after))}};
+}
+
+bool is_user_name(const std::string& name) {
+  return !name.empty() && name.size() <= limits::rights_name.value &&
+         std::all_of(name.begin(), name.end(),
+                     [](char c) {
+                       return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+                              (c >= '0' && c <= '9') || c == '_' || c == '-' || c == '.';
+                     }) &&
+         name.find_first_not_of("0123456789") != std::string::npos;
+}
+
+Status check_lists(const Limits& limits) {
+  std::size_t count = 0;
+  for (const auto* list : {&limits.capabilities, &limits.host_paths}) {
+    count += *list ? (*list)->size() : 0;
+  }
+  if (count > limits::rights_paths.value) {
+    return impossible(limits::past(limits::rights_paths));
+  }
+  for (const std::string& path : limits.host_paths.value_or(std::vector<std::string>())) {
+    if (!path.starts_with('/') || path.find("/../") != std::string::npos) {
+      return impossible("a path of the machine begins with a slash, and may end with :ro; not " +
+                        path);
+    }
+  }
+  for (const std::string& name : limits.capabilities.value_or(std::vector<std::string>())) {
+    if (name.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_") != std::string::npos) {
+      return impossible("capabilities are written as NET_ADMIN, not " + name);
+    }
+  }
+  return {};
+}
+
+// A place never has more than its folder: what would count for nothing is refused.
+Status check_within(const LimitsBook& book, const std::string& place, const Limits& limits) {
+  const auto walls = access::walls_of(book, place);
+  const char* more = limits.root.value_or(false) && !walls->root               ? "root"
+                     : limits.privileged.value_or(false) && !walls->privileged ? "privileged"
+                     : limits.capabilities && *limits.capabilities != walls->capabilities
+                         ? "capabilities"
+                     : limits.host_paths && *limits.host_paths != walls->host_paths ? "host_paths"
+                                                                                    : nullptr;
+  return more == nullptr
+             ? Status()
+             : impossible("the folder above does not allow so much: " + std::string(more) +
+                          " is to be set at " + access::top_of(place) + " first");
+}
+
+// Takes over what the wish names, and nothing else.
+Status change_limits(Limits* limits, const json::Value& wish) {
+  SYNOD_TRY_ASSIGN(Limits told, access::limits_from(wish));
+  for (const auto& [name, value] : wish.members()) {
+    if (name == "run_as") {
+      limits->run_as = told.run_as;
+    } else if (name == "root") {
+      limits->root = told.root;
+    } else if (name == "privileged") {
+      limits->privileged = told.privileged;
+    } else if (name == "capabilities") {
+      limits->capabilities = std::move(told.capabilities);
+    } else if (name == "host_paths") {
+      limits->host_paths = std::move(told.host_paths);
+    } else if (name != "place") {
+      return impossible("\"" + name +
+                        "\" is no limit: these are run_as, root, privileged, "
+                        "capabilities and host_paths");
+    }
+  }
+  return check_lists(*limits);
+}
+
+}  // namespace
+
+Result<UserRange> user_range_from(const std::string& text) {
+  UserRange range;
+  const char* end = text.data() + text.size();
+  const auto first = std::from_chars(text.data(), end, range.first);
+  const bool has_dash = first.ec == std::errc() && first.ptr != end && *first.ptr == '-';
+  const auto last = has_dash ? std::from_chars(first.ptr + 1, end, range.last) : first;
+  constexpr std::uint32_t least = 1000;  // below are the machine's own
+  if (!has_dash || last.ec != std::errc() || last.ptr != end || range.first < least ||
+      range.last < range.first) {
+    return impossible(
+        "a range of Unix users is written as 70000-79999, and begins at 1000 or "
+        "above; not \"" +
+        text + "\"");
+  }
+  return range;
+}
+
+Plan to_users(std::set<std::string> folders, std::map<std::string, std::string> before,
+              UserRange range) {
+  return [=](const access::Book& book) -> Result<Writes> {
+    if (book.limits.is_unreadable) {
+      return unreadable_limits();
+    }
+    LimitsBook changed = book.limits;
+    for (const auto& [folder, user] : before) {
+      Limits& limits = changed.places[folder];
+      limits.run_as = changed.has_former || !limits.run_as.empty() ? limits.run_as : user;
+    }
+    changed.has_former = true;
+    for (const std::string& folder : folders) {
+      Limits& limits = changed.places[folder];
+      if (limits.run_as.empty()) {
+        SYNOD_TRY_ASSIGN(limits.run_as, next_user(&changed, range));
+      }
+    }
+    if (changed.places.size() > limits::rights_limits.value) {
+      return impossible(limits::past(limits::rights_limits));
+    }
+    return written(book.limits, changed);
+  };
+}
+
+Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker) {
+  return [=](const access::Book& book) -> Result<Writes> {
+    if (place == "/") {
+      return impossible("what belongs to no folder belongs to those who own /: it has no limits");
+    }
+    SYNOD_TRY(check_place(place));
+    const std::string above = place.substr(0, std::max<std::size_t>(place.rfind('/'), 1));
+    if (const auto no = asker.is_open
+                            ? std::nullopt
+                            : book.judge(asker.who, access::Right::own, above, asker.now_ms)) {
+      return Error{ErrorCode::permission_denied,
+                   no->text + ". Limits are set by who owns " + above};
+    }
+    if (book.limits.is_unreadable) {
+      return unreadable_limits();
+    }
+    LimitsBook changed = book.limits;
+    Limits& limits = changed.places[place];
+    SYNOD_TRY(change_limits(&limits, wish));
+    const std::string top = access::top_of(place);
+    if (!limits.run_as.empty() && place != top) {
+      return impossible("all tasks of " + top + " run as one user: set run_as there");
+    }
+    const bool is_named = wish.find("run_as") != nullptr && limits.run_as != own_user;
+    if (is_named && !is_user_name(limits.run_as)) {
+      return impossible(
+          "run_as is the name of a user that the machines have, or \"own\": a number "
+          "that nobody else has; not \"" +
+          limits.run_as + "\"");
+    }
+    if (limits.run_as == own_user ||
+        (place == top && limits.run_as.empty() && changed.has_former)) {
+      SYNOD_TRY_ASSIGN(limits.run_as, next_user(&changed, range));
+    }
+    SYNOD_TRY(check_within(changed, place, limits));
+    if (limits == Limits()) {
+      changed.places.erase(place);
+    }
+    if (changed.places.size() > limits::rights_limits.value) {
+      return impossible(limits::past(limits::rights_limits));
+    }
+    return written(book.limits, changed);
+  };
+}
+
+void Api::set_limits(const http::Request& request, http::Responder responder) {
+  const auto body = json::parse(request.body);
+  if (!body.ok() || !(*body)["place"].is_string()) {
+    responder.respond(http::error_response(
+        400,
+        "expected {\"place\":\"/shop\"} with run_as, root, privileged, capabilities or "
+        "host_paths"));
+    return;
+  }
+  obey(to_limits(access::place_of_app((*body)["place"].as_string()), *body, users_,
+                 asker_of(request)),
+       std::move(responder), "{}");
+}
+
+}  // namespace synod::rights

@@ -1,0 +1,32 @@
+#include "orchestration/services/beyond.h"
+
+#include "orchestration/services/marathon/reach.h"
+#include "orchestration/services/wishes/walls.h"
+#include "platform/json/value.h"
+
+namespace synod::services {
+
+void serve_beyond(http::Router& router, const core::Core& core, const std::string& user) {
+  router.add("GET", "/synod/v1/rights/beyond", {access::Right::own, access::Where::root},
+             [&core, user](const http::Request& request, http::Responder responder) {
+               json::Value found = json::Value::array();
+               for (const auto& [name, entry] : core.apps()) {
+                 const std::string place = place_of(entry);
+                 auto walls = request.pass.walls_once_on(place);
+                 if (!walls || !core::is_shown(entry)) {
+                   continue;
+                 }
+                 if (walls->user.empty()) {
+                   walls->user = user;
+                   walls->root = access::is_root(user);
+                 }
+                 if (const auto why = why_beyond(*walls, entry.app)) {
+                   found.push(json::Value::object({{"place", place}, {"why", *why}}));
+                 }
+               }
+               responder.respond(http::json_response(
+                   200, json::to_string(json::Value::object({{"beyond", std::move(found)}}))));
+             });
+}
+
+}  // namespace synod::services

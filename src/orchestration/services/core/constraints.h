@@ -1,0 +1,36 @@
+// Whether an offer suits the constraints of an app, given where its other instances are.
+//
+// Source   Marathon's constraints: Constraints.scala, SchedulingValidation.scala.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "orchestration/services/core/types.h"
+
+namespace synod::services::core {
+
+const char* to_string(Constraint::Operator op);
+// In any case; nullopt if there is none of that name.
+std::optional<Constraint::Operator> operator_from(std::string_view name);
+
+// For its author; nullopt: nothing. Whether LIKE can use its regular expression only Matches knows.
+std::optional<std::string> wrong_with(const Constraint& constraint);
+
+// How many instances have each value of the constraint's field.
+using Spread = std::map<std::string, std::uint32_t>;
+
+// Whether a regular expression matches the whole value; nullopt if it is none. A function of its
+// arguments; without one, an expression matches itself alone.
+using Matches =
+    std::function<std::optional<bool>(const std::string& pattern, const std::string& value)>;
+
+// `value`: the offer's; nullptr if its agent has none.
+bool suits(const Constraint& constraint, const std::string* value, const Spread& spread,
+           const Matches& matches);
+
+}  // namespace synod::services::core

@@ -1,0 +1,435 @@
+// Users' wishes, records, time.
+#include "orchestration/services/core/core.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/words.h"
+#include "platform/base/checksum.h"
+
+namespace synod::services::core {
+namespace {
+
+Instant time_of(const Event& event) {
+  return std::visit([](const auto& e) { return e.now; }, event);
+}
+
+// Which of an app's instances stay when there are to be fewer: the lesser stay. First those that
+// somebody chose to end, then those that serve least, then by age.
+std::tuple<bool, int, std::int64_t, std::uint32_t> expendable(const App& app,
+                                                              const Instance* instance,
+                                                              std::uint32_t place,
+                                                              const std::set<std::string>& chosen) {
+  if (instance == nullptr || instance->task_id.empty()) {
+    return {false, 4, 0, place};
+  }
+  const int rank = instance->phase == Phase::running     ? 0
+                   : instance->phase == Phase::launching ? 1
+                   : instance->phase == Phase::storing   ? 2
+                                                         : 3;
+  const std::int64_t age = instance->staged_ms;
+  return {chosen.contains(instance->task_id), rank, app.oldest_end_first ? -age : age, place};
+}
+
+// In looks at an offer (placement.cc).
+constexpr std::int64_t record_cost = 600;
+constexpr std::int64_t instance_cost = 20;
+constexpr std::int64_t look_cost = 60;
+
+}  // namespace
+
+void Core::step(const Event& event, Effects& effects) {
+  if (const auto* learn = std::get_if<Learn>(&event)) {
+    on(*learn, effects);
+    return;
+  }
+  if (!leading_ && !std::holds_alternative<Lead>(event)) {
+    return;
+  }
+  continues_ = continues_ && !std::holds_alternative<GoOn>(event);
+  std::visit([&](const auto& e) { on(e, effects); }, event);
+  // What waits for its turn waits for GoOn; what comes before it is not held up by that. Users who
+  // want little are served at once.
+  const bool has_wish = std::holds_alternative<Deploy>(event) ||
+                        std::holds_alternative<Abandon>(event) ||
+                        std::holds_alternative<Hold>(event) || std::holds_alternative<Leave>(event);
+  work_left_ = continues_ && !(has_wish && !taking_) ? 0 : work_max_;
+  take_wishes(time_of(event), effects);
+  work_left_ = continues_ ? 0 : work_left_;
+  look_at_all();
+  ask_about_all(time_of(event), effects);
+  carry_on(time_of(event), effects);
+  work_left_ = work_max_;
+  settle(time_of(event), effects);
+  work_left_ = continues_ ? 0 : work_max_;
+  write_records(effects);
+  want_offers(effects);
+  set_timer(effects);
+  const bool is_done = rounds_.empty() && ready_.empty() && unwritten_.empty() && !looked_at_ &&
+                       !asked_ && !taking_ && undone_.empty() && wishes_.empty() &&
+                       unsettled_.empty();
+  if (!continues_ && !is_done) {
+    continues_ = true;
+    effects.push_back(Continue{});
+  }
+  if (planted_ == PlantedTaskBug::scheduler_never_reconciles) {
+    std::erase_if(effects, [](const Effect& e) { return std::holds_alternative<Reconcile>(e); });
+  }
+}
+
+void Core::on(const Learn& event, Effects& effects) {
+  (void)effects;
+  if (!learning_) {
+    *this = Core(planted_, *past_, sizes_, matches_, work_max_);
+    learning_ = true;
+  }
+  for (const Record& record : event.records) {
+    take_in(record, event.now);
+  }
+  unsettled_.clear();  // nothing is done before all is known
+}
+
+void Core::on(const Lead& event, Effects& effects) {
+  on(Learn{event.now, event.records}, effects);
+  learning_ = false;
+  leading_ = true;
+  token_ = event.token;
+  take_up(event, effects);
+  looked_at_ = "";
+}
+
+void Core::take_in(const Record& record, Instant now) {
+  Entry& entry = apps_[record.app.name];
+  entry.app = record.app;
+  entry.former = record.former;
+  entry.removed = record.removed;
+  entry.after = record.after;
+  entry.held = record.held;
+  entry.canary_step = record.canary_step;
+  entry.canary_passed = record.canary_passed;
+  entry.places = record.places;
+  entry.is_unseen = true;
+  entry.revision = ++revisions_;
+  service_ports_.take(entry.app);
+  if (!entry.removed) {
+    catalog_.exchange(entry.app.name, {true, entry.app.dependencies});
+  }
+  newest_ms_ = std::max(newest_ms_, entry.app.changed_ms);
+  std::set<std::uint32_t> unsaved;
+  for (const Instance& stored : record.instances) {
+    Instance& instance = entry.instances[stored.index];
+    instance = stored;
+    if (planted_ == PlantedTaskBug::new_leader_launches_again) {
+      instance.task_id.clear();
+    }
+    instance.home_is_new = false;  // whether it ran there only the leader before knew
+    if (instance.home.empty() && entry.app.keeps == Keeps::volumes &&
+        (stored.generation == 0 || !stored.task_id.empty())) {
+      instance.home = stored.agent_id;  // of a task that runs, or of an earlier release
+      instance.home_name = stored.agent_name;
+      unsaved.insert(sizes_.block_of(stored.index));
+    }
+    if (stored.has_wiped_volumes) {
+      wiping_.insert({entry.app.name, stored.index});
+    }
+    if (!stored.lost_task.empty()) {
+      lost_[stored.lost_task] = {entry.app.name, stored.index};
+    }
+    if (!instance.task_id.empty()) {
+      // It was launched, or its launch was cut short: only the master can tell.
+      take_task(entry, instance);
+      untold_.insert(instance.task_id);
+      set_phase(entry, instance, Phase::launching, now);
+    } else {
+      set_phase(entry, instance, is_over(stored.phase) ? stored.phase : Phase::waiting, now);
+    }
+  }
+  entry.in_blocks = record.in_blocks;
+  if (entry.in_blocks) {
+    entry.unsaved = std::move(unsaved);
+  }
+}
+
+// Each is brought to what is wanted: at the latest when something happens to it (settle).
+void Core::look_at_all() {
+  while (looked_at_ && work_left_ > 0) {
+    const auto next = apps_.upper_bound(*looked_at_);
+    if (next == apps_.end()) {
+      looked_at_.reset();
+      return;
+    }
+    looked_at_ = next->first;
+    work_left_ -= look_cost + static_cast<std::int64_t>(next->second.instances.size()) * look_cost;
+    if (next->second.is_unseen) {
+      unsettled_.insert({next->first, 0});
+    }
+  }
+}
+
+bool Core::knows_what_runs(Instant now, const std::string& app) const {
+  const auto entry = apps_.find(app);
+  return knows_what_runs(now) ||
+         (entry != apps_.end() &&
+          std::none_of(entry->second.instances.begin(), entry->second.instances.end(),
+                       [this](const auto& one) { return untold_.contains(one.second.task_id); }));
+}
+
+void Core::choose_places(Entry& entry, const std::set<std::string>& chosen) {
+  const std::size_t wanted = entry.removed         ? 0
+                             : entry.after.empty() ? entry.app.instances
+                                                   : entry.held;
+  if (entry.places.size() > wanted) {
+    using Rank = std::tuple<bool, int, std::int64_t, std::uint32_t>;
+    std::vector<Rank> ranks;
+    for (const std::uint32_t place : entry.places) {
+      const auto it = entry.instances.find(place);
+      ranks.push_back(expendable(entry.app, it == entry.instances.end() ? nullptr : &it->second,
+                                 place, chosen));
+    }
+    const auto end = ranks.begin() + static_cast<long>(wanted);
+    std::nth_element(ranks.begin(), end, ranks.end());
+    entry.places.clear();
+    std::for_each(ranks.begin(), end,
+                  [&entry](const Rank& rank) { entry.places.insert(std::get<3>(rank)); });
+  }
+  for (std::uint32_t place = 1; entry.places.size() < wanted; ++place) {
+    entry.places.insert(place);
+  }
+}
+
+// The wish has changed: every instance is to be looked at, and missing ones are made (settle).
+void Core::wait_anew(Entry& entry, const std::set<std::string>& chosen) {
+  choose_places(entry, chosen);
+  entry.looked_at = 0;
+  unsettled_.insert({entry.app.name, 0});
+}
+
+void Core::on(const Retry& event, Effects& effects) {
+  const auto it = apps_.find(event.name);
+  if (it == apps_.end()) {
+    effects.push_back(Reply{event.request, unknown_app(event.name)});
+    return;
+  }
+  retry(it->second, event.now);
+  // Or the next leader would find it over still.
+  answer_with(store(it->second), event.request);
+}
+
+void Core::retry(Entry& entry, Instant now) {
+  for (auto& [index, instance] : entry.instances) {
+    if (is_over(instance.phase) || instance.phase == Phase::restarting) {
+      instance.failures = 0;
+      instance.losses = 0;
+      set_phase(entry, instance, Phase::waiting, now);
+    }
+  }
+}
+
+void Core::on(const EndTask& event, Effects& effects) {
+  const auto [entry, instance] = find_task(event.task_id);
+  if (instance == nullptr) {
+    // Whoever asks has seen it run somewhere.
+    effects.push_back(Kill{event.task_id, "", Duration::seconds(3)});
+  } else if (instance->phase == Phase::launching || instance->phase == Phase::running ||
+             instance->phase == Phase::leaving) {
+    instance->ends_for_good = entry->app.restart == RestartPolicy::never;
+    end(*entry, *instance, event.now, effects);
+  } else if (instance->phase == Phase::storing) {
+    effects.push_back(Reply{event.request, event.task_id + " is not launched yet; try again"});
+    return;
+  }
+  effects.push_back(Reply{event.request, ""});
+}
+
+// The serial of the record that will hold what the app is now. Only one record of an app is on its
+// way at a time: what changes meanwhile goes into the next.
+std::uint64_t Core::store(Entry& entry) {
+  if (entry.next_record == 0) {
+    entry.next_record = ++serial_;
+    writes_[entry.next_record].app = entry.app.name;
+    if (entry.writing == 0) {
+      unwritten_.insert(entry.app.name);
+    }
+  }
+  return entry.next_record;
+}
+
+// The request is answered once this and all else that it asked for is durable.
+void Core::answer_with(std::uint64_t serial, std::uint64_t request) {
+  if (request != 0) {
+    writes_[serial].requests.push_back(request);
+    ++unanswered_writes_[request];
+  }
+}
+
+void Core::write_records(Effects& effects) {
+  while (!unwritten_.empty() && work_left_ > 0) {
+    Entry& entry = apps_.at(unwritten_.extract(unwritten_.begin()).value());
+    Store store;
+    Record& record = store.record;
+    record.app = entry.app;
+    record.former = entry.former;
+    record.removed = entry.removed;
+    record.after = entry.after;
+    record.held = entry.held;
+    record.canary_step = entry.canary_step;
+    record.canary_passed = entry.canary_passed;
+    if (!entry.places.empty() && *entry.places.rbegin() != entry.places.size()) {
+      record.places = entry.places;
+    }
+    add_instances(entry, &store);
+    entry.writing = store.serial = std::exchange(entry.next_record, 0);
+    work_left_ -= record_cost + static_cast<std::int64_t>(record.instances.size()) * instance_cost;
+    effects.push_back(std::move(store));
+  }
+}
+
+// All of them, or of many those that have changed.
+void Core::add_instances(Entry& entry, Store* store) const {
+  const auto add = [store](const Instance& instance) {
+    if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase) ||
+        instance.generation != 0) {
+      store->record.instances.push_back(instance);
+    }
+  };
+  const bool in_blocks = entry.instances.size() > sizes_.without_blocks_max;
+  std::set<std::uint32_t> changed = std::exchange(entry.unsaved, {});
+  store->in_blocks = in_blocks;
+  if (!std::exchange(entry.in_blocks, in_blocks) || !in_blocks) {
+    for (const auto& [index, instance] : entry.instances) {
+      add(instance);
+    }
+    return;
+  }
+  for (const std::uint32_t block : changed) {
+    auto it = entry.instances.lower_bound(block * sizes_.block);
+    for (; it != entry.instances.end() && sizes_.block_of(it->first) == block; ++it) {
+      add(it->second);
+    }
+  }
+  store->blocks = std::move(changed);
+}
+
+void Core::on(const Stored& event, Effects& effects) {
+  const auto write = writes_.find(event.serial);
+  if (write == writes_.end()) {
+    return;
+  }
+  const Write done = std::move(write->second);
+  writes_.erase(write);
+  const auto entry = apps_.find(done.app);
+  if (entry != apps_.end() && entry->second.writing == event.serial) {
+    entry->second.writing = 0;
+    if (entry->second.next_record != 0) {
+      unwritten_.insert(done.app);
+    }
+  }
+  for (const std::uint64_t request : done.requests) {
+    written(request, event.why_not, effects);
+  }
+  for (const std::string& task : done.ends) {
+    const auto told = unacknowledged_.find(task);
+    if (!told->second.uuid.empty()) {
+      effects.push_back(std::move(told->second));
+    }
+    unacknowledged_.erase(told);
+  }
+  for (const std::string& offer : done.offers) {
+    const auto pending = pending_.find(offer);
+    if (pending == pending_.end()) {
+      continue;  // it was taken back
+    }
+    if (!event.why_not.empty()) {  // what no record names is not launched
+      withdraw(std::exchange(pending->second.tasks, {}), event.now);
+      effects.push_back(Decline{offer, Duration::seconds(60)});
+      pending_.erase(pending);
+    } else if (--pending->second.unstored == 0) {
+      ready_.push_back(std::move(pending->second));
+      pending_.erase(pending);
+    }
+  }
+  for (Round& round : rounds_) {
+    std::erase_if(round.stored, [&event](const auto& one) {
+      return !event.why_not.empty() && one.second == event.serial;
+    });
+  }
+}
+
+void Core::on(const Tick& event, Effects& effects) {
+  timer_ = Instant::max();
+  while (!alarms_.empty() && std::get<0>(*alarms_.begin()) <= event.now) {
+    Entry& entry = apps_.at(std::get<1>(*alarms_.begin()));
+    Instance& instance = entry.instances.at(std::get<2>(*alarms_.begin()));
+    alarms_.erase(alarms_.begin());
+    instance.alarm = Instant::max();
+    alarm(entry, instance, event.now, effects);
+  }
+  while (!due_.empty() && due_.begin()->first <= event.now) {
+    unsettled_.insert({due_.extract(due_.begin()).value().second, 0});
+  }
+  ask_again(event.now, effects);
+  sweep(event.now, effects);
+}
+
+void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  switch (instance.phase) {
+    case Phase::restarting: set_phase(entry, instance, Phase::waiting, now); return;
+    case Phase::waiting:
+      unsettled_.insert({entry.app.name, instance.index});
+      hopeful_ = hopeful_ || !machines_.avoided(entry.app.name, now).empty();
+      return;
+    case Phase::leaving: end(entry, instance, now, effects); return;
+    case Phase::resting:
+      effects.push_back(Note{entry.app.name, place_of(instance.index), "left",
+                             instance.home_name + " did not offer what is reserved there for it: " +
+                                 "its operator may release that",
+                             "", ""});
+      erase(entry, instance.index);
+      unsettled_.insert({entry.app.name, 0});
+      return;
+    case Phase::launching: wait_for_begin(entry, instance, now, effects); return;
+    case Phase::stopping:
+      effects.push_back(Kill{instance.task_id, instance.agent_id, entry.app.kill_grace});
+      instance.until = now + ask_again_after;
+      watch(entry, instance);
+      return;
+    case Phase::running:
+      if (entry.former && !instance.proven && !has_checks(ran(entry, instance))) {
+        instance.proven = true;
+        unsettled_.insert({entry.app.name, instance.index});
+      } else {
+        instance.failures = 0;
+        machines_.recovered(instance.agent_id, entry.app.name);
+      }
+      watch(entry, instance);
+      return;
+    default: return;
+  }
+}
+
+void Core::set_timer(Effects& effects) {
+  Instant next = alarms_.empty() ? Instant::max() : std::get<0>(*alarms_.begin());
+  next = std::min(next, sweep_at_);
+  next = due_.empty() ? next : std::min(next, due_.begin()->first);
+  if (!questions_.empty()) {
+    next = std::min(next, questions_.begin()->first);
+  }
+  if (next != timer_ && next != Instant::max()) {
+    effects.push_back(SetTimer{next});
+  }
+  timer_ = next;
+}
+
+std::uint64_t Core::digest() const {
+  std::uint64_t h = hash64(token_, launches_);
+  for (const auto& [name, entry] : apps_) {
+    h = hash_mix(h, hash64(name, entry.app.version));
+    for (const auto& [index, instance] : entry.instances) {
+      h = hash_mix(h, hash64(instance.task_id, index));
+      h = hash_mix(h, static_cast<std::uint64_t>(instance.phase));
+      h = hash_mix(h, static_cast<std::uint64_t>(instance.until.nanos()));
+    }
+  }
+  return h;
+}
+
+}  // namespace synod::services::core

@@ -1,0 +1,754 @@
+// The service scheduler: keeps the wanted number of instances of every app running.
+//
+// A framework on the public v1 API in its logic only: events in, effects out; the face
+// (src/orchestration/services) speaks HTTP and keeps the records.
+//
+// Source      Marathon's behaviour for apps (backoff, kill, scale), Mesos v1 scheduler API.
+// Invariants  I1 a task is launched only after the record that names it is stored (Stored precedes
+//                Accept), so a new leader never launches an instance twice.
+//             I2 an instance has at most one task; a task that belongs to no instance is killed.
+//             I3 every offer is accepted or declined exactly once, unless rescinded.
+//             I4 ports of the tasks launched from one offer are disjoint and inside its ranges.
+//             I5 an end after which an instance is not started again is acknowledged only when the
+//                record that says so is stored: no leader runs a single run twice.
+//             I6 a change ends nothing that serves before what replaces it has proven itself,
+//             beyond what the app allows; while its next version fails, the former one serves on.
+//             Where both would write to the same folder, or need the same port, the old one ends
+//             first, one place at a time.
+//             I7 what is believed of a task is asked again: after every subscription and loss of an
+//                agent until there is an answer, and every few minutes.
+//             I8 a change is taken whole or not at all, also if its leader falls: one of several
+//                apps is stored as an intent first, and the next leader does what it finds undone.
+// Cost        An event touches what it is about: the index of what waits, of what runs on an agent,
+//             of what is due. Only a change of an app, and the writing of its record, walk all of
+//             its instances; of the records of one app one is written at a time. What is long is
+//             done in turns (GoOn): large changes, apps with thousands of instances, rounds of
+//             offers.
+// Purity      Same events, same effects. No I/O, clock, chance.
+// Threads     Confined to the owning Lane.
+// Memory      Apps and instances; offers only between match and Stored.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <ostream>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "orchestration/services/core/canary_answers.h"
+#include "orchestration/services/core/catalog.h"
+#include "orchestration/services/core/constraints.h"
+#include "orchestration/services/core/deployment.h"
+#include "orchestration/services/core/machines.h"
+#include "orchestration/services/core/past.h"
+#include "orchestration/services/core/quotas.h"
+#include "orchestration/services/core/round.h"
+#include "orchestration/services/core/types.h"
+#include "platform/base/one_of.h"
+#include "platform/base/planted_tasks.h"
+
+namespace synod::services::core {
+
+// --- events. `now` is the Lane's monotonic time.
+
+// Some of the records, before Lead: so that ten thousand keep nobody waiting.
+struct Learn {
+  Instant now;
+  std::vector<Record> records;
+};
+// This process leads and has read the records; `records` are those that it has not learnt yet.
+// `token` makes its task ids unique for good.
+struct Lead {
+  Instant now;
+  std::string token;
+  std::vector<Record> records;
+  std::vector<Plan> plans = {};
+  std::map<std::string, GroupVersions> groups = {};
+  std::int64_t newest_ms = 0;  // of the versions that Past keeps
+  // Apps whose records only a later release can read: their tasks are left alone.
+  std::set<std::string> unreadable = {};
+  // Changes that a leader before had begun.
+  std::vector<Intent> intents = {};
+};
+struct Subscribed {
+  Instant now;
+};
+// The master went away; offers are void. Apps and instances stay.
+struct Disconnected {
+  Instant now;
+};
+struct Offers {
+  Instant now;
+  std::vector<Offer> offers;
+  std::int64_t at_ms = 0;  // WallTime
+};
+struct Rescind {
+  Instant now;
+  std::string offer_id;
+};
+struct Update {
+  Instant now;
+  std::string task_id;
+  std::string agent_id;
+  TaskState state = TaskState::staging;
+  std::string uuid;        // empty: not to be acknowledged
+  std::string message;     // "exit status 3"
+  std::string source;      // who says so: "executor", "agent", "master"; may be empty
+  std::int64_t at_ms = 0;  // WallTime, of whoever says so
+  std::optional<bool> healthy = {};
+  bool agent_gone = false;                     // lost because its agent is
+  bool drained = false;                        // killed because its agent is to be empty
+  std::optional<std::uint32_t> answered = {};  // the status that its readiness check was given
+  std::string last_lines = {};                 // that it printed, if it failed; for people alone
+  bool never_began = false;                    // failed: what comes before its program did
+  bool unknown = false;                        // lost: nobody has heard of it
+};
+// The master gave the agent up. What ran there may be lost, whoever was told of it.
+struct AgentLost {
+  Instant now;
+  std::string agent_id;
+};
+// One change of any number of apps: all of it is taken, or nothing. `request` comes back in Reply.
+struct Deploy {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string id;  // names it from now on; a UUID
+  // WallTime, and the name of the new version: above next_version_ms() - 1.
+  std::int64_t at_ms = 0;
+  bool force = false;  // takes apps over that another one is changing
+  std::vector<App> apps = {};
+  std::vector<std::string> removed = {};
+  std::vector<std::string> restarted = {};  // every instance is replaced
+  GroupChanges groups = {};
+  std::set<std::string> chosen = {};  // tasks that end first where there are to be fewer
+  // Nobody follows it or asks later what the apps were: those that carry runs of jobs.
+  bool passing = false;
+  std::string by = {};  // who wants it
+  // The agent that has the volumes of the new apps already: id and name.
+  std::pair<std::string, std::string> home = {};
+  std::string undoes = {};  // the deployment that it takes back
+};
+// Nobody waits for the deployment any more; what it wants is wanted all the same.
+struct Abandon {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string id;
+};
+// Nothing more is replaced for the deployment; or it goes on.
+struct Hold {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string id;
+  bool on_hold = true;
+};
+// Failed and backing-off instances start again at once; running ones are left alone.
+struct Retry {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string name;
+};
+// Ends one task. Its instance gets another one, unless it is a single run: that is over then.
+struct EndTask {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string task_id;
+};
+// Destroys the persistent volumes of these instances, after their tasks have ended; those on a lost
+// agent, if it returns. The instances start again with empty volumes, on any agent.
+struct Wipe {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string app;
+  std::vector<std::uint32_t> instances;
+  std::int64_t at_ms = 0;
+};
+// What apps run on the agent is to run elsewhere: each instance ends once another one serves in its
+// place, as in a change. Single runs stay.
+struct Leave {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string agent_id;
+};
+// What folders may want at most, by name; replaces what was set before. Nothing ends for it.
+struct SetQuotas {
+  Instant now;
+  std::map<std::string, Quotas::Limits> limits;
+  std::set<std::string> guaranteed = {};  // folders for whose roles the masters keep room
+  std::map<std::string, Quotas::Amounts> of_frameworks = {};  // what these use, by role
+};
+// What callers of apps were answered.
+struct Answered {
+  struct Of {
+    std::string name;
+    std::uint64_t trial = 0;  // the version that was tried out, if it was that one; else 0
+    Answers answers;
+  };
+  Instant now;
+  std::vector<Of> apps;
+};
+// The Store or Erase with this serial is durable.
+struct Stored {
+  Instant now;
+  std::uint64_t serial = 0;
+  std::string why_not = {};  // it never will be
+};
+struct Tick {
+  Instant now;
+};
+
+// The core's own GoOn has come round.
+struct GoOn {
+  Instant now;
+};
+
+SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
+             Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
+             GoOn);
+
+// --- effects
+
+struct TaskLaunch {
+  std::string task_id;
+  std::string name;  // "web.1"
+  std::uint32_t index = 0;
+  std::vector<std::uint32_t> ports;
+  Kept kept = {};               // of an app with volumes; if nothing is, they are made first
+  std::int64_t generation = 0;  // of these
+};
+struct AppLaunch {
+  App app;  // what all of `tasks` run
+  std::vector<TaskLaunch> tasks;
+};
+struct Accept {
+  std::string offer_id;
+  std::string agent_id;
+  std::vector<AppLaunch> apps;
+  std::vector<Kept> released = {};  // and with them the files of their volumes
+};
+struct Decline {
+  std::string offer_id;
+  Duration refuse;
+};
+struct Suppress {};
+struct Revive {
+  std::set<std::string> folders = {};  // offers are wanted in their roles as well
+};
+struct Kill {
+  std::string task_id;
+  std::string agent_id;
+  Duration grace;
+};
+struct Acknowledge {
+  std::string task_id;
+  std::string agent_id;
+  std::string uuid;
+};
+// Empty: implicit.
+struct Reconcile {
+  std::vector<std::pair<std::string, std::string>> tasks;  // (task id, agent id)
+};
+// Replaces the record of the app; answered by Stored. Stores and erasures take effect in order.
+struct Store {
+  std::uint64_t serial = 0;
+  Record record;
+  bool in_blocks = false;  // it has many instances, and only some will be in the next
+  // Only the instances in these blocks are in the record; the others are as they were stored.
+  std::optional<std::set<std::uint32_t>> blocks = {};
+};
+struct Erase {
+  std::uint64_t serial = 0;
+  std::string name;
+};
+// The same for what lies beside the records of apps.
+struct StorePlan {
+  std::uint64_t serial = 0;
+  Plan plan;
+};
+struct ErasePlan {
+  std::uint64_t serial = 0;
+  std::string id;
+};
+// What the app is from now on, to be kept by Past.
+struct StorePast {
+  std::uint64_t serial = 0;
+  std::string app;
+  std::optional<Then> before;  // for when nothing is kept of it yet
+  Then now;
+};
+struct StoreGroup {
+  std::uint64_t serial = 0;
+  std::string name;
+  GroupVersions versions;  // none: it is forgotten
+};
+struct StoreIntent {
+  std::uint64_t serial = 0;
+  Intent intent;
+};
+struct EraseIntent {
+  std::uint64_t serial = 0;
+  std::string id;  // of the change
+};
+// Send Tick at or after `at`; replaces the timer set before.
+struct SetTimer {
+  Instant at;
+};
+// There is more to do: send GoOn once others have had their turns.
+struct Continue {};
+struct Reply {
+  std::uint64_t request = 0;
+  std::string error;                     // empty: done, and durable
+  std::vector<std::string> locked = {};  // deployments that are in the way
+};
+// How far a deployment is.
+struct Progress {
+  enum class Kind { begun, step_done, done, given_up };
+  Kind kind = Kind::begun;
+  Plan plan;
+};
+// What happened to an app, in words, for `synod run` and the page.
+struct Note {
+  std::string app;
+  std::uint32_t index = 0;  // 0: the app as a whole
+  std::string kind;  // "launched", "running", "ended", "restarting", "gave_up", "killed", "wanted"
+  std::string text;
+  // Of the launch it tells of, for whoever wants its output; empty for what is of no one launch.
+  std::string task_id;
+  std::string agent_id;
+};
+
+SYNOD_ONE_OF(Effect, Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile, Store, Erase,
+             StorePlan, ErasePlan, StorePast, StoreGroup, StoreIntent, EraseIntent, SetTimer,
+             Continue, Reply, Progress, Note);
+using Effects = std::vector<Effect>;
+
+// Instances are stored by blocks of as many places, where an app has more than fit into one record
+// that is written at each change.
+struct BlockSizes {
+  std::uint32_t block = 256;
+  std::size_t without_blocks_max = 512;
+
+  std::uint32_t block_of(std::uint32_t index) const { return index / block; }
+};
+
+// Whether both run the same: what only the scheduler needs to know does not matter.
+bool runs_the_same(App a, const App& b);
+
+class Draft;
+
+class Core {
+ public:
+  // `past` outlives it.
+  explicit Core(PlantedTaskBug planted = PlantedTaskBug::none, const Past& past = nothing_kept(),
+                BlockSizes sizes = {}, Matches matches = nullptr,
+                std::int64_t work_max = without_limit)
+      : planted_(planted),
+        past_(&past),
+        sizes_(sizes),
+        matches_(std::move(matches)),
+        work_max_(work_max) {}
+
+  void step(const Event& event, Effects& effects);
+
+  struct Entry {
+    App app;
+    // What serves while a change is rolled out, until `app` has proven itself.
+    std::optional<App> former;
+    // Other versions that still run, since changes came before the last one was done. No record has
+    // them: the next leader takes their instances for some of the former one.
+    std::map<std::uint64_t, App> overtaken;
+    bool removed = false;
+    // The change waits until these apps are there; so many instances run on meanwhile.
+    std::set<std::string> after;
+    std::uint32_t held = 0;
+    std::set<std::uint32_t> places;               // that are wanted
+    std::map<std::uint32_t, Instance> instances;  // by index
+    std::string deployment;                       // that it is in; empty: none
+    bool on_hold = false;                         // its deployment is
+    Tried tried;
+
+    // What follows is the core's own: indices of the above, and its record on the way.
+    std::set<std::uint32_t> waiting;
+    std::map<std::string, std::uint32_t> tasks_on;  // how many of its tasks are on each agent
+    std::uint64_t writing = 0;                      // serial of the record being written
+    std::uint64_t next_record = 0;                  // serial of the one that will follow it
+    bool in_line = false;                           // of the round under way
+    bool is_unseen = false;                         // since the leader before left it
+    std::uint32_t lacking = 0;                      // an instance that was not good last time
+    // Another one whenever that may have changed which users are told of it.
+    std::uint64_t revision = 0;
+    std::set<std::uint32_t> unsaved;  // blocks with changes that no record has yet
+    // Its places and instances behind this index are still to be looked at; nullopt: none is.
+    std::optional<std::uint32_t> looked_at;
+    Instant rolled_out_at;          // when that was last looked at
+    std::uint32_t canary_step = 0;  // as in its record
+    bool canary_passed = false;
+    std::optional<Instant> canary_since;       // since then it serves well
+    CanaryAnswers trial;                       // with this share, since this process leads
+    bool goes_back = false;                    // the new version has failed with its share
+    bool in_blocks = false;                    // the last record was written so
+    std::pair<std::string, std::string> home;  // of the volumes of new instances: id, name
+  };
+  const std::map<std::string, Entry>& apps() const { return apps_; }
+  const std::map<std::string, Plan>& plans() const { return plans_; }
+  const Past& past() const { return *past_; }
+  // Those that are more than the apps in them.
+  const Groups& groups() const { return groups_; }
+  // Whether some app has volumes: they are reserved for a role of its framework's own.
+  bool needs_role() const;
+  const std::map<std::string, GroupVersions>& past_groups() const { return past_groups_; }
+  const Catalog& catalog() const { return catalog_; }
+  const Machines& machines() const { return machines_; }
+  // The entry and instance of a task; null if it is of none.
+  std::pair<const Entry*, const Instance*> look_up(const std::string& task_id) const;
+  // The least that the next Deploy may have as at_ms.
+  std::int64_t next_version_ms() const { return newest_ms_ + 1; }
+  // Of LIKE and UNLIKE.
+  const Matches& matches() const { return matches_; }
+  // A change of many apps is looked at, or done.
+  bool is_taking() const { return taking_.has_value() || !undone_.empty(); }
+  // Some apps are what they are to become, and others of the same change are not yet.
+  bool is_between() const { return taking_ && taking_->change != nullptr; }
+
+  const Quotas& quotas() const { return quotas_; }
+  // Why a run of a job does not begin though there may be room: its folder has what it may have.
+  // "": that is not so.
+  std::string waits_for_quota(const Entry& entry) const;
+  // Whether the masters keep room for a guarantee that does not serve this app.
+  bool is_room_kept_from(const Entry& entry) const;
+
+  // What the instance at `index` is to run: the former version in places whose next one is not
+  // there yet.
+  static const App& definition(const Entry& entry, std::uint32_t index);
+  // An instance that has not begun after this time is ended, and tried anew.
+  static Duration patience_with(const App& app, const Instance& instance);
+  // The share of the calls, in percent, that the next version has while it is tried out; nullopt:
+  // it is not.
+  static std::optional<std::uint32_t> canary_share(const Entry& entry);
+  // When its trial is over: later, if its answers leave a doubt. nullopt: it does not serve yet.
+  static std::optional<Instant> canary_end(const Entry& entry);
+  // What it runs.
+  static const App& ran(const Entry& entry, const Instance& instance);
+  // Whether it is to leave that agent when the agent is drained.
+  static bool leaves(const Entry& entry, const std::string& agent_id);
+  // Whether its checks, if it has any, say that it serves.
+  static bool passes(const App& app, const Instance& instance);
+  // Whether it serves, as far as anybody can tell.
+  static bool is_good(const Entry& entry, const Instance& instance);
+
+  // Whether a master has told of all tasks that the records name, since this process leads. What an
+  // agent that is gone ran nobody tells: it is waited for a few seconds.
+  bool knows_what_runs(Instant now) const { return untold_.empty() || now >= known_at_; }
+  // The same of one app.
+  bool knows_what_runs(Instant now, const std::string& app) const;
+
+  std::uint64_t digest() const;
+  // Empty, or the first invariant that does not hold.
+  std::string check() const;
+
+ private:
+  friend class Draft;
+  using Place = std::pair<std::string, std::uint32_t>;  // app, index
+
+  // An offer that is held until the records of what it is to run are written.
+  struct Pending {
+    std::string offer_id;
+    std::string agent_id;
+    std::vector<std::string> tasks;
+    std::size_t unstored = 0;               // records
+    std::map<std::string, Kept> kept = {};  // by task
+  };
+  // What waits for a record to be durable.
+  struct Write {
+    std::string app;
+    std::vector<std::uint64_t> requests;
+    std::vector<std::string> ends;    // tasks whose ends it tells
+    std::vector<std::string> offers;  // that are to run what it names
+  };
+  // Tasks asked about together.
+  struct Question {
+    std::uint64_t number = 0;
+    std::vector<std::string> tasks;
+    Duration pause;
+  };
+
+  // What users want is done one after the other.
+  using Wish = std::variant<Deploy, Abandon, Hold, Leave>;
+  // A change that is looked at, then done, app by app.
+  struct Taking {
+    std::shared_ptr<Draft> draft;          // while it is looked at
+    std::shared_ptr<const Deploy> change;  // while it is done
+    std::uint64_t request = 0;
+    std::size_t next = 0;  // of its apps
+  };
+  struct OpenIntent {
+    std::shared_ptr<const Deploy> change;
+    std::uint64_t request = 0;  // of its user
+  };
+
+  // core.cc: users, records, time
+  void on(const Learn& event, Effects& effects);
+  void on(const Lead& event, Effects& effects);
+  void take_in(const Record& record, Instant now);
+  void look_at_all();
+  void on(const Retry& event, Effects& effects);
+  void on(const EndTask& event, Effects& effects);
+  void on(const Stored& event, Effects& effects);
+  void on(const Tick& event, Effects& effects);
+  void alarm(Entry& entry, Instance& instance, Instant now, Effects& effects);
+  void wait_anew(Entry& entry, const std::set<std::string>& chosen = {});
+  static void choose_places(Entry& entry, const std::set<std::string>& chosen);
+  void retry(Entry& entry, Instant now);
+  void answer_with(std::uint64_t serial, std::uint64_t request);
+  std::uint64_t store(Entry& entry);
+  void write_records(Effects& effects);
+  // The instance will be in the next record.
+  void mark(Entry& entry, std::uint32_t index) const {
+    entry.unsaved.insert(sizes_.block_of(index));
+  }
+  void add_instances(Entry& entry, Store* store) const;
+  void set_timer(Effects& effects);
+
+  // How long to wait for a sign of life, or of an end, before the master is told again.
+  static constexpr Duration ask_again_after = Duration::seconds(10);
+
+  // changes.cc: what users want, one after the other
+  void on(const Deploy& event, Effects& effects);
+  void on(const Abandon& event, Effects& effects);
+  void on(const Hold& event, Effects& effects);
+  void on(const Leave& event, Effects& effects);
+  void take_wishes(Instant now, Effects& effects);
+  void take(Deploy& wish, Instant now, Effects& effects);
+  void take_more(Instant now, Effects& effects);
+  void begin(Taking& taking, Effects& effects);
+  bool is_intended(const Deploy& change) const;
+  void change_next(Taking& taking, Instant now, Effects& effects);
+  void written(std::uint64_t request, const std::string& why_not, Effects& effects);
+  void take_up_intents(const std::vector<Intent>& intents);
+  void take_up_intent(const Intent& intent,
+                      const std::function<bool(const std::string&)>& is_undone);
+  void take_again(const Taking& taking, Effects& effects);
+
+  // deployments.cc: changes of any number of apps
+  void take(const Abandon& wish, Effects& effects);
+  void take(const Hold& wish, Effects& effects);
+  void hold(Plan& plan, bool on_hold, Effects& effects);
+  void set_group(const std::string& name, std::optional<std::vector<std::string>> dependencies,
+                 const Deploy& event, Effects& effects);
+  void change_groups(const Deploy& event, Effects& effects);
+  void remove(const std::string& name, const Deploy& event, Effects& effects);
+  void put(const App& app, const Deploy& event, Instant now, Effects& effects);
+  void restart(const std::string& name, const Deploy& event, Instant now, Effects& effects);
+  void join(Entry& entry, const std::string& plan);
+  void take_up(const Lead& event, Effects& effects);
+  void take_up_groups();
+  std::string check_catalog() const;
+  void wait_for(Entry& entry, const std::string& other);
+  void remember(const std::string& app, const App* before, std::int64_t at_ms, const App* now,
+                std::uint64_t request, Effects& effects);
+  std::uint64_t next_document() { return ++document_; }
+  void begin(Plan plan, std::uint64_t request, Effects& effects);
+  void give_up(const std::string& id, std::uint64_t request, Effects& effects);
+  void look_at_progress(const std::string& app, Effects& effects);
+  void there(const std::string& app, Effects& effects);
+  void there(const std::string& app, const std::string& plan, Effects& effects);
+  static bool is_there(Entry& entry);
+
+  // quotas.cc: what folders may want
+  void on(const SetQuotas& event, Effects& effects);
+  void count_wanted(const App& app, bool is_wanted);
+  Quotas counted() const;
+  // The folder whose guarantee it may use; "" if there is none.
+  std::string guarantee_for(const Entry& entry) const;
+  std::set<std::string> guarantees_wanted() const;  // by those who wait
+  std::string excess_in_words(const Quotas::Excess& excess) const;
+
+  // instances.cc: their phases and ends
+  void on(const Update& event, Effects& effects);
+  void set_phase(Entry& entry, Instance& instance, Phase phase, Instant now);
+  void watch(Entry& entry, Instance& instance);
+  void take_task(Entry& entry, Instance& instance);
+  void drop_task(Entry& entry, Instance& instance);
+  void ended(Entry& entry, Instance& instance, const Update& event, Effects& effects);
+  void begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked, bool moves);
+  void blame(const Entry& entry, const Instance& instance, const Update& event);
+  void wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects& effects);
+  void hear_health(Entry& entry, Instance& instance, bool healthy, Effects& effects);
+  void hear_readiness(Entry& entry, Instance& instance, std::uint32_t status, Effects& effects);
+  bool waits_for_record(const Update& event);
+  void after_failure(Entry& entry, Instance& instance, Instant now, Effects& effects);
+  void stop(Entry& entry, Instance& instance, Instant now, Effects& effects);
+  void end(Entry& entry, Instance& instance, Instant now, Effects& effects);
+  static bool others_serve(const Entry& entry, const Instance& instance);
+  void settle(Instant now, Effects& effects);
+  bool settle(Entry& entry, Instant now, Effects& effects);
+  void look_at_next(Entry& entry, Instant now, Effects& effects);
+  void settle(Entry& entry, Instance& instance, Instant now, Effects& effects);
+  void erase(Entry& entry, std::uint32_t index);
+  void finish_removal(const std::string& name, Effects& effects);
+  std::pair<Entry*, Instance*> find_task(const std::string& task_id);
+
+  // rollout.cc: from one version of an app to the next, while it serves
+  void take(const Leave& wish, Effects& effects);
+  void change(Entry& entry, const App& app, const Deploy& event) const;
+  bool rolls_out_later(Entry& entry, Instant now);
+  void roll_out(Entry& entry, Instant now, Effects& effects);
+  void begin_next(Entry& entry, std::uint32_t place, Instant now);
+  void drop_next(Entry& entry, Instance& next, Instant now, Effects& effects);
+  void take_place(Entry& entry, std::uint32_t place);
+  using Unplaced = std::map<std::uint32_t, Instance>::node_type;
+  Unplaced take_out(Entry& entry, std::uint32_t index);
+  void put_in(Entry& entry, Unplaced unplaced, std::uint32_t index);
+
+  // overtaking.cc: a change that comes while another one is rolled out
+  bool may_serve(const Entry& entry, const Instance& instance) const;
+  std::map<std::uint64_t, std::uint32_t> places_served(const Entry& entry) const;
+  void overtake(Entry& entry, const App& before) const;
+  void go_back(Entry& entry, const App& before) const;
+  bool stands_in(Entry& entry, Instance& next);
+
+  // canary.cc: a share of the calls first
+  void on(const Answered& event, Effects& effects);
+  void try_out(Entry& entry, Instant now, Effects& effects);
+  void end_trial(Entry& entry, Instant now, Effects& effects);
+  void pass_canary(Entry& entry, Effects& effects);
+  void give_back(Entry& entry, const Instance& next, const std::string& why, Instant now,
+                 Effects& effects);
+
+  // doubts.cc: what the master knows of our tasks
+  void on(const Subscribed& event, Effects& effects);
+  void on(const Disconnected& event, Effects& effects);
+  void on(const AgentLost& event, Effects& effects);
+  void ask(std::vector<std::string> tasks, Instant now, Effects& effects);
+  void ask_about_all(Instant now, Effects& effects);
+  void ask_again(Instant now, Effects& effects);
+  void sweep(Instant now, Effects& effects);
+  void reconcile(const std::vector<std::string>& tasks, Effects& effects);
+  void found_stray(const Update& event, Effects& effects);
+  bool may_be_missed(const std::string& name, const Update& event, Effects& effects);
+  bool takes_back(const Update& event, Effects& effects);
+  void surely_ended(const Update& event);
+
+  // placement.cc: offers
+  void on(const Offers& event, Effects& effects);
+  void on(const GoOn& event, Effects& effects);
+  void on(const Rescind& event, Effects& effects);
+  void carry_on(Instant now, Effects& effects);
+  void open(Round* round, Effects& effects);
+  bool take_turns(Round* round, Instant now, Effects& effects);
+  void join(Round* round, Instant now, Reconcile* asked);
+  static void ask_at_home(const Entry& entry, const Round& round, Reconcile* asked);
+  void take_turn(Round* round, InLine in_line, Instant now);
+  std::optional<Misfit> misfit(const Entry& entry, const InLine& in_line, const Offer& offer,
+                               const Space& space) const;
+  std::size_t best_room(const Entry& entry, const InLine& in_line, Round* round, Instant now);
+  void note_misfits(Entry& entry, const InLine& in_line, Round* round);
+  void assign(Entry& entry, Instance& instance, Room& room, Instant now, std::int64_t at_ms);
+  bool end_offers(Round* round, Effects& effects);
+  void launch_ready(Instant now, Effects& effects);
+  void launch(const Pending& pending, Instant now, Effects& effects);
+  void withdraw_all(Instant now);
+  void withdraw(const std::vector<std::string>& tasks, Instant now);
+  void withdraw(Entry& entry, Instance& instance, Instant now);
+  void want_offers(Effects& effects);
+
+  // volumes.cc: what is reserved for instances
+  static bool has_volumes(const Entry& entry, const Instance& instance);
+  void rest(Entry& entry, Instance& instance, Instant now);
+  bool release(const Offer& offer, Effects& effects);
+  void on(const Wipe& event, Effects& effects);
+  void abandon_volumes(Entry& entry, Instance& instance);
+  void add_wiped(const Offer& offer, Accept* accept);
+  // Why the app cannot have the volumes that it names; "": it can.
+  std::string why_not_these_volumes(const App& app) const;
+
+  PlantedTaskBug planted_;
+  std::map<std::string, Entry> apps_;
+  std::map<std::string, Plan> plans_;  // deployments under way, by id
+  // Apps of the same plans that wait for each; some that do not wait any more.
+  std::map<std::string, std::set<std::string>> awaited_;
+  const Past* past_;
+  BlockSizes sizes_;
+  Matches matches_;
+  Groups groups_;
+  std::map<std::string, GroupVersions> past_groups_;
+  std::set<std::pair<std::int64_t, std::string>> groups_gone_;  // by when
+  Quotas quotas_;
+  std::set<std::string> guaranteed_;  // folders
+  std::set<std::string> revived_;     // of these, by the last Revive
+  std::deque<Wish> wishes_;
+  std::optional<Taking> taking_;
+  std::deque<Taking> undone_;                    // by the leader before
+  std::map<std::uint64_t, OpenIntent> intents_;  // by a request of our own, which waits for all
+  std::uint64_t intents_made_ = 0;
+  std::set<std::pair<Instant, std::string>> due_;  // apps to be looked at then
+  // Of all that is wanted. A Trial changes it and puts it back.
+  mutable Catalog catalog_;
+  ServicePorts service_ports_;  // of those that are still ending, too
+  std::set<std::string> unreadable_;
+  std::map<std::string, Instant> missed_;  // apps that run and have no record, until they are ended
+  std::int64_t newest_ms_ = 0;             // of all versions
+  std::int64_t wall_ahead_ms_ = 0;         // of the Lane's clock, by what was heard last
+  std::map<std::string, Place> tasks_;     // by task id
+  std::map<std::string, std::set<std::string>> agents_;  // ids of the tasks on each
+  Machines machines_;
+  std::map<std::string, Place> lost_;  // tasks given up whose instance has no other one yet
+  std::set<std::string> hungry_;       // apps with instances that wait
+  std::set<Place> releasing_;  // taken down, and an offer is to bring what they had reserved
+  std::set<Place> wiping_;     // with has_wiped_volumes
+  std::set<Place> unsettled_;  // looked at before the step ends; index 0: the app itself
+  std::set<std::tuple<Instant, std::string, std::uint32_t>> alarms_;
+
+  std::deque<Round> rounds_;
+  std::map<std::string, Pending> pending_;  // by offer
+  std::deque<Pending> ready_;               // all that they are to run is recorded
+  std::uint64_t queued_ = 0;                // instances that have begun to wait, ever
+  // What one step may do of what can wait, in looks at an offer; and of that the rest.
+  std::int64_t work_max_;
+  std::int64_t work_left_ = 0;
+  bool continues_ = false;                                    // a GoOn is on its way
+  std::map<std::uint64_t, Write> writes_;                     // by serial
+  std::map<std::uint64_t, std::uint32_t> unanswered_writes_;  // of each request
+  std::set<std::string> unwritten_;  // apps whose next record can be written now
+  // Ends being recorded, by task; a uuid may still be missing.
+  std::map<std::string, Acknowledge> unacknowledged_;
+
+  std::multimap<Instant, Question> questions_;       // by when to ask again
+  std::map<std::string, std::uint64_t> unanswered_;  // task id -> the newest question's number
+  std::uint64_t questions_made_ = 0;
+  std::set<std::string> untold_;  // tasks of the records of which no master has told yet
+  Instant known_at_ = Instant::max();
+  Instant sweep_at_ = Instant::max();
+  std::string swept_;  // the last task that the sweep under way has asked about
+  // The last one that a new master was asked about; nullopt: it was about all.
+  std::optional<std::string> asked_;
+
+  std::string token_;
+  std::uint64_t launches_ = 0;
+  std::uint64_t serial_ = 0;
+  std::uint64_t revisions_ = 0;
+  std::uint64_t document_ = 1ULL << 32;  // the same, of what lies beside the records of apps
+  Instant timer_ = Instant::max();
+  bool learning_ = false;
+  bool leading_ = false;
+  // The last app of the leader before that was looked at; nullopt: all were.
+  std::optional<std::string> looked_at_;
+  bool subscribed_ = false;
+  bool suppressed_ = false;
+  bool offered_ = false;  // since the last Subscribed
+  bool refused_ = false;  // something of an offer was given back since the last Revive
+  bool hopeful_ = false;  // something waits that no full set of offers was compared with yet
+};
+
+// Whether users of apps see it: it is wanted, and by them.
+bool is_shown(const Core::Entry& entry);
+
+std::ostream& operator<<(std::ostream& out, const Effect& effect);
+
+}  // namespace synod::services::core

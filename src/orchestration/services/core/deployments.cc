@@ -1,0 +1,437 @@
+// Changes of any number of apps, step by step, and what apps were before.
+//
+// The core holds to a plan only in that an app waits until those that it depends on are there. Each
+// app's record says for whom it waits, so that the next leader goes on where this one was.
+#include <algorithm>
+
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/words.h"
+
+namespace synod::services::core {
+namespace {
+
+// Groups that are gone whose last versions are kept, for those who want them back.
+constexpr std::size_t gone_kept_max = 100;
+
+bool is_single_run(const App& app) { return app.restart != RestartPolicy::always; }
+
+}  // namespace
+
+std::pair<const Core::Entry*, const Instance*> Core::look_up(const std::string& task_id) const {
+  const auto it = tasks_.find(task_id);
+  if (it == tasks_.end()) {
+    return {nullptr, nullptr};
+  }
+  const Entry& entry = apps_.at(it->second.first);
+  return {&entry, &entry.instances.at(it->second.second)};
+}
+
+// --- doing it
+
+void Core::change_groups(const Deploy& event, Effects& effects) {
+  for (const auto& [name, dependencies] : event.groups) {
+    set_group(name, dependencies, event, effects);
+  }
+  for (const App& app : event.apps) {
+    set_group(app.name, std::nullopt, event, effects);  // one that held nothing gives way
+  }
+  // What depends on others without having been made for itself goes with its last app.
+  for (const std::string& app : event.removed) {
+    for (std::string name = group_of(app); !name.empty(); name = group_of(name)) {
+      const auto group = groups_.find(name);
+      if (group != groups_.end() && !group->second.empty() && !catalog_.holds_app(name)) {
+        catalog_.exchange(name, {});
+        set_group(name, std::nullopt, event, effects);
+      }
+    }
+  }
+}
+
+void Core::set_group(const std::string& name, std::optional<std::vector<std::string>> dependencies,
+                     const Deploy& event, Effects& effects) {
+  const auto now = groups_.find(name);
+  if (now == groups_.end() ? !dependencies : dependencies == now->second) {
+    return;
+  }
+  GroupVersions& versions = past_groups_[name];
+  if (!versions.empty() && !versions.back().dependencies) {
+    groups_gone_.erase({versions.back().at_ms, name});
+  }
+  versions.push_back({event.at_ms, dependencies});
+  if (versions.size() > versions_max) {
+    versions.erase(versions.begin());
+  }
+  effects.push_back(StoreGroup{next_document(), name, versions});
+  answer_with(document_, event.request);
+  if (dependencies) {
+    groups_[name] = std::move(*dependencies);
+    return;
+  }
+  groups_.erase(now);
+  groups_gone_.emplace(event.at_ms, name);
+  if (groups_gone_.size() > gone_kept_max) {
+    const std::string oldest = groups_gone_.extract(groups_gone_.begin()).value().second;
+    past_groups_.erase(oldest);
+    effects.push_back(StoreGroup{next_document(), oldest, {}});
+  }
+}
+
+void Core::remove(const std::string& name, const Deploy& event, Effects& effects) {
+  Entry& entry = apps_.at(name);
+  if (entry.removed) {
+    there(name, effects);  // for whoever removed it before
+  } else if (!event.passing) {
+    remember(name, &entry.app, event.at_ms, nullptr, event.request, effects);
+  }
+  if (!entry.removed && !name.starts_with(run_prefix)) {
+    count_wanted(entry.app, false);
+  }
+  entry.removed = true;
+  entry.after.clear();
+  answer_with(store(entry), event.request);
+  join(entry, event.id);
+  wait_anew(entry);
+}
+
+void Core::put(const App& app, const Deploy& event, Instant now, Effects& effects) {
+  Entry& entry = apps_[app.name];
+  const App before = entry.app;
+  const bool is_new = before.version == 0 || entry.removed;
+  if (entry.removed) {
+    there(app.name, effects);  // it need not be gone any more
+  }
+  // Whoever waits for it later runs on with as many as there were.
+  entry.held = is_new ? 0 : entry.after.empty() ? before.instances : entry.held;
+  if (!entry.after.empty() && entry.former && app.instances != before.instances) {
+    entry.held = app.instances;  // it is scaled while it waits: so many of what runs
+  }
+  service_ports_.release(entry.app);
+  change(entry, app, event);
+  service_ports_.take(entry.app);
+  if (!app.name.starts_with(run_prefix)) {
+    if (!is_new) {
+      count_wanted(before, false);
+    }
+    count_wanted(entry.app, true);
+  }
+  entry.removed = false;
+  entry.home = event.home;
+  if (!event.passing && (is_new || !(entry.app == before))) {
+    remember(app.name, is_new ? nullptr : &before, event.at_ms, &entry.app, event.request, effects);
+  }
+  retry(entry, now);
+  answer_with(store(entry), event.request);
+  const std::uint32_t wanted = entry.app.instances;
+  const std::string text = wanted == 0 ? "stopped" : std::to_string(wanted) + " wanted";
+  effects.push_back(Note{entry.app.name, 0, "wanted", text, "", ""});
+  join(entry, event.id);
+  wait_anew(entry, event.chosen);
+}
+
+void Core::restart(const std::string& name, const Deploy& event, Instant now, Effects& effects) {
+  Entry& entry = apps_.at(name);
+  const App before = entry.app;
+  entry.held = entry.after.empty() ? before.instances : entry.held;
+  ++entry.app.version;
+  if (entry.former) {
+    overtake(entry, before);
+  } else {
+    entry.former = before;
+    entry.canary_step = without_canary;
+  }
+  entry.app.changed_ms = entry.app.configured_ms = event.at_ms;
+  entry.app.changed_by = event.by;
+  remember(name, &before, event.at_ms, &entry.app, event.request, effects);
+  effects.push_back(Note{name, 0, "wanted", "restarted", "", ""});
+  retry(entry, now);
+  answer_with(store(entry), event.request);
+  join(entry, event.id);
+  wait_anew(entry);
+}
+
+// The app is part of the deployment from now on, if that has something to do with it. It waits for
+// those in it that it depends on.
+void Core::join(Entry& entry, const std::string& id) {
+  const auto found = plans_.find(id);
+  if (found == plans_.end() || !found->second.left.contains(entry.app.name)) {
+    return;
+  }
+  const Plan& plan = found->second;
+  entry.deployment = id;
+  entry.on_hold = plan.on_hold;
+  entry.after.clear();
+  for (const std::string& need :
+       entry.removed ? std::set<std::string>() : catalog_.all_needs(entry.app.name)) {
+    if (plan.left.contains(need)) {
+      wait_for(entry, need);
+    }
+    const auto end = end_below(plan.left, need);
+    for (auto other = begin_below(plan.left, need); other != end; ++other) {
+      wait_for(entry, *other);
+    }
+  }
+}
+
+void Core::wait_for(Entry& entry, const std::string& other) {
+  if (catalog_.is_app(other)) {
+    entry.after.insert(other);
+    awaited_[other].insert(entry.app.name);
+  }
+}
+
+void Core::begin(Plan plan, std::uint64_t request, Effects& effects) {
+  if (plan.steps.empty()) {
+    return;
+  }
+  effects.push_back(StorePlan{next_document(), plan});
+  answer_with(document_, request);
+  effects.push_back(Progress{Progress::Kind::begun, plan});
+  plans_[plan.id] = std::move(plan);
+}
+
+// `before`, `now`: null if there was, or is, none.
+void Core::remember(const std::string& app, const App* before, std::int64_t at_ms, const App* now,
+                    std::uint64_t request, Effects& effects) {
+  StorePast past{next_document(), app, std::nullopt, {at_ms, std::nullopt}};
+  if (before != nullptr) {
+    past.before = Then{before->changed_ms, *before};
+  }
+  if (now != nullptr) {
+    past.now.app = *now;
+  }
+  effects.push_back(std::move(past));
+  answer_with(document_, request);
+}
+
+void Core::take_up_groups() {
+  for (const auto& [name, versions] : past_groups_) {
+    newest_ms_ = std::max(newest_ms_, versions.back().at_ms);
+    if (!versions.back().dependencies) {
+      groups_gone_.emplace(versions.back().at_ms, name);
+    } else if (!catalog_.is_app(name)) {  // earlier releases let both stand
+      groups_[name] = *versions.back().dependencies;
+      catalog_.exchange(name, {false, groups_[name]});
+    }
+  }
+}
+
+// What the records say of deployments, once the apps are known.
+void Core::take_up(const Lead& event, Effects& effects) {
+  past_groups_ = event.groups;
+  unreadable_ = event.unreadable;
+  newest_ms_ = std::max(newest_ms_, event.newest_ms);
+  take_up_groups();
+  std::vector<Plan> plans = event.plans;
+  std::vector<Intent> intents = event.intents;
+  for (const Intent& intent : intents) {
+    const std::string& id = intent.change->id;
+    const bool is_known =
+        std::any_of(plans.begin(), plans.end(), [&id](const Plan& plan) { return plan.id == id; });
+    if (!is_known && !intent.change->passing) {
+      plans.push_back({id, intent.change->at_ms, intent.steps, {}});
+    }
+  }
+  std::sort(plans.begin(), plans.end(),
+            [](const Plan& a, const Plan& b) { return a.at_ms < b.at_ms; });
+  std::sort(intents.begin(), intents.end(),
+            [](const Intent& a, const Intent& b) { return a.change->at_ms < b.change->at_ms; });
+  const auto each_app = [this](const Plan& plan, const auto& look) {
+    for (const auto& step : plan.steps) {
+      for (const Action& action : step) {
+        if (const auto entry = apps_.find(action.app); entry != apps_.end()) {
+          look(entry->second);
+        }
+      }
+    }
+  };
+  for (const Plan& plan : plans) {
+    newest_ms_ = std::max(newest_ms_, plan.at_ms);
+    plans_[plan.id] = plan;
+    plans_[plan.id].left.clear();
+    each_app(plan, [&plan](Entry& entry) {
+      entry.deployment = plan.id;  // of the newest that names it
+      entry.on_hold = plan.on_hold;
+    });
+  }
+  for (auto& [id, plan] : plans_) {
+    each_app(plan, [&left = plan.left, &id = id](const Entry& entry) {
+      if (entry.deployment == id) {
+        left.insert(entry.app.name);
+      }
+    });
+  }
+  take_up_intents(intents);
+  for (auto& [name, entry] : apps_) {
+    std::erase_if(entry.after, [&, id = entry.deployment](const std::string& other) {
+      return id.empty() || !plans_.at(id).left.contains(other);
+    });
+    for (const std::string& other : entry.after) {
+      awaited_[other].insert(name);
+    }
+  }
+  for (const Plan& plan : plans) {
+    if (plans_.at(plan.id).left.empty()) {
+      plans_.erase(plan.id);
+      effects.push_back(ErasePlan{next_document(), plan.id});
+    }
+  }
+}
+
+// What is kept beside the apps is what they would make anew.
+std::string Core::check_catalog() const {
+  Catalog catalog;
+  ServicePorts ports;
+  for (const auto& [name, dependencies] : groups_) {
+    catalog.exchange(name, {false, dependencies});
+  }
+  for (const auto& [name, entry] : apps_) {
+    ports.take(entry.app);
+    if (!entry.removed) {
+      catalog.exchange(name, {true, entry.app.dependencies});
+    }
+    for (const std::string& other : entry.after) {
+      const auto awaited = awaited_.find(other);
+      if (awaited == awaited_.end() || !awaited->second.contains(name)) {
+        return name + " waits for " + other + ", which does not know";
+      }
+    }
+  }
+  return counted() != quotas_      ? "the quotas are not those of the apps"
+         : is_between()            ? ""  // it is ahead of them
+         : catalog != catalog_     ? "the catalog is not that of the apps"
+         : ports != service_ports_ ? "the service ports are not those of the apps"
+                                   : "";
+}
+
+// --- how far it is
+
+// Each instance that is wanted serves, and nothing else is left. An instance that was not good is
+// looked at first: so a thousand that start one after the other cost a look each.
+bool Core::is_there(Entry& entry) {
+  const auto rests = [](const auto& one) { return one.second.phase == Phase::resting; };
+  const auto resting = entry.app.volumes.empty()
+                           ? 0
+                           : std::count_if(entry.instances.begin(), entry.instances.end(), rests);
+  if (entry.removed || !entry.after.empty() || entry.former ||
+      entry.instances.size() != entry.places.size() + static_cast<std::size_t>(resting)) {
+    return false;
+  }
+  const auto is_done = [&entry](const Instance& instance) {
+    return is_good(entry, instance) || instance.phase == Phase::resting ||
+           (is_single_run(entry.app) && is_over(instance.phase));
+  };
+  const auto lacking = entry.instances.find(entry.lacking);
+  if (lacking != entry.instances.end() && !is_done(lacking->second)) {
+    return false;
+  }
+  for (const auto& [index, instance] : entry.instances) {
+    if (!is_done(instance)) {
+      entry.lacking = index;
+      return false;
+    }
+  }
+  return true;
+}
+
+void Core::look_at_progress(const std::string& app, Effects& effects) {
+  const auto it = apps_.find(app);
+  if (it != apps_.end() && !it->second.deployment.empty() && is_there(it->second)) {
+    there(app, effects);
+  }
+}
+
+// The app is what its deployment wants it to be. Whoever waited for it alone begins.
+void Core::there(const std::string& app, Effects& effects) {
+  const auto entry = apps_.find(app);
+  if (entry != apps_.end()) {
+    entry->second.on_hold = false;
+    there(app, std::exchange(entry->second.deployment, std::string()), effects);
+  }
+}
+
+void Core::there(const std::string& app, const std::string& id, Effects& effects) {
+  const auto it = plans_.find(id);
+  if (it == plans_.end()) {
+    return;
+  }
+  Plan& plan = it->second;
+  const std::size_t before = go_on(&plan);
+  plan.left.erase(app);
+  const auto awaited = awaited_.extract(app);
+  for (const std::string& name : awaited.empty() ? std::set<std::string>() : awaited.mapped()) {
+    const auto other = apps_.find(name);
+    if (other != apps_.end() && other->second.after.erase(app) != 0 &&
+        other->second.after.empty()) {
+      store(other->second);
+      wait_anew(other->second);
+    }
+  }
+  if (plan.left.empty()) {
+    effects.push_back(Progress{Progress::Kind::done, plan});
+    effects.push_back(ErasePlan{next_document(), id});
+    plans_.erase(it);
+  } else if (go_on(&plan) != before) {
+    effects.push_back(Progress{Progress::Kind::step_done, plan});
+  }
+}
+
+void Core::give_up(const std::string& id, std::uint64_t request, Effects& effects) {
+  const auto it = plans_.find(id);
+  if (it == plans_.end()) {
+    return;
+  }
+  const Plan plan = std::move(it->second);
+  plans_.erase(it);
+  for (const std::string& name : plan.left) {
+    Entry& entry = apps_.at(name);
+    awaited_.erase(name);
+    entry.revision = ++revisions_;
+    entry.deployment.clear();
+    entry.on_hold = false;
+    if (std::exchange(entry.canary_passed, false)) {
+      store(entry);  // nobody has said that it goes on: the next deployment holds it again
+    }
+    if (!entry.after.empty()) {
+      entry.after.clear();
+      store(entry);
+      wait_anew(entry);
+    }
+  }
+  effects.push_back(ErasePlan{next_document(), id});
+  answer_with(document_, request);
+  effects.push_back(Progress{Progress::Kind::given_up, plan});
+}
+
+void Core::take(const Abandon& wish, Effects& effects) {
+  if (!plans_.contains(wish.id)) {
+    effects.push_back(Reply{wish.request, "DeploymentPlan " + wish.id + " does not exist"});
+    return;
+  }
+  give_up(wish.id, wish.request, effects);
+}
+
+void Core::take(const Hold& event, Effects& effects) {
+  const auto it = plans_.find(event.id);
+  if (it == plans_.end()) {
+    effects.push_back(Reply{event.request, "DeploymentPlan " + event.id + " does not exist"});
+    return;
+  }
+  hold(it->second, event.on_hold, effects);
+  answer_with(document_, event.request);
+}
+
+void Core::hold(Plan& plan, bool on_hold, Effects& effects) {
+  plan.on_hold = on_hold;
+  for (const std::string& name : plan.left) {
+    Entry& entry = apps_.at(name);
+    entry.on_hold = on_hold;
+    effects.push_back(
+        Note{name, 0, on_hold ? "held" : "goes_on",
+             on_hold ? "nothing more is replaced until it goes on" : "the change goes on", "", ""});
+    wait_anew(entry);
+  }
+  effects.push_back(StorePlan{next_document(), plan});
+}
+
+}  // namespace synod::services::core

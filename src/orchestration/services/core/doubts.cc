@@ -1,0 +1,231 @@
+// What is believed of our tasks, and what the master knows of them.
+#include <algorithm>
+
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/words.h"
+
+namespace synod::services::core {
+namespace {
+
+// A question that is not answered is asked again after 0.2, 0.4, 0.8 ... s. There is no answer as
+// long as an agent may still come back and give it.
+constexpr Duration pause_first = Duration::millis(200);
+constexpr Duration pause_max = Duration::seconds(10);
+constexpr Duration known_after = Duration::seconds(3);
+// Everything is asked about so often, whatever seems certain.
+constexpr Duration sweep_every = Duration::seconds(180);
+// Agents that come back after the master say nothing of their own accord.
+constexpr Duration sweep_first = Duration::seconds(30);
+constexpr Duration sweep_pause = Duration::seconds(1);
+// Of one call.
+constexpr std::size_t questions_max = 1000;
+// What runs and is in no record is ended after this time, by the sweep that follows.
+constexpr Duration missed_for = Duration::seconds(600);
+
+}  // namespace
+
+void Core::on(const Subscribed& event, Effects& effects) {
+  (void)effects;
+  subscribed_ = true;
+  known_at_ = std::min(known_at_, event.now + known_after);
+  suppressed_ = false;
+  offered_ = false;
+  refused_ = false;
+  revived_.clear();
+  hopeful_ = hopeful_ || !guaranteed_.empty();  // a subscription has no roles of folders
+  asked_ = "";
+  swept_.clear();
+  sweep_at_ = event.now + sweep_first;
+}
+
+// A new master, about all that we know of.
+void Core::ask_about_all(Instant now, Effects& effects) {
+  constexpr std::int64_t question_cost = 40;  // in looks at an offer (placement.cc)
+  while (asked_ && work_left_ > 0) {
+    std::vector<std::string> some;
+    for (auto it = tasks_.upper_bound(*asked_); it != tasks_.end() && some.size() < questions_max;
+         ++it) {
+      some.push_back(it->first);
+    }
+    if (some.empty()) {
+      effects.push_back(Reconcile{});  // finds tasks that no record names
+      asked_.reset();
+      return;
+    }
+    asked_ = some.back();
+    work_left_ -= question_cost * static_cast<std::int64_t>(some.size());
+    ask(std::move(some), now, effects);
+  }
+}
+
+void Core::on(const Disconnected& event, Effects& effects) {
+  (void)effects;
+  asked_.reset();
+  subscribed_ = false;
+  questions_.clear();
+  unanswered_.clear();
+  sweep_at_ = Instant::max();
+  withdraw_all(event.now);
+}
+
+// A new master knows that the agent is lost, and not what ran there: it tells of no task.
+void Core::on(const AgentLost& event, Effects& effects) {
+  machines_.lost(event.agent_id);
+  const auto agent = agents_.find(event.agent_id);
+  if (agent != agents_.end()) {
+    ask({agent->second.begin(), agent->second.end()}, event.now, effects);
+  }
+}
+
+void Core::ask(std::vector<std::string> tasks, Instant now, Effects& effects) {
+  // What is not launched yet nobody knows, and that would be taken for its end.
+  std::erase_if(tasks, [this](const std::string& task) {
+    return find_task(task).second->phase == Phase::storing;
+  });
+  if (tasks.empty() || !subscribed_) {
+    return;
+  }
+  const std::uint64_t number = ++questions_made_;
+  for (const std::string& task : tasks) {
+    unanswered_[task] = number;
+  }
+  reconcile(tasks, effects);
+  questions_.emplace(now + pause_first, Question{number, std::move(tasks), pause_first});
+}
+
+void Core::ask_again(Instant now, Effects& effects) {
+  while (!questions_.empty() && questions_.begin()->first <= now) {
+    Question question = std::move(questions_.begin()->second);
+    questions_.erase(questions_.begin());
+    std::erase_if(question.tasks, [&](const std::string& task) {
+      const auto open = unanswered_.find(task);
+      return open == unanswered_.end() || open->second != question.number;
+    });
+    if (!question.tasks.empty()) {
+      reconcile(question.tasks, effects);
+      question.pause = std::min(question.pause * 2, pause_max);
+      questions_.emplace(now + question.pause, std::move(question));
+    }
+  }
+}
+
+// Some of all tasks at a time, in the order of their ids.
+void Core::sweep(Instant now, Effects& effects) {
+  if (sweep_at_ > now) {
+    return;
+  }
+  std::vector<std::string> some;
+  auto it = tasks_.upper_bound(swept_);
+  for (; it != tasks_.end() && some.size() < questions_max; ++it) {
+    some.push_back(it->first);
+  }
+  if (it == tasks_.end()) {
+    effects.push_back(Reconcile{});
+    swept_.clear();
+    sweep_at_ = now + sweep_every;
+  } else {
+    swept_ = some.back();
+    sweep_at_ = now + sweep_pause;
+  }
+  ask(std::move(some), now, effects);
+}
+
+void Core::reconcile(const std::vector<std::string>& tasks, Effects& effects) {
+  Reconcile asked;
+  for (const std::string& task : tasks) {
+    asked.tasks.emplace_back(task, find_task(task).second->agent_id);
+    if (asked.tasks.size() == questions_max) {
+      effects.push_back(std::exchange(asked, {}));
+    }
+  }
+  if (!asked.tasks.empty()) {
+    effects.push_back(std::move(asked));
+  }
+}
+
+// Of a task that no instance has any more. Not what is told of an agent that nobody hears.
+void Core::surely_ended(const Update& event) {
+  const auto lost = lost_.find(event.task_id);
+  if (lost == lost_.end() || event.agent_gone) {
+    return;
+  }
+  Entry& entry = apps_.at(lost->second.first);
+  Instance& instance = entry.instances.at(lost->second.second);
+  if (event.state == TaskState::lost && instance.home.empty()) {
+    return;  // it may come back, and go on
+  }
+  instance.lost_task.clear();
+  mark(entry, instance.index);
+  lost_.erase(lost);
+  hopeful_ = true;  // it may have waited for this alone
+}
+
+// A task of ours that no instance has: it came back with an agent that was given up, or its launch
+// outlived its record.
+void Core::found_stray(const Update& event, Effects& effects) {
+  if (event.state == TaskState::killing || takes_back(event, effects) ||
+      planted_ == PlantedTaskBug::superfluous_task_runs_on) {
+    return;
+  }
+  const std::string name = app_of_task(event.task_id);
+  if (unreadable_.contains(name) || may_be_missed(name, event, effects)) {
+    return;  // whoever can read its record wants it
+  }
+  const auto app = apps_.find(name);
+  if (planted_ == PlantedTaskBug::removed_app_runs_on &&
+      (app == apps_.end() || app->second.removed)) {
+    return;  // or the next sweep would mend it, and leave the simulator nothing to find
+  }
+  effects.push_back(Note{name, 0, "superfluous",
+                         event.task_id + " runs and is not wanted any more: it is ended",
+                         event.task_id, event.agent_id});
+  effects.push_back(Kill{event.task_id, event.agent_id,
+                         app == apps_.end() ? Duration::seconds(3) : app->second.app.kill_grace});
+}
+
+// Nobody has taken its app down, as far as anybody remembers: its record is lost. There is time to
+// bring that back, and to look after what the task holds, before it is ended.
+bool Core::may_be_missed(const std::string& name, const Update& event, Effects& effects) {
+  if (apps_.contains(name) || !past_->times(name).empty() || name.starts_with(run_prefix)) {
+    missed_.erase(name);
+    return false;
+  }
+  const auto [found, is_new] = missed_.try_emplace(name, event.now + missed_for);
+  if (is_new) {
+    effects.push_back(Note{name, 0, "orphaned",
+                           "runs, and no record says that it is wanted: it is ended in " +
+                               in_words(missed_for) + ", unless its record is restored",
+                           event.task_id, event.agent_id});
+  }
+  return found->second > event.now;
+}
+
+// True if its instance has nothing better yet.
+bool Core::takes_back(const Update& event, Effects& effects) {
+  const auto lost = lost_.find(event.task_id);
+  if (lost == lost_.end()) {
+    return false;
+  }
+  Entry& entry = apps_.at(lost->second.first);
+  Instance& instance = entry.instances.at(lost->second.second);
+  // An older one is taken back where it may write to volumes: the next must not begin before it has
+  // ended, which is seen to once it is known.
+  const bool is_current =
+      instance.version == entry.app.version || ran(entry, instance).keeps == Keeps::volumes;
+  if (!instance.task_id.empty() || is_over(instance.phase) || entry.removed || !is_current ||
+      instance.agent_id != event.agent_id) {
+    return false;
+  }
+  instance.task_id = event.task_id;
+  take_task(entry, instance);
+  mark(entry, instance.index);
+  set_phase(entry, instance, event.state == TaskState::running ? Phase::running : Phase::launching,
+            event.now);
+  store(entry);
+  effects.push_back(Note{entry.app.name, instance.index, "running", "runs on: its agent is back",
+                         instance.task_id, instance.agent_id});
+  return true;
+}
+
+}  // namespace synod::services::core

@@ -1,0 +1,592 @@
+// Instances: their phases, their tasks' ends, and the indices that know them by both.
+#include <algorithm>
+
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/words.h"
+#include "platform/base/check.h"
+
+namespace synod::services::core {
+namespace {
+
+// What fails at its first steps fails within this time; then another one may be ended for it.
+constexpr Duration proven_after = Duration::seconds(5);
+
+std::string display_name(const App& app, const Instance& instance) {
+  return app.name + "." + std::to_string(place_of(instance.index));
+}
+
+// The agent says itself after a minute that an executor has not come. Images and files take as long
+// as the network wants, and are there sooner on the next try.
+constexpr Duration begin_patience = Duration::seconds(90);
+constexpr Duration download_patience = Duration::seconds(600);
+constexpr std::uint32_t patience_doublings_max = 6;
+// A start that the machine failed is made elsewhere at once, so often; then it counts as any other.
+constexpr std::uint32_t elsewhere_tries_max = 3;
+
+// In looks at an offer (placement.cc).
+constexpr std::int64_t settle_cost = 10;
+constexpr std::int64_t kill_cost = 100;
+
+bool has_task(Phase phase) {
+  return phase == Phase::storing || phase == Phase::launching || phase == Phase::running ||
+         phase == Phase::leaving || phase == Phase::stopping;
+}
+
+}  // namespace
+
+void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
+  instance.phase = phase;
+  const bool goes_on = phase == Phase::launching || phase == Phase::running ||
+                       phase == Phase::leaving || phase == Phase::stopping;
+  if (!goes_on) {
+    mark(entry, instance.index);  // records do not tell these apart
+  }
+  if (phase != Phase::running) {
+    instance.healthy.reset();
+  }
+  const App& runs = ran(entry, instance);
+  instance.proven = phase == Phase::running && has_checks(runs) && passes(runs, instance);
+  instance.since = now;
+  instance.until = now + ask_again_after;
+  if (phase == Phase::waiting) {
+    if (entry.waiting.empty()) {
+      entry.tried = Tried();
+    }
+    entry.waiting.insert(instance.index);
+    instance.queued = ++queued_;
+    hungry_.insert(entry.app.name);
+    hopeful_ = true;
+  } else if (entry.waiting.erase(instance.index) != 0 && entry.waiting.empty()) {
+    hungry_.erase(entry.app.name);
+  }
+  watch(entry, instance);
+  unsettled_.insert({entry.app.name, instance.index});
+}
+
+// Its timer stands where the phase wants it.
+void Core::watch(Entry& entry, Instance& instance) {
+  if (instance.alarm != Instant::max()) {
+    alarms_.erase({instance.alarm, entry.app.name, instance.index});
+  }
+  instance.alarm = Instant::max();
+  if (instance.phase == Phase::restarting || instance.phase == Phase::launching ||
+      instance.phase == Phase::leaving || instance.phase == Phase::stopping ||
+      (instance.phase == Phase::resting && entry.removed)) {
+    instance.alarm = instance.until;
+  } else if (instance.phase == Phase::waiting && is_next(instance.index) &&
+             demands_ports(entry.app)) {
+    instance.alarm = instance.since + port_patience;
+  } else if (instance.phase == Phase::waiting && instance.home.empty() &&
+             !machines_.avoided(entry.app.name, instance.since).empty() &&
+             machines_.has_other(entry.app.name, instance.since)) {
+    instance.alarm = instance.since + elsewhere_patience;
+  } else if (instance.phase == Phase::running && entry.former && !instance.proven &&
+             !has_checks(ran(entry, instance))) {
+    instance.alarm = instance.since + proven_after;
+  } else if (instance.phase == Phase::running && instance.failures > 0) {
+    instance.alarm = instance.since + recovers_after(entry.app, instance.failures);
+  }
+  if (instance.alarm != Instant::max()) {
+    alarms_.insert({instance.alarm, entry.app.name, instance.index});
+  }
+}
+
+// Precondition: task_id and agent_id are set.
+void Core::take_task(Entry& entry, Instance& instance) {
+  if (entry.app.name.starts_with(run_prefix) && entry.tasks_on.empty()) {
+    count_wanted(entry.app, true);
+  }
+  tasks_[instance.task_id] = {entry.app.name, instance.index};
+  agents_[instance.agent_id].insert(instance.task_id);
+  ++entry.tasks_on[instance.agent_id];
+  lost_.erase(instance.lost_task);
+  instance.lost_task.clear();
+}
+
+// Where it was stays known, for people and for one that comes back.
+void Core::drop_task(Entry& entry, Instance& instance) {
+  tasks_.erase(instance.task_id);
+  untold_.erase(instance.task_id);
+  unanswered_.erase(instance.task_id);
+  const auto agent = agents_.find(instance.agent_id);
+  agent->second.erase(instance.task_id);
+  if (agent->second.empty()) {
+    agents_.erase(agent);
+  }
+  const auto here = entry.tasks_on.find(instance.agent_id);
+  if (--here->second == 0) {
+    entry.tasks_on.erase(here);
+  }
+  if (entry.app.name.starts_with(run_prefix) && entry.tasks_on.empty()) {
+    count_wanted(entry.app, false);
+  }
+  instance.task_id.clear();
+  instance.ready = false;
+  instance.has_left = false;
+  instance.must_move = false;
+}
+
+std::pair<Core::Entry*, Instance*> Core::find_task(const std::string& task_id) {
+  const auto it = tasks_.find(task_id);
+  if (it == tasks_.end()) {
+    return {nullptr, nullptr};
+  }
+  Entry& entry = apps_.at(it->second.first);
+  return {&entry, &entry.instances.at(it->second.second)};
+}
+
+// Brings what was touched to what is wanted: stops, replaces, forgets. What is too much for one
+// step is left for the next.
+void Core::settle(Instant now, Effects& effects) {
+  while (!unsettled_.empty() && work_left_ > 0) {
+    const std::string name = unsettled_.begin()->first;
+    const auto app = apps_.find(name);
+    if (app == apps_.end()) {
+      unsettled_.erase(unsettled_.begin());
+    } else if (settle(app->second, now, effects)) {
+      finish_removal(name, effects);
+    }
+  }
+  // Whoever is told of the others is told of what has changed of them.
+  for (auto it = unsettled_.begin(); it != unsettled_.end();
+       it = unsettled_.upper_bound({it->first, UINT32_MAX})) {
+    if (const auto app = apps_.find(it->first); app != apps_.end()) {
+      app->second.revision = ++revisions_;
+    }
+  }
+}
+
+// False: there is more to look at.
+bool Core::settle(Entry& entry, Instant now, Effects& effects) {
+  const std::string name = entry.app.name;
+  if (std::exchange(entry.is_unseen, false)) {
+    wait_anew(entry);
+  }
+  while (!unsettled_.empty() && unsettled_.begin()->first == name) {
+    if (work_left_ <= 0) {
+      return false;
+    }
+    const std::uint32_t index = unsettled_.begin()->second;
+    if (entry.looked_at) {
+      look_at_next(entry, now, effects);
+      continue;
+    }
+    unsettled_.erase(unsettled_.begin());
+    if (const auto instance = entry.instances.find(index); instance != entry.instances.end()) {
+      settle(entry, instance->second, now, effects);
+    }
+  }
+  // While it is in the line nobody knows yet what it waits for in vain.
+  if (entry.former && !entry.in_line && !rolls_out_later(entry, now)) {
+    work_left_ -= static_cast<std::int64_t>(entry.instances.size());
+    roll_out(entry, now, effects);
+  }
+  look_at_progress(name, effects);
+  entry.revision = ++revisions_;
+  return true;
+}
+
+// The next of its places and instances, whichever comes first. A place without one gets one.
+void Core::look_at_next(Entry& entry, Instant now, Effects& effects) {
+  const auto place = entry.places.upper_bound(*entry.looked_at);
+  const auto instance = entry.instances.upper_bound(*entry.looked_at);
+  if (place == entry.places.end() && instance == entry.instances.end()) {
+    entry.looked_at.reset();
+    return;
+  }
+  const bool is_place = place != entry.places.end() &&
+                        (instance == entry.instances.end() || *place <= instance->first);
+  const std::uint32_t index = is_place ? *place : instance->first;
+  entry.looked_at = index;
+  if (is_place) {
+    const auto [it, added] = entry.instances.try_emplace(index);
+    if (added) {
+      it->second.index = index;
+      std::tie(it->second.home, it->second.home_name) = entry.home;
+    }
+    if (added || it->second.phase == Phase::resting) {
+      releasing_.erase({entry.app.name, index});
+      set_phase(entry, it->second, Phase::waiting, now);
+    }
+  }
+  settle(entry, entry.instances.at(index), now, effects);
+}
+
+void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  // The next of a place is of use while a change is rolled out; what it is to replace is ended by
+  // roll_out().
+  work_left_ -= settle_cost;
+  const bool surplus = !entry.places.contains(place_of(instance.index)) ||
+                       (is_next(instance.index) && (!entry.former || !entry.after.empty()));
+  const bool outdated =
+      instance.version != entry.app.version && (is_next(instance.index) || !entry.former);
+  const bool alive = instance.phase == Phase::launching || instance.phase == Phase::running;
+  if (alive && entry.removed && planted_ == PlantedTaskBug::removed_app_runs_on) {
+    drop_task(entry, instance);
+    erase(entry, instance.index);
+  } else if (alive && instance.next_generation != 0) {
+    end(entry, instance, now, effects);
+  } else if (alive && (surplus || outdated)) {
+    if (!stands_in(entry, instance)) {
+      stop(entry, instance, now, effects);
+    }
+  } else if (surplus && instance.task_id.empty()) {
+    if (has_volumes(entry, instance)) {
+      rest(entry, instance, now);
+    } else {
+      erase(entry, instance.index);
+    }
+  } else if (is_next(instance.index) && outdated && instance.task_id.empty()) {
+    // How another version has fared says nothing of this one.
+    instance.failures = 0;
+  } else if (!is_next(instance.index) && entry.instances.contains(instance.index + next_place)) {
+    unsettled_.insert({entry.app.name, instance.index + next_place});  // it may stand in
+  }
+}
+
+// Whether anybody who asks for the app goes on to be served without it.
+bool Core::others_serve(const Entry& entry, const Instance& instance) {
+  return !entry.removed && !entry.places.empty() &&
+         std::any_of(entry.instances.begin(), entry.instances.end(), [&](const auto& one) {
+           const Instance& other = one.second;
+           return &other != &instance && entry.places.contains(place_of(other.index)) &&
+                  is_good(entry, other);
+         });
+}
+
+// Whoever heard of it may send requests until it hears that it is not to be asked any more: first
+// it is taken off the lists, on which the others stand by now.
+void Core::stop(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  if (entry.app.lingers <= Duration() || !is_good(entry, instance) ||
+      !others_serve(entry, instance)) {
+    end(entry, instance, now, effects);
+    return;
+  }
+  instance.has_left = true;
+  set_phase(entry, instance, Phase::leaving, now);
+  instance.until = now + entry.app.lingers;
+  watch(entry, instance);
+  effects.push_back(Note{entry.app.name, place_of(instance.index), "leaving",
+                         "gets no new requests, and ends in " + in_words(entry.app.lingers),
+                         instance.task_id, instance.agent_id});
+}
+
+void Core::end(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  work_left_ -= kill_cost;
+  set_phase(entry, instance, Phase::stopping, now);
+  effects.push_back(Kill{instance.task_id, instance.agent_id, entry.app.kill_grace});
+}
+
+void Core::erase(Entry& entry, std::uint32_t index) {
+  const auto it = entry.instances.find(index);
+  mark(entry, index);
+  lost_.erase(it->second.lost_task);
+  if (it->second.alarm != Instant::max()) {
+    alarms_.erase({it->second.alarm, entry.app.name, index});
+  }
+  if (entry.waiting.erase(index) != 0 && entry.waiting.empty()) {
+    hungry_.erase(entry.app.name);
+  }
+  releasing_.erase({entry.app.name, index});
+  wiping_.erase({entry.app.name, index});
+  entry.instances.erase(it);
+}
+
+void Core::finish_removal(const std::string& name, Effects& effects) {
+  const auto it = apps_.find(name);
+  if (it == apps_.end() || !it->second.removed || !it->second.instances.empty()) {
+    return;
+  }
+  there(name, effects);
+  // Whoever waits for the next record waits for this now.
+  const std::uint64_t next = it->second.next_record;
+  effects.push_back(Erase{next != 0 ? next : ++serial_, name});
+  unwritten_.erase(name);
+  service_ports_.release(it->second.app);
+  apps_.erase(it);
+}
+
+// Whether the task's end is being recorded: then it is acknowledged when that is done, however
+// often and by whomever it is told until then.
+bool Core::waits_for_record(const Update& event) {
+  const auto it = unacknowledged_.find(event.task_id);
+  if (it == unacknowledged_.end()) {
+    return false;
+  }
+  if (it->second.uuid.empty()) {
+    it->second.uuid = event.uuid;  // what came first was the answer of a reconciliation
+  }
+  return true;
+}
+
+void Core::on(const Update& event, Effects& effects) {
+  unanswered_.erase(event.task_id);
+  const bool ran_before = untold_.erase(event.task_id) != 0 && event.uuid.empty();
+  const auto [entry, instance] = find_task(event.task_id);
+  if (instance == nullptr && waits_for_record(event)) {
+    return;
+  }
+  if (instance != nullptr && is_terminal(event.state)) {
+    ended(*entry, *instance, event, effects);
+    if (is_over(instance->phase)) {
+      unacknowledged_[event.task_id] = Acknowledge{event.task_id, event.agent_id, event.uuid};
+      writes_[store(*entry)].ends.push_back(event.task_id);
+      return;
+    }
+  }
+  if (!event.uuid.empty()) {
+    effects.push_back(Acknowledge{event.task_id, event.agent_id, event.uuid});
+  }
+  if (is_terminal(event.state)) {
+    surely_ended(event);
+    return;
+  }
+  if (instance != nullptr && event.state == TaskState::running) {
+    instance->home_is_new = false;  // also if it is to end by now: it may have written
+    machines_.began(instance->agent_id, entry->app.name);
+    // A single run that was late has been, after all.
+    instance->ends_for_good |= instance->is_late && entry->app.restart == RestartPolicy::never;
+  }
+  if (instance == nullptr) {
+    found_stray(event, effects);
+  } else if (event.state == TaskState::running && instance->phase == Phase::launching) {
+    instance->losses = 0;
+    // Whoever answers for one of the leader before does not say since when it runs.
+    instance->started_ms = ran_before ? instance->staged_ms : event.at_ms;
+    set_phase(*entry, *instance, Phase::running, event.now);
+    effects.push_back(Note{entry->app.name, place_of(instance->index), "running", "running",
+                           instance->task_id, instance->agent_id});
+  } else if (instance->phase == Phase::launching) {
+    instance->until = event.now + ask_again_after;
+    watch(*entry, *instance);
+  }
+  if (instance != nullptr && instance->phase == Phase::running && event.healthy) {
+    hear_health(*entry, *instance, *event.healthy, effects);
+  }
+  if (instance != nullptr && instance->phase == Phase::running && event.answered) {
+    hear_readiness(*entry, *instance, *event.answered, effects);
+  }
+}
+
+// Who has checks has proven itself when they say so, and serves as long as they do.
+void Core::hear_health(Entry& entry, Instance& instance, bool healthy, Effects& effects) {
+  if (instance.healthy == healthy) {
+    return;
+  }
+  instance.healthy = healthy;
+  const App& app = ran(entry, instance);
+  instance.proven = has_checks(app) ? passes(app, instance) : instance.proven;
+  unsettled_.insert({entry.app.name, instance.index});
+  effects.push_back(Note{entry.app.name, place_of(instance.index),
+                         healthy ? "healthy" : "unhealthy",
+                         healthy ? "its health checks succeed" : "its health checks fail",
+                         instance.task_id, instance.agent_id});
+}
+
+// Once is enough: what it answers later is for its health checks to judge. The next leader is told.
+void Core::hear_readiness(Entry& entry, Instance& instance, std::uint32_t status,
+                          Effects& effects) {
+  const App& app = ran(entry, instance);
+  if (instance.ready || !app.ready_statuses.contains(status)) {
+    return;
+  }
+  instance.ready = true;
+  instance.proven = passes(app, instance);
+  mark(entry, instance.index);
+  store(entry);
+  unsettled_.insert({entry.app.name, instance.index});
+  effects.push_back(Note{entry.app.name, place_of(instance.index), "ready",
+                         "its readiness check succeeds", instance.task_id, instance.agent_id});
+}
+
+void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
+  const bool asked = instance.phase == Phase::stopping || instance.phase == Phase::leaving;
+  // One that was asked to end has been in this phase only since then.
+  const bool is_timed = asked && instance.started_ms != 0 && event.at_ms > instance.started_ms;
+  const Duration lived =
+      is_timed ? Duration::millis(event.at_ms - instance.started_ms) : event.now - instance.since;
+  const bool recovered =
+      instance.phase == Phase::running && lived >= recovers_after(entry.app, instance.failures);
+  // Whoever ends a machine ends what runs there: that is no failure of the app. Its own checks end
+  // it in the same way, and that is one.
+  const bool by_others = event.state == TaskState::killed && instance.healthy != false;
+  instance.losses += instance.phase == Phase::launching && !asked ? 1 : 0;
+  instance.last = instance.is_late ? instance.last : end_in_words(event, instance);
+  effects.push_back(Note{entry.app.name, place_of(instance.index), asked ? "killed" : "ended",
+                         "after " + lived_in_words(lived) + ": " + instance.last, instance.task_id,
+                         instance.agent_id});
+  if (!asked && !recovered) {
+    blame(entry, instance, event);
+  }
+  drop_task(entry, instance);
+  instance.is_late = false;
+  const bool never_ran = std::exchange(instance.home_is_new, false) && !event.agent_gone;
+  // What was reserved for it there would be forgotten: it stays, and what is not there is made.
+  instance.home_is_new = never_ran && !entry.app.volumes.empty();
+  if (never_ran && !instance.home_is_new) {
+    instance.home.clear();  // it never ran there, and may try elsewhere
+  }
+  if (instance.next_generation != 0) {
+    abandon_volumes(entry, instance);
+  }
+  if (!instance.home.empty()) {
+    store(entry);  // the next leader is to know where its volumes are
+  }
+  const bool given_up = event.state == TaskState::lost && !asked &&
+                        planted_ == PlantedTaskBug::lost_instance_not_replaced;
+  if (std::exchange(instance.ends_for_good, false) || given_up) {
+    set_phase(entry, instance, Phase::failed, event.now);
+    return;
+  }
+  const bool moves = event.drained && entry.app.restart == RestartPolicy::always;
+  const bool elsewhere = event.never_began && instance.losses <= elsewhere_tries_max &&
+                         instance.home.empty() && machines_.has_other(entry.app.name, event.now);
+  if (asked || moves || elsewhere || event.state == TaskState::lost) {
+    // Ours to end, or not the app's fault: it starts again at once if it is still wanted.
+    begin_anew(entry, instance, event, asked, moves);
+    return;
+  }
+  if (recovered) {
+    instance.failures = 0;
+  }
+  const bool success = event.state == TaskState::finished;
+  if (entry.app.restart == RestartPolicy::never ||
+      (success && entry.app.restart == RestartPolicy::on_failure)) {
+    set_phase(entry, instance, success ? Phase::finished : Phase::failed, event.now);
+    return;
+  }
+  instance.failures += by_others && entry.app.restarts_max > 0 ? 0 : 1;
+  if (success) {
+    // A service that ends well is started again without end, but never in a tight loop.
+    instance.failures = std::min(instance.failures, entry.app.restarts_max);
+  }
+  after_failure(entry, instance, event.now, effects);
+}
+
+// Who failed early is tried on another machine next. What the master refuses, or what never reached
+// its agent, tells nothing about either.
+void Core::blame(const Entry& entry, const Instance& instance, const Update& event) {
+  const bool is_failure = event.state != TaskState::finished && event.state != TaskState::killed;
+  if (is_failure && !event.agent_gone && !event.drained && !event.unknown &&
+      event.source != "master") {
+    machines_.failed(instance.agent_id, entry.app.name, !event.never_began, event.now);
+  }
+}
+
+void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked,
+                      bool moves) {
+  set_phase(entry, instance, Phase::waiting, event.now);
+  // Also of one that was asked to end, if it has volumes: it may not have heard that.
+  const bool writes_on = !instance.home.empty() && event.agent_gone;
+  // One with volumes that nobody has seen run has written nothing: whatever comes back is ended.
+  const bool may_return = event.state == TaskState::lost && !event.never_began && !asked &&
+                          !moves && instance.home.empty() && entry.app.keeps != Keeps::volumes;
+  if (writes_on || may_return) {
+    instance.lost_task = event.task_id;
+    lost_[event.task_id] = {entry.app.name, instance.index};
+  }
+  if (asked || moves) {
+    return;
+  }
+  if (event.agent_gone && entry.app.replaced_after > Duration()) {
+    // It may come back with its agent until then.
+    const bool waits_on = entry.app.replaced_after == never;
+    set_phase(entry, instance, Phase::restarting, event.now);
+    instance.until = waits_on ? Instant::max() : event.now + entry.app.replaced_after;
+    watch(entry, instance);
+  } else if (instance.losses > 1) {
+    // Whatever takes our launches and loses them is not asked without end.
+    set_phase(entry, instance, Phase::restarting, event.now);
+    instance.until = event.now + pause_after(entry.app, instance.losses - 1);
+    watch(entry, instance);
+  }
+}
+
+Duration Core::patience_with(const App& app, const Instance& instance) {
+  const bool downloads = !app.container.empty() || !app.fetch.empty();
+  const std::uint32_t doublings = std::min(instance.losses, patience_doublings_max);
+  return (downloads ? download_patience : begin_patience) * (std::int64_t{1} << doublings);
+}
+
+// A launch without a sign of life is asked about; one that takes too long is ended, so that another
+// machine can be tried. What the leader before launched may run unheard: it is left alone.
+void Core::wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  // Machines that start much at once take their time.
+  const auto load = static_cast<std::int64_t>(agents_.at(instance.agent_id).size());
+  const Duration patience = patience_with(ran(entry, instance), instance) + Duration::seconds(load);
+  const bool may_run = untold_.contains(instance.task_id) || !subscribed_;
+  if (may_run || now - instance.since < patience) {
+    instance.until = may_run ? now + ask_again_after : instance.since + patience;
+    watch(entry, instance);
+    if (!unanswered_.contains(instance.task_id)) {  // such a question goes on by itself
+      ask({instance.task_id}, now, effects);
+    }
+    return;
+  }
+  machines_.failed(instance.agent_id, entry.app.name, false, now);
+  ++instance.losses;
+  instance.is_late = true;
+  instance.last = "it had not begun on " + instance.agent_name + " within " + in_words(patience);
+  effects.push_back(Note{entry.app.name, place_of(instance.index), "late",
+                         instance.last + ": it is ended, and tried anew", instance.task_id,
+                         instance.agent_id});
+  end(entry, instance, now, effects);
+}
+
+void Core::after_failure(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  if (instance.failures > entry.app.restarts_max) {
+    set_phase(entry, instance, Phase::failed, now);
+    effects.push_back(Note{entry.app.name, place_of(instance.index), "gave_up",
+                           "gave up after " + std::to_string(entry.app.restarts_max) + " restarts" +
+                               (is_next(instance.index) ? ": what ran before serves on" : ""),
+                           "", ""});
+    return;
+  }
+  set_phase(entry, instance, Phase::restarting, now);
+  instance.until = now + pause_after(entry.app, instance.failures);
+  watch(entry, instance);
+  instance.restarts += 1;
+  effects.push_back(Note{entry.app.name, place_of(instance.index), "restarting",
+                         restarts_in_words(entry.app, instance.failures), "", ""});
+}
+
+std::string Core::check() const {
+  if (const std::string wrong = check_catalog(); !wrong.empty()) {
+    return wrong;
+  }
+  std::size_t tasks = 0;
+  std::size_t alarms = 0;
+  for (const auto& [name, entry] : apps_) {
+    if (entry.waiting.empty() == hungry_.contains(name)) {
+      return "index of hungry apps: " + name;
+    }
+    for (const auto& [index, instance] : entry.instances) {
+      const std::string who = display_name(entry.app, instance);
+      if (has_task(instance.phase) == instance.task_id.empty()) {
+        return "I2 " + who + " is " + to_string(instance.phase) + " with task \"" +
+               instance.task_id + "\"";
+      }
+      if ((instance.phase == Phase::waiting) != entry.waiting.contains(index)) {
+        return "index of what waits: " + who;
+      }
+      alarms += instance.alarm != Instant::max() ? 1 : 0;
+      if (instance.task_id.empty()) {
+        continue;
+      }
+      ++tasks;
+      const auto it = tasks_.find(instance.task_id);
+      const auto agent = agents_.find(instance.agent_id);
+      if (it == tasks_.end() || it->second != Place(name, index) || agent == agents_.end() ||
+          !agent->second.contains(instance.task_id)) {
+        return "I2 task " + instance.task_id + " is not found by its id or agent";
+      }
+    }
+  }
+  if (alarms != alarms_.size()) {
+    return "a timer belongs to no instance";
+  }
+  return tasks == tasks_.size() ? "" : "I2 a task belongs to no instance";
+}
+
+}  // namespace synod::services::core

@@ -1,0 +1,113 @@
+#include "orchestration/services/core/names.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "platform/base/input_limits.h"
+
+namespace synod::services::core {
+namespace {
+
+constexpr std::size_t label_size_max = 63;  // of names of hosts
+
+std::vector<std::string_view> parts_of(std::string_view text, char border) {
+  std::vector<std::string_view> parts;
+  while (true) {
+    const std::size_t end = std::min(text.find(border), text.size());
+    parts.push_back(text.substr(0, end));
+    if (end == text.size()) {
+      return parts;
+    }
+    text.remove_prefix(end + 1);
+  }
+}
+
+bool is_label(std::string_view label) {
+  if (label.empty() || label.size() > label_size_max || label.front() == '-' ||
+      label.back() == '-') {
+    return false;
+  }
+  return std::all_of(label.begin(), label.end(), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
+  });
+}
+
+}  // namespace
+
+std::optional<std::string> wrong_with_name(std::string_view name) {
+  if (name.size() > limits::app_name.value) {
+    return limits::past(limits::app_name);
+  }
+  for (const std::string_view element : parts_of(name, '/')) {
+    for (const std::string_view label : parts_of(element, '.')) {
+      if (!is_label(label)) {
+        return "the name \"" + std::string(name) +
+               "\" must be 1 to 63 of a-z, 0-9 and -, and begin and end with a letter or digit; "
+               "slashes part folders";
+      }
+    }
+  }
+  const std::string last = last_of(name);
+  if (last == "restart" || last == "tasks" || last == "versions") {
+    return "the name must not end with \"" + last + "\", which means something else in addresses";
+  }
+  return std::nullopt;
+}
+
+std::string absolute_name(std::string_view written, std::string_view group) {
+  std::vector<std::string_view> elements;
+  const auto go = [&elements](std::string_view path) {
+    for (const std::string_view element : parts_of(path, '/')) {
+      if (element == ".." && !elements.empty()) {
+        elements.pop_back();
+      } else if (!element.empty() && element != "." && element != "..") {
+        elements.push_back(element);
+      }
+    }
+  };
+  if (!written.starts_with('/')) {
+    go(group);
+  }
+  go(written);
+  std::string name;
+  for (const std::string_view element : elements) {
+    name += (name.empty() ? "" : "/") + std::string(element);
+  }
+  return name;
+}
+
+std::string group_of(std::string_view name) {
+  const std::size_t slash = name.rfind('/');
+  return slash == std::string_view::npos ? "" : std::string(name.substr(0, slash));
+}
+
+std::string last_of(std::string_view name) {
+  const std::size_t slash = name.rfind('/');
+  return std::string(slash == std::string_view::npos ? name : name.substr(slash + 1));
+}
+
+bool is_within(std::string_view name, std::string_view group) {
+  return group.empty() || name == group ||
+         (name.starts_with(group) && name.size() > group.size() && name[group.size()] == '/');
+}
+
+std::string as_word(std::string_view name) {
+  std::string word(name);
+  std::replace(word.begin(), word.end(), '/', '_');
+  return word;
+}
+
+std::string from_word(std::string_view word) {
+  std::string name(word);
+  std::replace(name.begin(), name.end(), '_', '/');
+  return name;
+}
+
+std::string app_of_task(std::string_view task_id) {
+  for (int i = 0; i < 2; ++i) {
+    task_id = task_id.substr(0, std::min(task_id.rfind('.'), task_id.size()));
+  }
+  return from_word(task_id);
+}
+
+}  // namespace synod::services::core

@@ -1,0 +1,318 @@
+// From one version of an app to the next, while it serves.
+//
+// The next instance of a place starts beside the one that serves. Once it has run for a while the
+// old one is ended, and it takes the place. How many may run more, and how many may serve less, the
+// app says; where nothing more may run, places are changed in turn.
+#include <algorithm>
+#include <utility>
+
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/core/names.h"
+
+namespace synod::services::core {
+namespace {
+
+std::uint32_t part_of(std::uint32_t instances, std::uint32_t milli, bool up) {
+  const std::uint64_t parts = std::uint64_t{instances} * milli + (up ? 999 : 0);
+  return static_cast<std::uint32_t>(parts / 1000);
+}
+
+// It waits, and offers that came since did not suit it.
+bool in_vain(const Core::Entry& entry, const Instance& next) {
+  return next.phase == Phase::waiting && entry.tried.unused != 0;
+}
+
+// It waits, and would have a port that it demands if the old one ended. Other agents had time to
+// offer it.
+bool waits_for_port(const Core::Entry& entry, const Instance& next, const Instance& old,
+                    Instant now) {
+  return in_vain(entry, next) && now - next.since >= port_patience &&
+         std::any_of(entry.app.ports.begin(), entry.app.ports.end(), [&](const Port& port) {
+           const std::uint32_t demanded = demanded_port(entry.app, port);
+           return demanded != 0 &&
+                  std::find(old.ports.begin(), old.ports.end(), demanded) != old.ports.end();
+         });
+}
+
+// One of the new version counts once it has proven itself.
+bool serves(const Core::Entry& entry, const Instance& instance) {
+  return instance.version == entry.app.version ? instance.phase == Phase::running && instance.proven
+                                               : Core::is_good(entry, instance);
+}
+
+struct Serving {
+  std::uint32_t instances = 0;
+  std::uint32_t twice = 0;  // places in which two serve: the next change would end one of them
+};
+
+Serving count_serving(const Core::Entry& entry) {
+  Serving serving;
+  for (const auto& [index, instance] : entry.instances) {
+    if (serves(entry, instance)) {
+      const auto own = entry.instances.find(place_of(index));
+      ++serving.instances;
+      serving.twice +=
+          is_next(index) && own != entry.instances.end() && serves(entry, own->second) ? 1 : 0;
+    }
+  }
+  return serving;
+}
+
+}  // namespace
+
+bool runs_the_same(App a, const App& b) {
+  a.version = b.version;
+  a.changed_ms = b.changed_ms;
+  a.configured_ms = b.configured_ms;
+  a.scaled_ms = b.scaled_ms;
+  a.changed_by = b.changed_by;
+  a.keeps_all_output = b.keeps_all_output;
+  a.instances = b.instances;
+  a.dependencies = b.dependencies;
+  a.serving_min_milli = b.serving_min_milli;
+  a.surplus_max_milli = b.surplus_max_milli;
+  a.canary = b.canary;
+  a.canary_time = b.canary_time;
+  a.canary_holds = b.canary_holds;
+  a.canary_failed_percent = b.canary_failed_percent;
+  a.canary_calls = b.canary_calls;
+  a.backoff_first = b.backoff_first;
+  a.backoff_max = b.backoff_max;
+  a.backoff_factor_milli = b.backoff_factor_milli;
+  a.restarts_max = b.restarts_max;
+  a.kill_grace = b.kill_grace;
+  a.oldest_end_first = b.oldest_end_first;
+  a.replaced_after = b.replaced_after;
+  a.forgotten_after = b.forgotten_after;
+  return a == b;
+}
+
+const App& Core::definition(const Entry& entry, std::uint32_t index) {
+  const bool serves_on =
+      entry.former && !is_next(index) &&
+      (!entry.after.empty() || canary_share(entry) || entry.instances.contains(index + next_place));
+  return serves_on ? *entry.former : entry.app;
+}
+
+const App& Core::ran(const Entry& entry, const Instance& instance) {
+  if (!entry.former || instance.version == entry.app.version) {
+    return entry.app;
+  }
+  if (const auto it = entry.overtaken.find(instance.version); it != entry.overtaken.end()) {
+    return it->second;
+  }
+  const bool older = instance.version == entry.former->version || !instance.task_id.empty();
+  return older ? *entry.former : entry.app;
+}
+
+bool Core::passes(const App& app, const Instance& instance) {
+  return (app.health_checks.empty() || instance.healthy == true) &&
+         (app.readiness.empty() || instance.ready);
+}
+
+bool Core::is_good(const Entry& entry, const Instance& instance) {
+  return instance.phase == Phase::running && passes(ran(entry, instance), instance);
+}
+
+void Core::change(Entry& entry, const App& app, const Deploy& event) const {
+  const App before = std::exchange(entry.app, app);
+  const bool is_new = before.version == 0 || entry.removed;
+  entry.app.version = before.version;
+  entry.app.changed_ms = before.changed_ms;
+  entry.app.configured_ms = before.configured_ms;
+  entry.app.scaled_ms = before.scaled_ms;
+  entry.app.changed_by = before.changed_by;
+  entry.app.keeps_all_output = before.keeps_all_output;
+  if (!is_new && entry.app == before) {
+    return;
+  }
+  entry.app.changed_ms = event.at_ms;
+  entry.app.changed_by = event.by;
+  if (is_new || app.instances != before.instances) {
+    entry.app.scaled_ms = event.at_ms;
+  }
+  if (!is_new && runs_the_same(app, before)) {
+    return;
+  }
+  entry.app.configured_ms = event.at_ms;
+  entry.app.keeps_all_output = app.keeps_all_output;
+  ++entry.app.version;
+  entry.canary_step = 0;
+  entry.canary_passed = entry.goes_back = false;
+  entry.canary_since.reset();
+  entry.trial = {};
+  if (is_new) {
+    entry.former.reset();
+    entry.overtaken.clear();
+  } else if (!entry.former) {
+    entry.former = before;
+  } else {
+    go_back(entry, before);
+  }
+}
+
+// What has its volumes there ends with the drain, and waits.
+bool Core::leaves(const Entry& entry, const std::string& agent_id) {
+  return !entry.removed && entry.app.restart == RestartPolicy::always &&
+         entry.app.keeps != Keeps::volumes && entry.tasks_on.contains(agent_id);
+}
+
+// A change to the same, in which what runs elsewhere is of the new version already.
+void Core::take(const Leave& event, Effects& effects) {
+  for (auto& [name, entry] : apps_) {
+    if (!leaves(entry, event.agent_id)) {
+      continue;
+    }
+    const App before = entry.app;
+    const bool overtakes = entry.former.has_value();
+    if (!overtakes) {
+      entry.former = before;
+      entry.canary_step = without_canary;
+    }
+    ++entry.app.version;
+    for (auto& [index, instance] : entry.instances) {
+      const bool stays = instance.task_id.empty() || instance.agent_id != event.agent_id;
+      instance.must_move = instance.must_move || !stays;
+      if (instance.version == before.version && stays) {
+        instance.version = entry.app.version;
+        instance.proven = is_good(entry, instance);
+        mark(entry, index);
+      }
+    }
+    if (overtakes) {
+      overtake(entry, before);
+    }
+    answer_with(store(entry), event.request);
+    effects.push_back(Note{name, 0, "wanted", "to leave an agent that is drained", "", ""});
+    wait_anew(entry);
+  }
+  if (!unanswered_writes_.contains(event.request)) {
+    effects.push_back(Reply{event.request, ""});  // nothing of ours is there
+  }
+}
+
+// Looks at all instances, and that often takes long where there are thousands: then it is not done
+// at each event of theirs.
+bool Core::rolls_out_later(Entry& entry, Instant now) {
+  constexpr std::size_t few = 1000;
+  constexpr Duration pause_for_each = Duration::micros(10);
+  const auto count = static_cast<std::int64_t>(entry.instances.size());
+  const Instant next = entry.rolled_out_at + pause_for_each * count;
+  if (entry.instances.size() > few && now < next) {
+    due_.insert({next, entry.app.name});
+    return true;
+  }
+  entry.rolled_out_at = now;
+  return false;
+}
+
+void Core::begin_next(Entry& entry, std::uint32_t place, Instant now) {
+  Instance& next = entry.instances[place + next_place];
+  next.index = place + next_place;
+  set_phase(entry, next, Phase::waiting, now);
+}
+
+// The place has what is wanted already.
+void Core::drop_next(Entry& entry, Instance& next, Instant now, Effects& effects) {
+  if (next.task_id.empty()) {
+    erase(entry, next.index);
+    unsettled_.insert({entry.app.name, 0});  // another place may have waited for the room
+  } else if (next.phase == Phase::launching || next.phase == Phase::running) {
+    stop(entry, next, now, effects);
+  }
+}
+
+// Precondition: the place's own instance has no task, its next one has.
+void Core::take_place(Entry& entry, std::uint32_t place) {
+  erase(entry, place);
+  put_in(entry, take_out(entry, place + next_place), place);
+}
+
+// Precondition: it has a task, and is put in again at once.
+Core::Unplaced Core::take_out(Entry& entry, std::uint32_t index) {
+  Unplaced unplaced = entry.instances.extract(index);
+  const Instant alarm = std::exchange(unplaced.mapped().alarm, Instant::max());
+  alarms_.erase({alarm, entry.app.name, index});
+  mark(entry, index);
+  return unplaced;
+}
+
+void Core::put_in(Entry& entry, Unplaced unplaced, std::uint32_t index) {
+  unplaced.key() = unplaced.mapped().index = index;
+  Instance& instance = entry.instances.insert(std::move(unplaced)).position->second;
+  tasks_[instance.task_id] = {entry.app.name, index};
+  mark(entry, index);
+  watch(entry, instance);
+  store(entry);
+  unsettled_.insert({entry.app.name, index});  // and another place may have waited for the room
+}
+
+// Precondition: a change is under way.
+void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
+  if (!entry.after.empty()) {
+    return;
+  }
+  if (canary_share(entry)) {
+    try_out(entry, now, effects);
+    return;
+  }
+  const auto wanted = static_cast<std::uint32_t>(entry.places.size());
+  auto [serving, twice] = count_serving(entry);
+  const std::uint32_t one_less = wanted == 0 ? 0 : wanted - 1;
+  const bool in_turn = entry.app.keeps != Keeps::nothing || entry.former->keeps != Keeps::nothing;
+  std::uint32_t serving_min = part_of(wanted, entry.app.serving_min_milli, true);
+  serving_min = in_turn ? std::min(serving_min, one_less) : serving_min;
+  std::uint32_t most = wanted + part_of(wanted, entry.app.surplus_max_milli, false);
+  if (most == serving_min) {
+    ++most;  // else nothing could ever change
+  }
+  bool done = true;
+  for (const std::uint32_t place : std::set<std::uint32_t>(entry.places)) {
+    Instance& old = entry.instances.at(place);
+    const auto next = entry.instances.find(place + next_place);
+    const bool replaced = next != entry.instances.end() && serves(entry, next->second);
+    if (old.task_id.empty() && replaced) {
+      take_place(entry, place);
+    } else if (old.task_id.empty() || old.version == entry.app.version) {
+      done = done && next == entry.instances.end();
+      if (!old.task_id.empty() && next != entry.instances.end()) {
+        drop_next(entry, next->second, now, effects);
+      }
+    } else {
+      done = false;
+      const bool alive = old.phase == Phase::launching || old.phase == Phase::running;
+      const std::uint32_t less = serves(entry, old) ? 1 : 0;
+      // What the leader before has left may serve well: nobody has told yet.
+      if (!alive || entry.on_hold || untold_.contains(old.task_id)) {
+        continue;
+      }
+      const bool begins =
+          next == entry.instances.end() && !in_turn && entry.instances.size() < most;
+      const bool holds_port =
+          next != entry.instances.end() && waits_for_port(entry, next->second, old, now);
+      const std::uint32_t least = holds_port ? std::min(serving_min, one_less) : serving_min;
+      const std::uint32_t left = serving - less - (replaced || less == 0 ? 0 : twice);
+      if (begins && less != 0) {
+        begin_next(entry, place, now);
+      } else if ((replaced || next == entry.instances.end() || in_vain(entry, next->second)) &&
+                 (left >= least || (in_turn && less == 0))) {
+        if (next != entry.instances.end() && !replaced) {
+          erase(entry, next->first);  // it may need what the old one holds: a port, or the room
+        }
+        serving -= less;
+        twice -= replaced ? less : 0;
+        stop(entry, old, now, effects);
+      } else if (begins && old.phase == Phase::running) {
+        begin_next(entry, place, now);  // it runs and does not serve: what replaces it may
+      }
+    }
+  }
+  if (done) {
+    entry.former.reset();
+    entry.overtaken.clear();
+    store(entry);
+    effects.push_back(Note{entry.app.name, 0, "changed", "the change is rolled out", "", ""});
+  }
+}
+
+}  // namespace synod::services::core

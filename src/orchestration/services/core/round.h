@@ -1,0 +1,126 @@
+// What is offered at one time, and the line of apps that it is held against. Both are kept until
+// the round is over, however many steps that takes (placement.cc).
+//
+// Purity   Plain values; same calls, same answers.
+// Memory   The offers, and the apps that still want something of them.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "orchestration/services/core/constraints.h"
+#include "orchestration/services/core/deployment.h"
+#include "orchestration/services/core/types.h"
+
+namespace synod::services::core {
+
+// How much there is of what instances take.
+class Space {
+ public:
+  explicit Space(const Offer& offer);
+
+  std::int64_t cpus_milli() const { return cpus_milli_; }
+  // What the app misses in it, but for its constraints. `own`: what is reserved for the instance
+  // beside it.
+  std::optional<Misfit> misses(const App& app, const Kept& own) const;
+  // Takes the ports that the app names, for others those that are next from `next_port` on.
+  // Precondition: it fits.
+  std::vector<std::uint32_t> take(const App& app, const Kept& own, std::uint32_t* next_port);
+
+ private:
+  bool has_port(std::uint32_t port) const;
+  bool has_ports(const App& app) const;
+  void remove_port(std::uint32_t port);
+  std::uint32_t take_next_port(std::uint32_t* next_port);
+
+  std::int64_t cpus_milli_ = 0;
+  std::int64_t mem_milli_ = 0;
+  std::int64_t disk_milli_ = 0;
+  std::vector<PortRange> ranges_;
+  std::uint64_t ports_ = 0;  // in `ranges_`
+};
+
+// An offer, and what becomes of it.
+struct Room {
+  std::shared_ptr<const Offer> offer;
+  Space whole;
+  Space left;
+  std::uint32_t next_port = 0;  // others rest
+  std::size_t load = 0;         // tasks of ours on its agent
+  bool is_gone = false;         // the master took the offer back
+  std::vector<std::string> tasks = {};
+  std::set<std::string> apps = {};
+  std::map<std::string, Kept> kept = {};  // of the tasks
+};
+
+// What is reserved in the offer for that instance; its volumes only once.
+Kept kept_for(const Offer& offer, const App& app, const Instance& instance);
+
+// What an app asks for that has no wishes but room: many are alike.
+struct Need {
+  std::int64_t cpus_milli = 0;
+  std::int64_t mem_milli = 0;
+  std::int64_t disk_milli = 0;
+  std::size_t ports = 0;
+
+  // Nullopt: it has other wishes.
+  static std::optional<Need> of(const App& app);
+  // Whether whatever has no room for the other has none for this one.
+  bool is_at_least(const Need& other) const {
+    return cpus_milli >= other.cpus_milli && mem_milli >= other.mem_milli &&
+           disk_milli >= other.disk_milli && ports >= other.ports;
+  }
+  friend bool operator==(const Need&, const Need&) = default;
+};
+
+// Why the offers of a round did not suit an app; of the next one that is like it the same is true.
+struct Told {
+  Need need;
+  std::shared_ptr<const Tried::Agents> before;
+  Tried tried;
+};
+
+// An app in the line.
+struct InLine {
+  std::string app;
+  std::uint32_t looked_at = 0;  // index of the instance whose turn it is
+  std::uint32_t begun = 0;      // so many instances have got a place
+  bool takes_any = true;        // also machines that the app avoids: nothing better came
+  std::uint64_t revision = 0;   // of the entry, when `spreads` were counted
+  std::uint64_t version = 0;    // of the app that they are of
+  std::vector<Spread> spreads;  // of each constraint, over instances of that version
+};
+
+struct Round {
+  std::string folder;  // of all its offers (Offer::folder)
+  std::int64_t at_ms = 0;
+  std::uint64_t waits_max = 0;  // who began to wait later is no part of it
+  bool is_open = false;         // it has begun, and takes no more offers
+  bool is_wanted = true;        // somebody waited then
+  std::vector<Room> rooms;
+  // By tasks on their agents, then the roomiest first: where an app is nowhere yet, the first that
+  // fits is the best.
+  std::set<std::tuple<std::size_t, std::int64_t, std::size_t>> order;
+  std::multimap<std::string, std::size_t> by_agent;
+  std::string joined;  // the last app that had its first turn
+  bool all_joined = false;
+  std::deque<InLine> line;
+  std::vector<Need> hopeless;                   // that fit nowhere any more
+  std::optional<Told> told;                     // of the last app that went away in want
+  std::size_t ended = 0;                        // so many rooms are accepted or declined
+  std::map<std::string, std::uint64_t> stored;  // by app, the record that names its new tasks
+
+  std::tuple<std::size_t, std::int64_t, std::size_t> rank(std::size_t room) const {
+    return {rooms[room].load, -rooms[room].left.cpus_milli(), room};
+  }
+};
+
+}  // namespace synod::services::core

@@ -1,0 +1,82 @@
+#include "orchestration/services/core/types.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/constraints.h"
+#include "orchestration/services/core/names.h"
+#include "platform/base/input_limits.h"
+
+namespace synod::services::core {
+
+bool is_recovering(const Instance& instance) {
+  return instance.phase == Phase::running && instance.failures > 0;
+}
+
+bool is_over(Phase phase) { return phase == Phase::failed || phase == Phase::finished; }
+
+const char* to_string(Phase phase) {
+  switch (phase) {
+    case Phase::waiting: return "waiting";
+    case Phase::storing: return "storing";
+    case Phase::launching: return "launching";
+    case Phase::running: return "running";
+    case Phase::leaving: return "leaving";
+    case Phase::restarting: return "restarting";
+    case Phase::stopping: return "stopping";
+    case Phase::failed: return "failed";
+    case Phase::finished: return "finished";
+    case Phase::resting: return "resting";
+  }
+  return "unknown";
+}
+
+std::uint32_t demanded_port(const App& app, const Port& port) {
+  return app.bridged ? port.outside : app.ports_required ? port.number : 0;
+}
+
+bool demands_ports(const App& app) {
+  return std::any_of(app.ports.begin(), app.ports.end(),
+                     [&app](const Port& port) { return demanded_port(app, port) != 0; });
+}
+
+bool has_checks(const App& app) { return !app.health_checks.empty() || !app.readiness.empty(); }
+
+std::optional<std::string> validate(const App& app) {
+  if (const auto wrong = wrong_with_name(app.name)) {
+    return *wrong;
+  }
+  const bool none = app.command.empty() && app.argv.empty();
+  const bool has_other = !app.container.empty() || !app.pod.empty();
+  if (app.command.empty() == app.argv.empty() && (!none || !has_other)) {
+    return "give either a command or arguments";
+  }
+  if (!app.argv.empty() && app.argv.front().empty()) {
+    return "the program's name is empty";
+  }
+  if (app.cpus_milli <= 0) {
+    return "cpus must be more than 0";
+  }
+  if (app.mem_milli <= 0) {
+    return "mem must be more than 0";
+  }
+  if (app.disk_milli < 0) {
+    return "disk must not be negative";
+  }
+  for (const Constraint& constraint : app.constraints) {
+    if (const auto wrong = wrong_with(constraint)) {
+      return *wrong;
+    }
+  }
+  if (app.ports.size() > limits::app_ports.value) {
+    return limits::past(limits::app_ports);
+  }
+  if (app.instances > limits::app_instances.value) {
+    return limits::past(limits::app_instances);
+  }
+  if (app.backoff_factor_milli < 1000) {
+    return "the backoff's factor must be 1 at least";
+  }
+  return std::nullopt;
+}
+
+}  // namespace synod::services::core

@@ -1,0 +1,276 @@
+// What the service scheduler speaks of: apps, their instances, offers.
+//
+// Units: cpus in thousandths, memory and disk in thousandths of a MiB, as
+// src/orchestration/resources has them.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "orchestration/resources/task_state.h"
+#include "platform/base/instant.h"
+
+namespace synod::services::core {
+
+using resources::TaskState;
+
+enum class RestartPolicy {
+  always,      // whatever the exit status: a service
+  on_failure,  // exit status 0 ends it
+  never,       // one run: `synod run --foreground`
+};
+
+// A port that each instance gets of its agent.
+struct Port {
+  // The service's, by which balancers know it; where `ports_required`, the instance's own. 0: any.
+  std::uint32_t number = 0;
+  std::string protocol = "tcp";  // or "udp", or "udp,tcp"
+  std::string name;
+  std::map<std::string, std::string> labels;
+  // Of a container behind the machine's network: where it listens, 0: at the port that leads there;
+  // and which port of the agent that is, 0: any.
+  std::uint32_t inside = 0;
+  std::uint32_t outside = 0;
+
+  friend bool operator==(const Port&, const Port&) = default;
+};
+
+// Where instances may run, by what their agents are and by where the others are.
+struct Constraint {
+  enum class Operator { unique, cluster, group_by, like, unlike, max_per, is };
+  std::string field;  // "hostname", "@region", "@zone", or an attribute
+  Operator op = Operator::unique;
+  std::string value;
+
+  friend bool operator==(const Constraint&, const Constraint&) = default;
+};
+
+// What an app writes to beyond the sandboxes of its tasks. Two instances that follow one another
+// never write at the same time.
+enum class Keeps {
+  nothing,
+  folders,  // of its agents; others may share them
+  volumes,  // that have a name: they lie on one agent, and the instance stays with them
+};
+
+// A folder that belongs to one instance, on the agent where that began. The disk that it may fill
+// is reserved, and so is what the instance needs to run there.
+struct Volume {
+  std::string path;  // a name in the sandbox
+  std::int64_t size_milli = 0;
+
+  friend bool operator==(const Volume&, const Volume&) = default;
+};
+
+inline constexpr std::uint32_t restarts_without_end = UINT32_MAX;
+inline constexpr std::uint32_t without_canary = UINT32_MAX;  // a step behind all
+inline constexpr std::int64_t without_limit = INT64_MAX;
+inline constexpr Duration never = Duration::nanos(INT64_MAX);
+
+// What is wanted. A record of it lies in the coordination service; the newest version counts.
+struct App {
+  std::string name;               // "web", or in folders "team/web" (names.h)
+  std::string command;            // run by `sh -c`; or
+  std::vector<std::string> argv;  // run as it stands. Exactly one of the two is not empty, but:
+  std::string container;          // the image it runs in, as text; it may have a command of its own
+  std::string pod;                // as text, what runs together in its place; then none of these
+  std::int64_t cpus_milli = 100;
+  std::int64_t mem_milli = 128'000;
+  std::int64_t disk_milli = 0;
+  // What it may use beyond these where there is more; 0: as the agents have it.
+  std::int64_t cpus_max_milli = 0;
+  std::int64_t mem_max_milli = 0;
+  std::vector<Port> ports;
+  bool ports_required = false;
+  bool bridged = false;          // its containers have a network behind the machine's
+  Keeps keeps = Keeps::nothing;  // as its container says
+  std::vector<Volume> volumes;   // of each instance
+  std::vector<Constraint> constraints;
+  std::vector<std::string> dependencies;  // apps and groups that are to serve before it changes
+  std::uint32_t instances = 1;
+  std::map<std::string, std::string> env;
+  std::map<std::string, std::string> labels;
+  std::string secrets;        // which ones it is given, as text: their names
+  std::string fetch;          // what its sandbox is filled with, as text
+  std::string health_checks;  // as text; if empty, an instance that runs is taken to serve
+  // As text: asked until the first of these answers, during a deployment; without any an instance
+  // is ready at once.
+  std::string readiness;
+  std::set<std::uint32_t> ready_statuses;
+  // Made before output was moved aside by itself: it grows, until the app is changed.
+  bool keeps_all_output = false;
+  std::string user;
+  RestartPolicy restart = RestartPolicy::always;
+  Duration backoff_first = Duration::seconds(1);
+  Duration backoff_max = Duration::seconds(60);
+  std::uint32_t backoff_factor_milli = 2000;
+  // Restarts after failures in a row; then the instance stays failed until the app is changed.
+  std::uint32_t restarts_max = restarts_without_end;
+  Duration kill_grace = Duration::seconds(3);
+  // An instance that others replace runs on for so long after it was taken off the lists.
+  Duration lingers;
+  bool oldest_end_first = false;  // when there are to be fewer
+  // What ran on an agent that is lost is replaced after this time, or never.
+  Duration replaced_after;
+  Duration forgotten_after;
+  // While a change is rolled out, in thousandths of `instances`: so many serve at least, and so
+  // many more may run meanwhile.
+  std::uint32_t serving_min_milli = 1000;
+  std::uint32_t surplus_max_milli = 1000;
+  // Shares of the calls, in percent, that a new version gets one after the other while the former
+  // one serves on with the rest. Each lasts for `canary_time` of good service, or until somebody
+  // says that it goes on.
+  std::vector<std::uint32_t> canary;
+  Duration canary_time = Duration::seconds(60);
+  bool canary_holds = false;
+  // By so many points its share of failed calls may lie above that of the former version.
+  std::uint32_t canary_failed_percent = 5;
+  std::uint32_t canary_calls = 0;  // that it must have answered with each share
+  std::uint64_t version = 0;  // raised by every change; an instance of an older one is replaced
+  // When it became what it is, as users name versions (WallTime), and of that: when anything but
+  // the number of instances changed last, and when that did. 0: before times were kept.
+  std::int64_t changed_ms = 0;
+  std::int64_t configured_ms = 0;
+  std::int64_t scaled_ms = 0;
+  std::string changed_by;  // who made it what it is, by their own words; may be empty
+
+  friend bool operator==(const App&, const App&) = default;
+};
+
+// The port of its agent that it has to be; 0: any.
+std::uint32_t demanded_port(const App& app, const Port& port);
+bool demands_ports(const App& app);
+// So long the next instance of a place looks for such a port while the old one holds it.
+inline constexpr Duration port_patience = Duration::seconds(3);
+
+// Whether its instances say by checks that they serve; else they are taken to once they run.
+bool has_checks(const App& app);
+
+// nullopt if the app can be accepted, else what is wrong with it, for its author.
+std::optional<std::string> validate(const App& app);
+
+// A machine on which an app has just failed is left to others for so long after it began to wait.
+inline constexpr Duration elsewhere_patience = Duration::seconds(2);
+
+enum class Phase {
+  waiting,    // for an offer
+  storing,    // matched to an offer; its record is being written
+  launching,  // accepted; no sign of life yet
+  running,
+  leaving,     // taken off the lists; it runs on until `until`, for those who still know it
+  restarting,  // backing off until `until`
+  stopping,    // told to end
+  failed,      // gave up, or ended with a policy that does not start it again
+  finished,    // ended with status 0 and is not started again
+  resting,  // not wanted now: its volumes wait for it or, if the app was taken down, for their end
+};
+
+const char* to_string(Phase phase);
+// failed or finished: nothing starts it again but a change of the app, or retry.
+bool is_over(Phase phase);
+
+// While a change is rolled out the next instance of place N stands beside the one that serves.
+inline constexpr std::uint32_t next_place = std::uint32_t{1} << 31;
+inline bool is_next(std::uint32_t index) { return index >= next_place; }
+inline std::uint32_t place_of(std::uint32_t index) { return index & (next_place - 1); }
+
+// Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
+struct Instance {
+  std::uint32_t index = 0;  // from 1; of a next one N + next_place
+  Phase phase = Phase::waiting;
+  std::string task_id;  // empty unless storing, launching, running or stopping
+  std::string agent_id;
+  std::string agent_name;
+  std::string host;  // by which others reach it
+  std::vector<std::uint32_t> ports;
+  std::map<std::string, std::string> traits;  // of its agent: what the constraints ask for
+  std::int64_t staged_ms = 0;                 // WallTime of the launch, and of the first running
+  std::int64_t started_ms = 0;
+  std::optional<bool> healthy;  // what its checks say
+  bool ready = false;           // its readiness check was answered once
+  std::uint64_t version = 0;    // of the app, at launch
+  std::uint32_t failures = 0;   // in a row
+  std::uint32_t restarts = 0;   // ever
+  Instant since;                // of the phase
+  Instant until;                // restarting: when to go on; launching, stopping: when to ask again
+  std::string last;             // why it ended last, in words; empty if it never did
+  std::string lost_task;        // given up with its agent, and not replaced yet
+  std::uint32_t losses = 0;     // launches in a row that were lost before they ran
+  bool ends_for_good = false;   // stopping: its user ended it
+  bool is_late = false;         // stopping: it had not begun in time
+  bool must_move = false;       // its agent is drained, whatever version is wanted
+  bool has_left = false;        // nobody is told of it any more
+  // The agent that has its volumes, from the first launch there on; new until it ran.
+  std::string home;
+  std::string home_name;
+  bool home_is_new = false;
+  // Its reservation is named after this number; those with a lower one were wiped. It is a
+  // WallTime, so that records restored from a backup never take newer volumes for wiped ones.
+  std::int64_t generation = 0;
+  std::int64_t next_generation = 0;  // its volumes are wiped once its task has ended; 0: no
+  bool has_wiped_volumes = false;    // that no offer has brought yet
+  std::uint64_t queued = 0;          // waiting: its number among all that ever did
+  bool proven = false;               // running, and for long enough to replace another one
+  Instant alarm = Instant::max();    // under which the core has its timer
+
+  friend bool operator==(const Instance&, const Instance&) = default;
+};
+
+// It runs, after failures that are not forgotten yet.
+bool is_recovering(const Instance& instance);
+
+// "db.1", and after a wipe "db.1#1766738400000".
+std::string reservation_name(const std::string& instance, std::int64_t generation);
+
+// What is stored of an app: enough for the next leader to take over without a second launch.
+struct Record {
+  App app;
+  std::optional<App> former;  // what serves until `app` does
+  bool removed = false;       // being taken down
+  // The change waits until these are there; so many instances run on meanwhile.
+  std::set<std::string> after;
+  std::uint32_t held = 0;
+  std::set<std::uint32_t> places;  // empty: 1 to `instances`
+  std::uint32_t canary_step = 0;   // of the change: so many shares it has had
+  bool canary_passed = false;      // it has proven itself with this one, and is held
+  // Those that have a task, a home, or are over (failed, finished). Of one with a task only index,
+  // task_id, agent_id, agent_name, ports, version and restarts are stored; of one that is over its
+  // phase and `last` as well; of one with a home that and the task that was lost there.
+  std::vector<Instance> instances;
+  bool in_blocks = false;  // these are stored in blocks, each as it stands (BlockSizes)
+};
+
+// What is reserved for one instance on an agent, as an offer brings it.
+struct Kept {
+  std::int64_t cpus_milli = 0;
+  std::int64_t mem_milli = 0;
+  std::int64_t disk_milli = 0;  // beside that of its volumes
+  std::string resources;        // for the face alone; empty: nothing is reserved yet
+};
+
+struct PortRange {
+  std::uint32_t begin = 0;
+  std::uint32_t end = 0;  // inclusive, as Mesos has it
+};
+
+struct Offer {
+  std::string id;
+  std::string agent_id;
+  std::string agent_name;
+  std::int64_t cpus_milli = 0;
+  std::int64_t mem_milli = 0;
+  std::int64_t disk_milli = 0;
+  std::vector<PortRange> ports;
+  std::string host = {};
+  std::map<std::string, std::string> traits = {};  // by the names that constraints use
+  bool may_reserve = false;                        // it was made to a role of our own
+  std::map<std::string, Kept> kept = {};           // by reservation_name()
+  std::string address = {};                        // of its agent, as numbers
+  std::string folder = {};  // made to the role of this one, and for its apps alone
+};
+
+}  // namespace synod::services::core

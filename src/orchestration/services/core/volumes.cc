@@ -1,0 +1,167 @@
+// Volumes of instances: what is reserved for each, from its first launch until its app is taken
+// down.
+#include <algorithm>
+#include <charconv>
+
+#include "orchestration/services/core/core.h"
+
+namespace synod::services::core {
+
+namespace {
+
+// An agent that does not offer what was reserved there, once its app is gone, is waited for so
+// long.
+constexpr Duration release_patience = Duration::seconds(600);
+
+struct Reservation {
+  std::string app;
+  std::uint32_t index = 0;
+  std::int64_t generation = 0;
+};
+
+// The reverse of reservation_name().
+std::optional<Reservation> parse_reservation(std::string_view name) {
+  const auto read = [](std::string_view digits, auto* number) {
+    const auto [end, error] =
+        std::from_chars(digits.data(), digits.data() + digits.size(), *number);
+    return error == std::errc() && end == digits.data() + digits.size();
+  };
+  Reservation parsed;
+  if (const std::size_t mark = name.rfind('#'); mark != std::string_view::npos) {
+    if (!read(name.substr(mark + 1), &parsed.generation)) {
+      return std::nullopt;
+    }
+    name = name.substr(0, mark);
+  }
+  const std::size_t dot = name.rfind('.');
+  if (dot == std::string_view::npos || !read(name.substr(dot + 1), &parsed.index)) {
+    return std::nullopt;
+  }
+  parsed.app = std::string(name.substr(0, dot));
+  return parsed;
+}
+
+}  // namespace
+
+std::string reservation_name(const std::string& instance, std::int64_t generation) {
+  return generation == 0 ? instance : instance + "#" + std::to_string(generation);
+}
+
+bool Core::needs_role() const {
+  return std::any_of(apps_.begin(), apps_.end(), [](const auto& one) {
+    return !one.second.app.volumes.empty() ||
+           (one.second.former && !one.second.former->volumes.empty());
+  });
+}
+
+bool Core::has_volumes(const Entry& entry, const Instance& instance) {
+  // One that was wiped is remembered, or its successor would take what is left of its old volumes.
+  const bool was_wiped = entry.removed ? instance.has_wiped_volumes : instance.generation != 0;
+  return !entry.app.volumes.empty() && (!instance.home.empty() || was_wiped) &&
+         !is_next(instance.index);
+}
+
+void Core::on(const Wipe& event, Effects& effects) {
+  const auto app = apps_.find(event.app);
+  if (app == apps_.end()) {
+    effects.push_back(Reply{event.request, event.app + " does not exist any more"});
+    return;
+  }
+  Entry& entry = app->second;
+  std::vector<Instance*> chosen;
+  for (const std::uint32_t index : event.instances) {
+    const auto found = entry.instances.find(index);
+    if (found != entry.instances.end() && found->second.phase == Phase::storing) {
+      effects.push_back(
+          Reply{event.request, found->second.task_id + " is not launched yet; try again"});
+      return;
+    }
+    if (found != entry.instances.end() && !found->second.home.empty()) {
+      chosen.push_back(&found->second);
+    }
+  }
+  for (Instance* instance : chosen) {
+    instance->next_generation = std::max(event.at_ms, instance->generation + 1);
+    mark(entry, instance->index);
+    unsettled_.insert({entry.app.name, instance->index});  // which ends its task
+    if (instance->task_id.empty()) {
+      abandon_volumes(entry, *instance);
+      if (instance->phase != Phase::resting) {
+        set_phase(entry, *instance, Phase::waiting, event.now);
+      }
+    }
+    effects.push_back(Note{entry.app.name, instance->index, "wiped",
+                           "its persistent volumes are deleted, as requested", "", ""});
+  }
+  answer_with(store(entry), event.request);
+}
+
+// Precondition: it has no task. A task that returns with its agent is a stray from now on.
+void Core::abandon_volumes(Entry& entry, Instance& instance) {
+  instance.generation = std::exchange(instance.next_generation, 0);
+  instance.has_wiped_volumes = true;
+  instance.home.clear();
+  instance.home_is_new = false;
+  lost_.erase(std::exchange(instance.lost_task, ""));
+  wiping_.insert({entry.app.name, instance.index});
+  hopeful_ = true;
+  mark(entry, instance.index);
+  store(entry);
+}
+
+// Decided by the stored generation alone, so that a DESTROY that was lost is sent again.
+void Core::add_wiped(const Offer& offer, Accept* accept) {
+  for (const auto& [name, kept] : offer.kept) {
+    const auto reservation = parse_reservation(name);
+    const auto app = reservation ? apps_.find(reservation->app) : apps_.end();
+    if (app == apps_.end()) {
+      continue;
+    }
+    Entry& entry = app->second;
+    const auto found = entry.instances.find(reservation->index);
+    if (found == entry.instances.end() || reservation->generation >= found->second.generation) {
+      continue;
+    }
+    accept->released.push_back(kept);
+    hopeful_ = true;  // the rest of the offer is unused
+    if (std::exchange(found->second.has_wiped_volumes, false)) {
+      wiping_.erase({app->first, found->first});
+      unsettled_.insert({app->first, found->first});
+      mark(entry, found->first);
+      store(entry);
+    }
+  }
+}
+
+// Its place is not wanted: what it has written stays, unless the app was taken down.
+void Core::rest(Entry& entry, Instance& instance, Instant now) {
+  const Place place{entry.app.name, instance.index};
+  const bool leaves = entry.removed && !releasing_.contains(place);
+  if (instance.phase != Phase::resting || leaves) {
+    set_phase(entry, instance, Phase::resting, now);
+    store(entry);
+  }
+  if (!entry.removed) {
+    releasing_.erase(place);  // it is wanted again
+  }
+  if (leaves) {
+    instance.until = now + release_patience;
+    watch(entry, instance);
+    releasing_.insert(place);
+    hopeful_ = true;
+  }
+}
+
+// Instances have them already, of the size that they were given.
+std::string Core::why_not_these_volumes(const App& app) const {
+  const auto known = apps_.find(app.name);
+  const bool has_others = known != apps_.end() && known->second.app.version != 0 &&
+                          !(known->second.app.volumes == app.volumes) &&
+                          (!known->second.removed || !known->second.instances.empty());
+  return has_others
+             ? "the persistent volumes of " + app.name +
+                   " cannot be changed: take the app down first, or give the new one another name"
+             : "";
+}
+
+}  // namespace synod::services::core

@@ -1,0 +1,267 @@
+#include "orchestration/services/ingress_hosts.h"
+
+#include <algorithm>
+#include <memory>
+#include <set>
+
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/past.h"
+#include "orchestration/services/marathon/answers.h"
+#include "orchestration/services/wishes/pods.h"
+
+namespace synod::services {
+namespace {
+
+using names::core::Route;
+
+constexpr std::size_t assignments_max = 2000;
+
+std::vector<Route> routes_of(const core::App& app) {
+  const auto has_label = [&app](const std::string& prefix) {
+    const auto it = app.labels.lower_bound(prefix);
+    return it != app.labels.end() && it->first.starts_with(prefix);
+  };
+  return has_label("ingress") || has_label("HAPROXY_")
+             ? names::core::exposure_of(table_app(app)).routes
+             : std::vector<Route>();
+}
+
+// With those of the version that a failed rolling update would go back to.
+std::vector<Route> held_routes(const core::Core::Entry& entry) {
+  if (!core::is_shown(entry)) {
+    return {};
+  }
+  std::vector<Route> routes = routes_of(entry.app);
+  for (Route& route : entry.former ? routes_of(*entry.former) : std::vector<Route>()) {
+    routes.push_back(std::move(route));
+  }
+  return routes;
+}
+
+std::vector<Route> new_routes(const core::Core& core, const core::App& app) {
+  std::vector<Route> routes = routes_of(app);
+  const auto there = routes.empty() ? core.apps().end() : core.apps().find(app.name);
+  if (there != core.apps().end()) {
+    std::set<std::string> held;
+    for (const Route& route : held_routes(there->second)) {
+      held.insert(route.host + route.path);
+    }
+    std::erase_if(routes, [&](const Route& one) { return held.contains(one.host + one.path); });
+  }
+  return routes;
+}
+
+// Labels that have a meaning on the app, or in DC/OS, and none on a port or a container of a pod.
+void warn_of_inner_labels(const std::map<std::string, std::string>& labels,
+                          const std::string& owner, std::vector<std::string>* warnings) {
+  constexpr std::size_t warnings_max = 30;
+  for (const auto& [name, value] : labels) {
+    const bool has_meaning = name == "ingress" || name.starts_with("ingress.") ||
+                             name == "discovery" || name.starts_with("discovery.") ||
+                             name.starts_with("VIP_") || name == "network-scope";
+    if (has_meaning && warnings->size() < warnings_max) {
+      warnings->push_back("label " + name + " has no effect on " + owner);
+    }
+  }
+}
+
+std::string how_to_assign(const Route& route) {
+  const std::string_view folder = names::core::namespace_of(route.app);
+  return "An administrator can assign it: synod ingress assign '" + route.host + "' /" +
+         std::string(folder.empty() ? route.app : folder);
+}
+
+}  // namespace
+
+void IngressHosts::lead(RecordStore& store, names::core::HostOwners owners) {
+  store_ = &store;
+  owners_ = std::move(owners);
+  names_.put_host_owners(owners_);
+}
+
+std::optional<ExposureRules::Conflict> IngressHosts::conflict(const access::Pass& pass,
+                                                              const core::Deploy& change) const {
+  std::vector<Route> wanted;
+  for (const core::App& app : change.apps) {
+    for (Route& route : new_routes(core_, app)) {
+      wanted.push_back(std::move(route));
+    }
+  }
+  if (wanted.empty()) {
+    return std::nullopt;
+  }
+  std::set<std::string> replaced(change.removed.begin(), change.removed.end());
+  std::set<std::string> kept;
+  for (const core::App& app : change.apps) {
+    replaced.insert(app.name);
+    for (const Route& route : routes_of(app)) {
+      kept.insert(app.name + " " + route.host + route.path);
+    }
+  }
+  names::core::HostClaims claims(owners_);
+  for (const auto& [name, entry] : core_.apps()) {
+    for (const Route& route : held_routes(entry)) {
+      claims.add(route,
+                 replaced.contains(name) && !kept.contains(name + " " + route.host + route.path));
+    }
+  }
+  const auto may_change = [&pass](const std::string& app) {
+    return pass.may(access::Right::change, "/" + app);
+  };
+  for (const Route& route : wanted) {
+    const std::string head = "/" + route.app + " cannot have the host " + route.host + ": ";
+    if (!names::core::may_serve(owners_, route.host, route.app)) {
+      return Conflict{route.host,
+                      head + "it is assigned to another namespace. " + how_to_assign(route)};
+    }
+    if (const Route* rival = claims.conflict(route, may_change)) {
+      const bool is_seen = pass.may(access::Right::see, "/" + rival->app);
+      const std::string holder =
+          is_seen ? "/" + rival->app + " has " + rival->host : "another namespace has it";
+      return Conflict{route.host, head + holder + ". " + how_to_assign(route)};
+    }
+    claims.add(route);
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> IngressHosts::warnings(const core::App& app) const {
+  names::core::Exposure exposure = names::core::exposure_of(table_app(app));
+  std::set<std::string> hosts;
+  for (const Route& route : exposure.routes) {
+    if (!names::core::may_serve(owners_, route.host, app.name) && hosts.insert(route.host).second) {
+      exposure.warnings.push_back("the ingress does not serve this app at " + route.host +
+                                  ": the host is assigned to another namespace");
+    }
+  }
+  for (const core::Port& port : app.ports) {
+    warn_of_inner_labels(port.labels, "a port", &exposure.warnings);
+  }
+  if (is_pod(app)) {
+    for (const PodContainer& container : pod_of(app).containers) {
+      warn_of_inner_labels(container.app.labels, "a container of a pod", &exposure.warnings);
+    }
+  }
+  return std::move(exposure.warnings);
+}
+
+std::vector<std::string> IngressHosts::obstacles(const core::App& app) const {
+  std::vector<std::string> found = ports_.of(app.name);
+  std::map<std::string, Route> own;  // by host
+  for (const Route& route : routes_of(app)) {
+    if (names::core::may_serve(owners_, route.host, app.name)) {
+      own.emplace(route.host, route);
+    }
+  }
+  for (auto it = core_.apps().begin(); it != core_.apps().end() && !own.empty(); ++it) {
+    if (names::core::namespace_of(it->first) == names::core::namespace_of(app.name)) {
+      continue;
+    }
+    for (const Route& other : held_routes(it->second)) {
+      const auto shared = own.find(other.host);
+      if (shared != own.end() && names::core::may_serve(owners_, other.host, other.app)) {
+        found.push_back("another namespace also has routes for " + other.host +
+                        ", and may get requests for it. " + how_to_assign(shared->second));
+        own.erase(shared);
+      }
+    }
+  }
+  return found;
+}
+
+// --- assignments
+
+http::Handler IngressHosts::at_leader(Work work) {
+  return [this, work](const http::Request& request, http::Responder responder) {
+    const Api::LeaderStatus status = leader_();
+    if (status.leads) {
+      (this->*work)(request, std::move(responder));
+    } else if (status.leader.empty()) {
+      responder.respond(refusal(503, "no service scheduler leads at the moment"));
+    } else {
+      responder.respond(http::redirect_response(status.scheme + status.leader + request.target));
+    }
+  };
+}
+
+void IngressHosts::serve(http::Router& router) {
+  using access::Right;
+  using access::Where;
+  constexpr char one[] = "/synod/v1/hosts/{host}";
+  router.add("GET", "/synod/v1/hosts", {Right::see, Where::behind}, at_leader(&IngressHosts::list));
+  router.add("PUT", one, {Right::own, Where::root}, at_leader(&IngressHosts::assign));
+  router.add("DELETE", one, {Right::own, Where::root}, at_leader(&IngressHosts::unassign));
+}
+
+void IngressHosts::list(const http::Request& request, http::Responder responder) {
+  using Json = json::Value;
+  Json assigned = Json::array();
+  for (const auto& [host, owner] : owners_) {
+    if (request.pass.may(access::Right::see, "/" + owner)) {
+      assigned.push(Json::object({{"host", host}, {"owner", "/" + owner}}));
+    }
+  }
+  Json routes = Json::array();
+  for (const auto& [name, entry] : core_.apps()) {
+    if (!core::is_shown(entry) || !request.pass.may(access::Right::see, "/" + name)) {
+      continue;
+    }
+    for (const Route& route : routes_of(entry.app)) {
+      const char* const state = !names::core::may_serve(owners_, route.host, name) ? "not_owner"
+                                : route.is_blocked                                 ? "blocked"
+                                                                                   : "active";
+      Json groups = Json::array();
+      for (const std::string& group : route.groups) {
+        groups.push(group);
+      }
+      routes.push(Json::object({{"host", route.host},
+                                {"path", route.path},
+                                {"app", "/" + name},
+                                {"state", state},
+                                {"groups", groups}}));
+    }
+  }
+  responder.respond(answer(200, Json::object({{"assigned", assigned}, {"routes", routes}})));
+}
+
+void IngressHosts::assign(const http::Request& request, http::Responder responder) {
+  http::Response refused;
+  const auto body = body_of(request, &refused);
+  if (!body.ok()) {
+    return responder.respond(std::move(refused));
+  }
+  const std::string host = names::core::plain_host(request.params.at("host"));
+  const std::string owner = core::absolute_name((*body)["owner"].as_string(), "");
+  if (!names::core::is_route_host(host)) {
+    return responder.respond(refusal(422, "\"" + host + "\" is not a host name or a wildcard"));
+  }
+  if (owner.empty() || core::wrong_with_name(owner) || body->members().size() != 1) {
+    return responder.respond(
+        refusal(422, "the body must be {\"owner\": FOLDER}, with a folder or app such as /shop"));
+  }
+  if (!owners_.contains(host) && owners_.size() >= assignments_max) {
+    return responder.respond(
+        refusal(422, "at most " + std::to_string(assignments_max) + " hosts can be assigned"));
+  }
+  owners_[host] = owner;
+  store(std::move(responder));
+}
+
+void IngressHosts::unassign(const http::Request& request, http::Responder responder) {
+  const std::string host = names::core::plain_host(request.params.at("host"));
+  if (owners_.erase(host) == 0) {
+    return responder.respond(refusal(404, "the host " + host + " is not assigned"));
+  }
+  store(std::move(responder));
+}
+
+// Ingresses learn of it, and the caller, once the next leader would know it too.
+void IngressHosts::store(http::Responder responder) {
+  auto to = std::make_shared<http::Responder>(std::move(responder));
+  store_->store_host_owners(owners_, scope_.wrap([this, to, stored = owners_] {
+    names_.put_host_owners(stored);
+    to->respond({204, {}, ""});
+  }));
+}
+
+}  // namespace synod::services

@@ -1,0 +1,56 @@
+// Host names at the ingress, as the leading scheduler guards them: it rejects changes that take
+// another namespace's host, and keeps the hosts that administrators have assigned.
+//
+// Only new routes are checked, so apps with a conflict that is stored already can still be changed.
+//
+// Format   docs/formats/names.md, "Hosts".
+// Threads  Confined to its Lane.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "network/names/core/host_claims.h"
+#include "orchestration/services/marathon/api.h"
+#include "orchestration/services/marathon/exposure_rules.h"
+#include "orchestration/services/names_feed.h"
+#include "orchestration/services/port_failures.h"
+#include "orchestration/services/records/record_store.h"
+#include "platform/http/router.h"
+
+namespace synod::services {
+
+class IngressHosts final : public ExposureRules {
+ public:
+  // Borrows all of them.
+  IngressHosts(const core::Core& core, NamesFeed& names, const PortFailures& ports,
+               std::function<Api::LeaderStatus()> leader)
+      : core_(core), names_(names), ports_(ports), leader_(std::move(leader)) {}
+
+  void serve(http::Router& router);
+  // This scheduler leads, and `names` knows it. Borrows the store.
+  void lead(RecordStore& store, names::core::HostOwners owners);
+
+  std::optional<Conflict> conflict(const access::Pass& pass,
+                                   const core::Deploy& change) const override;
+  std::vector<std::string> warnings(const core::App& app) const override;
+  std::vector<std::string> obstacles(const core::App& app) const override;
+
+ private:
+  using Work = void (IngressHosts::*)(const http::Request&, http::Responder);
+  http::Handler at_leader(Work work);
+  void list(const http::Request& request, http::Responder responder);
+  void assign(const http::Request& request, http::Responder responder);
+  void unassign(const http::Request& request, http::Responder responder);
+  void store(http::Responder responder);
+
+  const core::Core& core_;
+  NamesFeed& names_;
+  const PortFailures& ports_;
+  const std::function<Api::LeaderStatus()> leader_;
+  RecordStore* store_ = nullptr;
+  names::core::HostOwners owners_;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::services

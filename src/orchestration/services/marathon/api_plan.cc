@@ -1,0 +1,149 @@
+// /synod/v1/plan: what a change of apps would do, without doing it.
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "orchestration/services/marathon/answers.h"
+#include "orchestration/services/marathon/api.h"
+#include "orchestration/services/records/record_json.h"
+#include "orchestration/services/wishes/differences.h"
+#include "platform/http/long_answer.h"
+
+namespace synod::services {
+namespace {
+
+using Json = json::Value;
+
+// Ports of an agent that each instance has to have.
+std::set<std::uint32_t> fixed_ports_of(const core::App& app) {
+  std::set<std::uint32_t> ports;
+  for (const core::Port& port : app.ports) {
+    if (const std::uint32_t demanded = core::demanded_port(app, port); demanded != 0) {
+      ports.insert(demanded);
+    }
+  }
+  return ports;
+}
+
+// `there`: null if there is none of that name.
+Json planned(const core::Core::Entry* there, const core::App& app) {
+  const bool runs_on = there != nullptr && core::runs_the_same(app, there->app);
+  const std::uint32_t before = there == nullptr ? 0 : there->app.instances;
+  Json fields = Json::array();
+  const Json now = stored_app(there == nullptr ? new_app() : there->app);
+  for (const Difference& difference : differences(now, stored_app(app))) {
+    if (difference.path != "id") {  // of a new one
+      fields.push(Json::object(
+          {{"path", difference.path}, {"before", difference.before}, {"after", difference.after}}));
+    }
+  }
+  const char* action = there == nullptr          ? "create"
+                       : !runs_on                ? "replace"
+                       : before != app.instances ? "scale"
+                       : !fields.items().empty() ? "update"
+                                                 : "none";
+  // Those that both versions have are replaced one by one.
+  const std::uint32_t replaced = there == nullptr || runs_on ? 0 : std::min(before, app.instances);
+  // An old instance ends before the next one begins where both would write to the same folders.
+  const bool ends_first = replaced != 0 && (app.keeps != core::Keeps::nothing ||
+                                            there->app.keeps != core::Keeps::nothing);
+  const std::set<std::uint32_t> held =
+      there == nullptr ? std::set<std::uint32_t>() : fixed_ports_of(there->app);
+  const std::set<std::uint32_t> wanted = fixed_ports_of(app);
+  Json fixed_ports = Json::array();
+  for (const std::uint32_t port : wanted) {
+    fixed_ports.push(port);
+  }
+  // What an old instance frees when it ends.
+  const bool holds_ports =
+      replaced != 0 && std::includes(held.begin(), held.end(), wanted.begin(), wanted.end());
+  return Json::object(
+      {{"name", app.name},
+       {"action", action},
+       {"fields", fields},
+       {"instances", Json::object({{"before", before}, {"after", app.instances}})},
+       {"replaced", replaced},
+       {"ends_first", ends_first},
+       {"canary", replaced == 0 || app.canary.empty() ? 0U : app.canary.front()},
+       {"holds_ports", holds_ports},
+       {"started", replaced + (app.instances > before ? app.instances - before : 0)},
+       {"changing", there != nullptr && there->former.has_value()},
+       {"constraints", static_cast<std::uint64_t>(app.constraints.size())},
+       {"each", Json::object({{"cpus", static_cast<double>(app.cpus_milli) / 1000},
+                              {"mem", static_cast<double>(app.mem_milli) / 1000},
+                              {"disk", static_cast<double>(app.disk_milli) / 1000},
+                              {"ports", static_cast<std::uint64_t>(app.ports.size())},
+                              {"fixed_ports", fixed_ports}})}});
+}
+
+}  // namespace
+
+// The body is a list of apps, each as PUT /v2/apps/ID takes it.
+void Api::plan(const http::Request& request, http::Responder responder) {
+  http::Response refused;
+  auto json = body_of(request, &refused);
+  if (!json.ok()) {
+    responder.respond(std::move(refused));
+    return;
+  }
+  const auto reading = std::make_shared<Reading>(
+      Reading{without_body(request), std::move(responder), std::move(*json)});
+  read_changes(reading, PathsBy::name, [this, reading] {
+    if (!turn_away(reading->responder)) {
+      draft(reading, [this, reading](core::Draft& looked_at) { tell_plan(reading, looked_at); });
+    }
+  });
+}
+
+void Api::draft(const std::shared_ptr<Reading>& reading, std::function<void(core::Draft&)> then) {
+  reading->change.force = true;
+  const auto looked_at = std::make_shared<core::Draft>(core_, std::move(reading->change),
+                                                       core::Draft::Looks::in_turns);
+  turns_.run([this, reading, looked_at, then = std::move(then)] {
+    lane_.working_on("the plan of a change");
+    if (looked_at->look()) {
+      return true;
+    }
+    if (const auto& refused = looked_at->refused()) {
+      reading->responder.respond(refusal(Faults{{"/", refused->error}}));
+    } else {
+      then(*looked_at);
+    }
+    return false;
+  });
+}
+
+void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft) {
+  for (const core::App& app : draft.change().apps) {
+    if (auto no = why_not(reading->request.pass, app)) {
+      reading->responder.respond(std::move(*no));
+      return;
+    }
+  }
+  if (auto conflict = host_conflict(reading->request.pass, draft.change())) {
+    reading->responder.respond(std::move(*conflict));
+    return;
+  }
+  const std::string steps = json::to_string(steps_to_json(draft.plan()));
+  http::answer_at_length(turns_, http::json_response(200, ""), std::move(reading->responder),
+                         [this, steps, apps = std::move(draft.change().apps),
+                          next = std::size_t{0}](Bytes& text) mutable {
+                           text += next == 0 ? "{\"steps\":" + steps + ",\"apps\":[" : "";
+                           if (next < apps.size()) {
+                             const core::App& app = apps[next];
+                             Json warnings = Json::array();
+                             for (const std::string& warning : warnings_of(app)) {
+                               warnings.push(warning);
+                             }
+                             Json one = planned(find(app.name), app);
+                             one.set("warnings", std::move(warnings));
+                             text += (next == 0 ? "" : ",") + json::to_string(one);
+                             ++next;
+                           }
+                           text += next == apps.size() ? "]}" : "";
+                           return next < apps.size();
+                         });
+}
+
+}  // namespace synod::services

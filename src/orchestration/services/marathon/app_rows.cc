@@ -1,0 +1,59 @@
+#include "orchestration/services/marathon/app_rows.h"
+
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/marathon/views_console.h"
+
+namespace synod::services {
+namespace {
+
+// Of each kind, each time that somebody asks what changed: so many cost a millisecond or two.
+constexpr int looked_at_max = 100;
+
+// The next names behind `last`, which goes on with them, and begins anew behind the end.
+template <typename Names, typename NameOf>
+void choose(const Names& names, const NameOf& name_of, std::string& last,
+            std::set<std::string>& to) {
+  auto next = names.upper_bound(last);
+  for (int i = 0; i < looked_at_max && next != names.end(); ++i, ++next) {
+    last = name_of(*next);
+    to.insert(last);
+  }
+  if (next == names.end()) {
+    last.clear();
+  }
+}
+
+}  // namespace
+
+void AppRows::all_changed() {
+  for (const auto& [name, entry] : core_.apps()) {
+    stale_.insert(stale_.end(), name);
+  }
+}
+
+void AppRows::look_around() {
+  choose(
+      unsettled_, [](const std::string& name) { return name; }, looked_at_, stale_);
+  choose(
+      core_.apps(), [](const auto& app) { return app.first; }, looked_at_of_all_, stale_);
+}
+
+bool AppRows::make_one(const Surroundings& around, json::Rows& to) {
+  if (stale_.empty()) {
+    return false;
+  }
+  const std::string name = std::move(stale_.extract(stale_.begin()).value());
+  const auto app = core_.apps().find(name);
+  if (app == core_.apps().end() || name.starts_with(core::run_prefix)) {
+    unsettled_.erase(name);
+    to.remove("apps", name);
+    return true;
+  }
+  const json::Value row = app_row(app->second, around);
+  row["why"].is_null() ? static_cast<void>(unsettled_.erase(name))
+                       : static_cast<void>(unsettled_.insert(name));
+  to.put("apps", name, json::to_string(row));
+  return true;
+}
+
+}  // namespace synod::services

@@ -1,0 +1,533 @@
+#include "orchestration/services/node.h"
+
+#include <fmt/format.h>
+
+#include "orchestration/services/beyond.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/known_secrets.h"
+#include "orchestration/services/marathon/author.h"
+#include "orchestration/services/volumes.h"
+#include "platform/http/members.h"
+#include "platform/json/value.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::services {
+namespace {
+
+// Beside the masters' path, as their own nodes are: clusters that share an ensemble share nothing.
+constexpr char records_path[] = ".services";
+constexpr char election_path[] = ".services.election";
+constexpr char epoch_path[] = ".services.epoch";
+
+// host:port of a MasterInfo in JSON, or of our own candidate's document.
+std::optional<ports::HostPort> address_of(const Bytes& data) {
+  const auto json = json::parse(data);
+  if (!json.ok()) {
+    return std::nullopt;
+  }
+  const json::Value& address = (*json)["address"];
+  std::string host(address["ip"].as_string());
+  if (host.empty()) {
+    host = address["hostname"].as_string();
+  }
+  const std::int64_t port = address["port"].as_int();
+  if (host.empty() || port <= 0 || port > 65535) {
+    return std::nullopt;
+  }
+  return ports::HostPort{host, static_cast<std::uint16_t>(port)};
+}
+
+// Without certificates whoever reaches the scheduler may do everything, as with Marathon.
+access::Rules rules_of(const NodeOptions& options) {
+  access::Rules rules;
+  rules.by_certificate = options.tls.enabled();
+  rules.strangers_may = access::Right::own;
+  return rules;
+}
+
+Bytes candidate_of(const ports::HostPort& advertised) {
+  return json::to_string(json::Value::object(
+      {{"address", json::Value::object({{"ip", advertised.host},
+                                        {"port", static_cast<std::int64_t>(advertised.port)}})}}));
+}
+
+// What the core does in one step of what can wait, in looks at an offer: about two milliseconds.
+constexpr std::int64_t work_max = 12'000;
+
+// So long those who read apps wait for the end of a large change.
+constexpr Duration between_max = Duration::seconds(3);
+
+// For Lane::steps().
+const char* event_in_words(const core::Event& event) {
+  return std::holds_alternative<core::Offers>(event)   ? "offers"
+         : std::holds_alternative<core::Update>(event) ? "an update of a task"
+         : std::holds_alternative<core::Stored>(event) ? "a record that was stored"
+         : std::holds_alternative<core::Tick>(event)   ? "what is due"
+         : std::holds_alternative<core::Lead>(event)   ? "taking the lead"
+         : std::holds_alternative<core::GoOn>(event)   ? "going on with offers and records"
+                                                       : "an event of the core";
+}
+
+}  // namespace
+
+Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& processes,
+           NodeOptions options, Fatal fatal)
+    : lane_(lane),
+      network_(network),
+      processes_(processes),
+      options_(std::move(options)),
+      fatal_(std::move(fatal)),
+      core_(
+          options_.planted, history_, {},
+          [this](const std::string& pattern, const std::string& value) {
+            return patterns_.match(pattern, value);
+          },
+          work_max),
+      api_(
+          lane, network, options_.tls, core_, [this] { return leader_status(); },
+          [this](const core::Event& event) { submit(event); },
+          [this] {
+            // Once the answer is on its way.
+            lane_.after(Duration::millis(100), scope_.wrap([this] {
+              stop(scope_.wrap([this] { fatal_("a user asked for another leader"); }));
+            }));
+          }),
+      jobs_(lane, core_, options_.read_zone,
+            {[this](const core::Event& event) { submit(event); },
+             [this](const jobs::Reply& reply) { job_api_.on_reply(reply); }}),
+      job_api_(
+          lane, jobs_,
+          [this]() -> std::string {
+            const Api::LeaderStatus now = leader_status();
+            return now.leads ? "" : now.leader.empty() ? "?" : now.scheme + now.leader;
+          },
+          author_of),
+      names_(
+          lane, network, options_.tls, core_, [this] { return master_address_; },
+          [this] { return leader_status().leader; }),
+      calls_(lane, network, options_.tls, core_, names_.directory(),
+             {[this] { return leader_status().leader; }, [this] { return doors_.are_on(); },
+              [this](const core::Event& event) { submit(event); }}),
+      patience_(lane, [this](const http::Request& request) { return why_not_yet(request); }),
+      doors_(lane, rules_of(options_), rights::Doors::Words::marathon, options_.passwords),
+      audit_(lane,
+             http::named(options_.audit, [this] { return ports::to_string(options_.advertised); })),
+      router_(doors_.guard()),
+      turns_(lane) {
+  doors_.admit(options_.guests);
+  doors_.plant(options_.planted);
+  // Of others' tasks the leading master alone knows.
+  doors_.also_asks([this](const access::TaskIdentity& shown) {
+    return leads_ && shown.framework == stored_framework_id_ &&
+           core_.look_up(shown.task).second == nullptr;
+  });
+  api_.vouch_by(doors_.voucher());
+  names_.vouch_by(doors_.voucher());
+  calls_.vouch_by(doors_.voucher());
+  add_routes();
+  const auto why_no = [this](const core::App& app, const std::string& place) {
+    return why_no_secrets(doors_.book().get(), app, place);
+  };
+  api_.look_for_secrets_by(why_no);
+  api_.show_pods_by(pods_);
+  api_.check_exposure_by(hosts_);
+  job_api_.look_for_secrets_by(why_no);
+}
+
+void Node::add_routes() {
+  api_.serve(router_, [this](const std::string& app) { return job_api_.carried_run(app); });
+  job_api_.serve(router_);
+  names_.serve(router_);
+  calls_.serve(router_);
+  port_failures_.serve(router_);
+  hosts_.serve(router_);
+  rights::Api::serve_rehearsed(router_, doors_);
+  audit_.serve(router_);
+  serve_beyond(router_, core_, options_.user);
+}
+
+Node::~Node() { lane_.cancel(timer_); }
+
+Status Node::start() {
+  api_.also_show("jobs", [this] { return job_api_.rows(); });
+  http::ServerOptions server;
+  server.tls = http::tls_for_members(options_.tls);
+  server.names = {options_.advertised.host};
+  server.asks_users = !options_.tls.enabled();
+  server.in_pieces = [this](const http::Request& head) { return router_.takes_in_pieces(head); };
+  const http::Handler patient =
+      patience_.around([this](http::Request request, http::Responder responder) {
+        router_(std::move(request), std::move(responder));
+      });
+  // Strangers are told at once: they would wait in the place of those who are heard.
+  const http::Handler handler = [this, patient](http::Request request, http::Responder responder) {
+    if (doors_.hears(request)) {
+      patient(std::move(request), std::move(responder));
+    } else {
+      router_(std::move(request), std::move(responder));
+    }
+  };
+  api_.ask_again_by(handler);
+  server_ =
+      std::make_unique<http::Server>(lane_, network_, std::move(server), doors_.around(handler));
+  SYNOD_TRY(server_->listen(options_.listen));
+  if (options_.advertised.host == "0.0.0.0" || options_.advertised.host == "::") {
+    const auto addresses = network_.local_addresses();  // nobody can dial "all"
+    options_.advertised.host = addresses.empty() ? "127.0.0.1" : addresses.front().host;
+  }
+  if (options_.advertised.port == 0) {
+    options_.advertised.port = server_->address().port;
+  }
+  election::ElectionOptions election;
+  election.connect = options_.zk;
+  election.connect.path.clear();
+  election.path = options_.zk.path + election_path;
+  election.epoch_path = options_.zk.path + epoch_path;
+  election.candidate = candidate_of(options_.advertised);
+  election.session_timeout = options_.session_timeout;
+  election_ = std::make_unique<election::Election>(lane_, network_, std::move(election), *this);
+  doors_.belong_to_cluster();
+  rights_ = std::make_unique<rights::Keeper>(
+      lane_, election_->client(), options_.zk.path + rights::records_path,
+      election::private_acl_for(options_.zk), [this](std::shared_ptr<const access::Book> book) {
+        if (book == nullptr) {
+          doors_.await();
+          return;
+        }
+        election_->need_rights(book->state == access::State::on);
+        doors_.know(book);
+        const auto pass_of = [this, &book](access::Who who) {
+          if (const auto known = book->names.find(who.name); known != book->names.end()) {
+            who.groups = known->second.groups;
+          }
+          return access::Pass(std::move(who), book, lane_.wall().millis);
+        };
+        api_.judge_again(pass_of);
+        names_.judge_again(pass_of);
+      });
+  return {};
+}
+
+ports::Address Node::address() const { return server_->address(); }
+
+void Node::stop(std::function<void()> done) {
+  leads_ = false;
+  detector_.reset();
+  link_.reset();
+  election_->resign(std::move(done));
+}
+
+void Node::on_session(const zkclient::Credentials& credentials) {
+  rights_->start();  // before anything else is asked of the cluster
+  if (options_.guests.credentials) {
+    rights_->need_key();
+  }
+  if (options_.sentinel_command.empty()) {
+    return;
+  }
+  election::SentinelOrder order;
+  order.connect = options_.zk;
+  order.connect.path.clear();
+  order.credentials = credentials;
+  order.session_timeout = election_->client().session_timeout();
+  sentinel_ = std::make_unique<election::SentinelKeeper>(
+      lane_, processes_, options_.sentinel_command, options_.sentinel_environment, order);
+}
+
+void Node::on_leader(const std::optional<election::Leader>& leader) {
+  tell_store("");
+  const auto address = leader ? address_of(leader->data) : std::nullopt;
+  leader_ = address ? ports::to_string(*address) : "";
+  names_.follow(address == options_.advertised ? std::nullopt : address);
+  lane_.log().info("services", "scheduler leading: {}", leader_.empty() ? "none" : leader_);
+}
+
+void Node::on_elected(const election::Leadership& leadership) {
+  api_.on_store("");  // whatever the election was refused before, it no longer is
+  RecordStore::Callbacks callbacks;
+  callbacks.stored = [this](std::uint64_t serial) {
+    if (!jobs_.on_stored(serial)) {
+      submit(core::Stored{lane_.now(), serial});
+    }
+  };
+  callbacks.refused = [this](const std::string& why) { tell_store(why); };
+  callbacks.lost = [this](const std::string& why) { on_lost(why); };
+  callbacks.dropped = [this](std::uint64_t serial, const std::string& why) {
+    if (!jobs_.on_stored(serial)) {
+      submit(core::Stored{lane_.now(), serial, why});
+    }
+  };
+  callbacks.past = [this](const std::string& app) { return history_.text_of(app); };
+  RecordStoreOptions records{options_.zk.path + records_path, leadership.candidate_path,
+                             election::private_acl_for(options_.zk), options_.planted};
+  RecordMoveOptions move{options_.zk.path + ".synod", records.path, records.candidate_path,
+                         records.acl};
+  store_ = std::make_unique<RecordStore>(lane_, election_->client(), std::move(records),
+                                         std::move(callbacks));
+  move_ = std::make_unique<RecordMove>(
+      lane_, election_->client(), std::move(move), scope_.wrap([this, leadership] {
+        store_->load(scope_.wrap(
+            [this, leadership](StoreContent content) { loaded(leadership, std::move(content)); }));
+      }));
+  move_->start();
+}
+
+void Node::on_refused(const std::string& why) { tell_store(why); }
+
+std::string Node::why_not_yet(const http::Request& request) const {
+  const std::string& path = request.path;
+  const bool needs_leader =
+      path.starts_with("/v0/") || path.starts_with("/v1/jobs") || path.starts_with("/v1/queue") ||
+      (path.starts_with("/v2/") && path != "/v2/info" && path != "/v2/leader");
+  if (!needs_leader) {
+    return "";
+  }
+  const Api::LeaderStatus leader = leader_status();
+  if (!leader.leads) {
+    return !leader.leader.empty() ? ""
+                                  : "no service scheduler leads at the moment" +
+                                        (store_trouble_.empty() ? "" : ": " + store_trouble_);
+  }
+  // Half of a change is never seen, and none is made of what another one is about to replace.
+  // Whoever reads the lists again and again takes an error for the end of a service: one that lasts
+  // for long is seen as far as it is.
+  const bool is_read = request.method == "GET";
+  const bool lasts = between_since_ && lane_.now() - *between_since_ > between_max;
+  if (path.starts_with("/v2/") && ((is_read && between_since_ && !lasts) ||
+                                   (!is_read && (core_.is_taking() || api_.reads_change())))) {
+    return "a change of many apps is being taken";
+  }
+  const bool lists = is_read && (path.starts_with("/v2/apps") || path.starts_with("/v2/pods") ||
+                                 path.starts_with("/v2/tasks") || path.starts_with("/v2/groups"));
+  constexpr std::string_view one = "/v2/apps/";
+  const bool is_known =
+      path.starts_with(one)
+          ? core_.knows_what_runs(lane_.now(), core::absolute_name(path.substr(one.size()), ""))
+          : core_.knows_what_runs(lane_.now());
+  return lists && !is_known
+             ? "what runs is not known yet: no master has told it to this new leading scheduler"
+             : "";
+}
+
+void Node::tell_store(const std::string& trouble) {
+  store_trouble_ = trouble;
+  api_.on_store(trouble);
+  job_api_.on_store(trouble);
+}
+
+// A few apps at a time: others are answered between.
+void Node::loaded(const election::Leadership& leadership, StoreContent content) {
+  turns_.run([this, leadership, content = std::move(content)]() mutable {
+    lane_.working_on("what the leader before has left");
+    constexpr std::size_t records_max = 20;
+    if (!content.past.empty()) {
+      auto past = content.past.extract(content.past.begin());
+      history_.take(past.key(), std::move(past.mapped()));
+      return true;
+    }
+    if (!content.records.empty()) {
+      core::Learn some{lane_.now(), {}};
+      while (!content.records.empty() && some.records.size() < records_max) {
+        some.records.push_back(std::move(content.records.back()));
+        content.records.pop_back();
+        ++learnt_;
+      }
+      core::Effects none;
+      core_.step(some, none);
+      return true;
+    }
+    if (!content.jobs.empty()) {
+      const auto job = content.jobs.extract(content.jobs.begin());
+      jobs_.learn(job.key(), job.mapped());
+      return true;
+    }
+    lead(leadership, std::move(content));
+    return false;
+  });
+}
+
+// `content`: without what was learnt already.
+void Node::lead(const election::Leadership& leadership, StoreContent content) {
+  const std::string token = fmt::format("{:08x}", lane_.entropy().next() & 0xffffffff);
+  lane_.log().info("services", "leads: {} apps, framework {}", learnt_,
+                   content.framework_id.empty() ? "new" : content.framework_id);
+  leads_ = true;
+  stored_framework_id_ = content.framework_id;
+  LinkOptions link;
+  link.user = options_.user;
+  link.hostname = options_.advertised.host;
+  link.web_url = http::scheme_of(options_.tls) + ports::to_string(options_.advertised);
+  link.tls = options_.tls;
+  link.vouch = doors_.voucher();
+  LinkCallbacks callbacks;
+  callbacks.hear = [this](const core::Event& event) { hear_master(event); };
+  callbacks.named = [this](const std::string& id) {
+    if (id != stored_framework_id_) {
+      stored_framework_id_ = id;
+      store_->set_framework_id(id, [] {});
+    }
+  };
+  callbacks.deposed = [this](const std::string& why) { on_lost(why); };
+  link_ = std::make_unique<SchedulerLink>(lane_, network_, std::move(link), std::move(callbacks));
+  link_->set_framework_id(content.framework_id);
+  const std::set<std::string> unreadable = content.unreadable;
+  submit(core::Lead{lane_.now(),
+                    token,
+                    {},
+                    std::move(content.plans),
+                    std::move(content.groups),
+                    history_.newest_ms(),
+                    std::move(content.unreadable),
+                    std::move(content.intents)});
+  quotas_ = std::make_unique<QuotaFeed>(
+      lane_, network_, election_->client(),
+      QuotaFeedOptions{options_.zk.path + ".synod", options_.tls, doors_.voucher(),
+                       [this] { return master_address_; },
+                       [this](const core::Event& event) { submit(event); }});
+  quotas_->start();
+  jobs_.lead(*store_, token);
+  names_.lead(leadership, unreadable);
+  hosts_.lead(*store_, std::move(content.host_owners));
+  calls_.lead();
+  names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
+                                     election::private_acl_for(options_.zk)});
+  names_.tell_others([this] { return zkclient::member_servers(options_.zk); },
+                     [this] { return stored_framework_id_; });
+  election::DetectorOptions detector;
+  detector.connect = options_.zk;
+  detector.session_timeout = options_.session_timeout;
+  detector_ = std::make_unique<election::Detector>(
+      lane_, network_, std::move(detector),
+      scope_.wrap([this](const std::optional<election::Leader>& leader) { on_master(leader); }));
+}
+
+void Node::on_master(const std::optional<election::Leader>& leader) {
+  const auto address = leader ? address_of(leader->data) : std::nullopt;
+  master_ = address ? ports::to_string(*address) : "";
+  lane_.log().info("services", "master leading: {}", address ? master_ : "none");
+  master_address_ = address;
+  follow_master();
+}
+
+// Another scheduler may lead by now, with newer wishes: it would lose its subscription to us, and
+// its tasks.
+void Node::follow_master() {
+  if (link_ != nullptr) {
+    link_->set_master(silent_ ? std::nullopt : master_address_);
+  }
+}
+
+void Node::on_may_speak(bool may_speak) {
+  lane_.log().info("services", "{}", may_speak ? "leadership confirmed" : "silent until confirmed");
+  silent_ = !may_speak;
+  follow_master();
+}
+
+void Node::on_lost(const std::string& why) {
+  leads_ = false;
+  fatal_(why);
+}
+
+void Node::hear_master(const core::Event& event) {
+  const auto* update = std::get_if<core::Update>(&event);
+  if (update == nullptr) {
+    return submit(event);
+  }
+  const Pods::Heard heard = pods_.hear(*update);
+  if (heard.acknowledge) {
+    link_->perform(*heard.acknowledge);
+  }
+  if (heard.update) {
+    submit(*heard.update);
+  }
+}
+
+void Node::submit(const core::Event& event) {
+  lane_.working_on(event_in_words(event));
+  core::Effects effects;
+  api_.hear(event);
+  names_.hear(event);
+  core_.step(event, effects);
+  between_since_ =
+      core_.is_between() ? std::optional(between_since_.value_or(lane_.now())) : std::nullopt;
+  store_->gather([&] {
+    for (const core::Effect& effect : effects) {
+      perform(effect);
+    }
+  });
+  jobs_.look();
+  const bool is_wish =
+      std::holds_alternative<core::Deploy>(event) || std::holds_alternative<core::Lead>(event);
+  if (is_wish && !has_role_) {
+    take_role();
+  }
+}
+
+// Volumes are reserved for a role of our own. Once there was a need for it, it stays: what is
+// reserved would be out of sight otherwise.
+void Node::take_role() {
+  if (core_.needs_role()) {
+    has_role_ = true;
+    lane_.after(Duration(), scope_.wrap([this] { link_->set_role(reserving_role); }));
+  }
+}
+
+void Node::perform(const core::Effect& effect) {
+  api_.see(effect);
+  names_.see(effect);
+  if (const auto* store = std::get_if<core::Store>(&effect)) {
+    store_->store(*store);
+  } else if (const auto* erase = std::get_if<core::Erase>(&effect)) {
+    store_->erase(*erase);
+  } else if (const auto* plan = std::get_if<core::StorePlan>(&effect)) {
+    store_->store(*plan);
+  } else if (const auto* done = std::get_if<core::ErasePlan>(&effect)) {
+    store_->erase(*done);
+  } else if (const auto* past = std::get_if<core::StorePast>(&effect)) {
+    history_.remember(*past);
+    store_->store(*past);
+    for (const std::string& app : history_.forget_the_oldest()) {
+      store_->forget_past(app);
+    }
+  } else if (const auto* group = std::get_if<core::StoreGroup>(&effect)) {
+    store_->store(*group);
+  } else if (const auto* intent = std::get_if<core::StoreIntent>(&effect)) {
+    store_->store(*intent);
+  } else if (const auto* ended = std::get_if<core::EraseIntent>(&effect)) {
+    store_->erase(*ended);
+  } else if (const auto* timer = std::get_if<core::SetTimer>(&effect)) {
+    lane_.cancel(timer_);
+    timer_ = lane_.after(timer->at - lane_.now(),
+                         scope_.wrap([this] { submit(core::Tick{lane_.now()}); }));
+  } else if (std::holds_alternative<core::Continue>(effect)) {
+    lane_.after(Duration(), scope_.wrap([this] { submit(core::GoOn{lane_.now()}); }));
+  } else if (const auto* reply = std::get_if<core::Reply>(&effect)) {
+    jobs_.on_reply(*reply);
+  } else if (const auto* note = std::get_if<core::Note>(&effect)) {
+    lane_.log().info("services", "{}{} {}", note->app,
+                     note->index == 0 ? "" : "." + std::to_string(note->index), note->text);
+    jobs_.on_note(*note);
+  } else if (link_ != nullptr) {
+    for (const core::Effect& told : pods_.for_master(effect)) {
+      link_->perform(told);
+    }
+  }
+}
+
+Api::LeaderStatus Node::leader_status() const {
+  Api::LeaderStatus leader_status;
+  leader_status.scheme = http::scheme_of(options_.tls);
+  leader_status.leads = leads_ && election_ != nullptr && election_->may_speak();
+  leader_status.leader = leader_status.leads ? ports::to_string(options_.advertised) : leader_;
+  if (!leader_status.leads && leader_status.leader == ports::to_string(options_.advertised)) {
+    leader_status.leader.clear();  // elected, and not ready yet
+  }
+  leader_status.subscribed = link_ != nullptr && link_->subscribed();
+  leader_status.framework_id = link_ == nullptr ? "" : link_->framework_id();
+  leader_status.master = master_;
+  leader_status.port = options_.advertised.port;
+  leader_status.zk = "zk://" + zkclient::servers_text(options_.zk) + options_.zk.path;
+  return leader_status;
+}
+
+}  // namespace synod::services

@@ -1,0 +1,154 @@
+// One process of the service scheduler: stands for leadership, and while it leads performs what the
+// core decides.
+//
+//   HTTP (users) --> Api --> Core --> RecordStore --> coordination service
+//                                \--> SchedulerLink --> leading master
+//                \-> JobApi --> JobKeeper: its runs are apps of the Core
+//
+// Threads  Confined to one Lane.
+// Memory   Ports outlive it. `fatal` may be called once; the process is to end then.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "coordination/election/detector.h"
+#include "coordination/election/election.h"
+#include "coordination/election/sentinel.h"
+#include "orchestration/rights/api.h"
+#include "orchestration/rights/doors.h"
+#include "orchestration/rights/keeper.h"
+#include "orchestration/services/call_counts.h"
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/ingress_hosts.h"
+#include "orchestration/services/marathon/api.h"
+#include "orchestration/services/marathon/patience.h"
+#include "orchestration/services/metronome/job_api.h"
+#include "orchestration/services/metronome/job_keeper.h"
+#include "orchestration/services/names_feed.h"
+#include "orchestration/services/port_failures.h"
+#include "orchestration/services/quota_feed.h"
+#include "orchestration/services/records/history.h"
+#include "orchestration/services/records/record_move.h"
+#include "orchestration/services/records/record_store.h"
+#include "orchestration/services/scheduler_link.h"
+#include "orchestration/services/wishes/patterns.h"
+#include "orchestration/services/wishes/pod_instances.h"
+#include "platform/base/planted_tasks.h"
+#include "platform/http/audit.h"
+#include "platform/http/server.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/network.h"
+#include "platform/ports/processes.h"
+#include "platform/ports/scope.h"
+#include "platform/ports/turns.h"
+
+namespace synod::services {
+
+struct NodeOptions {
+  zkclient::ConnectString zk;  // its path is that of the masters
+  ports::Address listen;
+  ports::HostPort advertised;
+  ports::Tls tls = {};  // enabled: HTTPS, and callers show certificates
+  http::Guests guests;  // by Marathon's --http_credentials
+  std::string user = "root";
+  Duration session_timeout = Duration::seconds(2);
+  std::vector<std::string> sentinel_command;  // empty: no sentinel
+  std::map<std::string, std::string> sentinel_environment;
+  http::Audit::Options audit;
+  ReadZone read_zone;  // none: schedules of jobs may be in UTC alone
+  // Where these are tried; none: its own.
+  ports::Lane* passwords = nullptr;
+  PlantedTaskBug planted = PlantedTaskBug::none;
+};
+
+class Node : public election::ElectionHandler {
+ public:
+  using Fatal = std::function<void(const std::string& why)>;
+
+  Node(ports::Lane& lane, ports::Network& network, ports::Processes& processes, NodeOptions options,
+       Fatal fatal);
+  ~Node() override;
+
+  // Listens and begins to stand.
+  Status start();
+  // The address that was bound.
+  ports::Address address() const;
+  // Of the HTTP server.
+  const http::Router& routes() const { return router_; }
+  // What runs where, as far as this one knows.
+  names::Directory& directory() { return names_.directory(); }
+  // Gives leadership up at once; `done` within a second.
+  void stop(std::function<void()> done);
+
+  void on_session(const zkclient::Credentials& credentials) override;
+  void on_leader(const std::optional<election::Leader>& leader) override;
+  void on_elected(const election::Leadership& leadership) override;
+  void on_may_speak(bool may_speak) override;
+  void on_refused(const std::string& why) override;
+  void on_lost(const std::string& why) override;
+
+ private:
+  void add_routes();
+  void loaded(const election::Leadership& leadership, StoreContent content);
+  void lead(const election::Leadership& leadership, StoreContent content);
+  void on_master(const std::optional<election::Leader>& leader);
+  void follow_master();
+  void take_role();
+  void submit(const core::Event& event);
+  void hear_master(const core::Event& event);
+  void perform(const core::Effect& effect);
+  void tell_store(const std::string& trouble);
+  Api::LeaderStatus leader_status() const;
+  // Why the request cannot be answered yet; "": it can.
+  std::string why_not_yet(const http::Request& request) const;
+
+  ports::Lane& lane_;
+  ports::Network& network_;
+  ports::Processes& processes_;
+  NodeOptions options_;
+  Fatal fatal_;
+  History history_;
+  Patterns patterns_;
+  core::Core core_;
+  Pods pods_{core_};
+  bool leads_ = false;
+  std::string leader_;  // host:port of the leading scheduler
+  std::string master_;  // and of the leading master
+  std::optional<ports::HostPort> master_address_;
+  bool has_role_ = false;  // of its own, by which volumes are reserved
+  bool silent_ = false;    // until the election confirms that this one leads
+  Api api_;
+  JobKeeper jobs_;
+  JobApi job_api_;
+  NamesFeed names_;
+  PortFailures port_failures_{lane_, names_.directory()};
+  IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};
+  CallCounts calls_;
+  Patience patience_;
+  std::string store_trouble_;
+  rights::Doors doors_;
+  http::Audit audit_;
+  http::Router router_;
+  std::unique_ptr<http::Server> server_;
+  std::unique_ptr<election::Election> election_;
+  std::unique_ptr<election::SentinelKeeper> sentinel_;
+  std::unique_ptr<rights::Keeper> rights_;
+  std::unique_ptr<RecordStore> store_;
+  std::unique_ptr<RecordMove> move_;
+  std::unique_ptr<SchedulerLink> link_;
+  std::unique_ptr<QuotaFeed> quotas_;
+  std::optional<Instant> between_since_;  // a large change is half done
+  std::unique_ptr<election::Detector> detector_;
+  std::string stored_framework_id_;
+  std::size_t learnt_ = 0;  // records, of the leader before
+  ports::TimerId timer_;
+  ports::Turns turns_;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::services

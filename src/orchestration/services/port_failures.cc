@@ -1,0 +1,70 @@
+#include "orchestration/services/port_failures.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "network/names/api.h"
+#include "network/names/port_reports.h"
+#include "platform/json/value.h"
+
+namespace synod::services {
+
+void PortFailures::serve(http::Router& router) {
+  router.add("POST", names::port_reports_path, {access::Right::take_part, access::Where::behind},
+             [this](const http::Request& request, http::Responder responder) {
+               responder.respond(take(request));
+             });
+}
+
+http::Response PortFailures::take(const http::Request& request) {
+  constexpr std::size_t report_size_max = 64 << 10;
+  constexpr std::size_t reporters_max = 1000;  // enough to show that something is wrong
+  if (auto refused = names::refuse_who_is_no_machine(request, directory_)) {
+    return *std::move(refused);
+  }
+  const auto json = json::parse(request.body, {.size_bytes_max = report_size_max});
+  if (!json.ok() || !(*json)["failures"].is_array() || !(*json)["reporter"].is_string()) {
+    return http::error_response(400, "this takes a reporter and its failures, in at most 64 KiB");
+  }
+  const Instant now = lane_.now();
+  if (now - swept_ > names::port_report_interval) {
+    swept_ = now;
+    std::erase_if(reports_, [now](const auto& one) { return one.second.expires <= now; });
+  }
+  Report report{now + names::port_report_interval * 3, {}};
+  const std::string_view machine = (*json)["machine"].as_string().substr(0, 253);
+  for (const json::Value& failure : (*json)["failures"].items()) {
+    if (report.by_app.size() < names::port_failures_max) {
+      report.by_app.emplace(
+          failure["app"].as_string(),
+          fmt::format("on {} calls to {} do not reach this app: {}", machine,
+                      failure["address"].as_string(), failure["reason"].as_string()));
+    }
+  }
+  const std::string reporter((*json)["reporter"].as_string());
+  reports_.erase(reporter);
+  if (!report.by_app.empty() && reports_.size() < reporters_max) {
+    reports_.emplace(reporter, std::move(report));
+  }
+  return {204, {}, ""};
+}
+
+std::vector<std::string> PortFailures::of(const std::string& app) const {
+  constexpr std::size_t shown_max = 5;
+  std::set<std::string> texts;
+  for (const auto& [reporter, report] : reports_) {
+    const auto [first, last] = report.by_app.equal_range("/" + app);
+    for (auto it = first; it != last && report.expires > lane_.now(); ++it) {
+      texts.insert(it->second);
+    }
+  }
+  std::vector<std::string> shown(texts.begin(), texts.end());
+  if (shown.size() > shown_max) {
+    shown.resize(shown_max);
+    shown.push_back(fmt::format("{} more addresses are not open", texts.size() - shown_max));
+  }
+  return shown;
+}
+
+}  // namespace synod::services

@@ -1,0 +1,39 @@
+// The service ports that agents cannot open, as they report them (network/names/port_reports.h).
+//
+// Threads  Confined to its Lane.
+// Memory   The last report of each agent that has failures, until it is three intervals old.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "network/names/directory.h"
+#include "platform/http/router.h"
+#include "platform/ports/lane.h"
+
+namespace synod::services {
+
+class PortFailures {
+ public:
+  PortFailures(ports::Lane& lane, const names::Directory& directory)
+      : lane_(lane), directory_(directory) {}
+
+  void serve(http::Router& router);
+  // In words, the first few.
+  std::vector<std::string> of(const std::string& app) const;
+
+ private:
+  struct Report {
+    Instant expires;
+    std::multimap<std::string, std::string> by_app;
+  };
+  http::Response take(const http::Request& request);
+
+  ports::Lane& lane_;
+  const names::Directory& directory_;
+  std::map<std::string, Report> reports_;  // by reporter
+  Instant swept_;
+};
+
+}  // namespace synod::services

@@ -1,0 +1,126 @@
+#include "orchestration/services/records/history.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/records/record_json.h"
+#include "orchestration/services/records/record_store.h"
+
+namespace synod::services {
+namespace {
+
+constexpr std::size_t gone_apps_kept_max = 100;
+
+// When the versions in the text began, the oldest first. Only a version has a number in "at": other
+// members of that name are of people's own making, and hold text.
+std::vector<std::int64_t> times_in(const Bytes& text) {
+  constexpr std::string_view mark = R"({"at":)";
+  std::vector<std::int64_t> times;
+  for (std::size_t at = text.find(mark); at != Bytes::npos; at = text.find(mark, at)) {
+    at += mark.size();
+    std::int64_t time = 0;
+    if (std::from_chars(text.data() + at, text.data() + text.size(), time).ec == std::errc()) {
+      times.push_back(time);
+    }
+  }
+  std::sort(times.begin(), times.end());
+  return times;
+}
+
+// Whether the newest version in the text is that it was taken down.
+bool ends_gone(const Bytes& text, std::int64_t newest) {
+  return text.find(R"({"at":)" + std::to_string(newest) + "}") != Bytes::npos;
+}
+
+}  // namespace
+
+void History::take(const std::string& app, Bytes text) {
+  std::vector<std::int64_t> times = times_in(text);
+  if (times.empty()) {
+    return;
+  }
+  newest_ms_ = std::max(newest_ms_, times.back());
+  if (ends_gone(text, times.back())) {
+    gone_.emplace(times.back(), app);
+  }
+  apps_[app] = Kept{std::move(text), std::move(times), {}};
+}
+
+void History::remember(const core::StorePast& past) {
+  Kept& kept = apps_[past.app];
+  if (!kept.times.empty() && kept.times.back() == past.now.at_ms) {
+    return;  // the leader before has stored it
+  }
+  read_.clear();
+  if (kept.times.empty() && past.before) {
+    kept.unwritten.push_back(*past.before);
+    kept.times.push_back(past.before->at_ms);
+  }
+  gone_.erase({kept.times.empty() ? 0 : kept.times.back(), past.app});
+  if (!past.now.app) {
+    gone_.emplace(past.now.at_ms, past.app);
+  }
+  kept.unwritten.push_back(past.now);
+  kept.times.push_back(past.now.at_ms);
+  if (kept.times.size() > core::versions_max) {
+    kept.times.erase(kept.times.begin());
+  }
+}
+
+std::vector<std::string> History::forget_the_oldest() {
+  std::vector<std::string> forgotten;
+  while (gone_.size() > gone_apps_kept_max) {
+    forgotten.push_back(gone_.extract(gone_.begin()).value().second);
+    apps_.erase(forgotten.back());
+  }
+  return forgotten;
+}
+
+Bytes History::text_of(const std::string& app) {
+  const auto kept = apps_.find(app);
+  if (kept == apps_.end()) {
+    return "";
+  }
+  if (!kept->second.unwritten.empty()) {
+    kept->second.text = past_with(kept->second.text, std::exchange(kept->second.unwritten, {}),
+                                  record_size_bytes_max);
+  }
+  return kept->second.text;
+}
+
+std::vector<std::string> History::apps_in(const std::string& group) const {
+  std::vector<std::string> names;
+  if (apps_.contains(group)) {
+    names.push_back(group);
+  }
+  const auto end = core::end_below(apps_, group);
+  for (auto it = core::begin_below(apps_, group); it != end; ++it) {
+    names.push_back(it->first);
+  }
+  return names;
+}
+
+std::vector<std::int64_t> History::times(const std::string& app) const {
+  const auto kept = apps_.find(app);
+  return kept == apps_.end() ? std::vector<std::int64_t>() : kept->second.times;
+}
+
+core::Versions History::versions(const std::string& app) const {
+  const auto kept = apps_.find(app);
+  if (kept == apps_.end()) {
+    return {};
+  }
+  if (read_ != app) {
+    versions_ = past_from_json(kept->second.text).value_or({});
+    const core::Versions& unwritten = kept->second.unwritten;
+    versions_.insert(versions_.end(), unwritten.begin(), unwritten.end());
+    if (versions_.size() > core::versions_max) {
+      versions_.erase(versions_.begin(), versions_.end() - core::versions_max);
+    }
+    read_ = app;
+  }
+  return versions_;
+}
+
+}  // namespace synod::services

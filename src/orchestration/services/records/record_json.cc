@@ -1,0 +1,552 @@
+#include "orchestration/services/records/record_json.h"
+
+#include <algorithm>
+
+#include "orchestration/services/wishes/app_json.h"
+#include "orchestration/services/wishes/canary.h"
+#include "orchestration/services/wishes/pods.h"
+#include "platform/base/service_limits.h"
+
+namespace synod::services {
+namespace {
+
+using Json = json::Value;
+
+// 1: apps without folders, labels and what else Marathon has; still read.
+constexpr std::int64_t record_format = 2;
+// The same, with instances in documents beside it.
+constexpr std::int64_t record_format_with_blocks = 3;
+
+const char* to_string(core::RestartPolicy policy) {
+  switch (policy) {
+    case core::RestartPolicy::always: return "always";
+    case core::RestartPolicy::on_failure: return "on_failure";
+    case core::RestartPolicy::never: return "never";
+  }
+  return "always";
+}
+
+Result<core::App> app_from(const Json& json, std::int64_t format) {
+  core::App app;
+  Faults faults;
+  const Json* pod = json.find("pod");
+  app = pod != nullptr ? pod_from_json(*pod, PodFrom::record, &faults)
+                       : restored_from(std::move(app), json, &faults);
+  if (!faults.empty()) {
+    return Error{ErrorCode::invalid_argument, in_words(faults)};
+  }
+  if (format == 1) {
+    app.restarts_max = core::restarts_without_end;  // 5 was all that there was
+  }
+  return app;
+}
+
+void read_canary_beside(const Json& json, core::App* app) {
+  Faults ignored;
+  read_canary(json, app, &ignored);
+}
+
+Json times_of(const core::App& app) {
+  return Json::array().push(app.changed_ms).push(app.configured_ms).push(app.scaled_ms);
+}
+
+void read_times(const Json& times, core::App* app) {
+  const auto& items = times.items();
+  if (items.size() == 3) {
+    app->changed_ms = items[0].as_int();
+    app->configured_ms = items[1].as_int();
+    app->scaled_ms = items[2].as_int();
+  }
+}
+
+template <typename Items>
+Json list(const Items& items) {
+  Json array = Json::array();
+  for (const auto& item : items) {
+    array.push(item);
+  }
+  return array;
+}
+
+std::set<std::string> words(const Json& array) {
+  std::set<std::string> found;
+  for (const Json& word : array.items()) {
+    found.emplace(word.as_string());
+  }
+  return found;
+}
+
+Json instance_to_json(const core::Instance& instance) {
+  Json ports = Json::array();
+  for (std::uint32_t port : instance.ports) {
+    ports.push(port);
+  }
+  Json json = Json::object({{"index", instance.index},
+                            {"task_id", instance.task_id},
+                            {"agent_id", instance.agent_id},
+                            {"agent_name", instance.agent_name},
+                            {"ports", ports},
+                            {"version", instance.version},
+                            {"restarts", instance.restarts}});
+  if (instance.host != instance.agent_name) {
+    json.set("host", instance.host);
+  }
+  if (instance.staged_ms != 0) {
+    json.set("staged", instance.staged_ms);
+  }
+  if (!instance.traits.empty()) {
+    Json traits = Json::object();
+    for (const auto& [name, value] : instance.traits) {
+      traits.append_member(name, value);
+    }
+    json.set("traits", traits);
+  }
+  if (instance.ready) {
+    json.set("ready", true);
+  }
+  if (!instance.home.empty()) {
+    json.set("home", Json::array().push(instance.home).push(instance.home_name));
+    if (!instance.lost_task.empty()) {
+      json.set("lost_task", instance.lost_task);
+    }
+  }
+  if (instance.generation != 0 || instance.next_generation != 0) {
+    json.set("wipe", Json::object({{"generation", instance.generation},
+                                   {"next", instance.next_generation},
+                                   {"left", instance.has_wiped_volumes}}));
+  }
+  if (core::is_over(instance.phase)) {
+    json.set("phase", core::to_string(instance.phase));
+    json.set("last", instance.last);
+  }
+  return json;
+}
+
+core::Instance instance_from_json(const Json& json) {
+  core::Instance instance;
+  instance.index = static_cast<std::uint32_t>(json["index"].as_int());
+  instance.task_id = std::string(json["task_id"].as_string());
+  instance.agent_id = std::string(json["agent_id"].as_string());
+  instance.agent_name = std::string(json["agent_name"].as_string());
+  instance.host =
+      json.find("host") == nullptr ? instance.agent_name : std::string(json["host"].as_string());
+  instance.staged_ms = json["staged"].as_int();
+  instance.ready = json["ready"].as_bool();
+  for (const auto& [name, value] : json["traits"].members()) {
+    instance.traits[name] = std::string(value.as_string());
+  }
+  for (const Json& port : json["ports"].items()) {
+    instance.ports.push_back(static_cast<std::uint32_t>(port.as_int()));
+  }
+  instance.version = static_cast<std::uint64_t>(json["version"].as_int());
+  instance.restarts = static_cast<std::uint32_t>(json["restarts"].as_int());
+  if (const auto& home = json["home"].items(); home.size() == 2) {
+    instance.home = std::string(home[0].as_string());
+    instance.home_name = std::string(home[1].as_string());
+    instance.lost_task = std::string(json["lost_task"].as_string());
+  }
+  instance.generation = json["wipe"]["generation"].as_int();
+  instance.next_generation = json["wipe"]["next"].as_int();
+  instance.has_wiped_volumes = json["wipe"]["left"].as_bool();
+  for (const core::Phase phase : {core::Phase::failed, core::Phase::finished}) {
+    if (json["phase"].as_string() == core::to_string(phase)) {
+      instance.phase = phase;
+      instance.last = std::string(json["last"].as_string());
+    }
+  }
+  return instance;
+}
+
+}  // namespace
+
+Json stored_app(const core::App& app) {
+  if (is_pod(app)) {
+    Json numbers = Json::array();
+    for (const core::Port& port : app.ports) {
+      numbers.push(port.number);
+    }
+    return Json::object(
+        {{"id", "/" + app.name}, {"pod", pod_to_json(app).set("servicePorts", numbers)}});
+  }
+  Json json = app_without_canary(app);  // earlier releases refuse one there
+  json.set("restartPolicy", to_string(app.restart));
+  if (app.restarts_max != core::restarts_without_end) {
+    json.set("restartsMax", app.restarts_max);
+  }
+  return json;
+}
+
+Result<core::App> app_from_stored(const Json& json) { return app_from(json, record_format); }
+
+std::string record_to_json(const core::Record& record, const std::vector<std::string>& blocks) {
+  Json instances = Json::array();
+  for (const core::Instance& instance : record.instances) {
+    instances.push(instance_to_json(instance));
+  }
+  Json json = Json::object({{"format", blocks.empty() ? record_format : record_format_with_blocks},
+                            {"app", stored_app(record.app)},
+                            {"version", record.app.version},
+                            {"times", times_of(record.app)},
+                            {"by", record.app.changed_by},
+                            {"removed", record.removed},
+                            {"instances", instances}});
+  // Beside the apps: older releases refuse what they do not know in them.
+  if (!record.app.keeps_all_output) {
+    json.set("output_moved", true);
+  }
+  if (record.former) {
+    json.set("former", stored_app(*record.former));
+    if (!record.former->keeps_all_output) {
+      json.set("former_output_moved", true);
+    }
+    json.set("former_version", record.former->version);
+    json.set("former_times", times_of(*record.former));
+    json.set("former_by", record.former->changed_by);
+  }
+  if (!record.app.canary.empty()) {
+    json.set("canary", canary_to_json(record.app));
+    json.set("canary_step", record.canary_step).set("canary_passed", record.canary_passed);
+  }
+  if (record.former && !record.former->canary.empty()) {
+    json.set("former_canary", canary_to_json(*record.former));
+  }
+  if (!record.after.empty()) {
+    json.set("after", list(record.after));
+    json.set("held", record.held);
+  }
+  if (!record.places.empty() && *record.places.rbegin() != record.places.size()) {
+    json.set("places", list(record.places));
+  }
+  if (!blocks.empty()) {
+    json.set("blocks", list(blocks));
+  }
+  return json::to_string(json);
+}
+
+std::string instances_to_json(const std::vector<core::Instance>& instances) {
+  Json all = Json::array();
+  for (const core::Instance& instance : instances) {
+    all.push(instance_to_json(instance));
+  }
+  return json::to_string(all);
+}
+
+Result<std::vector<core::Instance>> instances_from_json(const std::string& text) {
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(text));
+  std::vector<core::Instance> instances;
+  for (const Json& instance : json.items()) {
+    instances.push_back(instance_from_json(instance));
+  }
+  return instances;
+}
+
+std::size_t record_size_of(const core::App& app, const core::App* former) {
+  core::Record largest;
+  largest.app = app;
+  if (former != nullptr) {
+    largest.former = *former;
+  }
+  return record_to_json(largest).size();
+}
+
+std::optional<std::string> wrong_with_size(const core::App& app, const core::App* former) {
+  const std::size_t size = record_size_of(app, former);
+  return size <= limits::app_size.value
+             ? std::nullopt
+             : std::optional("/" + app.name + " takes " + std::to_string(size) +
+                             " bytes: " + limits::past(limits::app_size));
+}
+
+Result<core::Record> record_from_json(const std::string& text, std::vector<std::string>* blocks) {
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(text));
+  const std::int64_t format = json["format"].as_int();
+  if (format < 1 || format > (blocks == nullptr ? record_format : record_format_with_blocks)) {
+    return Error{ErrorCode::unsupported, "a record of format " + std::to_string(format)};
+  }
+  core::Record record;
+  SYNOD_TRY_ASSIGN(record.app, app_from(json["app"], format));
+  record.app.version = static_cast<std::uint64_t>(json["version"].as_int());
+  read_times(json["times"], &record.app);
+  record.app.changed_by = std::string(json["by"].as_string());
+  record.app.keeps_all_output = !json["output_moved"].as_bool();
+  if (const Json* former = json.find("former")) {
+    SYNOD_TRY_ASSIGN(record.former, app_from(*former, format));
+    record.former->version = static_cast<std::uint64_t>(json["former_version"].as_int());
+    read_times(json["former_times"], &*record.former);
+    record.former->changed_by = std::string(json["former_by"].as_string());
+    record.former->keeps_all_output = !json["former_output_moved"].as_bool();
+  }
+  read_canary_beside(json["canary"], &record.app);
+  record.canary_step = static_cast<std::uint32_t>(json["canary_step"].as_int());
+  record.canary_passed = json["canary_passed"].as_bool();
+  if (record.former) {
+    read_canary_beside(json["former_canary"], &*record.former);
+  }
+  record.removed = json["removed"].as_bool();
+  record.after = words(json["after"]);
+  record.held = static_cast<std::uint32_t>(json["held"].as_int());
+  for (const Json& place : json["places"].items()) {
+    record.places.insert(static_cast<std::uint32_t>(place.as_int()));
+  }
+  for (const Json& instance : json["instances"].items()) {
+    record.instances.push_back(instance_from_json(instance));
+  }
+  for (const Json& name : json["blocks"].items()) {
+    blocks->emplace_back(name.as_string());
+  }
+  return record;
+}
+
+// --- deployments
+
+Json steps_to_json(const core::Plan& plan) {
+  Json steps = Json::array();
+  for (const auto& step : plan.steps) {
+    Json actions = Json::array();
+    for (const core::Action& action : step) {
+      actions.push(
+          Json::object({{"action", core::to_string(action.kind)}, {"app", "/" + action.app}}));
+    }
+    steps.push(Json::object({{"actions", actions}}));
+  }
+  return steps;
+}
+
+std::string plan_to_json(const core::Plan& plan) {
+  Json json = Json::object(
+      {{"format", 1}, {"id", plan.id}, {"version", plan.at_ms}, {"steps", steps_to_json(plan)}});
+  if (plan.on_hold) {
+    json.set("held", true);
+  }
+  return json::to_string(json);
+}
+
+std::vector<std::vector<core::Action>> steps_from_json(const Json& json) {
+  using Kind = core::Action::Kind;
+  std::vector<std::vector<core::Action>> steps;
+  for (const Json& step : json.items()) {
+    std::vector<core::Action> actions;
+    for (const Json& action : step["actions"].items()) {
+      const std::string_view id = action["app"].as_string();
+      for (const Kind kind : {Kind::start, Kind::scale, Kind::restart, Kind::stop}) {
+        if (action["action"].as_string() == core::to_string(kind) && id.starts_with('/')) {
+          actions.push_back({kind, std::string(id.substr(1))});
+        }
+      }
+    }
+    steps.push_back(std::move(actions));
+  }
+  return steps;
+}
+
+Result<core::Plan> plan_from_json(const std::string& text) {
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(text));
+  if (json["format"].as_int() != 1) {
+    return Error{ErrorCode::unsupported, "a deployment of another format"};
+  }
+  core::Plan plan{std::string(json["id"].as_string()),
+                  json["version"].as_int(),
+                  steps_from_json(json["steps"]),
+                  {}};
+  plan.on_hold = json["held"].as_bool();
+  return plan;
+}
+
+// --- what was
+
+namespace {
+
+// {"at":MS,"app":...}; without "app" it was taken down then.
+Json whole(const core::Then& then) {
+  Json json = Json::object({{"at", then.at_ms}});
+  if (then.app) {
+    json.set("app", stored_app(*then.app));
+    json.set("version", then.app->version);
+    json.set("times", times_of(*then.app));
+    json.set("by", then.app->changed_by);
+    if (!then.app->canary.empty()) {
+      json.set("canary", canary_to_json(*then.app));
+    }
+  }
+  return json;
+}
+
+// `json`, with one member in the place of another.
+Json with_other(const Json& json, std::string_view member, std::string name, Json value) {
+  Json other = Json::object();
+  for (const auto& [key, kept] : json.members()) {
+    if (key == member) {
+      other.append_member(std::move(name), std::move(value));
+    } else {
+      other.append_member(key, kept);
+    }
+  }
+  return other;
+}
+
+// Of a whole version, where the next one is this app. null: the next has it, and this one had not.
+Json unlike(const Json& version, const Json& next) {
+  Json differs = Json::object();
+  const Json& app = version["app"];
+  for (const auto& [name, value] : app.members()) {
+    if (!(next[name] == value)) {
+      differs.append_member(name, value);
+    }
+  }
+  for (const auto& [name, value] : next.members()) {
+    if (app.find(name) == nullptr) {
+      differs.append_member(name, nullptr);
+    }
+  }
+  return with_other(version, "app", "unlike", std::move(differs));
+}
+
+// What `unlike` began with.
+Json like(const Json& version, const Json& next) {
+  const Json& differs = version["unlike"];
+  std::set<std::string_view> named;
+  for (const auto& [name, value] : differs.members()) {
+    named.insert(name);
+  }
+  Json app = Json::object();
+  for (const auto& [name, value] : next.members()) {
+    if (!named.contains(name)) {
+      app.append_member(name, value);
+    }
+  }
+  for (const auto& [name, value] : differs.members()) {
+    if (!value.is_null()) {
+      app.append_member(name, value);
+    }
+  }
+  return with_other(version, "unlike", "app", std::move(app));
+}
+
+void add_version(Json version, std::vector<Json>* newest_first) {
+  const bool follows = version.find("app") != nullptr && !newest_first->empty() &&
+                       newest_first->front().find("app") != nullptr;
+  if (follows) {
+    newest_first->front() = unlike(newest_first->front(), version["app"]);
+  }
+  newest_first->insert(newest_first->begin(), std::move(version));
+  if (newest_first->size() > core::versions_max) {
+    newest_first->pop_back();
+  }
+}
+
+// As they are written today. Format 1 had all of them whole, the oldest first.
+Result<std::vector<Json>> versions_in(const std::string& text) {
+  std::vector<Json> newest_first;
+  if (text.empty()) {
+    return newest_first;
+  }
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(text));
+  const std::int64_t format = json["format"].as_int();
+  if (format != 1 && format != 2) {
+    return Error{ErrorCode::unsupported, "versions of another format"};
+  }
+  if (format == 2) {
+    newest_first = json["versions"].items();
+  }
+  for (const Json& one : format == 1 ? json["versions"].items() : Json::Array()) {
+    add_version(one, &newest_first);
+  }
+  return newest_first;
+}
+
+}  // namespace
+
+std::string past_with(const std::string& text, const core::Versions& more, std::size_t size_max) {
+  // What cannot be read is of no use to anybody: it is replaced.
+  std::vector<Json> versions = versions_in(text).value_or({});
+  for (const core::Then& then : more) {
+    add_version(whole(then), &versions);
+  }
+  std::string all = R"({"format":2,"versions":[)";
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    const std::string one = json::to_string(versions[i]);
+    if (i != 0 && all.size() + one.size() + 3 > size_max) {
+      break;
+    }
+    all += (i == 0 ? "" : ",") + one;
+  }
+  return all + "]}";
+}
+
+Result<core::Versions> past_from_json(const std::string& text) {
+  SYNOD_TRY_ASSIGN(const std::vector<Json> newest_first, versions_in(text));
+  core::Versions versions;
+  Json app;  // the next one
+  for (const Json& one : newest_first) {
+    core::Then then{one["at"].as_int(), std::nullopt};
+    if (one.find("app") != nullptr || one.find("unlike") != nullptr) {
+      app = one.find("app") != nullptr ? one["app"] : like(one, app)["app"];
+      SYNOD_TRY_ASSIGN(then.app, app_from(app, record_format));
+      then.app->version = static_cast<std::uint64_t>(one["version"].as_int());
+      read_times(one["times"], &*then.app);
+      then.app->changed_by = std::string(one["by"].as_string());
+      read_canary_beside(one["canary"], &*then.app);
+    }
+    versions.push_back(std::move(then));
+  }
+  std::reverse(versions.begin(), versions.end());
+  return versions;
+}
+
+std::string group_to_json(const core::GroupVersions& versions) {
+  Json all = Json::array();
+  for (const core::GroupThen& then : versions) {
+    Json one = Json::object({{"at", then.at_ms}});
+    if (then.dependencies) {
+      one.set("dependencies", list(*then.dependencies));
+    }
+    all.push(std::move(one));
+  }
+  return json::to_string(Json::object({{"format", 1}, {"versions", all}}));
+}
+
+Result<core::GroupVersions> group_from_json(const std::string& text) {
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(text));
+  if (json["format"].as_int() != 1 || json["versions"].items().empty()) {
+    return Error{ErrorCode::unsupported, "a group of another format"};
+  }
+  core::GroupVersions versions;
+  for (const Json& one : json["versions"].items()) {
+    core::GroupThen then{one["at"].as_int(), std::nullopt};
+    if (const Json* dependencies = one.find("dependencies")) {
+      const std::set<std::string> all = words(*dependencies);
+      then.dependencies.emplace(all.begin(), all.end());
+    }
+    versions.push_back(std::move(then));
+  }
+  return versions;
+}
+
+Result<std::map<std::string, core::GroupVersions>> old_groups_from_json(const std::string& text) {
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(text));
+  if (json["format"].as_int() != 1) {
+    return Error{ErrorCode::unsupported, "groups of another format"};
+  }
+  std::map<std::string, core::GroupVersions> groups;
+  std::set<std::string> there;
+  for (const Json& one : json["versions"].items()) {
+    const std::int64_t at_ms = one["at"].as_int();
+    std::set<std::string> gone = std::exchange(there, {});
+    for (const auto& [name, dependencies] : one["groups"].members()) {
+      const std::set<std::string> all = words(dependencies);
+      const std::vector<std::string> sorted(all.begin(), all.end());
+      core::GroupVersions& versions = groups[name];
+      if (versions.empty() || versions.back().dependencies != sorted) {
+        versions.push_back({at_ms, sorted});
+      }
+      gone.erase(name);
+      there.insert(name);
+    }
+    for (const std::string& name : gone) {
+      groups[name].push_back({at_ms, std::nullopt});
+    }
+  }
+  return groups;
+}
+
+}  // namespace synod::services

@@ -1,0 +1,244 @@
+#include "orchestration/services/records/record_json.h"
+
+#include <gtest/gtest.h>
+
+#include "orchestration/mesos/v1.h"
+#include "orchestration/services/wishes/app_json.h"
+#include "orchestration/services/wishes/container.h"
+
+namespace synod::services {
+namespace {
+
+core::App an_app() {
+  core::App app;
+  app.name = "web";
+  app.command = "exec sleep $PORT0";
+  app.cpus_milli = 250;
+  app.mem_milli = 64'000;
+  app.ports.resize(2);
+  app.lingers = Duration::seconds(2);  // as reading finds out anew
+  app.instances = 3;
+  app.env = {{"A", "b \"c\""}};
+  app.restart = core::RestartPolicy::on_failure;
+  app.version = 7;
+  app.changed_by = "ann@desk";
+  return app;
+}
+
+TEST(RecordJson, what_is_stored_is_read_back) {
+  core::Record record;
+  record.app = an_app();
+  record.removed = true;
+  core::Instance instance;
+  instance.index = 2;
+  instance.task_id = "web.2.t-1";
+  instance.agent_id = "S0";
+  instance.agent_name = "a1";
+  instance.ports = {31000, 31001};
+  instance.version = 7;
+  instance.restarts = 4;
+  core::Instance over;
+  over.index = 3;
+  over.phase = core::Phase::finished;
+  over.last = "exit status 0";
+  record.instances = {instance, over};
+  const auto read = record_from_json(record_to_json(record));
+  ASSERT_TRUE(read.ok()) << to_string(read.error());
+  EXPECT_EQ(read->app, record.app);
+  EXPECT_TRUE(read->removed);
+  EXPECT_EQ(read->instances, record.instances);
+}
+
+Result<core::App> parse(const std::string& text) {
+  const auto json = json::parse(text);
+  EXPECT_TRUE(json.ok());
+  return app_from_json(*json);
+}
+
+TEST(RecordJson, marathon_defaults_hold) {
+  const auto app = parse(R"({"id": "/web", "cmd": "x"})");
+  ASSERT_TRUE(app.ok());
+  EXPECT_EQ(app->name, "web");
+  EXPECT_EQ(app->cpus_milli, 1000);
+  EXPECT_EQ(app->mem_milli, 128'000);
+  EXPECT_EQ(app->instances, 1U);
+}
+
+TEST(RecordJson, what_cannot_be_honoured_is_refused_in_words) {
+  const char* bad[] = {
+      R"({"id": "/web"})",
+      R"({"id": "/a_b", "cmd": "x"})",
+      R"({"id": "/web", "cmd": "x", "cpus": -1})",
+      R"({"id": "/web", "cmd": "x", "cpus": "1"})",
+      R"({"id": "/web", "cmd": "x", "instances": 1.5})",
+      R"({"id": "/web", "cmd": "x", "container": {"type": "DOCKER"}})",
+      R"({"id": "/web", "cmd": "x", "residency": {"taskLostBehavior": "WAIT_FOREVER"}})",
+      R"({"id": "/web", "cmd": "x", "env": {"A": {"secret": "s"}}})",
+      R"({"id": "/web", "cmd": "x", "restartPolicy": "sometimes"})",
+      R"([])",
+  };
+  for (const char* text : bad) {
+    const auto app = parse(text);
+    EXPECT_FALSE(app.ok()) << text;
+  }
+  EXPECT_EQ(parse(bad[5]).error().message, "container.docker.image is missing");
+}
+
+TEST(RecordJson, an_image_may_have_the_command) {
+  const auto app = parse(R"({"id": "/web", "container": {"type": "DOCKER", "docker": {"image": "a",
+      "forcePullImage": true, "parameters": [{"key": "user", "value": "7"}]},
+      "volumes": [{"hostPath": "/h", "containerPath": "/c", "mode": "RO"}]}})");
+  ASSERT_TRUE(app.ok()) << app.error().message;
+  const auto again = app_from_json(app_to_json(*app));
+  ASSERT_TRUE(again.ok());
+  EXPECT_EQ(*again, *app);
+  ::mesos::v1::ContainerInfo info;
+  fill_container(app->container, &info);
+  EXPECT_EQ(info.type(), ::mesos::v1::ContainerInfo::DOCKER);
+  EXPECT_EQ(info.docker().image(), "a");
+  EXPECT_TRUE(info.docker().force_pull_image());
+  EXPECT_EQ(info.docker().parameters(0).value(), "7");
+  EXPECT_EQ(info.volumes(0).host_path(), "/h");
+  EXPECT_EQ(info.volumes(0).mode(), ::mesos::v1::Volume::RO);
+}
+
+TEST(RecordJson, what_a_container_cannot_have_is_named) {
+  const auto refusal = [](const std::string& container) {
+    const auto app = parse(R"({"id": "/web", "container": )" + container + "}");
+    return app.ok() ? "" : app.error().message;
+  };
+  EXPECT_EQ(refusal(R"({"docker": {"image": "a", "network": "USER"}})"),
+            "container.docker.network must be HOST, BRIDGE or NONE");
+  EXPECT_EQ(refusal(R"({"docker": {"image": "a", "pullConfig": {"secret": "s"}}})"),
+            "container.docker.pullConfig is not supported");
+  EXPECT_EQ(
+      refusal(R"({"docker": {"image": "a"}, "linuxInfo": {"seccomp": {"profileName": "p"}}})"),
+      "container.linuxInfo is not supported");
+  EXPECT_EQ(refusal(R"({"docker": {"image": "a"}, "volumes": [{"containerPath": "/c"}]})"),
+            "container.volumes need containerPath and hostPath");
+  EXPECT_EQ(refusal(R"({"type": "MESOS", "docker": {"image": "a", "privileged": true}})"),
+            "container.docker.privileged needs the type DOCKER");
+}
+
+// As the releases before folders wrote them.
+TEST(RecordJson, records_of_the_first_format_are_read) {
+  const auto record = record_from_json(
+      R"({"format":1,"app":{"id":"/tasks","cpus":0.1,"mem":128,"disk":0,"instances":2,)"
+      R"("backoffSeconds":1,"maxLaunchDelaySeconds":60,"taskKillGracePeriodSeconds":3,)"
+      R"("restartPolicy":"always","restartsMax":5,"cmd":"sleep 9","env":{"A":"b"},)"
+      R"("portDefinitions":[{"port":0,"protocol":"tcp"}]},"version":3,"removed":false,)"
+      R"("instances":[{"index":1,"task_id":"tasks.1.5f3a-1","agent_id":"S0",)"
+      R"("agent_name":"127.0.0.1","ports":[31000],"version":3,"restarts":0}]})");
+  ASSERT_TRUE(record.ok()) << record.error().message;
+  EXPECT_EQ(record->app.name, "tasks");
+  EXPECT_EQ(record->app.version, 3U);
+  EXPECT_EQ(record->app.ports.size(), 1U);
+  EXPECT_EQ(record->app.backoff_factor_milli, 2000U);
+  EXPECT_EQ(record->app.restarts_max, core::restarts_without_end);
+  EXPECT_EQ(record->instances.front().host, "127.0.0.1");
+}
+
+TEST(RecordJson, deployments_and_what_was_are_read_back) {
+  using Kind = core::Action::Kind;
+  const core::Plan plan{"d-1", 7, {{{Kind::start, "a/b"}}, {{Kind::restart, "web"}}}, {}};
+  const auto read = plan_from_json(plan_to_json(plan));
+  ASSERT_TRUE(read.ok());
+  EXPECT_EQ(*read, plan);
+  const core::GroupVersions group = {{3, {{"b", "c"}}}, {4, std::nullopt}};
+  const auto then = group_from_json(group_to_json(group));
+  ASSERT_TRUE(then.ok());
+  EXPECT_EQ(*then, group);
+}
+
+// Versions that differ in this and that, some of them taken down.
+core::Versions some_versions(std::size_t count) {
+  core::Versions versions;
+  core::App app = an_app();
+  for (std::size_t i = 0; i < count; ++i) {
+    app.changed_ms = static_cast<std::int64_t>(i) + 5;
+    app.instances = 1 + static_cast<std::uint32_t>(i % 3);
+    app.version += i % 2;
+    app.changed_by = i % 4 == 0 ? "ann" : "";
+    app.labels.erase("fifth");
+    if (i % 5 == 0) {
+      app.labels["fifth"] = "yes";
+    }
+    app.env["at"] = std::to_string(i / 7);
+    versions.push_back({app.changed_ms, i % 6 == 5 ? std::nullopt : std::optional(app)});
+  }
+  return versions;
+}
+
+TEST(RecordJson, what_an_app_was_is_kept_in_little_room) {
+  const core::Versions all = some_versions(40);
+  const core::Versions last(all.end() - core::versions_max, all.end());
+  std::string text;
+  for (const core::Then& then : all) {
+    text = past_with(text, {then}, 1'000'000);
+  }
+  EXPECT_EQ(text, past_with("", all, 1'000'000)) << "one by one or all at once";
+  const auto past = past_from_json(text);
+  ASSERT_TRUE(past.ok());
+  EXPECT_EQ(*past, last);
+  const std::size_t size = json::to_string(stored_app(an_app())).size();
+  EXPECT_LT(text.size(), 12 * size);
+  const auto newest = past_from_json(past_with("", all, 2 * size));
+  ASSERT_TRUE(newest.ok());
+  ASSERT_LT(newest->size(), last.size());
+  EXPECT_EQ(*newest, core::Versions(all.end() - static_cast<long>(newest->size()), all.end()));
+}
+
+// Release 0.3.0 kept each version whole, the oldest first.
+TEST(RecordJson, what_an_app_was_is_read_as_earlier_releases_wrote_it) {
+  const core::Versions all = some_versions(7);
+  std::string text;
+  for (const core::Then& then : all) {
+    const std::string one = past_with("", {then}, 1'000'000);
+    const std::size_t begin = one.find('[') + 1;
+    text += (text.empty() ? "" : ",") + one.substr(begin, one.size() - begin - 2);
+  }
+  text = R"({"format":1,"versions":[)" + text + "]}";
+  const auto past = past_from_json(text);
+  ASSERT_TRUE(past.ok());
+  EXPECT_EQ(*past, all);
+  EXPECT_EQ(past_with(text, {{99, std::nullopt}}, 1'000'000).substr(0, 40),
+            R"({"format":2,"versions":[{"at":99},{"at":)");
+}
+
+TEST(RecordJson, groups_of_earlier_releases_are_read_one_by_one) {
+  const auto groups = old_groups_from_json(
+      R"({"format":1,"versions":[{"at":3,"groups":{"a":["b"],"c":[]}},)"
+      R"({"at":4,"groups":{"a":["b"],"c":["b"]}},{"at":6,"groups":{"a":["b"]}}]})");
+  ASSERT_TRUE(groups.ok());
+  const std::map<std::string, core::GroupVersions> expected = {
+      {"a", {{3, {{"b"}}}}}, {"c", {{3, core::Catalog::Names()}, {4, {{"b"}}}, {6, std::nullopt}}}};
+  EXPECT_EQ(*groups, expected);
+}
+
+TEST(RecordJson, any_bytes_give_a_record_or_an_error) {
+  for (const char* text :
+       {"", "{", "{}", "null", R"({"format": 3})", R"({"format": 1, "app": 3})"}) {
+    EXPECT_FALSE(record_from_json(text).ok()) << text;
+  }
+}
+
+TEST(RecordJson, instances_may_lie_beside_the_record) {
+  core::Record record;
+  record.app = an_app();
+  core::Instance instance;
+  instance.index = 7;
+  instance.task_id = "web.7.t-1";
+  instance.ports = {31000};
+  instance.version = 1;
+  const auto instances = instances_from_json(instances_to_json({instance}));
+  ASSERT_TRUE(instances.ok());
+  EXPECT_EQ(instances->at(0).task_id, instance.task_id);
+  const std::string text = record_to_json(record, {"@part.1.0"});
+  std::vector<std::string> blocks;
+  ASSERT_TRUE(record_from_json(text, &blocks).ok());
+  EXPECT_EQ(blocks, std::vector<std::string>{"@part.1.0"});
+  EXPECT_FALSE(record_from_json(text).ok()) << "who does not ask for them would lose them";
+}
+
+}  // namespace
+}  // namespace synod::services

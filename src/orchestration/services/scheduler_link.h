@@ -1,0 +1,140 @@
+// The framework's side of the v1 scheduler API: a subscription, and calls in order.
+//
+// Hears the master's events as events of services::core and performs those of its effects that go
+// to the master. Calls are posted one after the other, so that a DECLINE never overtakes an ACCEPT;
+// but for acknowledgements, of which several are under way: there is one for each task that starts.
+// A call whose outcome is unknown (the connection broke) ends the subscription: the next one
+// reconciles.
+//
+// Source   Mesos v1 scheduler API.
+// Threads  Confined to its Lane.
+// Memory   Destroying it drops the connection; nothing is called afterwards.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "orchestration/services/core/core.h"
+#include "platform/access/seal.h"
+#include "platform/http/client.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/network.h"
+#include "platform/ports/scope.h"
+#include "platform/ports/turns.h"
+
+namespace synod::services {
+
+struct LinkOptions {
+  std::string framework_name = "synod-services";
+  std::string user = "root";
+  std::string hostname;
+  std::string web_url;
+  ports::Tls tls = {};
+  access::Voucher vouch = nullptr;
+  // While nobody leads the tasks run on; only after this long does the master end them.
+  Duration failover_timeout = Duration::seconds(7 * 24 * 3600);
+};
+
+struct LinkCallbacks {
+  std::function<void(const core::Event&)> hear;
+  // The id under which the master knows us; to be stored before anything is launched.
+  std::function<void(const std::string&)> named;
+  // Another process subscribed under our id: we no longer lead.
+  std::function<void(const std::string& why)> deposed;
+};
+
+class SchedulerLink {
+ public:
+  SchedulerLink(ports::Lane& lane, ports::Network& network, LinkOptions options,
+                LinkCallbacks callbacks);
+  ~SchedulerLink();
+
+  // The leading master, as the detector sees it; none stops trying.
+  void set_master(std::optional<ports::HostPort> master);
+  // Known from the records; empty for a new framework, or if they are lost: then the master is
+  // asked for the one before, whose tasks run on. Before the first set_master().
+  void set_framework_id(const std::string& id) { framework_id_ = id; }
+  const std::string& framework_id() const { return framework_id_; }
+  // Subscribes again if it is another one. Resources can be reserved for all but `*`.
+  void set_role(const std::string& role);
+  bool subscribed() const { return !stream_id_.empty(); }
+
+  // Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile; others are ignored. Dropped
+  // while not subscribed: the reconciliation after the next subscription makes up for it.
+  void perform(const core::Effect& effect);
+
+ private:
+  struct Posting;
+
+  // The framework and its suppressed roles, into a SUBSCRIBE or an UPDATE_FRAMEWORK.
+  template <typename Message>
+  void describe(Message* message) const;
+  void subscribe();
+  void look_for_former();
+  void looked(const Result<http::Response>& answer);
+  void on_head(const http::Response& head);
+  void on_body(ByteView piece);
+  void take_heard();
+  void take_in_turns();
+  void on_record(ByteView record);
+  void on_end(const Status& end);
+  void lose(const std::string& why);
+  void retry();
+  http::Request request_of(Bytes call) const;
+  const ports::HostPort& leader() const { return redirected_ ? *redirected_ : *master_; }
+  void revive_roles();
+  void join_role(const std::string& folder);
+  void post_next();
+  void acknowledge_next();
+  // False, and the subscription is over, if nobody knows what became of the call.
+  bool is_taken(const Result<http::Response>& result);
+
+  ports::Lane& lane_;
+  http::Client client_;
+  LinkOptions options_;
+  LinkCallbacks callbacks_;
+  std::optional<ports::HostPort> master_;
+  std::optional<ports::HostPort> former_;      // who led before master_
+  std::optional<ports::HostPort> redirected_;  // whom the present attempt goes to
+  std::optional<ports::HostPort> follow_;      // whom the next one goes to
+  std::string framework_id_;
+  std::string role_ = "*";
+  // Roles of folders with a guarantee, during this subscription: those that the framework has,
+  // those that it was refused, and those in which offers are wanted.
+  std::set<std::string> folders_;
+  std::set<std::string> refused_folders_;
+  std::optional<std::set<std::string>> wanted_folders_;  // nullopt: none are, in any role
+  std::unique_ptr<http::Call> joining_;
+  std::string stream_id_;
+  std::unique_ptr<http::Call> stream_;
+  std::unique_ptr<http::Call> looking_;  // for our framework of before
+  bool has_looked_ = false;
+  struct Decoder;
+  std::unique_ptr<Decoder> decoder_;
+  std::deque<Bytes> heard_;  // events that are still to be taken
+  bool taking_ = false;
+  std::size_t taken_at_once_ = 0;  // pieces, in this turn of the Lane
+  bool paused_ = false;
+  std::deque<Bytes> queue_;
+  std::optional<Duration> declined_for_;  // by the last call in the queue, if that is a DECLINE
+  std::unique_ptr<http::Call> posting_;
+  std::deque<Bytes> acknowledgements_;
+  std::map<std::uint64_t, std::unique_ptr<http::Call>> acknowledging_;
+  std::uint64_t acknowledged_ = 0;
+  std::map<std::string, std::string> hosts_;  // agent id -> hostname, for $HOST
+  Duration pause_;
+  ports::Turns turns_;
+  ports::TimerId retry_timer_;
+  ports::Scope scope_;
+};
+
+// The id of a framework of that name that nobody speaks for, in a master's /state-summary: of
+// several the one with the most tasks. "" if there is none.
+std::string former_framework(const std::string& summary, const std::string& name);
+
+}  // namespace synod::services

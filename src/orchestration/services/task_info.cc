@@ -1,0 +1,227 @@
+#include "orchestration/services/task_info.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+
+#include "orchestration/mesos/v1.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/volumes.h"
+#include "orchestration/services/wishes/app_parts.h"
+#include "orchestration/services/wishes/app_secrets.h"
+#include "orchestration/services/wishes/container.h"
+#include "orchestration/services/wishes/readiness.h"
+#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/translate/amounts.h"
+#include "orchestration/translate/output.h"
+
+namespace synod::services {
+namespace {
+
+namespace v1 = ::mesos::v1;
+
+// Longer ones could fill what a process may be given.
+constexpr std::size_t label_in_environment_max = 512;
+
+void add_ports(const std::vector<std::uint32_t>& ports, v1::TaskInfo* task) {
+  if (ports.empty()) {
+    return;
+  }
+  v1::Resource* resource = task->add_resources();
+  resource->set_name("ports");
+  resource->set_type(v1::Value::RANGES);
+  for (std::uint32_t port : ports) {
+    v1::Value::Range* range = resource->mutable_ranges()->add_range();
+    range->set_begin(port);
+    range->set_end(port);
+  }
+}
+
+void add_labels(const std::map<std::string, std::string>& labels, v1::Labels* target) {
+  for (const auto& [name, value] : labels) {
+    v1::Label* label = target->add_labels();
+    label->set_key(name);
+    label->set_value(value);
+  }
+}
+
+void add_limit(const char* name, std::int64_t milli, v1::TaskInfo* task) {
+  if (milli != 0) {
+    (*task->mutable_limits())[name].set_value(milli == core::without_limit
+                                                  ? std::numeric_limits<double>::infinity()
+                                                  : translate::milli_to_double(milli));
+  }
+}
+
+// Where it listens: behind ports of its own that may be others.
+std::vector<std::uint32_t> inside_ports(const core::App& app, const core::TaskLaunch& launch) {
+  std::vector<std::uint32_t> ports = launch.ports;
+  for (std::size_t i = 0; i < ports.size() && i < app.ports.size(); ++i) {
+    ports[i] = app.ports[i].inside != 0 ? app.ports[i].inside : ports[i];
+  }
+  return ports;
+}
+
+// HAPROXY_0_VHOST of "haproxy.0.vhost".
+std::string as_variable(std::string_view name) {
+  std::string variable(name);
+  std::transform(variable.begin(), variable.end(), variable.begin(), [](char c) {
+    const bool lower = c >= 'a' && c <= 'z';
+    const bool kept = (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+    return lower ? static_cast<char>(c - 32) : kept ? c : '_';
+  });
+  return variable;
+}
+
+// "web.prod" of prod/web: what mesos-dns makes a name of.
+std::string reversed(std::string name) {
+  std::string all;
+  while (!name.empty()) {
+    all += (all.empty() ? "" : ".") + core::last_of(name);
+    name = core::group_of(name);
+  }
+  return all;
+}
+
+void fill_discovery(const core::App& app, const core::TaskLaunch& launch,
+                    v1::DiscoveryInfo* discovery) {
+  discovery->set_visibility(v1::DiscoveryInfo::FRAMEWORK);
+  discovery->set_name(reversed(app.name));
+  add_labels(app.labels, discovery->mutable_labels());
+  for (std::size_t i = 0; i < launch.ports.size() && i < app.ports.size(); ++i) {
+    const core::Port& defined = app.ports[i];
+    // One for each protocol, as clients of Mesos know them.
+    for (const char* protocol : {"tcp", "udp"}) {
+      if (defined.protocol.find(protocol) != std::string::npos) {
+        v1::Port* port = discovery->mutable_ports()->add_ports();
+        port->set_number(launch.ports[i]);
+        port->set_protocol(protocol);
+        if (!defined.name.empty()) {
+          port->set_name(defined.name);
+        }
+        if (!defined.labels.empty()) {
+          add_labels(defined.labels, port->mutable_labels());
+        }
+      }
+    }
+  }
+}
+
+void fill_command(const core::App& app, const core::TaskLaunch& launch, const std::string& host,
+                  v1::CommandInfo* command) {
+  command->set_shell(!app.command.empty());
+  if (!app.command.empty()) {
+    command->set_value(app.command);
+  } else if (app.container.empty()) {
+    command->set_value(app.argv.front());
+  }
+  // Of an image they are arguments to its entry point, as with `docker run`.
+  for (const std::string& word : app.argv) {
+    command->add_arguments(word);
+  }
+  if (!app.user.empty()) {
+    command->set_user(app.user);
+  }
+  fill_fetch(app.fetch, command);
+  for (const auto& [name, value] : environment_of(app, launch, host)) {
+    v1::Environment::Variable* variable = command->mutable_environment()->add_variables();
+    variable->set_name(name);
+    variable->set_value(value);
+  }
+}
+
+}  // namespace
+
+std::map<std::string, std::string> environment_of(const core::App& app,
+                                                  const core::TaskLaunch& launch,
+                                                  const std::string& host) {
+  const auto amount = [](std::int64_t milli) {
+    return fmt::format("{:.1f}", static_cast<double>(milli) / 1000);
+  };
+  std::map<std::string, std::string> all = {
+      {"HOST", host},
+      {"MESOS_TASK_ID", launch.task_id},
+      {"MARATHON_APP_ID", "/" + app.name},
+      {"MARATHON_APP_VERSION", time_text(app.configured_ms)},
+      {"MARATHON_APP_RESOURCE_CPUS", fmt::format("{}", static_cast<double>(app.cpus_milli) / 1000)},
+      {"MARATHON_APP_RESOURCE_MEM", amount(app.mem_milli)},
+      {"MARATHON_APP_RESOURCE_DISK", amount(app.disk_milli)},
+      {"MARATHON_APP_RESOURCE_GPUS", "0"},
+  };
+  const auto container = json::parse(app.container);
+  if (container.ok()) {
+    all["MARATHON_APP_DOCKER_IMAGE"] = std::string((*container)["docker"]["image"].as_string());
+  }
+  std::string names;
+  for (const auto& [name, value] : app.labels) {
+    if (value.size() < label_in_environment_max) {
+      names += (names.empty() ? "" : " ") + as_variable(name);
+      all["MARATHON_APP_LABEL_" + as_variable(name)] = value;
+    }
+  }
+  all["MARATHON_APP_LABELS"] = names;
+  std::string ports;
+  for (std::size_t i = 0; i < launch.ports.size(); ++i) {
+    const std::string port = std::to_string(launch.ports[i]);
+    ports += (i == 0 ? "" : ",") + port;
+    all["PORT" + std::to_string(i)] = port;
+    const std::uint32_t defined = i >= app.ports.size() ? 0
+                                  : app.bridged         ? app.ports[i].inside
+                                                        : app.ports[i].number;
+    if (defined != 0) {
+      all["PORT_" + std::to_string(defined)] = port;
+    }
+    if (i < app.ports.size() && !app.ports[i].name.empty()) {
+      all["PORT_" + as_variable(app.ports[i].name)] = port;
+    }
+  }
+  if (!launch.ports.empty()) {
+    all["PORT"] = std::to_string(launch.ports.front());
+    all["PORTS"] = ports;
+  }
+  for (const auto& [name, value] : app.env) {
+    all[name] = value;
+  }
+  return all;
+}
+
+void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::string& agent_id,
+               const std::string& host, v1::TaskInfo* task) {
+  task->set_name(launch.name);
+  task->mutable_task_id()->set_value(launch.task_id);
+  task->mutable_agent_id()->set_value(agent_id);
+  fill_amounts(app, launch, task);
+  add_ports(launch.ports, task);
+  add_limit("cpus", app.cpus_max_milli, task);
+  add_limit("mem", app.mem_max_milli, task);
+  const std::vector<std::uint32_t> listens_at = inside_ports(app, launch);
+  if (!app.container.empty()) {
+    fill_container(app.container, task->mutable_container());
+  }
+  if (app.bridged) {
+    std::vector<PortPair> ports;
+    for (std::size_t i = 0; i < listens_at.size(); ++i) {
+      ports.push_back({launch.ports[i], listens_at[i]});
+    }
+    fill_bridge(ports, task->mutable_container());
+  }
+  fill_command(app, launch, host, task->mutable_command());
+  fill_secrets(app, task);
+  fill_discovery(app, launch, task->mutable_discovery());
+  if (!app.labels.empty()) {
+    add_labels(app.labels, task->mutable_labels());
+  }
+  if (!app.keeps_all_output && !app.labels.contains(translate::output_label)) {
+    add_labels({{translate::output_label, translate::output_as_usual}}, task->mutable_labels());
+  }
+  if (!app.health_checks.empty()) {
+    fill_health_check(app.health_checks, listens_at, task->mutable_health_check());
+  }
+  if (!app.readiness.empty()) {
+    fill_readiness(app, listens_at, task->mutable_check());
+  }
+  task->mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(app.kill_grace.nanos());
+}
+
+}  // namespace synod::services

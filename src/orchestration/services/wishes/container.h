@@ -1,0 +1,43 @@
+// Marathon's `container` of an app, and the ContainerInfo that its tasks get.
+//
+// The core carries it as text, and reads only what is said of it beside.
+//
+// Source  Marathon 1.5 to 1.10, docs/docs/native-docker.md and the RAML of App.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "orchestration/services/core/types.h"
+#include "platform/base/result.h"
+#include "platform/json/value.h"
+
+namespace mesos::v1 {
+class ContainerInfo;
+}
+
+namespace synod::services {
+
+// The same in one form, or what of it cannot be given (invalid_argument).
+Result<std::string> container_from_json(const json::Value& json);
+
+// What of the container no agent gives, although it may be written: for who asks, and not for each
+// of its tasks. Precondition: `text` was given by container_from_json.
+Status check_for_agents(const std::string& text, bool bridged);
+
+// What the container writes to on its agent. Precondition: `text` was given by container_from_json,
+// or is "".
+core::Keeps kept_by(const std::string& text);
+
+// Precondition: `text` was given by container_from_json.
+void fill_container(const std::string& text, ::mesos::v1::ContainerInfo* target);
+
+// Its own network, into which these ports of the agent lead. Precondition: filled.
+struct PortPair {
+  std::uint32_t outside = 0;
+  std::uint32_t inside = 0;
+};
+void fill_bridge(const std::vector<PortPair>& ports, ::mesos::v1::ContainerInfo* target);
+
+}  // namespace synod::services

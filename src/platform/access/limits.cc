@@ -1,0 +1,213 @@
+#include "platform/access/limits.h"
+
+#include <algorithm>
+
+#include "platform/access/rights.h"
+
+namespace synod::access {
+namespace {
+
+constexpr int limits_format = 1;
+constexpr std::string_view read_only_mark = ":ro";
+
+std::vector<std::string> texts_in(const json::Value& json) {
+  std::vector<std::string> texts;
+  for (const json::Value& item : json.items()) {
+    texts.emplace_back(item.as_string());
+  }
+  return texts;
+}
+
+json::Value to_json(const std::vector<std::string>& texts) {
+  json::Value list = json::Value::array();
+  for (const std::string& text : texts) {
+    list.push(text);
+  }
+  return list;
+}
+
+bool is_read_only(std::string_view host_path) { return host_path.ends_with(read_only_mark); }
+
+std::string_view path_in(std::string_view host_path) {
+  return host_path.substr(0, host_path.size() - (is_read_only(host_path) ? 3 : 0));
+}
+
+// What a place has of what its folder has.
+void narrow(Walls* walls, const Limits& limits) {
+  walls->root = walls->root && limits.root.value_or(true);
+  walls->privileged = walls->privileged && limits.privileged.value_or(true);
+  if (limits.capabilities) {
+    std::erase_if(walls->capabilities, [&](const std::string& name) {
+      return std::find(limits.capabilities->begin(), limits.capabilities->end(), name) ==
+             limits.capabilities->end();
+    });
+  }
+  if (limits.host_paths) {
+    std::vector<std::string> left;
+    for (const std::string& path : *limits.host_paths) {
+      if (covers(walls->host_paths, path_in(path), is_read_only(path))) {
+        left.push_back(path);
+      }
+    }
+    walls->host_paths = std::move(left);
+  }
+}
+
+Result<std::optional<bool>> answer_in(const json::Value& json, const char* name) {
+  const json::Value& value = json[name];
+  if (value.is_null()) {
+    return std::optional<bool>();
+  }
+  if (value.kind() != json::Value::Kind::boolean) {
+    return Error{ErrorCode::invalid_argument, std::string(name) + " is yes or no"};
+  }
+  return std::optional(value.as_bool());
+}
+
+Result<std::optional<std::vector<std::string>>> list_in(const json::Value& json, const char* name) {
+  const json::Value& value = json[name];
+  if (value.is_null()) {
+    return std::optional<std::vector<std::string>>();
+  }
+  const auto& items = value.items();
+  if (!value.is_array() || !std::all_of(items.begin(), items.end(), [](const json::Value& item) {
+        return item.is_string() && !item.as_string().empty();
+      })) {
+    return Error{ErrorCode::invalid_argument, std::string(name) + " is a list of texts"};
+  }
+  return std::optional(texts_in(value));
+}
+
+}  // namespace
+
+std::string top_of(std::string_view place) {
+  return std::string(place.substr(0, place.find('/', 1)));
+}
+
+std::optional<Walls> walls_of(const LimitsBook& book, const std::string& place) {
+  if (place == "/") {
+    return std::nullopt;
+  }
+  Walls walls;
+  walls.place = place;
+  const std::string top = top_of(place);
+  if (const auto own = book.places.find(top); own != book.places.end()) {
+    const Limits& limits = own->second;
+    walls.user = limits.run_as;
+    walls.root = limits.root.value_or(is_root(walls.user));
+    walls.privileged = limits.privileged.value_or(false);
+    walls.capabilities = limits.capabilities.value_or(std::vector<std::string>());
+    walls.host_paths = limits.host_paths.value_or(std::vector<std::string>());
+  }
+  for (std::size_t end = place.find('/', 1); end != std::string::npos;) {
+    end = place.find('/', end + 1);
+    if (const auto below = book.places.find(place.substr(0, end)); below != book.places.end()) {
+      narrow(&walls, below->second);
+    }
+  }
+  return walls;
+}
+
+bool covers(const std::vector<std::string>& host_paths, std::string_view path, bool read_only) {
+  return std::any_of(host_paths.begin(), host_paths.end(), [&](const std::string& allowed) {
+    return (read_only || !is_read_only(allowed)) &&
+           is_within(place_of_app(path), place_of_app(path_in(allowed)));
+  });
+}
+
+bool is_root(std::string_view user) {
+  const std::string_view name = user.substr(0, user.find(':'));
+  return name == "root" || (!name.empty() && name.find_first_not_of('0') == std::string::npos);
+}
+
+std::string to_text(const Walls& walls) {
+  return json::to_string(
+      json::Value::object({{"place", walls.place},
+                           {"user", walls.user},
+                           {"root", walls.root},
+                           {"privileged", walls.privileged},
+                           {"capabilities", to_json(walls.capabilities)},
+                           {"host_paths", to_json(walls.host_paths)},
+                           {"framework_names_user", walls.framework_names_user}}));
+}
+
+Result<Walls> walls_from(std::string_view text) {
+  SYNOD_TRY_ASSIGN(const json::Value json, json::parse(text));
+  if (!json.is_object() || json["place"].as_string().empty()) {
+    return Error{ErrorCode::malformed, "these are no limits of a place"};
+  }
+  Walls walls;
+  walls.place = json["place"].as_string();
+  walls.user = json["user"].as_string();
+  walls.root = json["root"].as_bool();
+  walls.privileged = json["privileged"].as_bool();
+  walls.capabilities = texts_in(json["capabilities"]);
+  walls.host_paths = texts_in(json["host_paths"]);
+  walls.framework_names_user = json["framework_names_user"].as_bool();
+  return walls;
+}
+
+json::Value to_json(const std::string& place, const Limits& limits) {
+  json::Value json = json::Value::object({{"place", place}});
+  if (!limits.run_as.empty()) {
+    json.set("run_as", limits.run_as);
+  }
+  if (limits.root) {
+    json.set("root", *limits.root);
+  }
+  if (limits.privileged) {
+    json.set("privileged", *limits.privileged);
+  }
+  if (limits.capabilities) {
+    json.set("capabilities", to_json(*limits.capabilities));
+  }
+  if (limits.host_paths) {
+    json.set("host_paths", to_json(*limits.host_paths));
+  }
+  return json;
+}
+
+Result<Limits> limits_from(const json::Value& json) {
+  Limits limits;
+  limits.run_as = json["run_as"].as_string();
+  SYNOD_TRY_ASSIGN(limits.root, answer_in(json, "root"));
+  SYNOD_TRY_ASSIGN(limits.privileged, answer_in(json, "privileged"));
+  SYNOD_TRY_ASSIGN(limits.capabilities, list_in(json, "capabilities"));
+  SYNOD_TRY_ASSIGN(limits.host_paths, list_in(json, "host_paths"));
+  return limits;
+}
+
+std::string record_of(const LimitsBook& book) {
+  json::Value places = json::Value::array();
+  for (const auto& [place, limits] : book.places) {
+    places.push(to_json(place, limits));
+  }
+  return json::to_string(json::Value::object({{"format", limits_format},
+                                              {"has_former", book.has_former},
+                                              {"next_user", book.next_user},
+                                              {"places", std::move(places)}}));
+}
+
+Status take_limits(LimitsBook* book, ByteView data) {
+  const auto read = [&]() -> Result<LimitsBook> {
+    SYNOD_TRY_ASSIGN(const json::Value json, json::parse(data));
+    if (json["format"].as_int() != limits_format) {
+      return Error{ErrorCode::unsupported, "limits have a format that is not known here"};
+    }
+    LimitsBook made;
+    made.has_former = json["has_former"].as_bool();
+    made.next_user = static_cast<std::uint32_t>(json["next_user"].as_int());
+    for (const json::Value& one : json["places"].items()) {
+      SYNOD_TRY_ASSIGN(made.places[std::string(one["place"].as_string())], limits_from(one));
+    }
+    return made;
+  }();
+  if (!read.ok()) {
+    book->is_unreadable = true;
+    return read.error();
+  }
+  *book = *read;
+  return {};
+}
+
+}  // namespace synod::access

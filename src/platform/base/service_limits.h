@@ -1,0 +1,17 @@
+// Limits of the scheduler of apps that only its own folders meet; rows of the table of
+// input_limits.h like all others.
+#pragma once
+
+#include "platform/base/input_limits.h"
+
+namespace synod::limits {
+
+// Of one node: ZooKeeper's servers take requests of 1,048,575 bytes, and a write has other parts.
+inline constexpr Limit app_size{"app_size", 1'000'000, "bytes",
+                                "an app as it is stored, with the version that it replaces",
+                                "refused (413)"};
+inline constexpr Limit group_levels{"group_levels", 30, "levels", "a group that is sent",
+                                    "refused (422)"};
+inline constexpr Limit event_listeners{"event_listeners", 2'000, "listeners",
+                                       "the events of a scheduler of apps", "refused (503)"};
+}  // namespace synod::limits

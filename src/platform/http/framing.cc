@@ -1,0 +1,113 @@
+#include "platform/http/framing.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <vector>
+
+namespace synod::http {
+namespace {
+
+// The members of all fields of that name, empty ones included.
+std::vector<std::string_view> list_members(const Headers& headers, std::string_view name) {
+  std::vector<std::string_view> members;
+  for (const auto& [field, value] : headers) {
+    if (!equals_ignoring_case(field, name)) {
+      continue;
+    }
+    for (std::size_t at = 0; at <= value.size();) {
+      const std::size_t comma = std::min(value.find(',', at), value.size());
+      std::string_view member = std::string_view(value).substr(at, comma - at);
+      member.remove_prefix(std::min(member.find_first_not_of(" \t"), member.size()));
+      members.push_back(member.substr(0, member.find_last_not_of(" \t") + 1));
+      at = comma + 1;
+    }
+  }
+  return members;
+}
+
+std::string folded_name(std::string_view name) {
+  std::string folded(name);
+  for (char& c : folded) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return folded;
+}
+
+}  // namespace
+
+bool is_connection_field(std::string_view name) {
+  // CGI and its descendants read the last two as the fields with a dash.
+  constexpr std::string_view names[] = {
+      "connection", "content-length",    "keep-alive", "proxy-connection", "te",
+      "trailer",    "transfer-encoding", "upgrade",    "content_length",   "transfer_encoding"};
+  return std::any_of(std::begin(names), std::end(names),
+                     [name](std::string_view one) { return equals_ignoring_case(name, one); });
+}
+
+Headers end_to_end(const Headers& headers) {
+  std::set<std::string> named;
+  for (const std::string_view member : list_members(headers, "Connection")) {
+    named.insert(folded_name(member));
+  }
+  Headers kept;
+  for (const auto& [name, value] : headers) {
+    if (!is_connection_field(name) && (named.empty() || !named.contains(folded_name(name)))) {
+      kept.add(name, value);
+    }
+  }
+  return kept;
+}
+
+bool has_token(const Headers& headers, std::string_view name, std::string_view token) {
+  const auto members = list_members(headers, name);
+  return std::any_of(members.begin(), members.end(),
+                     [token](std::string_view one) { return equals_ignoring_case(one, token); });
+}
+
+std::optional<Framing> framing_of(const Headers& headers, bool is_old_version) {
+  const auto codings = list_members(headers, "Transfer-Encoding");
+  const auto lengths = list_members(headers, "Content-Length");
+  if (!codings.empty()) {
+    const bool is_chunked = codings.size() == 1 && equals_ignoring_case(codings[0], "chunked");
+    return is_chunked && lengths.empty() && !is_old_version
+               ? std::optional(Framing{Framing::Kind::chunked})
+               : std::nullopt;
+  }
+  Framing framing;
+  for (const std::string_view text : lengths) {
+    std::uint64_t length = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), length);
+    // Many servers keep a length in a signed number.
+    if (error != std::errc() || end != text.data() + text.size() || length > INT64_MAX ||
+        (framing.kind == Framing::Kind::length && length != framing.length)) {
+      return std::nullopt;
+    }
+    framing = {Framing::Kind::length, length};
+  }
+  return framing;
+}
+
+std::string framing_field(const Framing& framing) {
+  switch (framing.kind) {
+    case Framing::Kind::length: return fmt::format("Content-Length: {}\r\n", framing.length);
+    case Framing::Kind::chunked: return "Transfer-Encoding: chunked\r\n";
+    case Framing::Kind::none: break;
+  }
+  return "";
+}
+
+Bytes framed(Framing::Kind kind, ByteView piece) {
+  // An empty chunk would end the body.
+  return kind == Framing::Kind::chunked && !piece.empty()
+             ? fmt::format("{:x}\r\n{}\r\n", piece.size(), piece)
+             : Bytes(piece);
+}
+
+ByteView body_end(Framing::Kind kind) { return kind == Framing::Kind::chunked ? "0\r\n\r\n" : ""; }
+
+bool is_bodiless(int status) { return status / 100 == 1 || status == 204 || status == 304; }
+
+}  // namespace synod::http

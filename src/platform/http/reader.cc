@@ -1,0 +1,297 @@
+#include "platform/http/reader.h"
+
+#include <boost/asio/buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <optional>
+
+#include "platform/base/check.h"
+#include "platform/base/input_limits.h"
+#include "platform/http/framing.h"
+
+namespace synod::http {
+namespace {
+
+namespace beast = boost::beast::http;
+
+Headers headers_of(const beast::fields& fields) {
+  Headers headers;
+  for (const auto& field : fields) {
+    headers.add(std::string(field.name_string()), std::string(field.value()));
+  }
+  return headers;
+}
+
+// A body that is handed on piece by piece.
+struct PieceBody {
+  using value_type = const ResponseReader::Piece*;
+
+  class reader {
+   public:
+    template <bool is_request, class Fields>
+    reader(beast::header<is_request, Fields>&, value_type& piece) : piece_(piece) {}
+
+    void init(const boost::optional<std::uint64_t>&, boost::system::error_code& fault) {
+      fault = {};
+    }
+    template <class Buffers>
+    std::size_t put(const Buffers& buffers, boost::system::error_code& fault) {
+      fault = {};
+      std::size_t total = 0;
+      for (auto at = boost::asio::buffer_sequence_begin(buffers);
+           at != boost::asio::buffer_sequence_end(buffers); ++at) {
+        const boost::asio::const_buffer buffer = *at;
+        (*piece_)(ByteView(static_cast<const char*>(buffer.data()), buffer.size()));
+        total += buffer.size();
+      }
+      return total;
+    }
+    void finish(boost::system::error_code& fault) { fault = {}; }
+
+   private:
+    value_type& piece_;  // the message's body, set after the parser is made
+  };
+};
+
+// Beast keeps the size of a field in 16 bits, and throws if one is longer. It bounds the fields of
+// a head by its header limit, but not those of a trailer, nor the line before a chunk: so it is
+// never shown more than this of a body at once.
+constexpr std::size_t window_bytes = 64 << 10;
+
+struct BytesTaken {
+  std::size_t of_head = 0;  // Beast bounds a head only within one call
+  std::size_t of_first_line = 0;
+  std::uint64_t of_body = 0;
+};
+
+// One call of Beast's parser.
+template <typename Parser>
+std::size_t put_bounded(Parser& parser, ByteView input, std::size_t head_size_max,
+                        BytesTaken* taken, boost::system::error_code& fault) {
+  const bool is_head = !parser.is_header_done();
+  // Beast 1.81 aborts if it is shown an empty chunked body twice before that is complete.
+  if (!is_head && parser.chunked() && taken->of_body == 0 && input.starts_with('0') &&
+      input.size() < body_end(Framing::Kind::chunked).size()) {
+    fault = beast::error::need_more;
+    return 0;
+  }
+  const ByteView shown = is_head ? input : input.substr(0, window_bytes);
+  const std::size_t used = parser.put(boost::asio::buffer(shown.data(), shown.size()), fault);
+  if (is_head && taken->of_head == 0 && used != 0) {
+    taken->of_first_line = input.find('\n') + 1;
+  }
+  taken->of_head += is_head ? used : 0;
+  taken->of_body += is_head ? 0 : used;
+  const bool is_stuck = !is_head && fault == beast::error::need_more && used == 0;
+  if (taken->of_head - taken->of_first_line > head_size_max ||
+      (is_stuck && shown.size() == window_bytes)) {
+    fault = beast::error::header_limit;
+  }
+  return used;
+}
+
+}  // namespace
+
+struct RequestReader::Parser {
+  // Not Beast's string_body, which reserves as much memory as Content-Length claims.
+  beast::request_parser<PieceBody> beast;
+  Bytes body;
+  const ResponseReader::Piece append = [this](ByteView piece) { body.append(piece); };
+  Headers headers;  // of the head: Beast adds the trailer's to its own
+  std::optional<Refusal> refusal;
+  BytesTaken taken;
+  bool stops_at_head = false;
+  std::size_t header_size_bytes_max = 0;
+  std::size_t body_size_bytes_max = 0;
+};
+
+RequestReader::RequestReader(const ReadBounds& bounds) : parser_(std::make_unique<Parser>()) {
+  parser_->stops_at_head = bounds.stops_at_head;
+  parser_->header_size_bytes_max = bounds.header_size_bytes_max;
+  parser_->body_size_bytes_max = bounds.body_size_bytes_max;
+  parser_->beast.get().body() = &parser_->append;
+  parser_->beast.header_limit(static_cast<std::uint32_t>(bounds.header_size_bytes_max));
+  if (bounds.stops_at_head) {
+    parser_->beast.body_limit(boost::none);
+  } else {
+    parser_->beast.body_limit(bounds.body_size_bytes_max);
+  }
+}
+
+RequestReader::~RequestReader() = default;
+
+Result<std::size_t, RequestReader::Refusal> RequestReader::feed(ByteView input) {
+  Parser& parser = *parser_;
+  std::size_t used = 0;
+  while (!parser.refusal && !is_done() && used < input.size()) {
+    boost::system::error_code fault;
+    const bool had_head = has_head();
+    const std::size_t step = put_bounded(parser.beast, input.substr(used),
+                                         parser.header_size_bytes_max, &parser.taken, fault);
+    used += step;
+    if (fault == beast::error::header_limit) {
+      parser.refusal = {431, limits::past(limits::http_header_size, parser.header_size_bytes_max)};
+    } else if (fault == beast::error::body_limit) {
+      parser.refusal = {413, limits::past(limits::http_body_size, parser.body_size_bytes_max)};
+    } else if (fault == beast::error::bad_version) {
+      parser.refusal = {505, "this server speaks HTTP/1.1"};
+    } else if (fault && fault != beast::error::need_more) {
+      parser.refusal = {400, "this is not HTTP"};
+    } else if (!had_head && has_head()) {
+      parser.headers = headers_of(parser.beast.get());
+      if (!framing_of(parser.headers, is_old_version())) {
+        parser.refusal = {400, "a body needs either one Content-Length or chunked coding alone"};
+      } else if (parser.stops_at_head) {
+        break;
+      }
+    } else if (step == 0) {
+      break;
+    }
+  }
+  if (parser.refusal) {
+    return *parser.refusal;
+  }
+  return used;
+}
+
+bool RequestReader::is_done() const { return parser_->beast.is_done(); }
+
+bool RequestReader::awaits_continue() const {
+  const auto& parser = parser_->beast;
+  return parser.is_header_done() && !parser.is_done() && parser.get().version() >= 11 &&
+         equals_ignoring_case(std::string_view(parser.get()[beast::field::expect].data(),
+                                               parser.get()[beast::field::expect].size()),
+                              "100-continue");
+}
+
+bool RequestReader::keep_alive() const { return parser_->beast.keep_alive(); }
+bool RequestReader::is_old_version() const { return parser_->beast.get().version() < 11; }
+
+Request RequestReader::take() {
+  const auto& message = parser_->beast.get();
+  Request request;
+  request.method = std::string(message.method_string());
+  request.target = std::string(message.target());
+  request.headers = std::move(parser_->headers);
+  request.body = std::move(parser_->body);
+  return request;
+}
+
+bool RequestReader::has_head() const { return parser_->beast.is_header_done(); }
+
+Request RequestReader::look_at_head() const {
+  const auto& message = parser_->beast.get();
+  Request request;
+  request.method = std::string(message.method_string());
+  request.target = std::string(message.target());
+  request.headers = parser_->headers;
+  return request;
+}
+
+bool RequestReader::bound_body() {
+  const auto length = parser_->beast.content_length();
+  parser_->beast.body_limit(parser_->body_size_bytes_max);
+  return !length || *length <= parser_->body_size_bytes_max;
+}
+
+Bytes RequestReader::take_piece() { return std::exchange(parser_->body, {}); }
+
+struct ResponseReader::Parser {
+  beast::response_parser<PieceBody> beast;
+  Headers headers;
+  std::optional<Error> error;
+  BytesTaken taken;
+  bool head_taken = false;
+};
+
+ResponseReader::ResponseReader(Expect expect, Piece piece)
+    : expect_(expect), piece_(std::move(piece)) {
+  begin();
+}
+
+ResponseReader::~ResponseReader() = default;
+
+void ResponseReader::begin() {
+  parser_ = std::make_unique<Parser>();
+  parser_->beast.header_limit(window_bytes);
+  parser_->beast.body_limit(boost::none);
+  parser_->beast.get().body() = &piece_;
+  if (expect_ == Expect::no_body) {
+    parser_->beast.skip(true);
+  }
+}
+
+// One step at a time: the head is shown before the first piece of its body.
+Result<std::size_t> ResponseReader::feed(ByteView input) {
+  Parser& parser = *parser_;
+  if (parser.error) {
+    return *parser.error;
+  }
+  if (is_done() || input.empty()) {
+    return std::size_t{0};
+  }
+  boost::system::error_code fault;
+  const bool had_head = parser.beast.is_header_done();
+  // Some servers omit the reason together with the space before it, which Beast demands.
+  constexpr std::size_t code_end = sizeof("HTTP/1.1 200") - 1;
+  const bool is_at_start = parser.taken.of_head == 0;
+  if (is_at_start && input.size() < code_end + 2 &&
+      ByteView("HTTP/").starts_with(input.substr(0, 5))) {
+    return std::size_t{0};
+  }
+  const bool lacks_space = is_at_start && input.find("\r\n") == code_end;
+  const Bytes repaired = lacks_space ? Bytes(input.substr(0, code_end)) + " \r\n" : Bytes();
+  std::size_t used = put_bounded(parser.beast, lacks_space ? ByteView(repaired) : input,
+                                 window_bytes, &parser.taken, fault);
+  used -= lacks_space && used != 0 ? 1 : 0;
+  if (fault && fault != beast::error::need_more) {
+    parser.error = Error{ErrorCode::malformed, "HTTP response: " + fault.message()};
+    return *parser.error;
+  }
+  if (had_head || !parser.beast.is_header_done()) {
+    return used;
+  }
+  const auto& message = parser.beast.get();
+  parser.headers = headers_of(message);
+  if (!framing_of(parser.headers, message.version() < 11)) {
+    parser.error = Error{ErrorCode::malformed, "HTTP response: its length is ambiguous"};
+    return *parser.error;
+  }
+  if (message.result_int() / 100 == 1 && message.result_int() != 101) {
+    begin();
+  }
+  return used;
+}
+
+Status ResponseReader::feed_end() {
+  boost::system::error_code fault;
+  if (parser_->error) {
+    return *parser_->error;
+  }
+  if (!parser_->beast.got_some()) {
+    return Error{ErrorCode::closed, "the server closed the connection before it answered"};
+  }
+  parser_->beast.put_eof(fault);
+  if (fault) {
+    return Error{ErrorCode::closed, "the server closed the connection within its answer"};
+  }
+  return {};
+}
+
+bool ResponseReader::has_head() const {
+  return parser_->beast.is_header_done() && !parser_->head_taken;
+}
+
+Response ResponseReader::take_head() {
+  SYNOD_CHECK(has_head());
+  parser_->head_taken = true;
+  const auto& message = parser_->beast.get();
+  Response head;
+  head.status = static_cast<int>(message.result_int());
+  head.headers = std::move(parser_->headers);
+  return head;
+}
+
+bool ResponseReader::is_done() const { return parser_->beast.is_done(); }
+bool ResponseReader::keep_alive() const { return parser_->beast.keep_alive(); }
+
+}  // namespace synod::http

@@ -1,0 +1,302 @@
+#include "platform/machine/authority.h"
+
+#include <openssl/core_names.h>
+#include <openssl/ec.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/param_build.h>
+#include <openssl/pem.h>
+#include <openssl/pkcs12.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+
+#include <arpa/inet.h>
+
+#include <array>
+#include <memory>
+
+#include "platform/machine/key_store.h"
+
+namespace synod::machine {
+namespace {
+
+constexpr long backdated_s = 3600;  // for clocks that are a little behind
+constexpr long day_s = 24 * 3600;
+
+Error signing_error(const std::string& what) {
+  const char* reason = ERR_reason_error_string(ERR_peek_last_error());
+  ERR_clear_error();
+  return {ErrorCode::internal, what + ": " + (reason == nullptr ? "failed" : reason)};
+}
+
+template <typename Write>
+std::string written_by(const Write& write) {
+  BIO* bio = BIO_new(BIO_s_mem());
+  write(bio);
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(bio, &bytes);
+  std::string text(bytes, static_cast<std::size_t>(size));
+  BIO_free(bio);
+  return text;
+}
+
+bool add_name(X509_NAME* name, const char* field, const std::string& value) {
+  return value.empty() ||
+         X509_NAME_add_entry_by_txt(name, field, MBSTRING_UTF8,
+                                    reinterpret_cast<const unsigned char*>(value.data()),
+                                    static_cast<int>(value.size()), -1, 0) == 1;
+}
+
+bool add_extension(X509* certificate, X509* issuer, int kind, const std::string& value) {
+  X509V3_CTX context;
+  X509V3_set_ctx_nodb(&context);
+  X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
+  X509_EXTENSION* extension = X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str());
+  const bool added = extension != nullptr && X509_add_ext(certificate, extension, -1) == 1;
+  X509_EXTENSION_free(extension);
+  return added;
+}
+
+bool is_address(const std::string& host) {
+  unsigned char bytes[sizeof(in6_addr)];
+  return ::inet_pton(AF_INET, host.c_str(), bytes) == 1 ||
+         ::inet_pton(AF_INET6, host.c_str(), bytes) == 1;
+}
+
+// OpenSSL reads a list here: a comma would begin another item.
+Result<std::string> host_list(const std::vector<std::string>& hosts) {
+  std::string list;
+  for (const std::string& host : hosts) {
+    if (host.empty() || host.find_first_of(", \t\r\n") != std::string::npos) {
+      return Error{ErrorCode::invalid_argument, "\"" + host + "\" is no host"};
+    }
+    list += (list.empty() ? "" : ",") + std::string(is_address(host) ? "IP:" : "DNS:") + host;
+  }
+  return list;
+}
+
+// Everything but issuer and signature.
+Result<Certificate> begin_certificate(const CertificateWish& wish, EVP_PKEY* key) {
+  Certificate certificate(X509_new());
+  X509* one = certificate.get();
+  constexpr int serial_bits = 127;  // positive, and no two alike
+  BIGNUM* serial = BN_new();
+  const bool numbered = BN_rand(serial, serial_bits, BN_RAND_TOP_ANY, BN_RAND_BOTTOM_ANY) == 1 &&
+                        BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(one)) != nullptr;
+  BN_free(serial);
+  X509_NAME* name = X509_get_subject_name(one);
+  if (!numbered || X509_set_version(one, X509_VERSION_3) != 1 ||
+      X509_gmtime_adj(X509_getm_notBefore(one), -backdated_s) == nullptr ||
+      X509_gmtime_adj(X509_getm_notAfter(one), wish.days * day_s) == nullptr ||
+      X509_set_pubkey(one, key) != 1 || !add_name(name, "O", wish.organization) ||
+      !add_name(name, "CN", wish.name)) {
+    return signing_error("certificate of " + wish.name);
+  }
+  return certificate;
+}
+
+Identity identity_of(X509* certificate, EVP_PKEY* key) {
+  return {written_by([&](BIO* bio) { PEM_write_bio_X509(bio, certificate); }),
+          written_by([&](BIO* bio) {
+            PEM_write_bio_PrivateKey(bio, key, nullptr, nullptr, 0, nullptr, nullptr);
+          })};
+}
+
+template <typename T, typename Read>
+T read_back(const std::string& pem, const Read& read) {
+  BIO* bio = BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()));
+  T read_one(read(bio, nullptr, nullptr, nullptr));
+  BIO_free(bio);
+  return read_one;
+}
+
+template <typename T, void (*release)(T*)>
+struct Release {
+  void operator()(T* one) const { release(one); }
+};
+template <typename T, void (*release)(T*)>
+using Owned = std::unique_ptr<T, Release<T, release>>;
+
+// The key whose private half is that number.
+Key key_of(const EC_GROUP* group, const BIGNUM* secret) {
+  const Owned<EC_POINT, EC_POINT_free> point(EC_POINT_new(group));
+  const Owned<OSSL_PARAM_BLD, OSSL_PARAM_BLD_free> parts(OSSL_PARAM_BLD_new());
+  std::array<unsigned char, 65> seen{};  // uncompressed
+  if (EC_POINT_mul(group, point.get(), secret, nullptr, nullptr, nullptr) != 1 ||
+      EC_POINT_point2oct(group, point.get(), POINT_CONVERSION_UNCOMPRESSED, seen.data(),
+                         seen.size(), nullptr) != seen.size() ||
+      OSSL_PARAM_BLD_push_utf8_string(parts.get(), OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) != 1 ||
+      OSSL_PARAM_BLD_push_BN(parts.get(), OSSL_PKEY_PARAM_PRIV_KEY, secret) != 1 ||
+      OSSL_PARAM_BLD_push_octet_string(parts.get(), OSSL_PKEY_PARAM_PUB_KEY, seen.data(),
+                                       seen.size()) != 1) {
+    return nullptr;
+  }
+  const Owned<OSSL_PARAM, OSSL_PARAM_free> list(OSSL_PARAM_BLD_to_param(parts.get()));
+  const Owned<EVP_PKEY_CTX, EVP_PKEY_CTX_free> context(
+      EVP_PKEY_CTX_new_from_name(nullptr, "EC", nullptr));
+  EVP_PKEY* key = nullptr;
+  if (EVP_PKEY_fromdata_init(context.get()) != 1 ||
+      EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_KEYPAIR, list.get()) != 1) {
+    return nullptr;
+  }
+  return Key(key);
+}
+
+// By a digest that is twice as long as a key: no key is likelier than another.
+Key key_from(const std::string& secret) {
+  const std::string text = "the authority of apps\n" + secret;
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned int size = 0;
+  const Owned<EC_GROUP, EC_GROUP_free> group(EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1));
+  const Owned<BN_CTX, BN_CTX_free> context(BN_CTX_new());
+  const Owned<BIGNUM, BN_clear_free> number(BN_new());
+  const Owned<BIGNUM, BN_free> most(BN_dup(EC_GROUP_get0_order(group.get())));
+  if (EVP_Digest(text.data(), text.size(), digest.data(), &size, EVP_sha512(), nullptr) != 1 ||
+      BN_bin2bn(digest.data(), static_cast<int>(size), number.get()) == nullptr ||
+      BN_sub_word(most.get(), 1) != 1 ||
+      BN_nnmod(number.get(), number.get(), most.get(), context.get()) != 1 ||
+      BN_add_word(number.get(), 1) != 1) {
+    return nullptr;
+  }
+  return key_of(group.get(), number.get());
+}
+
+// Signs what begin_certificate has begun, for whoever serves and dials.
+bool end_certificate(X509* one, X509* issuer, EVP_PKEY* issuer_key, const char* purposes,
+                     const std::string& names) {
+  return X509_set_issuer_name(one, X509_get_subject_name(issuer)) == 1 &&
+         add_extension(one, issuer, NID_basic_constraints, "critical,CA:FALSE") &&
+         add_extension(one, issuer, NID_key_usage, "critical,digitalSignature") &&
+         add_extension(one, issuer, NID_ext_key_usage, purposes) &&
+         add_extension(one, issuer, NID_authority_key_identifier, "keyid") &&
+         (names.empty() || add_extension(one, issuer, NID_subject_alt_name, names)) &&
+         X509_sign(one, issuer_key, EVP_sha256()) != 0;
+}
+
+Result<Identity> authority_by(const Key& key, Certificate certificate, const std::string& name) {
+  X509* one = certificate.get();
+  if (X509_set_issuer_name(one, X509_get_subject_name(one)) != 1 ||
+      !add_extension(one, one, NID_basic_constraints, "critical,CA:TRUE") ||
+      !add_extension(one, one, NID_key_usage, "critical,keyCertSign,cRLSign") ||
+      !add_extension(one, one, NID_subject_key_identifier, "hash") ||
+      X509_sign(one, key.get(), EVP_sha256()) == 0) {
+    return signing_error("certificate of " + name);
+  }
+  return identity_of(one, key.get());
+}
+
+}  // namespace
+
+Result<Identity> make_authority(const CertificateWish& wish) {
+  const Key key(EVP_EC_gen("P-256"));
+  SYNOD_TRY_ASSIGN(Certificate certificate, begin_certificate(wish, key.get()));
+  return authority_by(key, std::move(certificate), wish.name);
+}
+
+Result<Identity> make_certificate(const Identity& authority, const CertificateWish& wish) {
+  const auto issuer = read_back<Certificate>(authority.certificate, PEM_read_bio_X509);
+  const auto issuer_key = read_back<Key>(authority.key, PEM_read_bio_PrivateKey);
+  if (issuer == nullptr || issuer_key == nullptr) {
+    return signing_error("the authority's certificate and key");
+  }
+  SYNOD_TRY_ASSIGN(const std::string hosts, host_list(wish.hosts));
+  const Key key(EVP_EC_gen("P-256"));
+  SYNOD_TRY_ASSIGN(const Certificate certificate, begin_certificate(wish, key.get()));
+  X509* one = certificate.get();
+  const char* purposes = hosts.empty() ? "clientAuth" : "serverAuth,clientAuth";
+  if (!end_certificate(one, issuer.get(), issuer_key.get(), purposes, hosts)) {
+    return signing_error("certificate of " + wish.name);
+  }
+  return identity_of(one, key.get());
+}
+
+Result<Identity> app_authority(const std::string& secret) {
+  const Key key = key_from(secret);
+  if (key == nullptr) {
+    return signing_error("the authority of apps");
+  }
+  CertificateWish wish;
+  wish.name = "apps";
+  wish.organization = "synod";
+  SYNOD_TRY_ASSIGN(Certificate certificate, begin_certificate(wish, key.get()));
+  // The same on all masters, and however often it is made: programs may keep it.
+  if (ASN1_TIME_set_string(X509_getm_notBefore(certificate.get()), "20200101000000Z") != 1 ||
+      ASN1_TIME_set_string(X509_getm_notAfter(certificate.get()), "99991231235959Z") != 1) {
+    return signing_error("the authority of apps");
+  }
+  return authority_by(key, std::move(certificate), wish.name);
+}
+
+Result<KeyPair> make_key() {
+  const Key key(EVP_EC_gen("P-256"));
+  if (key == nullptr) {
+    return signing_error("a key");
+  }
+  return KeyPair{written_by([&](BIO* bio) {
+                   PEM_write_bio_PrivateKey(bio, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+                 }),
+                 written_by([&](BIO* bio) { PEM_write_bio_PUBKEY(bio, key.get()); })};
+}
+
+Result<std::string> sign_app(const Identity& authority, const std::string& public_key,
+                             const std::string& uri, int days) {
+  const auto issuer = read_back<Certificate>(authority.certificate, PEM_read_bio_X509);
+  const auto issuer_key = read_back<Key>(authority.key, PEM_read_bio_PrivateKey);
+  const auto key = read_back<Key>(public_key, PEM_read_bio_PUBKEY);
+  if (issuer == nullptr || issuer_key == nullptr || key == nullptr) {
+    return signing_error("the public key of " + uri);
+  }
+  if (uri.find_first_of(", \t\r\n") != std::string::npos) {  // OpenSSL reads a list here
+    return Error{ErrorCode::invalid_argument, "\"" + uri + "\" cannot stand in a certificate"};
+  }
+  CertificateWish wish;
+  wish.days = days;
+  SYNOD_TRY_ASSIGN(const Certificate certificate, begin_certificate(wish, key.get()));
+  if (!end_certificate(certificate.get(), issuer.get(), issuer_key.get(), "serverAuth,clientAuth",
+                       "critical,URI:" + uri)) {
+    return signing_error("certificate of " + uri);
+  }
+  return written_by([&](BIO* bio) { PEM_write_bio_X509(bio, certificate.get()); });
+}
+
+Result<std::string> pkcs12_of(const Identity& identity, const std::string& authority,
+                              const std::string& name, const std::string& password) {
+  const auto own = read_back<Certificate>(identity.certificate, PEM_read_bio_X509);
+  const auto issuer = read_back<Certificate>(authority, PEM_read_bio_X509);
+  const auto key = read_back<Key>(identity.key, PEM_read_bio_PrivateKey);
+  if (own == nullptr || issuer == nullptr || key == nullptr) {
+    return signing_error("the certificates and the key of " + name);
+  }
+  STACK_OF(X509)* others = sk_X509_new_null();
+  sk_X509_push(others, issuer.get());
+  PKCS12* file =
+      PKCS12_create(password.c_str(), name.c_str(), key.get(), own.get(), others, 0, 0, 0, 0, 0);
+  sk_X509_free(others);
+  if (file == nullptr) {
+    return signing_error("PKCS12 of " + name);
+  }
+  std::string bytes = written_by([file](BIO* bio) { i2d_PKCS12_bio(bio, file); });
+  PKCS12_free(file);
+  return bytes;
+}
+
+Result<std::string> make_password() {
+  constexpr std::string_view letters = "abcdefghijkmnpqrstuvwxyz23456789";
+  std::array<unsigned char, 24> bytes{};
+  if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1) {
+    return signing_error("a password");
+  }
+  std::string password;
+  for (const unsigned char byte : bytes) {
+    password += letters[byte % letters.size()];
+  }
+  return password;
+}
+
+bool is_client_only(const std::string& pem) {
+  const auto certificate = read_back<Certificate>(pem, PEM_read_bio_X509);
+  return certificate != nullptr &&
+         X509_check_purpose(certificate.get(), X509_PURPOSE_SSL_SERVER, 0) != 1;
+}
+
+}  // namespace synod::machine

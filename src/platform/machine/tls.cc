@@ -1,0 +1,421 @@
+#include "platform/machine/tls.h"
+
+#include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "platform/machine/key_store.h"
+#include "platform/machine/subject.h"
+#include "platform/machine/tls_folder.h"
+
+namespace synod::machine {
+
+class TlsContext {
+ public:
+  TlsContext(SSL_CTX* context, TlsRole role, const ports::Tls& tls)
+      : context_(context), role_(role), peer_host_(tls.peer_host), peer_hosts_(tls.peer_hosts) {
+    for (const std::string& protocol : tls.protocols) {
+      protocols_.append(1, static_cast<char>(protocol.size())).append(protocol);
+    }
+  }
+  ~TlsContext() { SSL_CTX_free(context_); }
+  TlsContext(const TlsContext&) = delete;
+  TlsContext& operator=(const TlsContext&) = delete;
+
+  SSL_CTX* get() const { return context_; }
+  TlsRole role() const { return role_; }
+  const std::string& peer_host() const { return peer_host_; }
+  const std::function<std::vector<std::string>()>& peer_hosts() const { return peer_hosts_; }
+  // As ALPN lists them: each name after its length.
+  const std::string& protocols() const { return protocols_; }
+  // Of a server: with certificates for other hosts.
+  void add(std::shared_ptr<TlsContext> other) { others_.push_back(std::move(other)); }
+  const std::vector<std::shared_ptr<TlsContext>>& others() const { return others_; }
+
+ private:
+  SSL_CTX* context_;
+  std::vector<std::shared_ptr<TlsContext>> others_;
+  std::string protocols_;
+  const TlsRole role_;
+  const std::string peer_host_;
+  const std::function<std::vector<std::string>()> peer_hosts_;
+};
+
+namespace {
+
+constexpr Duration look_interval = Duration::seconds(1);
+
+Error tls_error(const std::string& what) {
+  const unsigned long number = ERR_get_error();
+  ERR_clear_error();
+  char text[256] = "connection ended";
+  if (number != 0) {
+    ERR_error_string_n(number, text, sizeof(text));
+  }
+  return Error{ErrorCode::io, what + ": " + text};
+}
+
+// Our own certificate with its chain, and its key.
+Status load_own(SSL_CTX* context, const ports::Tls& tls) {
+  SYNOD_TRY_ASSIGN(KeyStore own, read_key_store(tls.certificate_path, tls.certificate_password));
+  if (!tls.key_path.empty()) {
+    SYNOD_TRY_ASSIGN(KeyStore apart, read_key_store(tls.key_path, tls.certificate_password));
+    own.key = std::move(apart.key);
+  }
+  const std::string& where = tls.key_path.empty() ? tls.certificate_path : tls.key_path;
+  if (own.key == nullptr) {
+    return Error{ErrorCode::invalid_argument, where + ": there is no private key in it"};
+  }
+  if (const Status ordered = order_chain(own); !ordered.ok()) {
+    return with_context(where, ordered.error());
+  }
+  bool taken = SSL_CTX_use_certificate(context, own.certificates.front().get()) == 1 &&
+               SSL_CTX_use_PrivateKey(context, own.key.get()) == 1;
+  for (std::size_t i = 1; i < own.certificates.size() && taken; ++i) {
+    taken = SSL_CTX_add1_chain_cert(context, own.certificates[i].get()) == 1;
+  }
+  return taken ? Status() : Status(tls_error(tls.certificate_path));
+}
+
+Status load_authorities(SSL_CTX* context, const ports::Tls& tls, TlsRole role) {
+  SYNOD_TRY_ASSIGN(const KeyStore store,
+                   read_key_store(tls.authority_path, tls.authority_password));
+  if (store.certificates.empty()) {
+    return Error{ErrorCode::invalid_argument, tls.authority_path + ": no certificate in it"};
+  }
+  for (const Certificate& one : store.certificates) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), one.get()) != 1 ||
+        (role == TlsRole::server && SSL_CTX_add_client_CA(context, one.get()) != 1)) {
+      return tls_error(tls.authority_path);
+    }
+  }
+  return {};
+}
+
+// Whom to believe, and whether somebody must say who he is.
+Status set_trust(SSL_CTX* context, const ports::Tls& tls, TlsRole role) {
+  const bool named = !tls.authority_path.empty() && tls.authority_path != "*";
+  int verify = SSL_VERIFY_NONE;
+  if (named) {
+    SYNOD_TRY(load_authorities(context, tls, role));
+    verify = SSL_VERIFY_PEER;
+  } else if (role == TlsRole::client && tls.authority_path.empty()) {
+    if (SSL_CTX_set_default_verify_paths(context) != 1) {
+      return tls_error("system authorities");
+    }
+    verify = SSL_VERIFY_PEER;
+  } else if (tls.require_peer_certificate) {
+    return Error{ErrorCode::invalid_argument,
+                 "TLS: clients must show certificates, and no authority is named to check them"};
+  }
+  if (tls.require_peer_certificate) {
+    verify |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+  }
+  SSL_CTX_set_verify(context, verify, nullptr);
+  return {};
+}
+
+// Names as Java and the standards have them. Those of version 1.3 name no exchange of keys.
+Status set_ciphers(SSL_CTX* context, const ports::Tls& tls) {
+  std::string older;
+  std::string newer;
+  for (const std::string& name : tls.ciphers) {
+    const bool is_older = name.find("_WITH_") != std::string::npos;
+    const char* ours = OPENSSL_cipher_name(name.c_str());
+    if (ours == nullptr || std::string_view(ours) == "(NONE)") {
+      return Error{ErrorCode::invalid_argument, "TLS: no cipher suite is called " + name};
+    }
+    std::string& list = is_older ? older : newer;
+    list += (list.empty() ? "" : ":") + std::string(ours);
+  }
+  const bool all = tls.ciphers.empty();
+  const bool version_1_2 = tls.version_1_2 && (all || !older.empty());
+  const bool version_1_3 = tls.version_1_3 && (all || !newer.empty());
+  if (!version_1_2 && !version_1_3) {
+    return Error{ErrorCode::invalid_argument,
+                 "TLS: none of the cipher suites belongs to a version that is allowed"};
+  }
+  SSL_CTX_set_min_proto_version(context, version_1_2 ? TLS1_2_VERSION : TLS1_3_VERSION);
+  SSL_CTX_set_max_proto_version(context, version_1_3 ? TLS1_3_VERSION : TLS1_2_VERSION);
+  if ((!older.empty() && SSL_CTX_set_cipher_list(context, older.c_str()) != 1) ||
+      (!newer.empty() && SSL_CTX_set_ciphersuites(context, newer.c_str()) != 1)) {
+    return tls_error("TLS: cipher suites");
+  }
+  return {};
+}
+
+// Shows the caller the certificate for the host that it asks for; else the first.
+int choose_certificate(SSL* ssl, int* /*alert*/, void* context) {
+  const char* const host = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+  const auto& main = *static_cast<const TlsContext*>(context);
+  if (host == nullptr || is_for(SSL_CTX_get0_certificate(main.get()), host)) {
+    return SSL_TLSEXT_ERR_OK;
+  }
+  for (const auto& other : main.others()) {
+    if (is_for(SSL_CTX_get0_certificate(other->get()), host)) {
+      SSL_set_SSL_CTX(ssl, other->get());
+      break;
+    }
+  }
+  return SSL_TLSEXT_ERR_OK;
+}
+
+bool may_serve(X509* certificate) {
+  return X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) == 1;
+}
+
+// A DNS name does not mark a machine: many authorities copy a user's name there.
+bool names_an_address(X509* certificate) {
+  auto* names = static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
+  bool found = false;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
+    found = found || sk_GENERAL_NAME_value(names, i)->type == GEN_IPADD;
+  }
+  GENERAL_NAMES_free(names);
+  return found;
+}
+
+class OpenSslTransport final : public TlsTransport {
+ public:
+  OpenSslTransport(std::shared_ptr<TlsContext> context, Descriptor socket)
+      : context_(std::move(context)), socket_(std::move(socket)), ssl_(SSL_new(context_->get())) {
+    SSL_set_fd(ssl_, socket_.get());
+    if (context_->role() == TlsRole::server) {
+      SSL_set_accept_state(ssl_);
+      return;
+    }
+    SSL_set_connect_state(ssl_);
+    const std::string& host = context_->peer_host();
+    X509_VERIFY_PARAM* wanted = SSL_get0_param(ssl_);
+    if (!host.empty() && X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) != 1) {
+      X509_VERIFY_PARAM_set1_host(wanted, host.data(), host.size());
+      SSL_set_tlsext_host_name(ssl_, host.c_str());
+    }
+  }
+
+  ~OpenSslTransport() override { SSL_free(ssl_); }
+
+  int descriptor() const override { return socket_.get(); }
+
+  IoResult handshake(const ports::Address& peer) override {
+    ERR_clear_error();
+    const int result = SSL_do_handshake(ssl_);
+    if (result != 1) {
+      return outcome(result, "TLS handshake");
+    }
+    const auto& hosts = context_->peer_hosts();
+    return hosts ? check_peer(peer, hosts()) : IoResult{};
+  }
+
+  std::string peer_subject() const override {
+    X509* certificate = SSL_get0_peer_certificate(ssl_);
+    return certificate == nullptr || (SSL_get_verify_mode(ssl_) & SSL_VERIFY_PEER) == 0 ||
+                   SSL_get_verify_result(ssl_) != X509_V_OK
+               ? ""
+               : subject_text(X509_get_subject_name(certificate));
+  }
+
+  bool peer_is_node() const override {
+    X509* certificate = SSL_get0_peer_certificate(ssl_);
+    return !peer_subject().empty() && may_serve(certificate) && names_an_address(certificate);
+  }
+
+  IoResult read(char* target, std::size_t size) override {
+    ERR_clear_error();
+    std::size_t got = 0;
+    const int result = SSL_read_ex(ssl_, target, size, &got);
+    return result == 1 ? IoResult{IoResult::Kind::done, got, {}} : outcome(result, "TLS read");
+  }
+
+  // One piece at a time: a write to be repeated must show the same bytes again.
+  IoResult write(std::span<const iovec> pieces) override {
+    ERR_clear_error();
+    std::size_t sent = 0;
+    const int result = SSL_write_ex(ssl_, pieces[0].iov_base, pieces[0].iov_len, &sent);
+    return result == 1 ? IoResult{IoResult::Kind::done, sent, {}} : outcome(result, "TLS write");
+  }
+
+  void shutdown_write() override {
+    ERR_clear_error();
+    SSL_shutdown(ssl_);
+    ERR_clear_error();
+    ::shutdown(socket_.get(), SHUT_WR);
+  }
+
+  bool has_pending() const override { return SSL_pending(ssl_) > 0; }
+  bool resets_on_close() const override { return true; }
+
+ private:
+  // Who dials may be one of those hosts only, or what its own address says.
+  IoResult check_peer(const ports::Address& peer, const std::vector<std::string>& hosts) const {
+    X509* certificate = SSL_get0_peer_certificate(ssl_);
+    const auto fits = [&](const std::string& host) { return is_for(certificate, host); };
+    // OpenSSL takes the common name where there is no DNS name, and that may be a user's.
+    if (certificate != nullptr &&
+        (fits(peer.host) ||
+         (may_serve(certificate) && std::any_of(hosts.begin(), hosts.end(), fits)))) {
+      return {};
+    }
+    const std::string whose =
+        certificate == nullptr ? "" : " of " + subject_text(X509_get_subject_name(certificate));
+    return {IoResult::Kind::failed,
+            0,
+            {ErrorCode::permission_denied,
+             fmt::format("the certificate{} names neither {} nor a host that may connect", whose,
+                         peer.host)}};
+  }
+
+  IoResult outcome(int result, const char* what) {
+    const int number = errno;
+    switch (SSL_get_error(ssl_, result)) {
+      case SSL_ERROR_WANT_READ: return IoResult{IoResult::Kind::want_read, 0, {}};
+      case SSL_ERROR_WANT_WRITE: return IoResult{IoResult::Kind::want_write, 0, {}};
+      case SSL_ERROR_ZERO_RETURN: return IoResult{IoResult::Kind::end_of_file, 0, {}};
+      case SSL_ERROR_SYSCALL:
+        if (ERR_peek_error() == 0) {
+          return io_failed(number == 0 ? ECONNRESET : number, what);
+        }
+        break;
+      default: break;
+    }
+    return IoResult{IoResult::Kind::failed, 0, tls_error(what)};
+  }
+
+  std::shared_ptr<TlsContext> context_;  // shared by all connections of one listener
+  Descriptor socket_;
+  SSL* ssl_;
+};
+
+// The first protocol of this listener that the client names (ALPN). If there is none, the handshake
+// goes on without a choice.
+int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
+                    const unsigned char* named, unsigned int named_size, void* context) {
+  const std::string& spoken = static_cast<const TlsContext*>(context)->protocols();
+  unsigned char* found = nullptr;
+  const int result =
+      SSL_select_next_proto(&found, size, reinterpret_cast<const unsigned char*>(spoken.data()),
+                            static_cast<unsigned int>(spoken.size()), named, named_size);
+  *chosen = found;
+  return result == OPENSSL_NPN_NEGOTIATED ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<TlsContext>> make_tls_context(const ports::Tls& tls, TlsRole role) {
+  SSL_CTX* raw = SSL_CTX_new(role == TlsRole::server ? TLS_server_method() : TLS_client_method());
+  if (raw == nullptr) {
+    return tls_error("TLS");
+  }
+  auto context = std::make_shared<TlsContext>(raw, role, tls);
+  SSL_CTX_set_mode(raw, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+                            SSL_MODE_RELEASE_BUFFERS);
+  SSL_CTX_set_options(raw, SSL_OP_NO_RENEGOTIATION);
+  SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);  // clients keep what they come back with
+  if (role == TlsRole::server) {
+    // Without it, clients that show certificates could not take up an earlier session.
+    constexpr std::string_view name = "synod";
+    SSL_CTX_set_session_id_context(raw, reinterpret_cast<const unsigned char*>(name.data()),
+                                   static_cast<unsigned int>(name.size()));
+    if (!tls.protocols.empty()) {
+      SSL_CTX_set_alpn_select_cb(raw, choose_protocol, context.get());
+    }
+  }
+  SYNOD_TRY(set_ciphers(raw, tls));
+  if (!tls.certificate_path.empty()) {
+    SYNOD_TRY(load_own(raw, tls));
+  } else if (role == TlsRole::server) {
+    return Error{ErrorCode::invalid_argument, "TLS: a server needs a certificate"};
+  }
+  SYNOD_TRY(set_trust(raw, tls, role));
+  return context;
+}
+
+namespace {
+
+// Of a server whose certificates may lie in a folder.
+Result<std::shared_ptr<TlsContext>> make_server_context(const ports::Tls& tls) {
+  const auto all = certificates_at(tls.certificate_path, tls.key_path);
+  if (all.empty()) {
+    return Error{ErrorCode::not_found, "TLS: there is no certificate in " + tls.certificate_path};
+  }
+  std::shared_ptr<TlsContext> main;
+  for (const CertificateFiles& files : all) {
+    ports::Tls one = tls;
+    one.certificate_path = files.certificate;
+    one.key_path = files.key;
+    SYNOD_TRY_ASSIGN(auto context, make_tls_context(one, TlsRole::server));
+    if (main == nullptr) {
+      main = std::move(context);
+    } else {
+      main->add(std::move(context));
+    }
+  }
+  if (all.size() > 1) {
+    SSL_CTX_set_tlsext_servername_callback(main->get(), choose_certificate);
+    SSL_CTX_set_tlsext_servername_arg(main->get(), main.get());
+  }
+  return main;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<TlsFiles>> TlsFiles::open(const ports::Tls& tls, Log& log) {
+  std::unique_ptr<TlsFiles> files(new TlsFiles(tls, log));
+  files->stamps_ = files->stamps();
+  SYNOD_TRY_ASSIGN(files->context_, make_server_context(tls));
+  return files;
+}
+
+const std::shared_ptr<TlsContext>& TlsFiles::context(Instant now) {
+  if (!tls_.reload || now - looked_at_ < look_interval) {
+    return context_;
+  }
+  looked_at_ = now;
+  std::string stamps = this->stamps();
+  if (stamps == stamps_) {
+    return context_;
+  }
+  stamps_ = std::move(stamps);
+  auto made = make_server_context(tls_);
+  if (made.ok()) {
+    context_ = std::move(made).value();
+    log_.info("tls", "took up the new content of {}", tls_.certificate_path);
+  } else {
+    log_.warning("tls", "the certificates before them still count: {}", made.error().message);
+  }
+  return context_;
+}
+
+// What tells a file from the one that replaces it.
+std::string TlsFiles::stamps() const {
+  std::string text;
+  std::vector<std::string> paths{tls_.authority_path, tls_.certificate_password.path,
+                                 tls_.authority_password.path};
+  for (const CertificateFiles& files : certificates_at(tls_.certificate_path, tls_.key_path)) {
+    paths.push_back(files.certificate);
+    paths.push_back(files.key);
+  }
+  for (const std::string& path : paths) {
+    struct stat facts {};
+    if (!path.empty() && ::stat(path.c_str(), &facts) == 0) {
+      text += fmt::format("{}:{}:{}.{}", facts.st_ino, facts.st_size, facts.st_mtim.tv_sec,
+                          facts.st_mtim.tv_nsec);
+    }
+    text += ' ';
+  }
+  return text;
+}
+
+std::unique_ptr<TlsTransport> make_tls_transport(const std::shared_ptr<TlsContext>& context,
+                                                 Descriptor socket) {
+  return std::make_unique<OpenSslTransport>(context, std::move(socket));
+}
+
+}  // namespace synod::machine
