@@ -117,7 +117,7 @@ set(SYNOD_PURE_FOLDERS
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs network/names/core network/names/dns network/names/xds)
 set(SYNOD_FOLDERS
-  platform/base platform/json platform/ports
+  platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
   platform/machine platform/access coordination/znode coordination/zkdata coordination/mirror coordination/storage
   orchestration/translate orchestration/allocator coordination/zkclient

@@ -64,8 +64,8 @@ THIRD_PARTY = [
         'orchestration/translate'}),
     (r'zstd\.h', {'coordination/storage'}),
     (r'(zlib|snappy-c)\.h', {'coordination/zkdata'}),
-    (r'CLI/', {'cli'}),
-    (r'yaml\.h', {'cli'}),
+    (r'CLI/', {'cli/config'}),
+    (r'yaml\.h', {'platform/yaml'}),
     (r're2/', {'orchestration/master', 'orchestration/services/wishes'}),
 ]
 BANNED_NAMES = {'util', 'utils', 'common', 'helpers', 'helper', 'manager', 'misc'}

@@ -1,4 +1,4 @@
-#include "cli/commands.h"
+#include "cli/config/commands.h"
 
 namespace synod::cli {
 

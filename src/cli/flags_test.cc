@@ -1,11 +1,11 @@
-#include "cli/flags.h"
+#include "cli/config/flags.h"
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <fstream>
 
-#include "cli/commands.h"
+#include "cli/config/commands.h"
 
 namespace synod::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/commands.h"
-#include "cli/typed.h"
+#include "cli/config/commands.h"
+#include "cli/config/typed.h"
 #include "platform/base/nearest.h"
 
 namespace {

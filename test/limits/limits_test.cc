@@ -16,7 +16,7 @@
 #include <map>
 #include <memory>
 
-#include "cli/documents.h"
+#include "cli/apps/documents.h"
 #include "orchestration/containerizer/artifact.h"
 #include "orchestration/master/core/validate.h"
 #include "orchestration/mesos/v1.h"

@@ -1,0 +1,328 @@
+// `synod explain`: why something runs, fails or waits, in the words of the leading master and of
+// the scheduler of apps.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/apps/explain.h"
+#include "cli/apps/ingress_hosts.h"
+#include "cli/apps/job.h"
+#include "cli/apps/names.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/client/without_quorum.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+
+namespace synod::cli {
+
+using Json = json::Value;
+
+std::string reason_in_words(const Json& why, std::int64_t now_ms) {
+  std::string text(why["text"].as_string());
+  const std::string next(why["next"].as_string());
+  if (!next.empty()) {
+    text += "; " + next;
+  }
+  if (const std::int64_t at = why["next_at_ms"].as_int(); at > now_ms) {
+    text += " in " + span_in_words(at - now_ms);
+  }
+  return text;
+}
+
+namespace {
+
+// ", after 13 failures": in a row, of all instances that are not well again. As the page says it.
+std::string after_failures(const Json& app) {
+  const std::int64_t failures = app["failures"].as_int();
+  return failures == 0 ? ""
+                       : fmt::format(", after {} failure{}", failures, failures == 1 ? "" : "s");
+}
+
+std::string failing_apps(Session& session, const Target& target, const ClusterView& view) {
+  constexpr int apps_max = 5;
+  if (!view.subscribed("synod-services")) {
+    return "";
+  }
+  const auto services = ask_services(session, target, "");
+  int told = 0;
+  std::string text;
+  for (const Json& app : services.ok() ? (*services)["apps"].items() : Json::Array()) {
+    if (app["why"]["level"].as_string() != "bad") {
+      continue;
+    }
+    if (++told > apps_max) {
+      return text + as_typed("          more: synod ps") + "\n";
+    }
+    const std::string failures = after_failures(app);
+    const bool all = app["running"].as_int() >= app["instances"].as_int() && failures.empty();
+    text += fmt::format(" app      {}: {} of {} run{}, {} {}\n", app["name"].as_string(),
+                        app["running"].as_int(), app["instances"].as_int(), failures,
+                        all ? "but" : "because",
+                        reason_in_words(app["why"], session.lane().wall().millis));
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string apps_in_trouble(Session& session, const Target& target, const ClusterView& view) {
+  return failing_apps(session, target, view) +
+         (view.subscribed("synod-services") ? ingress_notices(session, target) : "");
+}
+
+namespace {
+
+// What runs on agents that do not answer, and when it will start elsewhere.
+std::string on_silent_agents(const Json& app, const ClusterView& view) {
+  std::string text;
+  const std::int64_t now_ms = view.json["now_at_ms"].as_int();
+  for (const Json& agent : view.json["agents"].items()) {
+    const std::string_view kind = agent["why"]["kind"].as_string();
+    if (kind != "silent" && kind != "returning") {
+      continue;
+    }
+    for (const Json& task : app["tasks"].items()) {
+      if (task["agent_id"].as_string() != agent["id"].as_string() ||
+          task["task_id"].as_string().empty()) {
+        continue;
+      }
+      text += task["stays"].as_bool()
+                  ? fmt::format(
+                        " {} is on {}, which does not answer, and waits for it: its volumes "
+                        "are there\n",
+                        task["name"].as_string(), agent["name"].as_string())
+                  : fmt::format(" {} is on {}: {}\n", task["name"].as_string(),
+                                agent["name"].as_string(), reason_in_words(agent["why"], now_ms));
+    }
+  }
+  return text;
+}
+
+// What is wrong with agents that run it, though it runs.
+std::string on_warned_agents(const Json& app, const ClusterView& view) {
+  std::string text;
+  for (const Json& agent : view.json["agents"].items()) {
+    const std::string warning(agent["warning"].as_string());
+    const auto& tasks = app["tasks"].items();
+    const bool has_some = std::any_of(tasks.begin(), tasks.end(), [&agent](const Json& task) {
+      return task["agent_id"].as_string() == agent["id"].as_string();
+    });
+    text += warning.empty() || !has_some
+                ? ""
+                : fmt::format(" on {}: {}\n", agent["name"].as_string(), warning);
+  }
+  return text;
+}
+
+int explain_task(const Json& task, bool as_json) {
+  if (as_json) {
+    std::printf("%s\n", json::to_pretty_string(task).c_str());
+    return exit_success;
+  }
+  const auto text = [&task](const char* name) { return std::string(task[name].as_string()); };
+  std::printf(" %s of %s on %s: %s%s\n", text("id").c_str(), text("framework").c_str(),
+              text("agent").c_str(), text("state").c_str(),
+              text("message").empty() ? "" : (", " + text("message")).c_str());
+  if (const std::string met = progress_of(task); !met.empty() && met != text("message")) {
+    std::printf(" %s\n", met.c_str());
+  }
+  return exit_success;
+}
+
+// How all of it is, and what happened last.
+int explain_cluster(Session& session, const Target& target, bool as_json) {
+  const auto view = read_cluster_view(session, target);
+  if (!view.ok()) {
+    return fail("explain", view.error());
+  }
+  // The masters know their half; whether apps run as they are wanted their scheduler knows.
+  const std::string apps = failing_apps(session, target, *view);
+  std::string health = view->text("health.text");
+  constexpr std::string_view well = "All well. ";
+  if (!apps.empty() && health.starts_with(well)) {
+    health = "Attention: apps do not run as wanted. " + health.substr(well.size());
+  }
+  if (as_json) {
+    Json judged = view->json["health"];
+    judged.set("text", health).set("ok", judged["ok"].as_bool() && apps.empty());
+    Json whole = Json::object({{"health", std::move(judged)}});
+    whole.set("now_at_ms", view->json["now_at_ms"]).set("events", view->json["events"]);
+    std::printf("%s\n", json::to_pretty_string(whole).c_str());
+    return exit_success;
+  }
+  std::printf(" %s\n%s", health.c_str(), apps.c_str());
+  for (const Json& event : view->json["events"].items()) {
+    const std::int64_t ago = view->json["now_at_ms"].as_int() - event["at_ms"].as_int();
+    std::printf(" %8s ago  %s\n", span_in_words(ago).c_str(),
+                std::string(event["text"].as_string()).c_str());
+  }
+  return exit_success;
+}
+
+// Of the app, or of one of its instances; empty if all is as wanted.
+std::string because_in_words(const Json& app, const std::string& instance) {
+  const std::int64_t now_ms = app["now_at_ms"].as_int();
+  if (instance.empty()) {
+    return reason_in_words(app["why"], now_ms);
+  }
+  std::string text;
+  for (const Json& task : app["tasks"].items()) {
+    if (task["name"].as_string() == instance && !task["why"].is_null()) {
+      text = reason_in_words(task["why"], now_ms);
+    }
+  }
+  return text;
+}
+
+// What became of the app or, if it is named, of one of its instances.
+void tell_notes(const Json& app, const std::string& instance) {
+  for (const Json& note : app["notes"].items()) {
+    const std::string task(note["task"].as_string());
+    if (instance.empty() || instance == task) {
+      const std::int64_t ago = app["now_at_ms"].as_int() - note["at_ms"].as_int();
+      std::printf(" %8s ago  %-10s %s\n", span_in_words(ago).c_str(), task.c_str(),
+                  std::string(note["text"].as_string()).c_str());
+    }
+  }
+}
+
+// How others reach it. Of schedulers that know no names nothing is said.
+void tell_name(Session& session, const Target& target, const std::string& app) {
+  const auto names = ask_names(session, target);
+  for (const Json& one : names.ok() ? (*names)["apps"].items() : Json::Array()) {
+    if (one["app"].as_string() == "/" + app && !one["ports"].items().empty()) {
+      std::printf(" %s\n", name_in_words(one).c_str());
+      if (const std::string silent = who_does_not_listen(session, one); !silent.empty()) {
+        std::printf(" %s\n", silent.c_str());
+      }
+    }
+  }
+}
+
+int explain_app(Session& session, const Target& target, const Named& named, bool as_json) {
+  const auto app = find_app(session, target, named.app);
+  if (!app.ok()) {
+    return fail("explain", app.error(), "synod ps");
+  }
+  if (as_json) {
+    Json whole = *app;
+    whole.set("waiting", why_waiting(session, target, *app));
+    std::printf("%s\n", json::to_pretty_string(whole).c_str());
+    return exit_success;
+  }
+  const std::string instance = named.kind == Named::Kind::instance ? named.name : "";
+  const auto wanted = (*app)["instances"].as_int();
+  std::printf(" %s: %lld wanted, %lld running%s\n", named.app.c_str(),
+              static_cast<long long>(wanted), static_cast<long long>((*app)["running"].as_int()),
+              after_failures(*app).c_str());
+  tell_notes(*app, instance);
+  tell_name(session, target, named.app);
+  for (const Json& warning : (*app)["warnings"].items()) {
+    std::printf(" warning: %s\n", std::string(warning.as_string()).c_str());
+  }
+  const std::string because = because_in_words(*app, instance);
+  if (!because.empty()) {
+    std::printf(" because %s\n", because.c_str());
+  } else if (const std::string why = why_waiting(session, target, *app); !why.empty()) {
+    std::printf(" waiting: %s\n", why.c_str());  // of a scheduler that gives no reasons yet
+  } else if (wanted == 0) {
+    const auto& versions = (*app)["versions"].items();
+    const std::string by(versions.empty() ? "" : versions.front()["by"].as_string());
+    std::printf(" stopped%s: %s\n", by.empty() ? "" : (" by " + by).c_str(),
+                as_typed("synod start " + named.app).c_str());
+  }
+  const auto view = read_cluster_view(session, target);
+  std::fputs(view.ok() ? on_silent_agents(*app, *view).c_str() : "", stdout);
+  std::fputs(view.ok() ? on_warned_agents(*app, *view).c_str() : "", stdout);
+  for (const Json& task : (*app)["tasks"].items()) {
+    const std::string progress =
+        view.ok() ? progress_of(task_of(*view, task["task_id"].as_string())) : "";
+    if (!progress.empty()) {
+      std::printf(" %s %s\n", std::string(task["name"].as_string()).c_str(), progress.c_str());
+    }
+  }
+  return exit_success;
+}
+
+// "web.shop.synod" is the app "shop/web". Of a name that nobody has, what to do.
+Result<std::string> without_zone(Session& session, const Target& target, const std::string& typed) {
+  if (!typed.ends_with(".synod")) {
+    return typed;
+  }
+  SYNOD_TRY_ASSIGN(const Json names, ask_names(session, target));
+  const std::string app = app_of_name(names, typed);
+  if (app.empty()) {
+    return Error{ErrorCode::not_found,
+                 typed +
+                     " has no address: there is no app of that name. NAME.synod is the app "
+                     "NAME, web.shop.synod the app shop/web"};
+  }
+  return app.substr(1);
+}
+
+int explain_named(Session& session, const Target& target, const std::string& name, bool as_json) {
+  const auto of_app = without_zone(session, target, name);
+  if (!of_app.ok()) {
+    return fail("explain", of_app.error(), "synod names");
+  }
+  const std::string& typed = *of_app;
+  const auto named = find_named(session, target, typed);
+  if (!named.ok()) {
+    return fail("explain", named.error(), "synod ps");
+  }
+  if (named->kind == Named::Kind::job) {
+    return show_job(session, target, named->name, as_json);
+  }
+  if (!named->app.empty()) {
+    const int exit = explain_app(session, target, *named, as_json);
+    const std::string hint =
+        as_json || name == typed ? "" : why_not_found_here(session, target, name);
+    std::fputs(hint.empty() ? "" : (" " + hint + "\n").c_str(), stdout);
+    return exit;
+  }
+  // Tasks of other frameworks are no apps.
+  const auto view = read_cluster_view(session, target);
+  return view.ok() ? explain_task(task_of(*view, named->task_id), as_json)
+                   : fail("explain", view.error());
+}
+
+}  // namespace
+
+int explain_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::vector<std::string> names;
+  Flags flags("explain", "why an app runs, fails or waits");
+  add_target_flags(flags, &options);
+  flags.rest("NAME", &names,
+             "an app (web), its name (web.synod), an instance (web.1), a job or a task id");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("explain", target.error());
+  }
+  const bool as_json = options.output == "json";
+  if (!as_json) {
+    if (const auto lost = tell_lost_quorum(session, *target, "explain")) {
+      return *lost;
+    }
+  }
+  if (names.empty()) {
+    return explain_cluster(session, *target, as_json);
+  }
+  for (const std::string& name : names) {
+    if (const int exit = explain_named(session, *target, name, as_json); exit != exit_success) {
+      return exit;
+    }
+  }
+  return exit_success;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,129 @@
+#include "cli/apps/ingress_hosts.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <map>
+#include <set>
+
+#include "cli/apps/names.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/services_client.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "network/names/core/host_claims.h"
+
+namespace synod::cli {
+namespace {
+
+int list_hosts(Session& session, const Target& target, bool as_json) {
+  const auto hosts = ask_names(session, target, "hosts");
+  if (!hosts.ok()) {
+    return fail("ingress", hosts.error());
+  }
+  if (as_json) {
+    std::printf("%s\n", json::to_pretty_string(*hosts).c_str());
+    return exit_success;
+  }
+  std::vector<std::vector<std::string>> rows{{"HOST", "PATH", "APP", "STATE"}};
+  const auto text = [](const json::Value& value) { return std::string(value.as_string()); };
+  for (const json::Value& route : (*hosts)["routes"].items()) {
+    std::string state = text(route["state"]);
+    for (const json::Value& group : route["groups"].items()) {
+      state += ", group " + text(group);
+    }
+    rows.push_back({text(route["host"]), text(route["path"]), text(route["app"]), state});
+  }
+  std::fputs(rows.size() == 1 ? " no app has a host\n" : table(rows).c_str(), stdout);
+  for (const json::Value& one : (*hosts)["assigned"].items()) {
+    std::printf(" %s is assigned to %s\n", text(one["host"]).c_str(), text(one["owner"]).c_str());
+  }
+  return exit_success;
+}
+
+// `words`: the host, and its owner unless it is to have none.
+int set_host_owner(Session& session, const Target& target, const std::vector<std::string>& words) {
+  const bool assigns = words.size() == 2;
+  http::Request request;
+  request.method = assigns ? "PUT" : "DELETE";
+  request.target = "/synod/v1/hosts/" + http::percent_encode(words[0]);
+  if (assigns) {
+    request.headers.set("Content-Type", "application/json");
+    request.body = json::to_string(json::Value::object({{"owner", words[1]}}));
+  }
+  const auto response = call_services(session, target, std::move(request));
+  if (!response.ok()) {
+    return fail("ingress", response.error());
+  }
+  if (response->status != 204) {
+    return fail("ingress", Error{ErrorCode::refused, message_of(*response)});
+  }
+  std::printf(" %s is %s\n", words[0].c_str(),
+              assigns ? ("assigned to " + words[1]).c_str() : "no longer assigned");
+  return exit_success;
+}
+
+}  // namespace
+
+std::string ingress_notices(Session& session, const Target& target) {
+  const auto hosts = ask_names(session, target, "hosts");
+  std::set<std::string> blocked;
+  std::set<std::string> contested;
+  std::map<std::string, std::string> namespaces;  // by host and path
+  for (const json::Value& route : hosts.ok() ? (*hosts)["routes"].items() : json::Value::Array()) {
+    const std::string app(route["app"].as_string().substr(1));
+    const std::string host(route["host"].as_string());
+    const std::string_view state = route["state"].as_string();
+    if (state == "blocked") {
+      blocked.insert(app);
+    }
+    const std::string own(names::core::namespace_of(app));
+    const std::string key = host + std::string(route["path"].as_string());
+    if (state != "not_owner" && namespaces.emplace(key, own).first->second != own) {
+      contested.insert(host);
+    }
+  }
+  const auto first_of = [](const std::set<std::string>& all) {
+    return *all.begin() + (all.size() == 1 ? "" : fmt::format(" and {} more", all.size() - 1));
+  };
+  std::string text;
+  if (!blocked.empty()) {
+    text += fmt::format(" ingress  a label that it cannot enforce blocks {}: {}\n",
+                        first_of(blocked), as_typed("synod explain " + *blocked.begin()));
+  }
+  if (!contested.empty()) {
+    text += fmt::format(" ingress  several namespaces claim {}: {}\n", first_of(contested),
+                        as_typed("synod ingress assign HOST FOLDER"));
+  }
+  return text;
+}
+
+std::optional<int> ingress_hosts_main(const std::vector<std::string>& arguments) {
+  const std::string verb = arguments.empty() ? "" : arguments.front();
+  if (verb != "hosts" && verb != "assign" && verb != "unassign") {
+    return std::nullopt;
+  }
+  TargetOptions options;
+  std::vector<std::string> words;
+  Flags flags("ingress", "list the hosts of apps, or assign a host to a namespace");
+  add_target_flags(flags, &options);
+  constexpr char usage[] = "hosts | assign HOST FOLDER | unassign HOST";
+  flags.rest("WORD", &words, usage);
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  words.erase(words.begin());
+  if (words.size() != (verb == "assign" ? 2U : verb == "unassign" ? 1U : 0U)) {
+    return fail("ingress", Error{ErrorCode::invalid_argument, std::string("it takes: ") + usage});
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("ingress", target.error());
+  }
+  return verb == "hosts" ? list_hosts(session, *target, options.output == "json")
+                         : set_host_owner(session, *target, words);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,532 @@
+// `synod job`: work that ends, by schedule, after other jobs or on demand.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/apps/documents.h"
+#include "cli/apps/job.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/job_client.h"
+#include "cli/client/named.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/base/nearest.h"
+#include "platform/http/message.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr Duration run_poll_interval = Duration::millis(100);
+
+struct JobFlags {
+  TargetOptions target;
+  std::vector<std::string> words;    // VERB NAME...
+  std::vector<std::string> command;  // after --
+  std::vector<std::string> files;    // apply: by -f
+  std::string cron;
+  std::string timezone = "UTC";
+  std::vector<std::string> after;
+  bool no_overlap = false;
+  bool retry = false;
+  std::string cpus = "0.1";
+  std::string mem = "128";
+  std::vector<std::string> env;
+  std::string image;
+  bool detach = false;
+  bool stop = false;
+};
+
+std::string path_of(const std::string& job) { return "/v1/jobs/" + http::percent_encode(job); }
+
+std::string text_in(const Json& json, const char* name) {
+  return std::string(json[name].as_string());
+}
+
+// "in 3 h", "4 min ago"; "-" for what is not.
+std::string from_now(std::int64_t at_ms, std::int64_t now_ms) {
+  if (at_ms == 0) {
+    return "-";
+  }
+  return at_ms > now_ms ? "in " + age_in_words(at_ms - now_ms)
+                        : age_in_words(now_ms - at_ms) + " ago";
+}
+
+std::string state_of(const Json& run) {
+  if (run.is_null()) {
+    return "-";
+  }
+  if (run["finished_ms"].as_int() != 0) {
+    return run["succeeded"].as_bool() ? "succeeded" : "failed";
+  }
+  return run["started"].as_bool() ? "running" : "waiting";
+}
+
+std::string when_of(const Json& job) {
+  const auto& schedules = job["job"]["schedules"].items();
+  if (!schedules.empty()) {
+    const Json& schedule = schedules.front();
+    return text_in(schedule, "cron") + " " + text_in(schedule, "timezone") +
+           (schedule["enabled"].as_bool() ? "" : " (disabled)");
+  }
+  std::string text;
+  for (const Json& dependency : job["job"]["dependencies"].items()) {
+    text += (text.empty() ? "after " : ", ") + text_in(dependency, "id");
+  }
+  return text.empty() ? "on demand" : text;
+}
+
+class JobCommand {
+ public:
+  JobCommand(Session& session, const JobFlags& flags, const Target& target)
+      : session_(session),
+        flags_(flags),
+        target_(target),
+        name_(flags.words.size() < 2 ? "" : plain_name(flags.words[1])) {}
+
+  // One for each verb.
+  int list();
+  int show();
+  int history();
+  int start();
+  int stop();
+  int remove();
+  int apply();
+
+ private:
+  int told(const Error& error) const {
+    const bool wrong = error.code == ErrorCode::invalid_argument;
+    return fail("job", with_nearest(session_, target_, name_, error),
+                wrong ? "synod job --help" : "synod job ls");
+  }
+  const std::string& name() const { return name_; }
+  bool json() const { return flags_.target.output == "json"; }
+  Result<Json> whole_job() const;
+  // Made, or changed, with its schedule.
+  Status put(const std::string& id, const Json& job);
+  int wait_for(const std::string& id);
+  int exit_code_of_run(const Json& run);
+
+  Session& session_;
+  const JobFlags& flags_;
+  const Target& target_;
+  const std::string name_;
+};
+
+int JobCommand::list() {
+  const auto all = ask_jobs(session_, target_, "");
+  if (!all.ok()) {
+    return told(all.error());
+  }
+  if (json()) {
+    std::printf("%s\n", json::to_pretty_string(*all).c_str());
+    return exit_success;
+  }
+  const std::int64_t now = (*all)["now_ms"].as_int();
+  std::vector<std::vector<std::string>> rows = {
+      {"JOB", "WHEN", "NEXT", "LAST", "STATE", "SUCCEEDED", "FAILED"}};
+  for (const Json& job : (*all)["jobs"].items()) {
+    const Json& last = newest_run(job);
+    rows.push_back({text_in(job["job"], "id"), when_of(job), from_now(job["next_ms"].as_int(), now),
+                    from_now(last["created_ms"].as_int(), now), state_of(last),
+                    std::to_string(job["successes"].as_int()),
+                    std::to_string(job["failures"].as_int())});
+  }
+  std::fputs(table(rows).c_str(), stdout);
+  return exit_success;
+}
+
+int JobCommand::show() {
+  const auto job = find_job(session_, target_, name());
+  if (!job.ok()) {
+    return told(job.error());
+  }
+  if (json()) {
+    std::printf("%s\n", json::to_pretty_string(*job).c_str());
+    return exit_success;
+  }
+  const std::int64_t now = session_.lane().wall().millis;
+  const Json& run = (*job)["job"]["run"];
+  std::string command = text_in(run, "cmd");
+  for (const Json& word : run["args"].items()) {
+    command += (command.empty() ? "" : " ") + std::string(word.as_string());
+  }
+  const Json& last = newest_run(*job);
+  std::printf(" %s: %s   next %s\n", name().c_str(), when_of(*job).c_str(),
+              from_now((*job)["next_ms"].as_int(), now).c_str());
+  if (const std::string why = text_in(*job, "no_start"); !why.empty()) {
+    std::printf(" no start: %s\n", why.c_str());
+  }
+  if (const Json& pause = (*job)["pause"]; pause["since_ms"].as_int() != 0) {
+    const std::string why = text_in(pause, "why");
+    std::printf(" paused by %s %s%s\n", text_in(pause, "by").c_str(),
+                from_now(pause["since_ms"].as_int(), now).c_str(),
+                why.empty() ? "" : (": " + why).c_str());
+  }
+  std::printf(" runs   %s   cpus %s, %s MiB\n", command.empty() ? "its image" : command.c_str(),
+              number_in_words(run["cpus"].as_double()).c_str(),
+              number_in_words(run["mem"].as_double()).c_str());
+  std::printf(" last   %s %s   %s\n", from_now(last["created_ms"].as_int(), now).c_str(),
+              state_of(last).c_str(), text_in(last, "why").c_str());
+  if ((*job)["skipped_ms"].as_int() != 0) {
+    std::printf(" left out the start of %s: %s\n",
+                from_now((*job)["skipped_ms"].as_int(), now).c_str(),
+                text_in(*job, "skipped_why").c_str());
+  }
+  std::printf(
+      "%s\n",
+      as_typed(fmt::format(" output: synod logs {0}   earlier: synod job history {0}", name()))
+          .c_str());
+  return exit_success;
+}
+
+int JobCommand::history() {
+  const auto job = find_job(session_, target_, name());
+  if (!job.ok()) {
+    return told(job.error());
+  }
+  std::vector<Json> runs;
+  for (const char* list : {"runs", "succeeded", "failed"}) {
+    const auto& some = (*job)[list].items();
+    runs.insert(runs.end(), some.begin(), some.end());
+  }
+  std::stable_sort(runs.begin(), runs.end(), [](const Json& a, const Json& b) {
+    return a["created_ms"].as_int() > b["created_ms"].as_int();
+  });
+  if (json()) {
+    std::printf("%s\n", json::to_pretty_string(Json(runs)).c_str());
+    return exit_success;
+  }
+  const std::int64_t now = session_.lane().wall().millis;
+  std::vector<std::vector<std::string>> rows = {{"RUN", "BEGAN", "TOOK", "STATE", "WHY"}};
+  for (const Json& run : runs) {
+    const std::int64_t end = run["finished_ms"].as_int();
+    rows.push_back({text_in(run, "id"), from_now(run["created_ms"].as_int(), now),
+                    span_in_words((end == 0 ? now : end) - run["created_ms"].as_int()),
+                    state_of(run), text_in(run, "why")});
+  }
+  std::fputs(table(rows).c_str(), stdout);
+  return exit_success;
+}
+
+// What the flags and the command say, as Metronome has it.
+Result<Json> JobCommand::whole_job() const {
+  char* end = nullptr;
+  const double cpus = std::strtod(flags_.cpus.c_str(), &end);
+  if (flags_.cpus.empty() || *end != '\0') {
+    return Error{ErrorCode::invalid_argument, "--cpus cannot be \"" + flags_.cpus + "\""};
+  }
+  const Result<double> mem = parse_mebibytes(flags_.mem);
+  if (!mem.ok()) {
+    return with_context("--mem", mem.error());
+  }
+  Json run = Json::object({{"cpus", cpus}, {"mem", *mem}, {"disk", 0}});
+  if (flags_.command.size() == 1) {
+    run.set("cmd", flags_.command.front());
+  } else if (!flags_.command.empty()) {
+    Json args = Json::array();
+    for (const std::string& word : flags_.command) {
+      args.push(word);
+    }
+    run.set("args", args);
+  }
+  Json env = Json::object();
+  for (const std::string& assignment : flags_.env) {
+    const std::size_t equals = assignment.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return Error{ErrorCode::invalid_argument, "--env wants NAME=VALUE, not " + assignment};
+    }
+    env.set(assignment.substr(0, equals), assignment.substr(equals + 1));
+  }
+  run.set("env", env);
+  run.set("restart", Json::object({{"policy", flags_.retry ? "ON_FAILURE" : "NEVER"}}));
+  if (!flags_.image.empty()) {
+    const bool is_path = flags_.image.starts_with("./") || flags_.image.starts_with("../");
+    run.set("docker",
+            Json::object({{"image", is_path ? absolute_path(flags_.image) : flags_.image}}));
+  }
+  Json job = Json::object({{"id", name()}, {"run", run}});
+  if (!flags_.cron.empty()) {
+    Json schedules = Json::array();
+    schedules.push(Json::object({{"id", "default"},
+                                 {"cron", flags_.cron},
+                                 {"timezone", flags_.timezone},
+                                 {"concurrencyPolicy", flags_.no_overlap ? "FORBID" : "ALLOW"}}));
+    job.set("schedules", schedules);
+  }
+  Json dependencies = Json::array();
+  for (const std::string& id : flags_.after) {
+    dependencies.push(Json::object({{"id", id}}));
+  }
+  job.set("dependencies", dependencies);
+  if (flags_.cron.empty() && flags_.after.empty()) {  // when it runs was said before, or never
+    const auto before = find_job(session_, target_, name());
+    if (before.ok()) {
+      job.set("schedules", (*before)["job"]["schedules"]);
+      job.set("dependencies", (*before)["job"]["dependencies"]);
+    } else if (before.error().code != ErrorCode::not_found) {
+      return before.error();
+    }
+  }
+  return job;
+}
+
+Status JobCommand::put(const std::string& id, const Json& job) {
+  const std::string path = "/v0/scheduled-jobs";
+  auto changed = change_jobs(session_, target_, "PUT", path + "/" + http::percent_encode(id), job);
+  if (!changed.ok() && changed.error().code == ErrorCode::not_found) {
+    changed = change_jobs(session_, target_, "POST", path, job);
+  }
+  return changed.ok() ? Status() : Status(changed.error());
+}
+
+int JobCommand::start() {
+  if (!flags_.command.empty() || !flags_.image.empty()) {
+    const auto job = whole_job();
+    if (!job.ok()) {
+      return told(job.error());
+    }
+    if (const Status made = put(name(), *job); !made.ok()) {
+      return told(made.error());
+    }
+    if (!flags_.cron.empty() || !flags_.after.empty()) {
+      return show();
+    }
+  }
+  const auto run = change_jobs(session_, target_, "POST", path_of(name()) + "/runs", Json());
+  if (!run.ok()) {
+    return told(run.error());
+  }
+  const std::string id = text_in(*run, "id");
+  std::printf(" %s: run %s begins\n", name().c_str(), id.c_str());
+  std::fflush(stdout);
+  return flags_.detach ? exit_success : wait_for(id);
+}
+
+int JobCommand::exit_code_of_run(const Json& run) {
+  const auto& tasks = run["tasks"].items();
+  AgentBook agents(session_, target_);
+  const auto code =
+      tasks.empty()
+          ? std::nullopt
+          : exit_code_of(agents, {text_in(tasks.back(), "id"), text_in(tasks.back(), "agent_id")});
+  return code.value_or(0) != 0 ? *code : exit_not_run;
+}
+
+// Until it is over. The exit code is its own.
+int JobCommand::wait_for(const std::string& id) {
+  while (session_.wait(run_poll_interval)) {
+    const auto job = find_job(session_, target_, name());
+    if (!job.ok() && job.error().code == ErrorCode::not_found) {
+      return told(job.error());
+    }
+    for (const char* list : {"succeeded", "failed"}) {
+      for (const Json& run : job.ok() ? (*job)[list].items() : Json::Array()) {
+        if (run["id"].as_string() != id) {
+          continue;
+        }
+        const std::string why = text_in(run, "why");
+        std::printf(" %s: %s after %s%s\n%s\n", name().c_str(), state_of(run).c_str(),
+                    span_in_words(run["finished_ms"].as_int() - run["created_ms"].as_int()).c_str(),
+                    (why.empty() ? "" : ": " + why).c_str(),
+                    as_typed(" output: synod logs " + name()).c_str());
+        return run["succeeded"].as_bool() ? exit_success : exit_code_of_run(run);
+      }
+    }
+  }
+  std::printf("\n it runs on: %s\n", as_typed("synod job stop " + name()).c_str());
+  return exit_interrupted;
+}
+
+int JobCommand::stop() {
+  std::vector<std::string> runs(flags_.words.begin() + 2, flags_.words.end());
+  if (runs.empty()) {
+    const auto job = find_job(session_, target_, name());
+    if (!job.ok()) {
+      return told(job.error());
+    }
+    for (const Json& run : (*job)["runs"].items()) {
+      runs.push_back(text_in(run, "id"));
+    }
+  }
+  for (const std::string& id : runs) {
+    const auto stopped = change_jobs(
+        session_, target_, "POST",
+        path_of(name()) + "/runs/" + http::percent_encode(id) + "/actions/stop", Json());
+    if (!stopped.ok()) {
+      return told(stopped.error());
+    }
+    std::printf(" %s: run %s stopped\n", name().c_str(), id.c_str());
+  }
+  if (runs.empty()) {
+    std::printf(" %s: no run is under way\n", name().c_str());
+  }
+  return exit_success;
+}
+
+int JobCommand::remove() {
+  for (std::size_t i = 1; i < flags_.words.size(); ++i) {
+    const std::string job = plain_name(flags_.words[i]);
+    const auto removed =
+        change_jobs(session_, target_, "DELETE",
+                    path_of(job) + (flags_.stop ? "?stopCurrentJobRuns=true" : ""), Json());
+    if (!removed.ok() && removed.error().message.find("stopCurrentJobRuns") != std::string::npos) {
+      return fail("job", removed.error(), "synod job rm --stop " + job);
+    }
+    if (!removed.ok()) {
+      return told(removed.error());
+    }
+    std::printf(" %s removed\n", job.c_str());
+  }
+  return exit_success;
+}
+
+// One job, a list of them, or {"jobs": [...]}, as Metronome exports them.
+int JobCommand::apply() {
+  for (std::size_t i = 1; i < flags_.words.size(); ++i) {
+    const std::string& path = flags_.words[i];
+    const auto documents = read_documents(path);
+    if (!documents.ok()) {
+      return fail("job", documents.error());
+    }
+    Json::Array jobs;
+    for (const Json& document : *documents) {
+      const Json& list = document.find("jobs") != nullptr ? document["jobs"] : document;
+      const Json::Array alone = {list};
+      const Json::Array& all = list.is_array() ? list.items() : alone;
+      jobs.insert(jobs.end(), all.begin(), all.end());
+    }
+    for (const Json& job : jobs) {
+      const std::string id = text_in(job, "id");
+      if (id.empty()) {
+        return fail("job", Error{ErrorCode::invalid_argument, path + ": a job has no \"id\""});
+      }
+      Json wish = job;
+      if (const Json* run = job.find("run"); run != nullptr && run->is_object()) {
+        Json sized = *run;
+        if (const Status read = read_sizes(&sized, id); !read.ok()) {
+          return fail("job", with_context(path, read.error()));
+        }
+        wish.set("run", std::move(sized));
+      }
+      if (const Status made = put(id, wish); !made.ok()) {
+        return fail("job", with_context(path + ": " + id, made.error()));
+      }
+      std::printf(" %s: as in %s\n", id.c_str(), path.c_str());
+    }
+  }
+  return exit_success;
+}
+
+struct JobVerb {
+  const char* name;
+  int (JobCommand::*run)();
+  std::size_t words_min;  // the verb included
+  const char* form;
+};
+constexpr JobVerb job_verbs[] = {
+    {"ls", &JobCommand::list, 1, "synod job ls"},
+    {"show", &JobCommand::show, 2, "synod job show NAME"},
+    {"history", &JobCommand::history, 2, "synod job history NAME"},
+    {"run", &JobCommand::start, 2, "synod job run NAME [--cron '0 3 * * *'] [-- COMMAND]"},
+    {"stop", &JobCommand::stop, 2, "synod job stop NAME [RUN]"},
+    {"rm", &JobCommand::remove, 2, "synod job rm NAME"},
+    {"apply", &JobCommand::apply, 2, "synod job apply FILE"},
+};
+
+// What can be told wrong before any server is asked; nullopt if nothing is.
+std::optional<int> job_usage_error(const JobFlags& flags) {
+  if (!flags.files.empty() && (flags.words.empty() || flags.words[0] != "apply")) {
+    return fail("job", Error{ErrorCode::invalid_argument, "-f goes with apply"},
+                "synod job apply -f FILE");
+  }
+  std::vector<std::string> verbs;
+  for (const JobVerb& verb : job_verbs) {
+    if (!flags.words.empty() && flags.words[0] == verb.name) {
+      const bool defines = !flags.command.empty() || !flags.image.empty();
+      const bool says_when = !flags.cron.empty() || !flags.after.empty();
+      if (flags.words.size() < verb.words_min || (says_when && !defines)) {
+        return fail("job",
+                    Error{ErrorCode::invalid_argument,
+                          says_when ? "--cron and --after need a command" : "which one?"},
+                    verb.form);
+      }
+      return std::nullopt;
+    }
+    verbs.emplace_back(verb.name);
+  }
+  if (flags.words.empty()) {
+    return fail("job", Error{ErrorCode::invalid_argument, "what?"}, "synod job ls");
+  }
+  const auto suggestion = nearest(flags.words[0], verbs);
+  return fail("job",
+              Error{ErrorCode::invalid_argument,
+                    "unknown verb \"" + flags.words[0] + "\"" +
+                        (suggestion ? "; did you mean \"" + *suggestion + "\"?" : "")},
+              "synod job ls|show|history|run|stop|rm|apply");
+}
+
+JobFlags job_flags_of(const std::string& verb, const std::string& name, bool as_json) {
+  JobFlags flags;
+  flags.words = {verb, name};
+  flags.target.output = as_json ? "json" : "text";
+  return flags;
+}
+
+}  // namespace
+
+int show_job(Session& session, const Target& target, const std::string& name, bool as_json) {
+  return JobCommand(session, job_flags_of("show", name, as_json), target).show();
+}
+
+int show_job_history(Session& session, const Target& target, const std::string& name,
+                     bool as_json) {
+  return JobCommand(session, job_flags_of("history", name, as_json), target).history();
+}
+
+int job_main(const std::vector<std::string>& arguments) {
+  JobFlags job;
+  Flags flags("job",
+              "work that ends, by schedule or on demand: run, ls, show, history, stop, rm, apply");
+  add_target_flags(flags, &job.target);
+  flags.text("cron", &job.cron, "run: when, as '0 3 * * *', '@daily' or '@every 90s'");
+  flags.text("timezone", &job.timezone, "run: whose clock that is, as Europe/Berlin");
+  flags.list("after", &job.after, "run: whenever this job has succeeded; may be repeated");
+  flags.toggle("no-overlap", &job.no_overlap, "run: leave a start out while a run is under way");
+  flags.toggle("retry", &job.retry, "run: try again what fails");
+  flags.text("cpus", &job.cpus, "run: cpus");
+  flags.text("mem", &job.mem, "run: memory: MiB, or as 512MB, 2GB");
+  flags.list("env", &job.env, "run: NAME=VALUE; may be repeated");
+  flags.text("image", &job.image, "run: in this image");
+  flags.toggle("detach", &job.detach, "run: do not wait for its end");
+  flags.list("file,-f", &job.files, "apply: the same as a name");
+  flags.toggle("stop", &job.stop, "rm: although a run is under way");
+  flags.rest("VERB", &job.words, "VERB [NAME...]; run NAME -- COMMAND makes or changes the job");
+  const auto dashes = std::find(arguments.begin(), arguments.end(), "--");
+  if (dashes != arguments.end()) {
+    job.command.assign(dashes + 1, arguments.end());
+  }
+  if (const auto exit = flags.parse({arguments.begin(), dashes})) {
+    return *exit;
+  }
+  if (!job.files.empty() && !job.words.empty() && job.words.front() == "apply") {
+    job.words.insert(job.words.end(), job.files.begin(), job.files.end());
+  }
+  if (const auto error = job_usage_error(job)) {
+    return *error;
+  }
+  Session session;
+  const auto target = find_target(session, job.target);
+  if (!target.ok()) {
+    return fail("job", target.error());
+  }
+  JobCommand command(session, job, *target);
+  const auto verb = std::find_if(std::begin(job_verbs), std::end(job_verbs),
+                                 [&](const JobVerb& v) { return job.words.front() == v.name; });
+  return (command.*verb->run)();
+}
+
+}  // namespace synod::cli

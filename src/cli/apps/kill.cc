@@ -1,0 +1,156 @@
+// `synod kill`: an app is wanted no longer, or one task ends.
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/end_task.h"
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/client/waiting.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/http/message.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+// Its persistent volumes go with an app, and nobody can bring them back.
+Result<bool> keeps_data(Session& session, const Target& target, const std::string& name) {
+  http::Request request;
+  request.target = "/v2/apps/" + http::percent_encode(name);
+  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
+  if (answer.status != 200 && answer.status != 404) {
+    return Error{ErrorCode::refused, name + ": " + message_of(answer)};  // it may have volumes
+  }
+  const auto told = json::parse(answer.body);
+  const Json::Array volumes =
+      told.ok() ? (*told)["app"]["container"]["volumes"].items() : Json::Array();
+  return std::any_of(volumes.begin(), volumes.end(),
+                     [](const Json& volume) { return volume.find("persistent") != nullptr; });
+}
+
+struct HowToEnd {
+  Duration limit;
+  bool wipes = false;
+};
+
+// Waits until nothing of it runs any more.
+int end_app(Session& session, const Target& target, const std::string& name, const HowToEnd& how) {
+  if (!how.wipes) {
+    const auto keeps = keeps_data(session, target, name);
+    if (!keeps.ok()) {
+      return fail("kill", keeps.error());
+    }
+    if (*keeps) {
+      return fail(
+          "kill",
+          Error{ErrorCode::permission_denied, name + " has persistent volumes: what it keeps there "
+                                                     "would be deleted with it"},
+          "synod stop " + name + "   or, with its data: synod kill --wipe " + name);
+    }
+  }
+  Waiting waiting(session, how.limit);
+  http::Request request;
+  request.method = "DELETE";
+  request.target = "/v2/apps/" + http::percent_encode(name);
+  const auto response = call_services(session, target, std::move(request));
+  if (!response.ok()) {
+    return fail("kill", response.error());
+  }
+  if (response->status / 100 != 2) {
+    return fail("kill", Error{response->status == 404 ? ErrorCode::not_found : ErrorCode::refused,
+                              name + ": " + message_of(*response)});
+  }
+  std::size_t left = 0;
+  do {
+    const auto app = find_app(session, target, name);
+    if (!app.ok() && app.error().code == ErrorCode::not_found) {
+      std::printf(" %s ended and was deleted, with its version history   %s\n", name.c_str(),
+                  span_in_words(waiting.elapsed().millis()).c_str());
+      return exit_success;
+    }
+    if (!app.ok()) {
+      waiting.tell(name, "no scheduler", app.error().message);
+      continue;
+    }
+    left = (*app)["tasks"].items().size();
+    const std::string count = std::to_string(left);
+    waiting.tell(name, count,
+                 count + (left == 1 ? " of its tasks has" : " of its tasks have") +
+                     " been told to end and still run" + (left == 1 ? "s" : ""));
+  } while (waiting.goes_on());
+  std::printf("%s %s: %s; it is wanted no longer, and what is left ends by itself: %s\n",
+              session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
+              as_typed("synod ps").c_str());
+  return waiting.exit_code();
+}
+
+int end_named(Session& session, const Target& target, const std::string& typed,
+              const HowToEnd& how) {
+  const auto named = find_named(session, target, typed);
+  if (!named.ok()) {
+    return fail("kill", named.error(), "synod ps");
+  }
+  if (named->kind == Named::Kind::job) {
+    return fail("kill", Error{ErrorCode::invalid_argument, named->name + " is a job"},
+                "synod job stop " + named->name + "   or, for good: synod job rm " + named->name);
+  }
+  if (named->kind == Named::Kind::app) {
+    return end_app(session, target, named->app, how);
+  }
+  if (named->task_id.empty()) {
+    return fail("kill",
+                Error{ErrorCode::not_found, named->name + " does not run: it waits to be started"},
+                "synod explain " + named->app);
+  }
+  const int exit = end_task(session, target, named->task_id);
+  if (exit == exit_success && named->kind == Named::Kind::instance) {
+    std::printf(" %s starts another one; to stop them all: %s\n", named->app.c_str(),
+                as_typed("synod stop " + named->app).c_str());
+  }
+  return exit;
+}
+
+}  // namespace
+
+int kill_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  HowToEnd how;
+  std::vector<std::string> names;
+  std::vector<std::string> tasks;
+  Flags flags("kill", "delete an app and its history; `synod stop` keeps both");
+  add_target_flags(flags, &options);
+  add_timeout_flag(flags, &how.limit);
+  flags.toggle("wipe", &how.wipes, "also an app with persistent volumes: its data are deleted");
+  flags.list("task", &tasks,
+             "end this one task instead, of any framework, by its id; an app starts another");
+  flags.rest("NAME", &names, "the app; or one task: an app starts another one in its place");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (names.empty() && tasks.empty()) {
+    return fail("kill", Error{ErrorCode::invalid_argument, "which app?"}, "synod ps");
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("kill", target.error());
+  }
+  for (const std::string& name : names) {
+    if (const int exit = end_named(session, *target, name, how); exit != exit_success) {
+      return exit;
+    }
+  }
+  for (const std::string& task : tasks) {
+    if (const int exit = end_task(session, *target, plain_name(task)); exit != exit_success) {
+      return exit;
+    }
+  }
+  return exit_success;
+}
+
+}  // namespace synod::cli

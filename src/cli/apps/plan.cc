@@ -1,0 +1,345 @@
+// `synod plan`: what `synod apply` would change, and where new instances would find room.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <cstdio>
+#include <map>
+
+#include "cli/apps/documents.h"
+#include "cli/apps/redact.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/http/message.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+// As `terraform plan -detailed-exitcode` has them; so a wrong flag, else 2 as well, is 1 here.
+constexpr int exit_unchanged = 0;
+constexpr int exit_error = 1;
+constexpr int exit_changes = 2;
+
+Result<Json> ask_for_plan(Session& session, const Target& target, const std::vector<Json>& apps) {
+  Json list = Json::array();
+  Json sent = Json::object();  // as faults name them
+  for (const Json& app : apps) {
+    sent.set(plain_name(std::string(app["id"].as_string())), app);
+    list.push(app);
+  }
+  http::Request request;
+  request.method = "POST";
+  request.target = "/synod/v1/plan";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(list);
+  SYNOD_TRY_ASSIGN(const http::Response response,
+                   call_services(session, target, std::move(request)));
+  if (response.status != 200) {
+    return Error{response.status / 100 == 4 ? ErrorCode::invalid_argument : ErrorCode::internal,
+                 message_of(response, sent)};
+  }
+  return json::parse(response.body);
+}
+
+using Ranges = std::vector<std::pair<std::int64_t, std::int64_t>>;  // both ends inclusive
+
+// "[31000-31999,33000-33000]"
+Ranges ranges_of(std::string_view text) {
+  Ranges ranges;
+  const char* at = text.data();
+  const char* const end = text.data() + text.size();
+  while (at != end) {
+    std::pair<std::int64_t, std::int64_t> range;
+    const auto first = std::from_chars(at, end, range.first);
+    if (first.ec != std::errc()) {
+      ++at;
+      continue;
+    }
+    range.second = range.first;
+    at = first.ptr;
+    if (at != end && *at == '-') {
+      at = std::from_chars(at + 1, end, range.second).ptr;
+    }
+    ranges.push_back(range);
+  }
+  return ranges;
+}
+
+std::int64_t ports_in(const Ranges& ranges) {
+  std::int64_t size = 0;
+  for (const auto& [first, last] : ranges) {
+    size += last - first + 1;
+  }
+  return size;
+}
+
+bool holds_port(const Ranges& ranges, std::int64_t port) {
+  return std::any_of(ranges.begin(), ranges.end(), [port](const auto& range) {
+    return range.first <= port && port <= range.second;
+  });
+}
+
+// How many instances the agent's free ports are enough for: of a fixed port it has one.
+double most_by_ports(const Json& each, const Json& agent) {
+  const Ranges total = ranges_of(agent["total"]["ports"].as_string());
+  const Ranges used = ranges_of(agent["allocated"]["ports"].as_string());
+  const auto wanted = each["ports"].as_double();
+  double most =
+      wanted > 0 ? std::floor(static_cast<double>(ports_in(total) - ports_in(used)) / wanted) : 1e6;
+  for (const Json& port : each["fixed_ports"].items()) {
+    const bool free = holds_port(total, port.as_int()) && !holds_port(used, port.as_int());
+    most = std::min(most, free ? 1.0 : 0.0);
+  }
+  return most;
+}
+
+// How many such instances each agent has room for: [{"agent": "a1", "instances": 3}].
+Json rooms_for(const Json& each, const ClusterView& view) {
+  std::map<std::string, std::int64_t> found;
+  for (const Json& agent : view.json["agents"].items()) {
+    double most = agent["state"].as_string() == "active" ? most_by_ports(each, agent) : 0;
+    for (const char* name : {"cpus", "mem", "disk"}) {
+      const double wanted = each[name].as_double();
+      const double free = agent["total"][name].as_double() - agent["allocated"][name].as_double();
+      if (wanted > 0) {
+        most = std::min(most, std::floor(free / wanted + 1e-6));
+      }
+    }
+    if (most >= 1) {
+      found[std::string(agent["name"].as_string())] += static_cast<std::int64_t>(most);
+    }
+  }
+  Json rooms = Json::array();
+  for (const auto& [agent, count] : found) {
+    rooms.push(Json::object({{"agent", agent}, {"instances", count}}));
+  }
+  return rooms;
+}
+
+// "port 8080", "ports 80, 443"
+std::string ports_in_words(const Json& ports) {
+  std::string text = ports.items().size() == 1 ? "port" : "ports";
+  for (std::size_t i = 0; i < ports.items().size(); ++i) {
+    text += (i == 0 ? " " : ", ") + std::to_string(ports.items()[i].as_int());
+  }
+  return text;
+}
+
+// Where what the plan starts would go now: {"text": ..., "rooms": [...]}.
+Json where(Session& session, const Target& target, const Json& app, const ClusterView& view) {
+  const Json& each = app["each"];
+  const auto answer = ask_master(
+      session, target,
+      fmt::format("/synod/v1/explain?cpus={}&mem={}&disk={}&ports={}", each["cpus"].as_double(),
+                  each["mem"].as_double(), each["disk"].as_double(), each["ports"].as_int()));
+  if (!answer.ok()) {
+    return Json::object({{"text", answer.error().message}, {"rooms", Json::array()}});
+  }
+  if ((*answer)["fits"].as_int() == 0) {
+    return Json::object({{"text", "no room now: " + std::string((*answer)["text"].as_string())},
+                         {"rooms", Json::array()}});
+  }
+  const Json rooms = rooms_for(each, view);
+  if (rooms.items().empty()) {
+    // All that it needs is free somewhere, and the ports that it names are not.
+    const std::string ports = ports_in_words(each["fixed_ports"]);
+    return Json::object({{"text", app["holds_ports"].as_bool()
+                                      ? "no other agent has " + ports +
+                                            " free: an old instance ends before the next one begins"
+                                      : "no room now: no agent has " + ports + " free"},
+                         {"rooms", rooms}});
+  }
+  constexpr std::size_t named_max = 5;
+  std::string text;
+  std::int64_t sum = 0;
+  for (std::size_t i = 0; i < rooms.items().size(); ++i) {
+    sum += rooms.items()[i]["instances"].as_int();
+    if (i < named_max) {
+      text += (i == 0 ? "" : ", ") + std::string(rooms.items()[i]["agent"].as_string());
+    }
+  }
+  if (rooms.items().size() > named_max) {
+    text += fmt::format(" and {} more", rooms.items().size() - named_max);
+  }
+  text = "room on " + text;
+  if (sum < app["started"].as_int()) {
+    text += fmt::format(", for {} of {} at once", sum, app["started"].as_int());
+  }
+  if (app["constraints"].as_int() != 0) {
+    text += "; its constraints choose among them";
+  }
+  return Json::object({{"text", text}, {"rooms", rooms}});
+}
+
+std::string change_in_words(const Json& app) {
+  const std::string_view action = app["action"].as_string();
+  const std::int64_t before = app["instances"]["before"].as_int();
+  const std::int64_t after = app["instances"]["after"].as_int();
+  const auto count = [](std::int64_t n) {
+    return fmt::format("{} instance{}", n, n == 1 ? "" : "s");
+  };
+  if (action == "create") {
+    return "is new, " + count(after);
+  }
+  if (action == "scale") {
+    return fmt::format("{}, {} now", count(after), before);
+  }
+  if (action == "update") {
+    return "changes, and what runs goes on";
+  }
+  if (action == "none") {
+    return app["changing"].as_bool() ? "nothing changes; its last change is still rolled out"
+                                     : "nothing changes";
+  }
+  const bool ends_first = app["ends_first"].as_bool();
+  const std::int64_t share = app["canary"].as_int();
+  const std::string how =
+      share > 0     ? fmt::format("while it serves, once they have had {} % of the calls", share)
+      : !ends_first ? "while it serves"
+      : app["replaced"].as_int() == 1
+          ? "and stops for a moment: it writes to a volume, so the old one ends "
+            "before the new one begins"
+          : "one after the other: they write to volumes, so each old one ends "
+            "before the new one begins";
+  return before == after
+             ? count(after) + (after == 1 ? " is" : " are") + " replaced " + how
+             : fmt::format("{}, {} now; all are replaced {}", count(after), before, how);
+}
+
+std::string value_in_words(const Json& value) {
+  constexpr std::size_t most = 60;
+  std::string text = value.is_string()   ? std::string(value.as_string())
+                     : value.is_number() ? fmt::format("{}", value.as_double())
+                                         : json::to_string(value);
+  std::replace(text.begin(), text.end(), '\n', ' ');
+  if (text.size() > most) {
+    text.resize(most);
+    text += "...";
+  }
+  return text.empty() ? "\"\"" : text;
+}
+
+void print(const Json& app) {
+  std::printf(" %s: %s\n", std::string(app["name"].as_string()).c_str(),
+              change_in_words(app).c_str());
+  std::vector<std::vector<std::string>> rows;
+  for (const Json& field : app["fields"].items()) {
+    const Json& before = field["before"];
+    const Json& after = field["after"];
+    const bool is_new = before.is_null() || app["action"].as_string() == "create";
+    rows.push_back({is_new            ? "   +"
+                    : after.is_null() ? "   -"
+                                      : "   ~",
+                    std::string(field["path"].as_string()),
+                    is_new            ? value_in_words(after)
+                    : after.is_null() ? value_in_words(before)
+                                      : value_in_words(before) + " -> " + value_in_words(after)});
+  }
+  std::printf("%s", rows.empty() ? "" : table(rows).c_str());
+  for (const Json& warning : app["warnings"].items()) {
+    std::printf("   warning: %s\n", std::string(warning.as_string()).c_str());
+  }
+  if (const Json* place = app.find("where")) {
+    std::printf("   %s\n", std::string((*place)["text"].as_string()).c_str());
+  }
+}
+
+// Plans are shown to others, and kept in the logs of builds.
+Json for_others(const Json& fields) {
+  Json all = Json::array();
+  for (Json field : fields.items()) {
+    const std::string path(field["path"].as_string());
+    for (const char* when : {"before", "after"}) {
+      if (const Json* value = field.find(when)) {
+        field.set(when, without_secrets(path, *value));
+      }
+    }
+    all.push(std::move(field));
+  }
+  return all;
+}
+
+int fail_to_plan(const Error& error, const std::string& advice = "") {
+  (void)fail("plan", error, advice);
+  return exit_error;
+}
+
+int plan(const TargetOptions& options, const std::vector<std::string>& files) {
+  std::vector<Json> wanted;
+  for (const std::string& file : files) {
+    auto apps = read_apps(file);
+    if (!apps.ok()) {
+      return fail_to_plan(apps.error());
+    }
+    wanted.insert(wanted.end(), apps->begin(), apps->end());
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail_to_plan(target.error());
+  }
+  const auto planned = ask_for_plan(session, *target, wanted);
+  if (!planned.ok()) {
+    return fail_to_plan(planned.error());
+  }
+  const auto view = read_cluster_view(session, *target);
+  Json apps = Json::array();
+  std::size_t changes = 0;
+  for (Json app : (*planned)["apps"].items()) {
+    changes += app["action"].as_string() == "none" ? 0 : 1;
+    app.set("fields", for_others(app["fields"]));
+    if (app["started"].as_int() > 0 && view.ok()) {
+      app.set("where", where(session, *target, app, *view));
+    }
+    apps.push(std::move(app));
+  }
+  if (options.output == "json") {
+    std::printf("%s\n", json::to_pretty_string(Json::object({{"changes", changes != 0},
+                                                             {"steps", (*planned)["steps"]},
+                                                             {"apps", apps}}))
+                            .c_str());
+  } else {
+    for (const Json& app : apps.items()) {
+      print(app);
+    }
+    if (changes != 0) {
+      std::string command = "synod apply";
+      for (const std::string& file : files) {
+        command += " " + file;
+      }
+      std::printf(" to do it: %s\n", as_typed(command).c_str());
+    }
+  }
+  return changes == 0 ? exit_unchanged : exit_changes;
+}
+
+}  // namespace
+
+int plan_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::vector<std::string> files;
+  std::vector<std::string> named;  // by -f
+  Flags flags("plan", "what `synod apply` would change, and where it would go; nothing is done");
+  add_target_flags(flags, &options);
+  flags.list("file,-f", &named, "the same as FILE");
+  flags.rest("FILE", &files, "JSON or YAML: an app, or several; - is standard input");
+  flags.footer("Exit code: 0 nothing would change, 2 something would, 1 an error.");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit == exit_success ? exit_success : exit_error;
+  }
+  files.insert(files.end(), named.begin(), named.end());
+  if (files.empty()) {
+    return fail_to_plan(Error{ErrorCode::invalid_argument, "which file?"}, "synod plan web.yaml");
+  }
+  return plan(options, files);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,302 @@
+// `synod quota`: what the apps and jobs of a folder may want, and what they want. It is the quota
+// of the role of that name, which frameworks have as well.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <optional>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/proof.h"
+#include "cli/client/rights_client.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr char form[] = "synod quota /shop cpus=40 mem=128GB instances=500";
+
+struct QuotaFlags {
+  TargetOptions target;
+  std::vector<std::string> words;
+  bool force = false;
+};
+
+struct Amount {
+  std::string name;
+  bool is_guaranteed = false;
+  std::optional<double> value;  // none: there is to be none
+};
+
+bool is_size(const std::string& name) { return name == "mem" || name == "disk"; }
+
+Result<Amount> amount_from(const std::string& word) {
+  constexpr std::string_view guaranteed = "guaranteed.";
+  const std::size_t equals = word.find('=');
+  Amount amount;
+  amount.name = word.substr(0, equals);
+  amount.is_guaranteed = amount.name.starts_with(guaranteed);
+  amount.name.erase(0, amount.is_guaranteed ? guaranteed.size() : 0);
+  const std::string value = equals == std::string::npos ? "" : word.substr(equals + 1);
+  const bool is_counted = amount.name == "instances" || amount.name == "apps";
+  const bool is_known = is_size(amount.name) || amount.name == "cpus" || amount.name == "gpus" ||
+                        (is_counted && !amount.is_guaranteed);
+  if (!is_known || value.empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 "\"" + word +
+                     "\" is no quota: these are cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N "
+                     "and apps=N, and guaranteed.cpus=N and the like; NAME=none takes one away"};
+  }
+  if (value == "none") {
+    return amount;
+  }
+  if (is_size(amount.name)) {
+    SYNOD_TRY_ASSIGN(amount.value, parse_mebibytes(value));
+    return amount;
+  }
+  const auto number = json::parse(value);
+  if (!number.ok() || number->as_double(-1) < 0) {
+    return Error{ErrorCode::invalid_argument, amount.name + " is a number, not \"" + value + "\""};
+  }
+  amount.value = number->as_double(0);
+  return amount;
+}
+
+// A folder at the top, as the role that it is.
+Result<std::string> role_of(const std::string& folder) {
+  std::string role = folder.starts_with('/') ? folder.substr(1) : folder;
+  if (!role.empty() && role.back() == '/') {
+    role.pop_back();
+  }
+  if (role.empty() || role.find('/') != std::string::npos) {
+    return Error{ErrorCode::invalid_argument,
+                 "a quota is for a folder at the top, such as /shop, and for all below it"};
+  }
+  return role;
+}
+
+std::string as_amount(const std::string& name, double value) {
+  const std::string number = fmt::format("{:.12g}", value);  // 0.1 and 0.2 make 0.3
+  return is_size(name) ? (value >= 1024 ? fmt::format("{:.4g} GB", value / 1024) : number + " MB")
+                       : number;
+}
+
+Result<http::Response> call_about_quotas(Session& session, const Target& target, const Json& call) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/api/v1";
+  request.headers.set("content-type", "application/json");
+  request.headers.set("accept", "application/json");
+  request.body = json::to_string(call);
+  return call_master(session, target, request);
+}
+
+Result<Json> quotas_of_roles(Session& session, const Target& target) {
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   call_about_quotas(session, target, Json::object({{"type", "GET_QUOTA"}})));
+  if (answer.status != 200) {
+    return Error{ErrorCode::refused, sentence_of(answer)};
+  }
+  SYNOD_TRY_ASSIGN(const Json known, json::parse(answer.body));
+  return known["get_quota"]["status"]["configs"];
+}
+
+// {"/shop": {"cpus": 10}}: the masters keep them, and the scheduler knows no amounts.
+Json guarantees_of_folders(Session& session, const Target& target, const std::string& only) {
+  Json all = Json::object();
+  const auto configs = quotas_of_roles(session, target);
+  if (!configs.ok()) {
+    std::fprintf(stderr, "synod quota: guarantees are not known: %s\n",
+                 configs.error().message.c_str());
+    return all;
+  }
+  for (const Json& one : configs->items()) {
+    Json amounts = Json::object();
+    for (const auto& [name, amount] : one["guarantees"].members()) {
+      amounts.append_member(name, amount["value"]);
+    }
+    const std::string folder = "/" + std::string(one["role"].as_string());
+    if (!amounts.members().empty() && (only.empty() || folder == only)) {
+      all.append_member(folder, amounts);
+    }
+  }
+  return all;
+}
+
+// `only`: a folder, "/shop"; "": all.
+int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
+                const std::string& only) {
+  http::Request request;
+  request.target = "/synod/v1/quotas";
+  const auto answer = call_services(session, target, std::move(request));
+  if (!answer.ok()) {
+    return fail("quota", answer.error());
+  }
+  const auto json = answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
+  if (!json.ok()) {
+    return fail("quota", Error{ErrorCode::refused, message_of(*answer)});
+  }
+  Json quotas = Json::array();
+  for (const Json& folder : (*json)["quotas"].items()) {
+    if (only.empty() || folder["folder"].as_string() == only) {
+      quotas.push(folder);
+    }
+  }
+  const Json guarantees = guarantees_of_folders(session, target, only);
+  if (flags.target.output == "json") {
+    print_json(Json(*json).set("quotas", quotas).set("guarantees", guarantees));
+    return exit_success;
+  }
+  std::vector<std::vector<std::string>> rows;
+  for (const Json& folder : quotas.items()) {
+    for (const auto& [name, limit] : folder["limits"].members()) {
+      const Json* wanted = folder["wanted"].find(name);
+      const double used = folder["frameworks"][name].as_double(0);
+      rows.push_back({std::string(folder["folder"].as_string()), name,
+                      wanted == nullptr ? "-" : as_amount(name, wanted->as_double(0) + used),
+                      "of " + as_amount(name, limit.as_double(0)) +
+                          (used > 0 ? "; frameworks use " + as_amount(name, used) : "")});
+    }
+  }
+  for (const auto& [folder, amounts] : guarantees.members()) {
+    for (const auto& [name, amount] : amounts.members()) {
+      rows.push_back(
+          {folder, "guaranteed." + name, as_amount(name, amount.as_double(0)), "are kept for it"});
+    }
+  }
+  if (rows.empty()) {
+    const std::string none = only.empty() ? "no folder has a quota" : only + " has no quota";
+    std::printf(" %s that you may see; one gets it by %s\n", none.c_str(), form);
+  } else {
+    std::printf("%s", table(rows).c_str());
+  }
+  return exit_success;
+}
+
+// What the role has, with the amounts that were named changed.
+Result<Json> changed(Session& session, const Target& target, const std::string& role,
+                     const std::vector<Amount>& amounts) {
+  SYNOD_TRY_ASSIGN(const Json configs, quotas_of_roles(session, target));
+  Json limits = Json::object();
+  Json guarantees = Json::object();
+  for (const Json& one : configs.items()) {
+    if (one["role"].as_string() == role) {
+      limits = one["limits"].is_null() ? limits : one["limits"];
+      guarantees = one["guarantees"].is_null() ? guarantees : one["guarantees"];
+    }
+  }
+  for (const Amount& amount : amounts) {
+    Json& all = amount.is_guaranteed ? guarantees : limits;
+    Json others = Json::object();
+    for (const auto& [name, value] : all.members()) {
+      if (name != amount.name) {
+        others.append_member(name, value);
+      }
+    }
+    if (amount.value) {
+      others.append_member(amount.name, Json::object({{"value", *amount.value}}));
+    }
+    all = std::move(others);
+  }
+  return Json::object({{"role", role}, {"limits", limits}, {"guarantees", guarantees}});
+}
+
+// A limit below what is wanted is always set: nothing ends for it. Guarantees that the agents
+// cannot keep would stop all other folders.
+Status send_quota(Session& session, const Target& target, const Json& quota, bool must_fit) {
+  SYNOD_TRY_ASSIGN(
+      const http::Response answer,
+      call_about_quotas(
+          session, target,
+          Json::object(
+              {{"type", "UPDATE_QUOTA"},
+               {"update_quota", Json::object({{"force", !must_fit},
+                                              {"quota_configs", Json::array().push(quota)}})}})));
+  if (answer.status / 100 == 2) {
+    return {};
+  }
+  const std::string why = sentence_of(answer);
+  const std::size_t advice = why.find("; 'force'");
+  if (advice == std::string::npos) {
+    return Error{answer.status == 400 ? ErrorCode::invalid_argument : ErrorCode::refused, why};
+  }
+  if (why.find("together guarantee") == std::string::npos) {
+    return send_quota(session, target, quota, false);
+  }
+  return Error{ErrorCode::invalid_argument,
+               why.substr(0, advice) +
+                   ". No other folder could start anything; --force sets it all the same"};
+}
+
+int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& target) {
+  // "synod quota cpus=4" must not be read as a question about a folder of that name.
+  if (flags.words.front().find('=') != std::string::npos) {
+    return fail("quota", Error{ErrorCode::invalid_argument, "name the folder first"}, form);
+  }
+  const auto role = role_of(flags.words.front());
+  std::vector<Amount> amounts;
+  Status right = role.ok() ? Status() : Status(role.error());
+  for (std::size_t i = 1; right.ok() && i < flags.words.size(); ++i) {
+    auto amount = amount_from(flags.words[i]);
+    if (amount.ok()) {
+      amounts.push_back(std::move(*amount));
+    } else {
+      right = amount.error();
+    }
+  }
+  if (!right.ok()) {
+    return fail("quota", right.error(), form);
+  }
+  if (amounts.empty()) {
+    return list_quotas(session, flags, target, "/" + *role);
+  }
+  const auto quota = changed(session, target, *role, amounts);
+  if (!quota.ok()) {
+    return fail("quota", quota.error());
+  }
+  const bool guarantees_more = std::any_of(amounts.begin(), amounts.end(), [](const Amount& one) {
+    return one.is_guaranteed && one.value;
+  });
+  if (const Status sent = send_quota(session, target, *quota, guarantees_more && !flags.force);
+      !sent.ok()) {
+    return fail("quota", sent.error());
+  }
+  const bool has_any =
+      !(*quota)["limits"].members().empty() || !(*quota)["guarantees"].members().empty();
+  std::printf(has_any ? " /%s has its quota; what runs there goes on\n" : " /%s has no quota\n",
+              role->c_str());
+  return exit_success;
+}
+
+}  // namespace
+
+int quota_main(const std::vector<std::string>& arguments) {
+  QuotaFlags quota;
+  Flags flags("quota", "what the apps and jobs of a folder may want, and what they want");
+  add_target_flags(flags, &quota.target);
+  flags.toggle("force", &quota.force, "also a guarantee that is more than the agents have");
+  flags.rest("FOLDER", &quota.words,
+             "/shop cpus=40 mem=128GB instances=500 sets a quota; /shop alone shows it; "
+             "without a folder all quotas are shown");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (quota.force && quota.words.size() < 2) {
+    return fail("quota", Error{ErrorCode::invalid_argument, "--force is for setting a quota"},
+                form);
+  }
+  Session session;
+  const auto target = find_target(session, quota.target);
+  if (!target.ok()) {
+    return fail("quota", target.error());
+  }
+  return quota.words.empty() ? list_quotas(session, quota, *target, "")
+                             : set_or_show_quota(session, quota, *target);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,437 @@
+// `synod run`, `synod kill`: an app is wanted, and is wanted no longer.
+#include <fmt/format.h>
+
+#include <charconv>
+#include <cstdio>
+#include <set>
+
+#include "cli/apps/foreground.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/logs.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+struct RunOptions {
+  std::string name;
+  std::string cpus = "0.1";
+  std::string mem = "128";
+  std::string disk = "0";
+  std::int64_t ports = 0;
+  std::vector<std::string> port;  // by which others call it
+  std::int64_t instances = 1;
+  bool foreground = false;
+  std::vector<std::string> env;
+  std::vector<std::string> labels;
+  std::vector<std::string> secrets;
+  std::string image;
+  std::vector<std::string> volumes;
+  std::vector<std::string> command;
+};
+
+constexpr Duration app_poll_interval = Duration::millis(25);
+// How long all must have run before `run` calls it a success.
+constexpr Duration settle_time = Duration::millis(150);
+// An app that found no offer for this long is told why.
+constexpr Duration waiting_told_after = Duration::millis(1500);
+
+constexpr double amount_max = 1e9;
+
+Result<double> parse_cpus(const std::string& text) {
+  char* end = nullptr;
+  const double value = std::strtod(text.c_str(), &end);
+  if (text.empty() || *end != '\0' || !(value >= 0) || value > amount_max) {
+    return Error{ErrorCode::invalid_argument,
+                 "--cpus cannot be \"" + text + "\": a number such as 0.5 or 2"};
+  }
+  return value;
+}
+
+Result<double> parse_size(const std::string& flag, const std::string& text) {
+  const Result<double> size = parse_mebibytes(text);
+  if (!size.ok()) {
+    return with_context("--" + flag, size.error());
+  }
+  if (*size > amount_max) {
+    return Error{ErrorCode::invalid_argument, "--" + flag + ": no machine has " + text};
+  }
+  return size;
+}
+
+// "run-3f2a" when none was given: short, and unlikely to be taken.
+std::string fresh_name(Session& session) {
+  return fmt::format("run-{:04x}", session.lane().entropy().next() & 0xffff);
+}
+
+// "HOST:CONTAINER[:ro]", as docker has it.
+Result<Json> volume_of(const std::string& text) {
+  const std::size_t first = text.find(':');
+  const std::size_t second = first == std::string::npos ? first : text.find(':', first + 1);
+  const std::string mode = second == std::string::npos ? "rw" : text.substr(second + 1);
+  if (first == 0 || first == std::string::npos || second == first + 1 || first + 1 == text.size() ||
+      (mode != "ro" && mode != "rw")) {
+    return Error{ErrorCode::invalid_argument, "--volume wants HOST:CONTAINER[:ro], not " + text};
+  }
+  return Json::object({{"hostPath", absolute_path(text.substr(0, first))},
+                       {"containerPath", text.substr(first + 1, second - first - 1)},
+                       {"mode", mode == "ro" ? "RO" : "RW"}});
+}
+
+Result<Json> container_of(const RunOptions& options) {
+  // A file is meant where a path is written; names of registries begin otherwise.
+  const bool is_path = options.image.starts_with("./") || options.image.starts_with("../");
+  Json volumes = Json::array();
+  for (const std::string& text : options.volumes) {
+    SYNOD_TRY_ASSIGN(Json volume, volume_of(text));
+    volumes.push(std::move(volume));
+  }
+  const std::string image = is_path ? absolute_path(options.image) : options.image;
+  return Json::object({{"type", "DOCKER"},
+                       {"docker", Json::object({{"image", image}, {"network", "HOST"}})},
+                       {"volumes", volumes}});
+}
+
+// Those by which others call it come first: $PORT0 is where they lead.
+Result<std::vector<std::int64_t>> called_ports(const RunOptions& options) {
+  std::vector<std::int64_t> ports;
+  for (const std::string& text : options.port) {
+    std::int64_t port = 0;
+    const char* const end = text.data() + text.size();
+    if (std::from_chars(text.data(), end, port).ptr != end || port < 1 || port > 65535) {
+      return Error{ErrorCode::invalid_argument, "--port must be 1 to 65535, not \"" + text + "\""};
+    }
+    ports.push_back(port);
+  }
+  return ports;
+}
+
+// What runs in an image has a network of its own, where it listens at the very port: most images
+// have theirs.
+Status add_ports(const RunOptions& options, Json* app, Json* container) {
+  SYNOD_TRY_ASSIGN(const std::vector<std::int64_t> called, called_ports(options));
+  if (container != nullptr && !called.empty()) {
+    if (options.ports > 0) {
+      return Error{ErrorCode::invalid_argument,
+                   "--ports and --port exclude each other in an image"};
+    }
+    Json mappings = Json::array();
+    for (const std::int64_t port : called) {
+      mappings.push(
+          Json::object({{"containerPort", port}, {"hostPort", 0}, {"servicePort", port}}));
+    }
+    container->set("portMappings", mappings);
+    container->set("docker", Json::object({{"image", (*container)["docker"]["image"]}}));
+    app->set("networks", Json::array().push(Json::object({{"mode", "container/bridge"}})));
+    return {};
+  }
+  Json definitions = Json::array();
+  for (const std::int64_t port : called) {
+    definitions.push(Json::object({{"port", port}}));
+  }
+  for (std::int64_t i = 0; i < options.ports; ++i) {
+    definitions.push(Json::object({{"port", 0}}));
+  }
+  app->set("portDefinitions", definitions);
+  return {};
+}
+
+Result<Json> labels_of(const RunOptions& options) {
+  Json labels = Json::object();
+  for (const std::string& assignment : options.labels) {
+    const std::size_t equals = assignment.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return Error{ErrorCode::invalid_argument, "--label wants NAME=VALUE, not " + assignment};
+    }
+    labels.set(assignment.substr(0, equals), assignment.substr(equals + 1));
+  }
+  return labels;
+}
+
+Result<Json> app_of(const RunOptions& options) {
+  SYNOD_TRY_ASSIGN(const double cpus, parse_cpus(options.cpus));
+  SYNOD_TRY_ASSIGN(const double mem, parse_size("mem", options.mem));
+  SYNOD_TRY_ASSIGN(const double disk, parse_size("disk", options.disk));
+  Json app = Json::object({{"id", "/" + options.name},
+                           {"cpus", cpus},
+                           {"mem", mem},
+                           {"disk", disk},
+                           {"instances", options.instances}});
+  if (options.command.size() == 1) {
+    app.set("cmd", options.command.front());
+  } else {
+    Json args = Json::array();
+    for (const std::string& word : options.command) {
+      args.push(word);
+    }
+    app.set("args", args);
+  }
+  Json env = Json::object();
+  for (const std::string& assignment : options.env) {
+    const std::size_t equals = assignment.find('=');
+    if (equals == 0 || equals == std::string::npos) {
+      return Error{ErrorCode::invalid_argument, "--env wants NAME=VALUE, not " + assignment};
+    }
+    env.set(assignment.substr(0, equals), assignment.substr(equals + 1));
+  }
+  Json secrets = Json::object();
+  for (const std::string& assignment : options.secrets) {
+    const std::size_t equals = assignment.find('=');
+    if (equals == std::string::npos || equals == 0) {
+      return Error{ErrorCode::invalid_argument,
+                   "--secret needs NAME=PLACE, such as --secret DB_PASSWORD=/shop/db-password"};
+    }
+    const std::string name = assignment.substr(0, equals);
+    secrets.set(name, Json::object({{"source", assignment.substr(equals + 1)}}));
+    env.set(name, Json::object({{"secret", name}}));
+  }
+  app.set("env", env).set("secrets", std::move(secrets));
+  if (!options.labels.empty()) {
+    SYNOD_TRY_ASSIGN(Json labels, labels_of(options));
+    app.set("labels", std::move(labels));
+  }
+  if (!options.image.empty()) {
+    SYNOD_TRY_ASSIGN(Json container, container_of(options));
+    SYNOD_TRY(add_ports(options, &app, &container));
+    app.set("container", std::move(container));
+  } else if (!options.volumes.empty()) {
+    return Error{ErrorCode::invalid_argument, "--volume needs --image"};
+  } else {
+    SYNOD_TRY(add_ports(options, &app, nullptr));
+  }
+  // What is tried by hand is tried again soon, and rarely for long.
+  app.set("backoffFactor", 2).set("maxLaunchDelaySeconds", 60);
+  if (options.foreground) {
+    app.set("restartPolicy", "never");
+  }
+  return app;
+}
+
+Status post_app(Session& session, const Target& target, const Json& app) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/v2/apps";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(app);
+  SYNOD_TRY_ASSIGN(const http::Response response,
+                   call_services(session, target, std::move(request)));
+  if (const auto body = json::parse(response.body);
+      response.status == 409 && body.ok() && body->find("host") != nullptr) {
+    return Error{ErrorCode::invalid_argument, message_of(response)};
+  }
+  if (response.status == 409) {
+    return Error{ErrorCode::already_exists,
+                 "an app of that name is there already; choose another --name, or change it with "
+                 "synod apply"};
+  }
+  if (response.status / 100 != 2) {
+    return Error{response.status == 422 || response.status == 400 ? ErrorCode::invalid_argument
+                                                                  : ErrorCode::internal,
+                 message_of(response)};
+  }
+  return {};
+}
+
+// Follows an app from "wanted" to "running", and prints each step once.
+class Follower {
+ public:
+  Follower(Session& session, const Target& target, std::string name)
+      : session_(session),
+        target_(target),
+        name_(std::move(name)),
+        started_(session.lane().now()) {}
+
+  // Until all run, one ends, or Ctrl-C. The exit code.
+  int follow() {
+    while (true) {
+      const auto app = find_app(session_, target_, name_);
+      if (app.ok()) {
+        if (const Json* note = ending(*app)) {
+          return ended(*app, *note);
+        }
+        if (settled(*app)) {
+          return all_running(*app);
+        }
+        tell_waiting(*app);
+      } else if (app.error().code == ErrorCode::not_found) {
+        return fail("run", app.error());
+      }
+      if (!session_.wait(app_poll_interval)) {
+        std::printf("\n left queued: %s takes it back\n", as_typed("synod kill " + name_).c_str());
+        return exit_success;
+      }
+    }
+  }
+
+ private:
+  std::int64_t elapsed() const { return (session_.lane().now() - started_).millis(); }
+
+  static const Json* ending(const Json& app) {
+    for (const Json& note : app["notes"].items()) {
+      if (note["kind"].as_string() == "ended") {
+        return &note;
+      }
+    }
+    return nullptr;
+  }
+
+  // All run, and have for a moment: what fails at its first step would otherwise look well.
+  bool settled(const Json& app) {
+    if (app["running"].as_int() < app["instances"].as_int()) {
+      running_since_.reset();
+      return false;
+    }
+    if (!running_since_) {
+      running_since_ = session_.lane().now();
+      took_ms_ = elapsed();
+    }
+    return session_.lane().now() - *running_since_ >= settle_time;
+  }
+
+  int all_running(const Json& app) {
+    std::string places;
+    std::int64_t wanted_at = 0;
+    std::int64_t launched_at = 0;
+    for (const Json& note : app["notes"].items()) {
+      const std::string_view kind = note["kind"].as_string();
+      if (kind == "wanted") {
+        wanted_at = note["at_ms"].as_int();
+        launched_at = 0;
+        places.clear();
+      } else if (kind == "launched") {
+        launched_at = launched_at == 0 ? note["at_ms"].as_int() : launched_at;
+        places +=
+            " " + std::string(note["text"].as_string()).substr(std::string("launched ").size());
+      }
+    }
+    const std::int64_t wanted = app["instances"].as_int();
+    std::printf(" %s: %lld wanted   offer %lld ms   launched%s   running %lld/%lld   %.2f s\n",
+                name_.c_str(), static_cast<long long>(wanted),
+                static_cast<long long>(std::max<std::int64_t>(launched_at - wanted_at, 0)),
+                places.c_str(), static_cast<long long>(app["running"].as_int()),
+                static_cast<long long>(wanted), static_cast<double>(took_ms_) / 1000);
+    std::printf("%s\n", as_typed(fmt::format(" logs: synod logs -f {0}   why: synod explain {0}   "
+                                             "stop: synod stop {0}",
+                                             name_))
+                            .c_str());
+    return exit_success;
+  }
+
+  int ended(const Json& app, const Json& note) {
+    const std::string task(note["task"].as_string());
+    const std::string_view how = note["text"].as_string();
+    const bool well = how.find("TASK_FINISHED") != std::string_view::npos;
+    std::string line = fmt::format(" {} {} {}", task, well ? "ended" : "failed", how);
+    const Launch launch{std::string(note["task_id"].as_string()),
+                        std::string(note["agent_id"].as_string())};
+    AgentBook agents(session_, target_);
+    const std::string last = last_log_line(agents, launch, "stderr");
+    if (!last.empty()) {
+      line += "   last line of stderr: " + last;
+    }
+    std::printf("%s\n", line.c_str());
+    std::string next = as_typed(
+        fmt::format(" synod logs {} | synod explain {} | synod stop {}", task, name_, name_));
+    for (const Json& other : app["notes"].items()) {
+      const std::string_view kind = other["kind"].as_string();
+      if (other["task"].as_string() == task && (kind == "restarting" || kind == "gave_up")) {
+        next = " " + std::string(other["text"].as_string()) + "  " + next;
+        break;
+      }
+    }
+    std::printf("%s\n", next.c_str());
+    return exit_failed;
+  }
+
+  void tell_waiting(const Json& app) {
+    if (told_ || elapsed() < waiting_told_after.millis()) {
+      return;
+    }
+    const std::string why = why_waiting(session_, target_, app);
+    if (!why.empty()) {
+      std::printf(" waiting: %s. Ctrl-C leaves it queued.\n", why.c_str());
+      std::fflush(stdout);
+      told_ = true;
+    }
+  }
+
+  Session& session_;
+  const Target& target_;
+  const std::string name_;
+  const Instant started_;
+  std::optional<Instant> running_since_;
+  std::int64_t took_ms_ = 0;  // until all ran
+  bool told_ = false;
+};
+
+}  // namespace
+
+int run_main(const std::vector<std::string>& arguments) {
+  TargetOptions target_options;
+  RunOptions options;
+  Flags flags("run", "keep a command running: synod run --name web -- COMMAND");
+  add_target_flags(flags, &target_options);
+  flags.text("name", &options.name, "the app's name (made up if absent)");
+  flags.text("cpus", &options.cpus, "cpus of each instance");
+  flags.text("mem", &options.mem, "memory of each instance: MiB, or as 512MB, 2GB");
+  flags.text("disk", &options.disk, "disk of each instance: the same");
+  flags.list("port", &options.port,
+             "where others call it: NAME.synod:PORT. It listens at $PORT0, in an image of its own "
+             "network at PORT; may be repeated");
+  flags.number("ports", &options.ports, "how many ports each gets: $PORT0, $PORT1, ...");
+  flags.number("instances", &options.instances, "how many");
+  flags.list("env", &options.env, "NAME=VALUE; may be repeated");
+  flags.list("label", &options.labels,
+             "NAME=VALUE, such as ingress=shop.example.com; may be repeated");
+  flags.list(
+      "secret", &options.secrets,
+      "NAME=PLACE: the variable NAME has this secret's value (synod secret); may be repeated");
+  flags.text("image", &options.image,
+             "run it in this image: a registry's (alpine, host:5000/app:1.2) or ./FILE.tar");
+  flags.list("volume", &options.volumes,
+             "HOST:CONTAINER[:ro], a path of the agent's machine in the image; may be repeated");
+  flags.toggle("foreground", &options.foreground,
+               "run once, show its output, end with its exit code");
+  flags.command_line("COMMAND", &options.command,
+                     "one string is run by sh -c, several words as they are");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (options.command.empty() && options.image.empty()) {
+    return fail("run", Error{ErrorCode::invalid_argument, "no command given"},
+                "synod run --name web --ports 1 -- 'exec python3 -m http.server $PORT0'");
+  }
+  if (options.instances < 0 || options.ports < 0) {
+    return fail("run", Error{ErrorCode::invalid_argument, "--instances and --ports count from 0"});
+  }
+  Session session;
+  // The other codes are those of what it runs.
+  const auto told = [&options](const Error& error, const std::string& advice = "") {
+    const int code = fail("run", error, advice);
+    return options.foreground ? static_cast<int>(exit_not_run) : code;
+  };
+  if (options.name.empty()) {
+    options.name = fresh_name(session);
+  }
+  const auto app = app_of(options);
+  if (!app.ok()) {
+    return told(app.error(), "synod run --help");
+  }
+  const auto target = find_target(session, target_options);
+  if (!target.ok()) {
+    return told(target.error());
+  }
+  if (const Status posted = post_app(session, *target, *app); !posted.ok()) {
+    return told(posted.error());
+  }
+  return options.foreground ? run_in_foreground(session, *target, options.name)
+                            : Follower(session, *target, options.name).follow();
+}
+
+}  // namespace synod::cli

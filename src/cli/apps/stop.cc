@@ -1,0 +1,120 @@
+// `synod stop`, `synod start`: an app rests, with all that is known of it, and serves again.
+#include <cstdio>
+
+#include "cli/apps/change.h"
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/client/waiting.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+Json instances_of(std::int64_t count) { return Json::object({{"instances", count}}); }
+
+std::string count_in_words(std::int64_t count) {
+  return std::to_string(count) + (count == 1 ? " instance" : " instances");
+}
+
+// How many it had before it was stopped, as its versions tell; 0 if none of them does.
+std::int64_t instances_before(const Json& app) {
+  for (const Json& version : app["versions"].items()) {
+    for (const Json& change : version["changes"].items()) {
+      const std::string from(change["from"].as_string());
+      if (change["field"].as_string() == "instances" && change["to"].as_string() == "0" &&
+          !from.empty() && from.find_first_not_of("0123456789") == std::string::npos) {
+        return std::stoll(from);
+      }
+    }
+  }
+  return 0;
+}
+
+int stop_app(Session& session, const Target& target, const ChangeOptions& change,
+             const std::string& name, const Json& app) {
+  const std::int64_t count = app["instances"].as_int();
+  if (count == 0 && count_of_tasks(app) == 0) {
+    std::printf(" %s is stopped already\n", name.c_str());
+    return exit_success;
+  }
+  const int exit = change_app(session, target, change, name, instances_of(0));
+  if (exit == exit_success) {
+    std::printf(" %s is stopped; its versions and history are kept   again: %s\n", name.c_str(),
+                as_typed("synod start " + name).c_str());
+  }
+  return exit;
+}
+
+int start_app(Session& session, const Target& target, const ChangeOptions& change,
+              const std::string& name, const Json& app) {
+  if (const std::int64_t count = app["instances"].as_int(); count != 0) {
+    std::printf(" %s is not stopped: %s wanted, %lld running\n", name.c_str(),
+                count_in_words(count).c_str(), static_cast<long long>(app["running"].as_int()));
+    return exit_success;
+  }
+  const std::int64_t count = instances_before(app);
+  if (count == 0) {
+    return fail("start",
+                Error{ErrorCode::not_found, "nobody knows how many instances " + name + " had"},
+                "synod scale " + name + " 1");
+  }
+  return change_app(session, target, change, name, instances_of(count));
+}
+
+int for_each_app(const std::vector<std::string>& arguments, const std::string& command,
+                 const std::string& about,
+                 int (*act)(Session&, const Target&, const ChangeOptions&, const std::string&,
+                            const Json&)) {
+  TargetOptions options;
+  ChangeOptions change{command, {}};
+  std::vector<std::string> names;
+  Flags flags(command, about);
+  add_target_flags(flags, &options);
+  add_timeout_flag(flags, &change.limit);
+  flags.rest("NAME", &names, "the app; may be repeated");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (names.empty()) {
+    return fail(command, Error{ErrorCode::invalid_argument, "which app?"}, "synod ps");
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail(command, target.error());
+  }
+  for (const std::string& typed : names) {
+    const auto name = name_of_app(session, *target, command, typed);
+    if (!name.ok()) {
+      return fail(command, name.error().error, name.error().advice);
+    }
+    const auto app = find_app(session, *target, *name);
+    if (!app.ok()) {
+      return fail(command, app.error());
+    }
+    if (const int exit = act(session, *target, change, *name, *app); exit != exit_success) {
+      return exit;
+    }
+  }
+  return exit_success;
+}
+
+}  // namespace
+
+int stop_main(const std::vector<std::string>& arguments) {
+  return for_each_app(arguments, "stop",
+                      "end all instances of an app, and keep the app: `synod start` starts as many",
+                      stop_app);
+}
+
+int start_main(const std::vector<std::string>& arguments) {
+  return for_each_app(arguments, "start",
+                      "start a stopped app again, with as many instances as it had", start_app);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,205 @@
+// `synod history`, `synod rollback`: what an app was, and back to it.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/apps/change.h"
+#include "cli/apps/job.h"
+#include "cli/apps/redact.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/client/waiting.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/http/message.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+Result<Json> read_version(Session& session, const Target& target, const std::string& name,
+                          std::string_view version) {
+  http::Request request;
+  request.method = "GET";
+  request.target =
+      "/v2/apps/" + http::percent_encode(name) + "/versions/" + http::percent_encode(version);
+  SYNOD_TRY_ASSIGN(const http::Response response,
+                   call_services(session, target, std::move(request)));
+  if (response.status != 200) {
+    return Error{response.status == 404 ? ErrorCode::not_found : ErrorCode::internal,
+                 message_of(response)};
+  }
+  return json::parse(response.body);
+}
+
+// Passwords are kept in variables, and histories are shown to others.
+Json without_values(Json app) {
+  Json env = Json::object();
+  for (const auto& [name, value] : app["env"].members()) {
+    env.append_member(name, Json::object({{"hidden", "synod history --env shows it"}}));
+  }
+  return app.find("env") == nullptr ? app : app.set("env", env);
+}
+
+std::string shortened(std::string text) {
+  constexpr std::size_t most = 40;
+  text = without_passwords(std::move(text));
+  std::replace(text.begin(), text.end(), '\n', ' ');
+  return text.size() <= most ? text : text.substr(0, most) + "...";
+}
+
+// "instances 2 -> 3, env.TOKEN is another"
+std::string changes_in_words(const Json& version, bool with_values) {
+  std::string text;
+  for (const Json& change : version["changes"].items()) {
+    const std::string field(change["field"].as_string());
+    const std::string from(change["from"].as_string());
+    const std::string to(change["to"].as_string());
+    const bool hidden = !with_values && (field == "env" || field.starts_with("env."));
+    text += (text.empty() ? "" : ", ") + field;
+    if (from.empty() || to.empty()) {
+      text += to.empty() ? " is gone" : hidden ? " is new" : " " + shortened(to);
+    } else {
+      text += hidden ? " is another" : " " + shortened(from) + " -> " + shortened(to);
+    }
+  }
+  return version["first"].as_bool() ? "the first that is known"
+         : text.empty()             ? "the same, in new processes"
+                                    : text;
+}
+
+int print_whole_versions(Session& session, const Target& target, const std::string& name,
+                         const Json& versions, bool with_values) {
+  Json all = Json::array();
+  for (const Json& version : versions.items()) {
+    const auto app = read_version(session, target, name, version["version"].as_string());
+    if (app.ok()) {  // else it was forgotten meanwhile
+      all.push(with_values ? *app : without_values(*app));
+    }
+  }
+  std::printf("%s\n", json::to_pretty_string(all).c_str());
+  return exit_success;
+}
+
+// By its time, or by the number that `apply` and `history` tell; "": the last but one.
+Result<std::string> version_of(const Json& app, const std::string& typed) {
+  const auto& versions = app["versions"].items();
+  const std::string name(app["name"].as_string());
+  if (typed.empty() && versions.size() > 1 && versions[0]["by"].as_string() == "synod") {
+    return Error{
+        ErrorCode::invalid_argument,
+        fmt::format("{0} has gone back already, since version {1} failed with its share of "
+                    "the calls; name {1} if you want it all the same",
+                    name, versions[1]["number"].as_int())};
+  }
+  if (typed.empty()) {
+    return versions.size() < 2
+               ? Result<std::string>(Error{ErrorCode::not_found, name + " has never been another"})
+               : std::string(versions[1]["version"].as_string());
+  }
+  std::string numbers;
+  for (const Json& version : versions) {
+    const std::string number = std::to_string(version["number"].as_int());
+    if (typed == version["version"].as_string() || typed == number) {
+      return std::string(version["version"].as_string());
+    }
+    if (!numbers.ends_with(" " + number)) {
+      numbers += (numbers.empty() ? " " : ", ") + number;
+    }
+  }
+  return Error{ErrorCode::not_found,
+               name + " has no version \"" + typed + "\"; there are" + numbers};
+}
+
+}  // namespace
+
+int history_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::vector<std::string> names;
+  bool with_values = false;
+  Flags flags("history", "what an app was, the newest version first; of a job, its runs");
+  add_target_flags(flags, &options);
+  flags.toggle("env", &with_values, "show what variables were set to, too: passwords, perhaps");
+  flags.rest("NAME", &names, "the app or job");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (names.size() != 1) {
+    return fail("history", Error{ErrorCode::invalid_argument, "which app?"}, "synod ps");
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("history", target.error());
+  }
+  const bool as_json = options.output == "json";
+  const auto named = find_named(session, *target, names.front());
+  if (named.ok() && named->kind == Named::Kind::job) {
+    return show_job_history(session, *target, named->name, as_json);
+  }
+  if (!named.ok() || named->app.empty()) {
+    return fail(
+        "history",
+        named.ok() ? Error{ErrorCode::not_found, named->name + " is of no app"} : named.error(),
+        "synod ps");
+  }
+  const auto app = find_app(session, *target, named->app);
+  if (!app.ok()) {
+    return fail("history", app.error());
+  }
+  const Json& versions = (*app)["versions"];
+  if (as_json) {
+    return print_whole_versions(session, *target, named->app, versions, with_values);
+  }
+  std::vector<std::vector<std::string>> rows = {{"VERSION", "NUMBER", "WHAT CHANGED", "BY"}};
+  for (const Json& version : versions.items()) {
+    rows.push_back(
+        {std::string(version["version"].as_string()), std::to_string(version["number"].as_int()),
+         changes_in_words(version, with_values), std::string(version["by"].as_string())});
+  }
+  std::printf("%s", table(rows).c_str());
+  return exit_success;
+}
+
+int rollback_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  ChangeOptions change{"rollback", {}};
+  std::vector<std::string> words;
+  Flags flags("rollback", "make an app what it was, while it serves");
+  add_target_flags(flags, &options);
+  add_timeout_flag(flags, &change.limit);
+  flags.rest("NAME", &words,
+             "NAME [VERSION]: the app; its last version but one, or one of its history, by number "
+             "or time");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (words.empty() || words.size() > 2) {
+    return fail("rollback", Error{ErrorCode::invalid_argument, "expected a name, and a version"},
+                "synod history web");
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("rollback", target.error());
+  }
+  const auto name = name_of_app(session, *target, "rollback", words[0]);
+  if (!name.ok()) {
+    return fail("rollback", name.error().error, name.error().advice);
+  }
+  const auto app = find_app(session, *target, *name);
+  if (!app.ok()) {
+    return fail("rollback", app.error());
+  }
+  const auto version = version_of(*app, words.size() == 2 ? words[1] : "");
+  if (!version.ok()) {
+    return fail("rollback", version.error(), "synod history " + *name);
+  }
+  return change_app(session, *target, change, *name, Json::object({{"version", *version}}));
+}
+
+}  // namespace synod::cli

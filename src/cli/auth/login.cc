@@ -1,0 +1,263 @@
+// `synod login`, `synod logout`, `synod whoami`: who the commands of this user are, at one cluster.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <cstdio>
+#include <memory>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/rights_client.h"
+#include "cli/client/session.h"
+#include "cli/client/typed_secret.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/access/token.h"
+#include "platform/http/members.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr char me_path[] = "/synod/v1/me";
+constexpr std::size_t token_file_size_max = 4096;
+
+Result<std::string> first_line_of(const std::string& path) {
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
+      std::fopen(path.c_str(), "r"),
+      [](std::FILE* opened) { return opened == nullptr ? 0 : std::fclose(opened); });
+  std::string text(token_file_size_max, '\0');
+  if (file == nullptr ||
+      std::fgets(text.data(), static_cast<int>(text.size()), file.get()) == nullptr) {
+    return Error{ErrorCode::invalid_argument, path + " cannot be read, or is empty"};
+  }
+  return text.substr(0, text.find_first_of(std::string("\n\0", 2)));
+}
+
+// Errors never repeat what was typed.
+Result<std::string> read_token(Session& session, const std::string& path) {
+  SYNOD_TRY_ASSIGN(std::string token,
+                   path.empty() ? typed_secret(session, "token") : first_line_of(path));
+  const auto is_space = [](unsigned char c) { return std::isspace(c) != 0; };
+  std::erase_if(token, is_space);
+  if (token.empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 "there was no token; without one you log in by the page: synod login --page"};
+  }
+  if (!access::looks_like_token(token)) {
+    return Error{ErrorCode::invalid_argument, "this is no token: each begins with synod_"};
+  }
+  if (!access::is_whole_token(token)) {
+    return Error{ErrorCode::invalid_argument, "this token was not copied whole"};
+  }
+  return token;
+}
+
+// Somebody who is logged in on the page says that this terminal is theirs.
+Result<std::string> log_in_by_page(Session& session, const Target& target) {
+  constexpr char path[] = "/synod/v1/terminals";
+  constexpr Duration patience = Duration::seconds(600);
+  SYNOD_TRY_ASSIGN(const Json begun, ask_rights(session, target, "POST", path, Json::object({})));
+  SYNOD_TRY_ASSIGN(const Json me, ask_rights(session, target, "GET", me_path));
+  const std::string code(begun["code"].as_string());
+  std::fprintf(stderr, " open  %s%s/#/terminal/%s\n and say there that %s is your terminal\n",
+               http::scheme_of(session.tls()),
+               std::string(me["leader"]["address"].as_string()).c_str(), code.c_str(),
+               code.c_str());
+  const Instant deadline = session.lane().now() + patience;
+  while (session.lane().now() < deadline) {
+    SYNOD_TRY_ASSIGN(const Json told, ask_rights(session, target, "POST", path,
+                                                 Json::object({{"secret", begun["secret"]}})));
+    if (const std::string login(told["login"].as_string()); !login.empty()) {
+      return login;
+    }
+    if (!session.wait(Duration::seconds(1))) {
+      return Error{ErrorCode::closed, "interrupted"};
+    }
+  }
+  return Error{ErrorCode::timed_out, "nobody said so within ten minutes"};
+}
+
+std::string in_one_line(const Json& list) {
+  std::string text;
+  for (const Json& item : list.items()) {
+    text += (text.empty() ? "" : ", ") + std::string(item.as_string());
+  }
+  return text;
+}
+
+void print_who(const Json& who) {
+  const std::string_view state = who["rights"].as_string();
+  if (who["name"].as_string().empty() && (state.empty() || state == "open")) {
+    std::printf(" rights are open: nobody is asked who they are\n");
+    return;
+  }
+  const std::string groups = in_one_line(who["groups"]);
+  const std::string proof(who["proof"].as_string());
+  const std::string name(who["name"].as_string());
+  const std::int64_t until = who["until"].as_int();
+  std::printf(" %s%s%s%s\n", name.empty() ? "nobody known" : name.c_str(),
+              groups.empty() ? "" : ("   groups: " + groups).c_str(),
+              proof.empty() ? "" : ("   by " + proof).c_str(),
+              until == 0 ? "" : (", until " + moment_in_words(until)).c_str());
+  std::vector<std::vector<std::string>> rows;
+  for (const Json& place : who["places"].items()) {
+    rows.push_back(
+        {std::string(place["place"].as_string()), std::string(place["right"].as_string())});
+  }
+  std::fputs(table(rows).c_str(), stdout);
+  if (name.empty()) {
+    std::printf(" %s\n", as_typed("with a token: synod login").c_str());
+  } else if (rows.empty()) {
+    std::printf(" nobody has granted anything to %s\n", name.c_str());
+  }
+}
+
+// Every server by which the cluster may be named next time.
+std::vector<std::string> all_servers(Session& session, const Target& target) {
+  std::vector<std::string> servers = known_servers(target);
+  if (const auto view = read_cluster_view(session, target); view.ok()) {
+    for (const char* list : {"coordinators", "masters"}) {
+      for (const Json& server : view->json[list].items()) {
+        servers.emplace_back(server["address"].as_string());
+      }
+    }
+  }
+  std::sort(servers.begin(), servers.end());
+  servers.erase(std::unique(servers.begin(), servers.end()), servers.end());
+  return servers;
+}
+
+Result<Json> ask_who(Session& session, const Target& target) {
+  SYNOD_TRY_ASSIGN(const Json me, ask_rights(session, target, "GET", me_path));
+  const Json* told = me.find("who");
+  if (told == nullptr) {
+    return Error{ErrorCode::unsupported, "the masters are of a release without log-ins"};
+  }
+  Json who = *told;
+  constexpr std::string_view by_token = "token ";
+  const std::string_view proof = who["proof"].as_string();
+  const auto tokens = proof.starts_with(by_token)
+                          ? ask_rights(session, target, "GET", "/synod/v1/tokens")
+                          : Result<Json>(Json());
+  for (const Json& token : tokens.ok() ? (*tokens)["tokens"].items() : Json::Array()) {
+    if (token["id"].as_string() == proof.substr(by_token.size())) {
+      who.set("until", token["until"].as_int());
+    }
+  }
+  return who;
+}
+
+}  // namespace
+
+int login_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::string token_file;
+  bool by_page = false;
+  Flags flags("login",
+              "show who you are at this cluster, from now on: asks for a token, or reads it from "
+              "standard input");
+  flags.toggle("page", &by_page, "without a token: by who you are on the page");
+  add_target_flags(flags, &options);
+  flags.text("token-file", &token_file, "a file with the token, such as a mounted secret");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("login", target.error());
+  }
+  if (by_page) {
+    session.show({});
+  }
+  const auto token = by_page ? log_in_by_page(session, *target) : read_token(session, token_file);
+  if (!token.ok()) {
+    return fail("login", token.error());
+  }
+  const bool is_overruled = session.proof().source == "SYNOD_TOKEN";
+  session.show({*token, token_file.empty() ? "standard input" : token_file});
+  const auto who = ask_who(session, *target);
+  if (!who.ok()) {
+    return fail("login", who.error());
+  }
+  if (session.hid_proof()) {
+    return fail("login", Error{ErrorCode::permission_denied, "nothing was kept"});
+  }
+  if ((*who)["name"].as_string().empty() && (*who)["rights"].as_string() == "on") {
+    return fail("login", Error{ErrorCode::permission_denied,
+                               "the cluster does not know who shows this: it has ended, or was "
+                               "made elsewhere. Nothing was kept"});
+  }
+  if (const Status kept = keep_proof(all_servers(session, *target), *token); !kept.ok()) {
+    return fail("login", kept.error());
+  }
+  if (options.output == "json") {
+    print_json(*who);
+  } else {
+    print_who(*who);
+  }
+  if (is_overruled) {
+    std::fputs("SYNOD_TOKEN is set, and counts more than this log-in\n", stderr);
+  }
+  return exit_success;
+}
+
+int logout_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  Flags flags("logout",
+              "forget what `synod login` kept for this cluster; a token stays good, a login by the "
+              "page is revoked");
+  add_target_flags(flags, &options);
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("logout", target.error());
+  }
+  Proof kept = kept_proof(known_servers(*target));
+  const auto forgotten = forget_proof(known_servers(*target));
+  if (!forgotten.ok()) {
+    return fail("logout", forgotten.error());
+  }
+  if (!kept.token.empty() && !access::looks_like_token(kept.token)) {
+    session.show(std::move(kept));
+    if (const auto ended = ask_rights(session, *target, "DELETE", "/synod/v1/login"); !ended.ok()) {
+      return fail("logout", with_context("the login is forgotten here, but was not revoked "
+                                         "(signing out of the page does that)",
+                                         ended.error()));
+    }
+  }
+  if (options.output == "json") {
+    print_json(Json::object({{"logged_out", *forgotten}}));
+  } else {
+    std::printf(" %s\n", *forgotten ? "logged out" : "nobody was logged in here");
+  }
+  return exit_success;
+}
+
+int whoami_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  Flags flags("whoami", "whom the cluster takes you for, and what you may do where");
+  add_target_flags(flags, &options);
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("whoami", target.error());
+  }
+  const auto who = ask_who(session, *target);
+  if (!who.ok()) {
+    return fail("whoami", who.error());
+  }
+  options.output == "json" ? print_json(*who) : print_who(*who);
+  return exit_success;
+}
+
+}  // namespace synod::cli

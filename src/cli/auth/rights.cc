@@ -1,0 +1,443 @@
+// `synod rights`: who may do what, where; and whether that counts.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <map>
+
+#include "cli/auth/rights_limits.h"
+#include "cli/auth/rights_record.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/local_users.h"
+#include "cli/client/rights_client.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/config/commands.h"
+#include "cli/config/content.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/access/rights.h"
+#include "platform/http/message.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr char rights_path[] = "/synod/v1/rights";
+
+struct RightsFlags {
+  TargetOptions target;
+  std::string lasts;
+  std::string why;
+  std::string admin;
+  std::string local;
+  bool from_registry = false;
+  std::vector<std::string> words;
+};
+
+constexpr VerbForm rights_forms[] = {
+    {"grant", 3, "synod rights grant WHO RIGHT PLACE, as: synod rights grant @shop change /shop"},
+    {"revoke", 2, "synod rights revoke WHO PLACE"},
+    {"who", 2, "synod rights who RIGHT PLACE"},
+    {"may", 3, "synod rights may WHO RIGHT PLACE"},
+    {"on", 0, "synod rights on [--admin NAME]"},
+    {"open", 0, "synod rights open [--local=owner|everyone|GROUP]"},
+    {"provider", 1, "synod rights provider FILE, or none"},
+    {"rehearse", 0, "synod rights rehearse"},
+    {"rehearsed", 0, "synod rights rehearsed"},
+    {"limit", 2, "synod rights limit PLACE NAME=VALUE..."},
+};
+
+std::string text_in(const Json& json, const char* member) {
+  return std::string(json[member].as_string());
+}
+
+std::string state_in_words(const std::string& state) {
+  return state == "rehearse" ? "rehearsed" : state;
+}
+
+// Whom a grant can name, of those that servers tell of; empty if nobody is known by a name.
+std::string grantee_of(const std::string& who) {
+  constexpr std::string_view task = "a task of ";
+  const std::string name = who.starts_with(task) ? who.substr(task.size()) : who;
+  return name.find(' ') == std::string::npos ? name : "";
+}
+
+// "@shop change /shop"
+std::string grant_in_words(const Json& grant) {
+  return text_in(grant, "who") + " " + text_in(grant, "right") + " " + text_in(grant, "place");
+}
+
+class RightsCommand {
+ public:
+  RightsCommand(Session& session, const RightsFlags& flags, const Target& target)
+      : session_(session), flags_(flags), target_(target) {}
+
+  int run() {
+    const std::string verb = flags_.words.empty() ? "" : flags_.words.front();
+    return verb == "grant" || verb == "revoke" ? change(verb)
+           : verb == "who"                     ? who()
+           : verb == "may"                     ? may()
+           : verb == "rehearsed"               ? rehearsed()
+           : verb == "provider"                ? set_provider()
+           : verb == "limit"
+               ? set_limits(session_, target_, flags_.words, flags_.target.output == "json")
+           : verb.empty() ? list()
+                          : set_state(verb);
+  }
+
+ private:
+  Result<Json> ask(const std::string& method, const std::string& more, const Json& body = {}) {
+    return ask_rights(session_, target_, method, rights_path + more, body);
+  }
+  // The exit code, once the answer was printed as JSON or was an error; else nullopt.
+  std::optional<int> told(const Result<Json>& answer) const {
+    if (!answer.ok()) {
+      return fail("rights", answer.error());
+    }
+    if (flags_.target.output == "json") {
+      print_json(*answer);
+      return exit_success;
+    }
+    return std::nullopt;
+  }
+
+  std::int64_t now_ms() const { return session_.lane().wall().millis; }
+
+  int list();
+  int change(const std::string& verb);
+  void tell_of_nobody(const std::string& who);
+  int who();
+  int may();
+  Result<Json> gather_rehearsed();
+  int rehearsed();
+  int set_state(const std::string& state);
+  int set_provider();
+
+  Session& session_;
+  const RightsFlags& flags_;
+  const Target& target_;
+};
+
+int RightsCommand::list() {
+  const auto answer = ask("GET", "");
+  if (const auto code = told(answer)) {
+    return *code;
+  }
+  const std::string state = text_in(*answer, "state");
+  std::printf(" rights are %s%s\n", state_in_words(state).c_str(),
+              state == "open"       ? ": grants do not count yet"
+              : state == "rehearse" ? ": all is judged, and nothing refused"
+                                    : "");
+  std::vector<Json> grants = (*answer)["grants"].items();
+  if (state != "on" && target_.tls.empty()) {
+    std::printf(" the cluster is %s\n", open_to_in_words(text_in(*answer, "local")).c_str());
+  }
+  std::stable_sort(grants.begin(), grants.end(), [](const Json& a, const Json& b) {
+    return a["place"].as_string() < b["place"].as_string();
+  });
+  std::vector<std::vector<std::string>> rows;
+  std::string last;
+  for (const Json& grant : grants) {
+    const std::string place = text_in(grant, "place");
+    rows.push_back({place == last ? "" : place, text_in(grant, "who"), text_in(grant, "right"),
+                    terms_of(grant, now_ms())});
+    last = place;
+  }
+  std::fputs(table(rows).c_str(), stdout);
+  print_limits(*answer);
+  if (rows.empty() && state != "open") {
+    std::printf(" %s\n",
+                as_typed("grants are shown to who owns their place; yours: synod whoami").c_str());
+  }
+  return exit_success;
+}
+
+// Most often a typing error; but a provider may tell of a group when somebody logs in.
+void RightsCommand::tell_of_nobody(const std::string& who) {
+  const bool is_group = who.starts_with('@');
+  if (who.starts_with('/') || who == "known" || who == "anyone") {
+    return;
+  }
+  const auto answer = ask("GET", "");
+  const Json::Array names = answer.ok() ? (*answer)["names"].items() : Json::Array();
+  const bool is_known = std::any_of(names.begin(), names.end(), [&](const Json& one) {
+    const auto& groups = one["groups"].items();
+    return is_group ? std::any_of(groups.begin(), groups.end(),
+                                  [&](const Json& group) { return group == Json(who.substr(1)); })
+                    : one["name"].as_string() == who;
+  });
+  if (answer.ok() && !names.empty() && !is_known) {
+    std::printf(" (%s: synod user list)\n", is_group
+                                                ? ("nobody is in " + who + " so far").c_str()
+                                                : ("nobody is called " + who + " so far").c_str());
+  }
+}
+
+int RightsCommand::change(const std::string& verb) {
+  const bool grants = verb == "grant";
+  const std::string place = access::place_of_app(flags_.words.back());
+  Json body = Json::object({{"who", flags_.words[1]}, {"place", place}});
+  if (grants) {
+    body.set("right", flags_.words[2]);
+    if (!flags_.lasts.empty()) {
+      body.set("until", now_ms() + parse_duration(flags_.lasts)->millis());
+    }
+    if (!flags_.why.empty()) {
+      body.set("why", flags_.why);
+    }
+  }
+  const auto answer = ask("POST", "/" + verb, body);
+  if (const auto code = told(answer)) {
+    return *code;
+  }
+  if (grants) {
+    const std::string terms = terms_of(body, now_ms());
+    std::printf(" %s may %s %s%s\n", flags_.words[1].c_str(), flags_.words[2].c_str(),
+                place.c_str(), terms.empty() ? "" : (", " + terms).c_str());
+    tell_of_nobody(flags_.words[1]);
+  } else {
+    std::printf(" %s has no grant at %s any more\n", flags_.words[1].c_str(), place.c_str());
+  }
+  return exit_success;
+}
+
+int RightsCommand::who() {
+  const auto answer = ask("GET", "/who?right=" + http::percent_encode(flags_.words[1]) + "&place=" +
+                                     http::percent_encode(access::place_of_app(flags_.words[2])));
+  if (const auto code = told(answer)) {
+    return *code;
+  }
+  for (const Json& one : (*answer)["who"].items()) {
+    std::printf("%s\n", std::string(one.as_string()).c_str());
+  }
+  return exit_success;
+}
+
+// As grep: 1 is a no.
+int RightsCommand::may() {
+  const auto answer = ask("GET", "/may?who=" + http::percent_encode(flags_.words[1]) +
+                                     "&right=" + http::percent_encode(flags_.words[2]) + "&place=" +
+                                     http::percent_encode(access::place_of_app(flags_.words[3])));
+  const auto code = told(answer);
+  if (code && *code != exit_success) {
+    return *code;
+  }
+  const bool may = (*answer)["may"].as_bool();
+  if (!code) {
+    const Json* grant = answer->find("grant");
+    const std::string why = text_in(*answer, "why");
+    const std::string terms = grant == nullptr ? "" : terms_of(*grant, now_ms());
+    std::printf(" %s%s%s\n", may ? "yes" : "no",
+                grant != nullptr ? (": " + grant_in_words(*grant)).c_str()
+                : why.empty()    ? ""
+                                 : (": " + why).c_str(),
+                terms.empty() ? "" : (", " + terms).c_str());
+  }
+  return may ? exit_success : exit_failed;
+}
+
+// Each server counts what it would have refused itself.
+Result<Json> RightsCommand::gather_rehearsed() {
+  const std::string path = std::string(rights_path) + "/rehearsed";
+  std::map<std::array<std::string, 3>, Json> found;
+  const auto add = [&found](const Json& answer) {
+    for (const Json& one : answer["refused"].items()) {
+      Json& seen = found[{text_in(one, "place"), text_in(one, "who"), text_in(one, "right")}];
+      Json sum = one;
+      sum.set("times", one["times"].as_int() + seen["times"].as_int());
+      sum.set("last", std::max(one["last"].as_int(), seen["last"].as_int()));
+      seen = std::move(sum);
+    }
+  };
+  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session_, target_));
+  for (const Json& master : view.json["masters"].items()) {
+    SYNOD_TRY_ASSIGN(const Json answer, session_.get(text_in(master, "address"), path));
+    add(answer);
+  }
+  if (view.subscribed("synod-services")) {
+    http::Request request;
+    request.target = path;
+    const auto answer = call_services(session_, target_, std::move(request));
+    const auto json = answer.ok() ? json::parse(answer->body) : Result<Json>(answer.error());
+    if (json.ok() && answer->status == 200) {
+      add(*json);
+    }
+  }
+  Json all = Json::array();
+  for (auto& [key, one] : found) {
+    all.push(std::move(one));
+  }
+  return Json::object({{"refused", std::move(all)}});
+}
+
+int RightsCommand::rehearsed() {
+  const auto answer = gather_rehearsed();
+  if (const auto code = told(answer)) {
+    return *code;
+  }
+  std::vector<std::vector<std::string>> rows;
+  std::string cures;
+  for (const Json& one : (*answer)["refused"].items()) {
+    const std::int64_t times = one["times"].as_int();
+    rows.push_back({text_in(one, "who"), text_in(one, "right"), text_in(one, "place"),
+                    fmt::format("{} time{}, last {}", times, times == 1 ? "" : "s",
+                                moment_in_words(one["last"].as_int()))});
+    const Json& grant = one["grant"];
+    if (const std::string who = grantee_of(text_in(grant, "who")); !who.empty()) {
+      cures += fmt::format("   synod rights grant {} {} {}\n", who, text_in(grant, "right"),
+                           text_in(grant, "place"));
+    }
+  }
+  print_beyond(session_, target_);
+  if (rows.empty()) {
+    std::printf(" nobody would have been refused so far\n");
+    return exit_success;
+  }
+  std::printf(" with rights on these would have been refused:\n%s", table(rows).c_str());
+  if (!cures.empty()) {
+    std::printf(" what would let them go on:\n%s", as_typed(cures).c_str());
+  }
+  return exit_success;
+}
+
+int RightsCommand::set_provider() {
+  const std::string& file = flags_.words[1];
+  const bool drops = file == "none";
+  const auto text = drops ? Result<std::string>("{}") : read_content(file);
+  const auto body = text.ok() ? json::parse(*text) : Result<Json>(text.error());
+  if (!body.ok()) {
+    return fail("rights", with_context(file, body.error()));
+  }
+  const auto answer = drops ? ask("DELETE", "/provider") : ask("PUT", "/provider", *body);
+  if (const auto code = told(answer)) {
+    return *code;
+  }
+  if (drops) {
+    std::printf(" nobody logs in by a provider any more\n");
+  } else {
+    std::printf(" people log in at %s. Its client needs this address to lead back to:\n %s%s\n",
+                text_in(*body, "issuer").c_str(), text_in(*body, "public_url").c_str(),
+                "/synod/v1/login");
+  }
+  return exit_success;
+}
+
+int RightsCommand::set_state(const std::string& state) {
+  if (flags_.from_registry) {
+    const Status opened = open_rights_record(session_, target_, flags_.target.zk, flags_.local);
+    const auto code = told(opened.ok() ? Result<Json>(Json::object({{"state", state}}))
+                                       : Result<Json>(opened.error()));
+    if (!code) {
+      std::printf(" rights are open, by the registry's own record\n");
+    }
+    return code.value_or(exit_success);
+  }
+  Json body = Json::object({{"state", state}});
+  if (!flags_.admin.empty()) {
+    body.set("admin", flags_.admin);
+  }
+  if (!flags_.local.empty()) {
+    body.set("local", flags_.local);
+  }
+  const auto answer = ask("POST", "/state", body);
+  if (const auto code = told(answer)) {
+    return *code;
+  }
+  if (const std::string token = text_in(*answer, "token"); !token.empty()) {
+    tell_token(token, "rights are " + state_in_words(state) + ", and " + flags_.admin +
+                          " owns everything. With this token, told only this once: synod login");
+    if (const std::string link = text_in(*answer, "link"); !link.empty()) {
+      std::fprintf(stderr,
+                   " the page logs you in by this link, once and within ten minutes:\n %s\n",
+                   link.c_str());
+    }
+  } else {
+    std::printf(" rights are %s%s\n", state_in_words(state).c_str(),
+                flags_.local.empty()
+                    ? ""
+                    : (", and the cluster is " + open_to_in_words(flags_.local)).c_str());
+  }
+  if (state == "on") {
+    print_root_notices(session_, target_, text_in(*answer, "token"));
+  }
+  return exit_success;
+}
+
+// What can be told wrong before any server is asked; nullopt if nothing is.
+std::optional<int> rights_usage_error(const RightsFlags& flags) {
+  if (!flags.words.empty() && flags.words.front() == "limit") {
+    const auto wish = limits_of_words(flags.words);
+    return wish.ok() ? std::nullopt
+                     : std::optional(fail("rights", wish.error(), "synod rights --help"));
+  }
+  if (!flags.words.empty()) {
+    if (const auto code = check_verb("rights", flags.words, rights_forms)) {
+      return code;
+    }
+  }
+  const std::string verb = flags.words.empty() ? "" : flags.words.front();
+  const auto refuse = [](const std::string& message) {
+    return fail("rights", Error{ErrorCode::invalid_argument, message}, "synod rights --help");
+  };
+  if (verb != "grant" && (!flags.lasts.empty() || !flags.why.empty())) {
+    return refuse("--for and --why go with grant");
+  }
+  const auto lasts = parse_duration(flags.lasts);
+  if (!flags.lasts.empty() && (!lasts.ok() || *lasts <= Duration())) {
+    return refuse("--for is a time from now on, such as 2h, not \"" + flags.lasts + "\"");
+  }
+  if (verb != "on" && !flags.admin.empty()) {
+    return refuse("--admin goes with on");
+  }
+  if (verb != "open" && !flags.local.empty()) {
+    return refuse("--local goes with open");
+  }
+  if (verb != "open" && flags.from_registry) {
+    return refuse("--from-registry goes with open");
+  }
+  const std::string right = verb == "who"                      ? flags.words[1]
+                            : verb == "grant" || verb == "may" ? flags.words[2]
+                                                               : "see";
+  if (!access::right_of(right)) {
+    return refuse("\"" + right + "\" is no right: these are see, read, change, enter and own");
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+int rights_main(const std::vector<std::string>& arguments) {
+  RightsFlags rights;
+  Flags flags("rights",
+              "who may do what, where: grant, revoke, who, may, on, open, rehearse, rehearsed");
+  add_target_flags(flags, &rights.target);
+  flags.text("for", &rights.lasts, "grant: it ends after this time, such as 2h");
+  flags.text("why", &rights.why, "grant: a note for colleagues");
+  flags.text("admin", &rights.admin, "on: this name owns everything, and gets a token");
+  flags.text("local", &rights.local,
+             "open: who may do everything besides root and who runs the servers, of the users of "
+             "their machines: owner (nobody), everyone, or a Unix group");
+  flags.toggle("from-registry", &rights.from_registry,
+               "open: by the registry itself, with its credentials, where no token is left");
+  flags.rest("VERB", &rights.words,
+             "grant WHO RIGHT PLACE, revoke WHO PLACE, who RIGHT PLACE, may WHO RIGHT PLACE, "
+             "limit PLACE run_as=USER root=yes host_paths=PATH:ro; provider FILE; "
+             "without a verb all grants are listed");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (const auto error = rights_usage_error(rights)) {
+    return *error;
+  }
+  Session session;
+  const auto target = find_target(session, rights.target);
+  if (!target.ok()) {
+    return fail("rights", target.error());
+  }
+  return RightsCommand(session, rights, *target).run();
+}
+
+}  // namespace synod::cli

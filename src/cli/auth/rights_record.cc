@@ -1,0 +1,82 @@
+#include "cli/auth/rights_record.h"
+
+#include <fmt/format.h>
+
+#include <memory>
+#include <optional>
+
+#include "cli/client/zk_connection.h"
+#include "cli/config/content.h"
+#include "cli/config/secret_file.h"
+#include "coordination/election/election.h"
+#include "coordination/zkclient/connect_string.h"
+#include "orchestration/rights/keeper.h"
+#include "orchestration/rights/plans.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr Duration record_patience = Duration::seconds(10);
+constexpr char masters_path[] = "/mesos";
+
+// As this machine's masters were told it; it may name a file.
+std::string zk_of_masters(const Target& target) {
+  constexpr std::string_view flag = "--zk=";
+  constexpr std::string_view scheme = "file://";
+  for (const ClusterProcess* master :
+       target.file ? target.file->of_role("master") : std::vector<const ClusterProcess*>()) {
+    for (const std::string& word : master->command) {
+      if (word.starts_with(flag)) {
+        const std::string value = word.substr(flag.size());
+        return value.starts_with(scheme) ? read_secret(value.substr(scheme.size())) : value;
+      }
+    }
+  }
+  return "";
+}
+
+// "user:password"; empty if this user has none.
+Result<zkclient::ConnectString> with_credentials(const Target& target, const std::string& typed) {
+  for (const std::string& text : {typed, zk_of_masters(target), target.zk}) {
+    auto connect = zkclient::parse_connect_string(text);
+    if (connect.ok() && take_login(&*connect).ok() && !connect->digest.empty()) {
+      return connect;
+    }
+  }
+  return Error{ErrorCode::permission_denied,
+               "the credentials of the masters' registry are not to be had here. As root on a "
+               "machine with a master this command finds them; anywhere else name them: "
+               "--zk 'zk://USER:PASSWORD@HOST:2181/mesos'"};
+}
+
+}  // namespace
+
+Status open_rights_record(Session& session, const Target& target, const std::string& zk,
+                          const std::string& local) {
+  SYNOD_TRY_ASSIGN(const zkclient::ConnectString connect, with_credentials(target, zk));
+  const std::string path =
+      (connect.path.empty() ? masters_path : connect.path) + std::string(rights::records_path);
+  ZkConnection connection(
+      session, target,
+      {record_patience, "digest:" + connect.digest, /*keep=*/false, /*quiet=*/true});
+  if (auto error = connection.connect()) {
+    return *std::move(error);
+  }
+  std::optional<Status> done;
+  rights::Keeper keeper(session.lane(), connection.client(), path,
+                        election::private_acl_for(connect), [](const auto&) {});
+  keeper.start();
+  rights::Asker owner;
+  owner.is_open = true;  // the registry itself judges
+  owner.now_ms = session.lane().wall().millis;
+  keeper.change(rights::to_state(access::State::open, "", "", 0, owner, local),
+                [&done](const Status& status) { done = status; });
+  connection.turn_until([&done] { return done.has_value(); }, record_patience);
+  connection.leave();
+  return done.value_or(
+      Error{ErrorCode::permission_denied,
+            fmt::format("nothing could be written below {}: are these the registry's credentials?",
+                        path)});
+}
+
+}  // namespace synod::cli

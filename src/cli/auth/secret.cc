@@ -1,0 +1,278 @@
+// `synod secret`: passwords, keys and the like, which apps and jobs are given when they start.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <set>
+
+#include "cli/auth/rekey.h"
+#include "cli/auth/secret_value.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/rights_client.h"
+#include "cli/client/services_client.h"
+#include "cli/config/commands.h"
+#include "cli/config/content.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/access/rights.h"
+#include "platform/http/message.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr char secrets_path[] = "/synod/v1/secrets";
+constexpr VerbForm secret_forms[] = {{"set", 1, "synod secret set /shop/db-password <FILE"},
+                                     {"back", 1, "synod secret back /shop/db-password"},
+                                     {"list", 0, "synod secret list"},
+                                     {"remove", 1, "synod secret remove /shop/db-password"},
+                                     {"rekey", 0, "synod secret rekey [--key FILE]"}};
+
+struct SecretFlags {
+  TargetOptions target;
+  std::string key;
+  bool restart = false;
+  bool exact = false;
+  bool force = false;
+  std::vector<std::string> words;
+};
+
+Result<Json> ask_apps(Session& session, const Target& target, const std::string& method,
+                      const std::string& path) {
+  http::Request request;
+  request.method = method;
+  request.target = path;
+  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, request));
+  return answer.status / 100 == 2 ? json::parse(answer.body)
+                                  : Result<Json>(Error{ErrorCode::internal, message_of(answer)});
+}
+
+// Whom the caller may read and who names the secret: "/shop/web", and "job shop.report".
+struct Users {
+  std::map<std::string, std::set<std::string>> apps;  // by secret
+  std::map<std::string, std::set<std::string>> jobs;
+};
+
+void add_user(const Json& secrets, const std::string& user,
+              std::map<std::string, std::set<std::string>>* all) {
+  for (const auto& [name, secret] : secrets.members()) {
+    (*all)[access::place_of_app(secret["source"].as_string())].insert(user);
+  }
+}
+
+Result<Users> find_users(Session& session, const Target& target) {
+  Users users;
+  SYNOD_TRY_ASSIGN(const Json apps, ask_apps(session, target, "GET", "/v2/apps"));
+  for (const Json& app : apps["apps"].items()) {
+    add_user(app["secrets"], std::string(app["id"].as_string()), &users.apps);
+  }
+  SYNOD_TRY_ASSIGN(const Json pods, ask_apps(session, target, "GET", "/v2/pods"));
+  for (const Json& pod : pods.items()) {
+    add_user(pod["secrets"], std::string(pod["id"].as_string()), &users.apps);
+  }
+  SYNOD_TRY_ASSIGN(const Json jobs, ask_apps(session, target, "GET", "/v1/jobs"));
+  for (const Json& job : jobs.items()) {
+    add_user(job["run"]["secrets"], "job " + std::string(job["id"].as_string()), &users.jobs);
+  }
+  return users;
+}
+
+std::string names_of(const std::set<std::string>& names) {
+  std::string text;
+  for (const std::string& name : names) {
+    text += (text.empty() ? "" : ", ") + name;
+  }
+  return text;
+}
+
+// What was piped in. Most editors and `echo` end a line of text that is meant to have no end.
+Result<std::string> value_from_input(bool exact) {
+  if (::isatty(STDIN_FILENO) != 0) {
+    return Error{ErrorCode::invalid_argument,
+                 "the value is read from standard input, so that no list of commands keeps it"};
+  }
+  SYNOD_TRY_ASSIGN(std::string value, read_content("-"));
+  const std::size_t size = exact ? value.size() : without_line_ending(value).size();
+  if (!exact && size == value.size() && !value.empty() && value.find('\n') == size - 1) {
+    std::fputs(" the value is not UTF-8 text, so its final newline byte is kept\n", stderr);
+  }
+  value.resize(size);
+  return value.empty() ? Result<std::string>(
+                             Error{ErrorCode::invalid_argument, "standard input held no value"})
+                       : Result<std::string>(std::move(value));
+}
+
+// In the place of a change that is under way: it may wait for a value that was wrong.
+int restart_users(Session& session, const Target& target, const std::set<std::string>& apps) {
+  int code = exit_success;
+  for (const std::string& app : apps) {
+    const auto done = ask_apps(session, target, "POST", "/v2/apps" + app + "/restart?force=true");
+    if (done.ok()) {
+      std::printf(" %s starts anew, while it serves\n", app.c_str());
+    } else {
+      code = fail("secret", with_context(app, done.error()));
+    }
+  }
+  return code;
+}
+
+// Tells who follows, or starts them anew.
+int tell_users(Session& session, const Target& target, const SecretFlags& flags,
+               const std::string& place) {
+  const auto users = find_users(session, target);
+  const std::set<std::string> apps =
+      users.ok() && users->apps.contains(place) ? users->apps.at(place) : std::set<std::string>();
+  if (flags.restart) {
+    return users.ok() ? restart_users(session, target, apps) : fail("secret", users.error());
+  }
+  if (!apps.empty() && flags.target.output != "json") {
+    std::printf("%s\n", as_typed(" files of " + names_of(apps) +
+                                 " follow within a minute, variables when they start anew: "
+                                 "synod restart APP")
+                            .c_str());
+  }
+  return exit_success;
+}
+
+int set_secret(Session& session, const Target& target, const SecretFlags& flags) {
+  const std::string place = access::place_of_app(flags.words[1]);
+  const auto value = value_from_input(flags.exact);
+  if (!value.ok()) {
+    return fail("secret", value.error(), "synod secret set " + place + " <FILE");
+  }
+  http::Request request;
+  request.method = "PUT";
+  request.target = secrets_path + place;
+  request.headers.set("Content-Type", "application/octet-stream");
+  request.body = *value;
+  const auto answer = call_master(session, target, request);
+  if (!answer.ok() || answer->status != 200) {
+    return fail("secret",
+                answer.ok() ? Error{ErrorCode::internal, sentence_of(*answer)} : answer.error());
+  }
+  if (flags.target.output == "json") {
+    print_json(Json::object({{"secret", place}, {"size", value->size()}}));
+  } else {
+    std::printf(" %s is set, %zu bytes\n", place.c_str(), value->size());
+  }
+  return tell_users(session, target, flags, place);
+}
+
+int go_back(Session& session, const Target& target, const SecretFlags& flags) {
+  const std::string place = access::place_of_app(flags.words[1]);
+  const auto answer = ask_rights(session, target, "POST", secrets_path + place, Json::object());
+  if (!answer.ok()) {
+    return fail("secret", answer.error());
+  }
+  if (flags.target.output == "json") {
+    print_json(Json::object({{"secret", place}}));
+  } else {
+    std::printf(" %s has the value before the last one again\n", place.c_str());
+  }
+  return tell_users(session, target, flags, place);
+}
+
+int list_secrets(Session& session, const Target& target, const SecretFlags& flags) {
+  const auto answer = ask_rights(session, target, "GET", secrets_path);
+  if (!answer.ok()) {
+    return fail("secret", answer.error());
+  }
+  const auto users = find_users(session, target);  // without a scheduler nobody uses any
+  Json all = Json::array();
+  std::vector<std::vector<std::string>> rows = {
+      {"secret", "version", "bytes", "set", "by", "used by"}};
+  for (const Json& secret : (*answer)["secrets"].items()) {
+    const std::string place(secret["secret"].as_string());
+    std::set<std::string> used_by;
+    if (users.ok()) {
+      for (const auto* kind : {&users->apps, &users->jobs}) {
+        if (const auto found = kind->find(place); found != kind->end()) {
+          used_by.insert(found->second.begin(), found->second.end());
+        }
+      }
+    }
+    rows.push_back({place, std::to_string(secret["version"].as_int()),
+                    std::to_string(secret["size"].as_int()), moment_in_words(secret["at"].as_int()),
+                    std::string(secret["by"].as_string()), names_of(used_by)});
+    Json one = secret;
+    Json names = Json::array();
+    for (const std::string& name : used_by) {
+      names.push(name);
+    }
+    all.push(one.set("used_by", std::move(names)));
+  }
+  if (flags.target.output == "json") {
+    print_json(Json::object({{"secrets", std::move(all)}}));
+  } else {
+    std::fputs(table(rows).c_str(), stdout);
+  }
+  return exit_success;
+}
+
+int remove_secret(Session& session, const Target& target, const SecretFlags& flags) {
+  const std::string place = access::place_of_app(flags.words[1]);
+  const auto users = flags.force ? Result<Users>(Users()) : find_users(session, target);
+  if (!users.ok()) {
+    return fail("secret", users.error());
+  }
+  for (const auto* kind : {&users->apps, &users->jobs}) {
+    if (const auto found = kind->find(place); found != kind->end()) {
+      return fail(
+          "secret",
+          Error{ErrorCode::busy, names_of(found->second) + " could not start without " + place},
+          "synod secret remove " + place + " --force");
+    }
+  }
+  const auto answer = ask_rights(session, target, "DELETE", secrets_path + place);
+  if (!answer.ok()) {
+    return fail("secret", answer.error());
+  }
+  if (flags.target.output == "json") {
+    print_json(Json::object());
+  } else {
+    std::printf(" %s is gone\n", place.c_str());
+  }
+  return exit_success;
+}
+
+}  // namespace
+
+int secret_main(const std::vector<std::string>& arguments) {
+  SecretFlags given;
+  Flags flags("secret", "passwords and keys that apps and jobs are given");
+  add_target_flags(flags, &given.target);
+  flags.toggle("restart", &given.restart,
+               "set, back: start the apps anew that use it, while they serve");
+  flags.toggle("exact", &given.exact, "set: keep the end of a single line");
+  flags.toggle("force", &given.force, "remove: though apps or jobs need it");
+  flags.text("key", &given.key, "rekey: the file that the masters' --secrets_key names");
+  flags.rest("VERB", &given.words, "set PLACE, back PLACE, list, remove PLACE, rekey");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (const auto error = check_verb("secret", given.words, secret_forms)) {
+    return *error;
+  }
+  const std::string& verb = given.words.front();
+  for (const auto& [flag, of] :
+       {std::pair{"restart", "set"}, {"exact", "set"}, {"force", "remove"}, {"key", "rekey"}}) {
+    const bool fits = verb == of || (verb == "back" && std::string(flag) == "restart");
+    if (flags.given().contains(flag) && !fits) {
+      return fail("secret", Error{ErrorCode::invalid_argument,
+                                  "--" + std::string(flag) + " goes with " + of});
+    }
+  }
+  Session session;
+  const auto target = find_target(session, given.target);
+  if (!target.ok()) {
+    return fail("secret", target.error());
+  }
+  return verb == "set"      ? set_secret(session, *target, given)
+         : verb == "back"   ? go_back(session, *target, given)
+         : verb == "list"   ? list_secrets(session, *target, given)
+         : verb == "remove" ? remove_secret(session, *target, given)
+                            : rekey(session, *target, given.key);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,124 @@
+// `synod token`: by which programs and people show whose they are.
+#include <cstdio>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/rights_client.h"
+#include "cli/client/session.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "platform/access/rights.h"
+#include "platform/http/message.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr char tokens_path[] = "/synod/v1/tokens";
+constexpr VerbForm token_forms[] = {
+    {"new", 1, "synod token new NAME [--for 90d] [--only 'see /shop']"},
+    {"list", 0, "synod token list"},
+    {"end", 1, "synod token end ID, as `synod token list` shows it"}};
+
+// "see /shop"
+Result<Json> narrowed_to(const std::string& text) {
+  const std::size_t space = text.find(' ');
+  const std::string right = text.substr(0, space);
+  const std::string place = space == std::string::npos ? "" : text.substr(space + 1);
+  if (!access::right_of(right) || !place.starts_with('/')) {
+    return Error{ErrorCode::invalid_argument,
+                 "--only is a right and a place, such as 'see /shop', not \"" + text + "\""};
+  }
+  return Json::object({{"right", right}, {"place", access::place_of_app(place)}});
+}
+
+int list_tokens(const Json& answer) {
+  std::vector<std::vector<std::string>> rows = {
+      {"id", "name", "until", "made", "by", "only", "parent"}};
+  for (const Json& token : answer["tokens"].items()) {
+    const Json* only = token.find("only");
+    rows.push_back({std::string(token["id"].as_string()), std::string(token["name"].as_string()),
+                    moment_in_words(token["until"].as_int()),
+                    moment_in_words(token["made"].as_int()), std::string(token["by"].as_string()),
+                    only == nullptr ? ""
+                                    : std::string((*only)["right"].as_string()) + " " +
+                                          std::string((*only)["place"].as_string()),
+                    std::string(token["parent"].as_string())});
+  }
+  std::fputs(table(rows).c_str(), stdout);
+  return exit_success;
+}
+
+Result<Json> ask_tokens(Session& session, const Target& target,
+                        const std::vector<std::string>& words, Duration lasts, const Json& only) {
+  if (words.front() == "list") {
+    return ask_rights(session, target, "GET", tokens_path);
+  }
+  if (words.front() == "end") {
+    return ask_rights(session, target, "DELETE",
+                      std::string(tokens_path) + "/" + http::percent_encode(words[1]));
+  }
+  Json body = Json::object({{"name", words[1]}, {"for_ms", lasts.millis()}});
+  if (!only.is_null()) {
+    body.set("only", only);
+  }
+  return ask_rights(session, target, "POST", tokens_path, body);
+}
+
+}  // namespace
+
+int token_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::string lasts = "90d";
+  std::string only_text;
+  std::vector<std::string> words;
+  Flags flags("token", "by which programs and people show whose they are: new, list, end");
+  add_target_flags(flags, &options);
+  flags.text("for", &lasts, "new: how long it counts");
+  flags.text("only", &only_text, "new: it may no more than this, such as 'see /shop'");
+  flags.rest("VERB", &words, "new NAME, list, end ID");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (const auto error = check_verb("token", words, token_forms)) {
+    return *error;
+  }
+  const std::string& verb = words.front();
+  const auto only = only_text.empty() ? Result<Json>(Json()) : narrowed_to(only_text);
+  if (!only.ok() || (verb != "new" && (!only_text.empty() || flags.given().contains("for")))) {
+    return fail("token", only.ok()
+                             ? Error{ErrorCode::invalid_argument, "--for and --only go with new"}
+                             : only.error());
+  }
+  const auto life = parse_duration(lasts);
+  if (!life.ok()) {
+    return fail("token", with_context("--for", life.error()));
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("token", target.error());
+  }
+  const auto answer = ask_tokens(session, *target, words, *life, *only);
+  if (!answer.ok()) {
+    return fail("token", answer.error());
+  }
+  if (options.output == "json") {
+    print_json(answer->is_null() ? Json::object({}) : *answer);
+  } else if (verb == "list") {
+    return list_tokens(*answer);
+  } else if (verb == "end") {
+    std::printf(" %s counts no longer\n", words[1].c_str());
+  } else {
+    const std::string parent((*answer)["parent"].as_string());
+    tell_token(
+        std::string((*answer)["token"].as_string()),
+        "a token of " + words[1] + ", until " + moment_in_words((*answer)["until"].as_int()) +
+            ((*answer)["shortened"].as_bool() ? " (shortened to the life of its parent)" : "") +
+            "; it is told only this once" +
+            (parent.empty() ? "" : ", and is revoked with its parent, " + parent));
+  }
+  return exit_success;
+}
+
+}  // namespace synod::cli

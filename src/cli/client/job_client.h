@@ -1,0 +1,26 @@
+// Jobs as commands see them: /synod/v1/jobs, and Metronome's API for changes.
+#pragma once
+
+#include <string>
+
+#include "cli/client/logs.h"
+#include "cli/client/session.h"
+#include "platform/json/value.h"
+
+namespace synod::cli {
+
+// {"now_ms", "jobs": [...]}; `job` empty: all.
+Result<json::Value> ask_jobs(Session& session, const Target& target, const std::string& job);
+// One of them; not_found if there is none.
+Result<json::Value> find_job(Session& session, const Target& target, const std::string& job);
+
+// The answer to a change; a refusal is an error in its words, with the fields that are wrong.
+Result<json::Value> change_jobs(Session& session, const Target& target, const std::string& method,
+                                const std::string& path, const json::Value& body);
+
+// The newest run of a job, whether it is over or not; null if it never ran.
+const json::Value& newest_run(const json::Value& job);
+// The last task of its newest run that had one; empty if there is no such job.
+Launch last_launch(Session& session, const Target& target, const std::string& job);
+
+}  // namespace synod::cli

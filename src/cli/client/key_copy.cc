@@ -1,0 +1,29 @@
+#include "cli/client/key_copy.h"
+
+#include <unistd.h>
+
+#include <fstream>
+
+#include "cli/config/installed.h"
+#include "cli/config/secrets_key.h"
+#include "cli/config/typed.h"
+
+namespace synod::cli {
+
+std::string key_copy_line(Session& session, const Target& target) {
+  const std::string key =
+      target.directory.empty() ? installed_secrets_key : secrets_key_in(target.directory);
+  const std::string told = key + ".told";
+  if (::access(key.c_str(), R_OK) != 0 || ::access(told.c_str(), F_OK) == 0) {
+    return "";
+  }
+  const auto secrets = ask_master(session, target, "/synod/v1/secrets");
+  if (!secrets.ok() || (*secrets)["secrets"].items().empty()) {
+    return "";
+  }
+  std::ofstream(told) << "`synod status` has asked for a copy of the key beside this file.\n";
+  return " secrets  keep a copy of " + short_path(key) +
+         " in a safe place: it is in no backup, and they are lost without it (said once)\n";
+}
+
+}  // namespace synod::cli

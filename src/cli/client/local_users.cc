@@ -1,0 +1,47 @@
+#include "cli/client/local_users.h"
+
+#include "cli/client/rights_client.h"
+#include "cli/config/typed.h"
+#include "platform/access/rights.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr char local_rights_path[] = "/synod/v1/rights";
+
+}  // namespace
+
+Status open_to(Session& session, const Target& target, const std::string& local) {
+  SYNOD_TRY_ASSIGN(const json::Value now, ask_rights(session, target, "GET", local_rights_path));
+  if (now["local"].as_string() == local) {
+    return {};
+  }
+  if (now["state"].as_string() != "open") {
+    return Error{ErrorCode::invalid_argument,
+                 "rights are on in this cluster: --local says to whom it is open without them"};
+  }
+  const auto changed =
+      ask_rights(session, target, "POST", std::string(local_rights_path) + "/state",
+                 json::Value::object({{"state", "open"}, {"local", local}}));
+  return changed.ok() ? Status() : Status(changed.error());
+}
+
+std::string open_to_in_words(const std::string& local) {
+  return local == access::for_everyone ? "open to every user of its machines"
+         : local == access::for_owner
+             ? "open to root and who runs its servers"
+             : "open to root, who runs its servers, and the Unix group " + local;
+}
+
+std::string open_line(Session& session, const Target& target) {
+  const auto now = target.tls.empty() ? ask_rights(session, target, "GET", local_rights_path)
+                                      : Result<json::Value>(json::Value());
+  const bool is_open = now.ok() && (*now)["state"].as_string() == "open" &&
+                       (*now)["local"].as_string() == access::for_everyone;
+  return is_open ? as_typed(
+                       " open     every user of its machines may do everything; only root and "
+                       "who runs it:  synod rights open --local=owner\n")
+                 : "";
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,173 @@
+#include "cli/client/logs.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr Duration log_timeout = Duration::seconds(10);
+constexpr std::int64_t last_line_bytes = 4096;
+
+std::uint64_t number_in_header(std::string_view text) {
+  std::uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+// An answer's own words, out of {"error": ...} where it is one.
+Error error_of_log(const http::Response& answer) {
+  const auto json = json::parse(answer.body);
+  const std::string words = json.ok() ? std::string((*json)["error"].as_string()) : "";
+  return Error{answer.status == 404   ? ErrorCode::not_found
+               : answer.status == 403 ? ErrorCode::permission_denied
+                                      : ErrorCode::unreachable,
+               words.empty() ? "the agent answered " + std::to_string(answer.status) : words};
+}
+
+std::string log_path(const Launch& launch, const std::string& stream, const std::string& more) {
+  return "/synod/v1/logs?task=" + http::percent_encode(launch.task_id) + "&stream=" + stream + more;
+}
+
+}  // namespace
+
+Status AgentBook::look() {
+  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session_, target_));
+  for (const Json& agent : view.json["agents"].items()) {
+    addresses_[std::string(agent["id"].as_string())] = agent["address"].as_string();
+  }
+  master_ = view.master_leader();
+  return {};
+}
+
+Result<std::vector<std::string>> AgentBook::ids() {
+  SYNOD_TRY(look());
+  std::vector<std::string> ids;
+  for (const auto& [id, address] : addresses_) {
+    ids.push_back(id);
+  }
+  return ids;
+}
+
+Result<http::Response> AgentBook::get(const std::string& agent_id, const std::string& path) {
+  if (!addresses_.contains(agent_id)) {
+    SYNOD_TRY(look());
+  }
+  const auto address = addresses_.find(agent_id);
+  if (address == addresses_.end()) {
+    return Error{ErrorCode::unreachable, "its agent is not registered"};
+  }
+  http::Request request;
+  request.target = path;
+  if (!by_master_.contains(agent_id)) {
+    auto answer = session_.call(address->second, request, log_timeout);
+    if (answer.ok() && answer->status != 403) {
+      return answer;
+    }
+  }
+  request.target = "/synod/v1/agents/" + agent_id + path;
+  auto answer = session_.call(master_, std::move(request), log_timeout);
+  if (answer.ok() && answer->status < 500) {
+    by_master_.insert(agent_id);
+    return answer;
+  }
+  addresses_.erase(address);  // it may be back elsewhere, or another master leads
+  by_master_.erase(agent_id);
+  return answer.ok() ? Result<http::Response>(error_of_log(*answer)) : answer;
+}
+
+Result<LogTail::Piece> LogTail::read() {
+  const bool as_json = !json_name_.empty();
+  SYNOD_TRY_ASSIGN(
+      const http::Response answer,
+      agents_.get(launch_.agent_id, log_path(launch_, stream_,
+                                             fmt::format("&offset={}&length=1048576{}", offset_,
+                                                         as_json ? "" : "&format=raw"))));
+  if (answer.status != 200) {
+    return error_of_log(answer);
+  }
+  Piece piece;
+  // Agents of older releases know JSON alone.
+  if (answer.headers.get("content-type") == "application/octet-stream") {
+    piece.data = answer.body;
+    piece.next_offset = number_in_header(answer.headers.get("x-synod-next-offset"));
+    piece.size = number_in_header(answer.headers.get("x-synod-size"));
+    piece.running = answer.headers.get("x-synod-running") == "true";
+    if (const std::string_view code = answer.headers.get("x-synod-exit-code"); !code.empty()) {
+      piece.exit_code = static_cast<int>(number_in_header(code));
+    }
+    return piece;
+  }
+  SYNOD_TRY_ASSIGN(const Json json, json::parse(answer.body, {.size_bytes_max = 64 << 20}));
+  piece.data = std::string(json["data"].as_string());
+  piece.next_offset = json["next_offset"].as_unsigned();
+  piece.size = json["size"].as_unsigned();
+  piece.running = json["running"].as_bool();
+  piece.replaced = json["replaced"].as_unsigned();
+  if (const Json* code = json.find("exit_code")) {
+    piece.exit_code = static_cast<int>(code->as_int());
+  }
+  return piece;
+}
+
+Status LogTail::print_new(std::FILE* to) {
+  while (!over_) {
+    SYNOD_TRY_ASSIGN(Piece piece, read());
+    const bool any = !piece.data.empty();
+    if (any && !json_name_.empty()) {
+      Json line = Json::object(
+          {{"task", json_name_}, {"stream", stream_}, {"data", std::move(piece.data)}});
+      if (piece.replaced != 0) {
+        line.set("replaced", piece.replaced);
+      }
+      piece.data = json::to_string(line) + "\n";
+    }
+    std::fwrite(piece.data.data(), 1, piece.data.size(), to);
+    std::fflush(to);
+    offset_ = piece.next_offset;
+    over_ = !piece.running && (!any || offset_ >= piece.size);
+    exit_code_ = over_ ? piece.exit_code : std::nullopt;
+    if (!any || offset_ >= piece.size) {
+      return {};
+    }
+  }
+  return {};
+}
+
+Launch newest_launch(const Json& app, const std::string& task) {
+  Launch newest;
+  for (const Json& note : app["notes"].items()) {
+    if (note["task"].as_string() == task && !note["task_id"].as_string().empty()) {
+      newest = Launch{std::string(note["task_id"].as_string()),
+                      std::string(note["agent_id"].as_string())};
+    }
+  }
+  return newest;
+}
+
+std::string last_log_line(AgentBook& agents, const Launch& launch, const std::string& stream) {
+  const auto answer = agents.get(
+      launch.agent_id, log_path(launch, stream, fmt::format("&offset=-{}", last_line_bytes)));
+  const auto piece = answer.ok() ? json::parse(answer->body) : Result<Json>(answer.error());
+  if (!piece.ok()) {
+    return "";
+  }
+  std::string text((*piece)["data"].as_string());
+  while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) {
+    text.pop_back();
+  }
+  const std::size_t newline = text.rfind('\n');
+  return newline == std::string::npos ? text : text.substr(newline + 1);
+}
+
+std::optional<int> exit_code_of(AgentBook& agents, const Launch& launch) {
+  const auto answer = agents.get(launch.agent_id, log_path(launch, "stdout", "&length=0"));
+  const auto piece = answer.ok() ? json::parse(answer->body) : Result<Json>(answer.error());
+  const Json* code = piece.ok() ? piece->find("exit_code") : nullptr;
+  return code == nullptr ? std::nullopt : std::optional(static_cast<int>(code->as_int()));
+}
+
+}  // namespace synod::cli

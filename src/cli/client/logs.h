@@ -1,0 +1,93 @@
+// A task's output, read from the agent that ran it.
+#pragma once
+
+#include <cstdint>
+#include <cstdio>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/session.h"
+
+namespace synod::cli {
+
+// One start of a task, as the scheduler that launched it tells it.
+struct Launch {
+  std::string task_id;
+  std::string agent_id;
+
+  explicit operator bool() const { return !task_id.empty(); }
+  friend auto operator<=>(const Launch&, const Launch&) = default;
+};
+
+// The newest launch of an app's instance ("web.1") by the app's notes; empty if they name none.
+Launch newest_launch(const json::Value& app, const std::string& task);
+
+// Agents by their ids, as the leading master knows them; asked again when one is not among them.
+class AgentBook {
+ public:
+  AgentBook(Session& session, const Target& target) : session_(session), target_(target) {}
+
+  // GET at an agent: straight, or by way of the master where it listens for its own machine alone.
+  Result<http::Response> get(const std::string& agent_id, const std::string& path);
+  // Of all that are registered.
+  Result<std::vector<std::string>> ids();
+
+ private:
+  Status look();
+
+  Session& session_;
+  const Target& target_;
+  std::map<std::string, std::string> addresses_;  // host:port
+  std::string master_;
+  std::set<std::string> by_master_;  // those that do not answer us
+};
+
+// The growing output of one stream of one launch.
+class LogTail {
+ public:
+  LogTail(AgentBook& agents, Launch launch, std::string stream)
+      : agents_(agents), launch_(std::move(launch)), stream_(std::move(stream)) {}
+
+  // Prints what came since the last call. not_found: nothing of the launch is on its agent (yet).
+  Status print_new(std::FILE* to);
+  // It has ended, and all that it said is printed.
+  bool is_over() const { return over_; }
+  // As a shell has it: 128 and the signal's number; nullopt: not known, or not over.
+  std::optional<int> exit_code() const { return exit_code_; }
+  const Launch& launch() const { return launch_; }
+  const std::string& stream() const { return stream_; }
+
+  // Each piece as a line {"task", "stream", "data"}.
+  void print_json(const std::string& name) { json_name_ = name; }
+
+ private:
+  struct Piece {
+    std::string data;
+    std::uint64_t next_offset = 0;
+    std::uint64_t size = 0;
+    bool running = false;
+    std::uint64_t replaced = 0;
+    std::optional<int> exit_code;
+  };
+  Result<Piece> read();
+
+  AgentBook& agents_;
+  const Launch launch_;
+  const std::string stream_;
+  std::string json_name_;
+  std::uint64_t offset_ = 0;
+  bool over_ = false;
+  std::optional<int> exit_code_;
+};
+
+// The last line of what a launch printed; "" if it printed nothing or its agent cannot be asked.
+std::string last_log_line(AgentBook& agents, const Launch& launch, const std::string& stream);
+
+// How a launch ended; nullopt: its agent cannot say.
+std::optional<int> exit_code_of(AgentBook& agents, const Launch& launch);
+
+}  // namespace synod::cli

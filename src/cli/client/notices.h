@@ -1,0 +1,19 @@
+// The security steps that remain, as `synod status` gathers and prints them
+// (docs/formats/cluster-view.md).
+#pragma once
+
+#include <string>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/session.h"
+#include "platform/json/value.h"
+
+namespace synod::cli {
+
+// [{"id":...,"text":...,"step":...}], each once. A server that does not answer adds none.
+json::Value gather_notices(Session& session, const Target& target, const ClusterView& view);
+
+// " security TEXT:  STEP", a line for each.
+std::string notice_lines(const json::Value& notices);
+
+}  // namespace synod::cli

@@ -1,0 +1,154 @@
+#include "cli/client/services_client.h"
+
+#include <fmt/format.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+
+#include "cli/client/locate.h"
+#include "cli/client/refusal.h"
+#include "orchestration/services/marathon/author.h"
+
+namespace synod::cli {
+
+using Json = json::Value;
+
+namespace {
+
+// "ann@desk": what versions of an app say of who made them.
+std::string author(Session& session) {
+  const char* before_sudo = std::getenv("SUDO_USER");
+  const passwd* entry = before_sudo == nullptr ? ::getpwuid(::getuid()) : nullptr;
+  const std::string user = before_sudo != nullptr ? before_sudo
+                           : entry != nullptr     ? entry->pw_name
+                                                  : std::to_string(::getuid());
+  return user + "@" + session.machine().host().name();
+}
+
+// What a change was accepted with, and does not do as its author may believe.
+void print_warnings(const http::Response& response) {
+  for (const auto& [name, value] : response.headers) {
+    const std::size_t first = value.find('"') + 1;
+    if (http::equals_ignoring_case(name, "Warning") && first != 0 && first < value.size()) {
+      std::fprintf(stderr, " warning: %s\n", value.substr(first, value.size() - 1 - first).c_str());
+    }
+  }
+}
+
+}  // namespace
+
+Result<http::Response> call_services(Session& session, const Target& target,
+                                     http::Request request) {
+  request.headers.set(services::author_header, author(session));
+  // A change of leader answers nothing, or 503, for a moment: worth a little patience.
+  constexpr Duration patience = Duration::seconds(5);
+  constexpr Duration pause = Duration::millis(50);
+  const Instant deadline = session.lane().now() + patience;
+  Error last{ErrorCode::unreachable, "no scheduler of apps runs in this cluster"};
+  const bool known = !target.services.empty() || (target.file.has_value() && !target.joined);
+  do {
+    std::vector<std::string> services = target.services;
+    if (!known) {
+      if (target.found->services.empty()) {
+        SYNOD_TRY_ASSIGN(target.found->services, leading_services(session, target));
+      }
+      services = {target.found->services};
+    }
+    for (const std::string& address : services) {
+      auto response = session.call(address, request, Duration::seconds(5));
+      if (response.ok() && response->status == 307) {
+        const auto url = http::parse_url(std::string(response->headers.get("location")));
+        if (url.ok()) {
+          response = session.call(ports::to_string(url->endpoint), request, Duration::seconds(5));
+        }
+      }
+      if (response.ok() && response->status != 503) {
+        print_warnings(*response);
+        auto denial = denial_of(*response, session.proof());
+        return denial ? Result<http::Response>(std::move(*denial)) : response;
+      }
+      if (!response.ok() && response.error().code == ErrorCode::permission_denied) {
+        return response;
+      }
+      last = response.ok() ? Error{ErrorCode::unreachable,
+                                   "scheduler " + address + ": " + response->body.substr(0, 200)}
+                           : Error{ErrorCode::unreachable,
+                                   "scheduler " + address + ": " + response.error().message};
+      if (!response.ok() && response.error().code == ErrorCode::timed_out &&
+          request.method != "GET") {
+        return response;  // it may have acted: the caller must look before it asks again
+      }
+    }
+    target.found->services.clear();  // another one may lead now
+  } while ((!known || !target.services.empty()) && session.lane().now() < deadline &&
+           (!target.file || may_recover(session, target)) && session.wait(pause));
+  if (target.file && !may_recover(session, target)) {
+    last.message =
+        "nothing runs in " + target.directory + " (" + last.message + "); start it with `synod up`";
+  }
+  return last;
+}
+
+Result<Json> ask_services(Session& session, const Target& target, const std::string& app) {
+  http::Request request;
+  request.target = "/synod/v1/services" + (app.empty() ? "" : "?app=" + http::percent_encode(app));
+  SYNOD_TRY_ASSIGN(const http::Response response,
+                   call_services(session, target, std::move(request)));
+  if (response.status != 200) {
+    return Error{ErrorCode::unreachable, "the scheduler answered " +
+                                             std::to_string(response.status) + ": " +
+                                             response.body.substr(0, 200)};
+  }
+  return json::parse(response.body, {.size_bytes_max = 64 << 20, .values_max = SIZE_MAX});
+}
+
+Result<Json> find_app(Session& session, const Target& target, const std::string& name) {
+  SYNOD_TRY_ASSIGN(const Json all, ask_services(session, target, name));
+  for (const Json& app : all["apps"].items()) {
+    if (app["name"].as_string() == name) {
+      Json found = app;
+      found.set("now_at_ms", session.lane().wall().millis);
+      return found;
+    }
+  }
+  return Error{ErrorCode::not_found, "there is no app \"" + name + "\""};
+}
+
+std::int64_t count_of_tasks(const Json& app) {
+  const auto& tasks = app["tasks"].items();
+  return std::count_if(tasks.begin(), tasks.end(),
+                       [](const Json& task) { return task["phase"].as_string() != "resting"; });
+}
+
+std::string message_of(const http::Response& response, const Json& sent) {
+  const auto answer = json::parse(response.body);
+  const std::string text = answer.ok() ? refusal_in_words(*answer, sent) : "";
+  return text.empty() ? sentence_of(response) : text;
+}
+
+std::string why_waiting(Session& session, const Target& target, const Json& app) {
+  const auto& tasks = app["tasks"].items();
+  const bool waits = std::any_of(tasks.begin(), tasks.end(), [](const Json& task) {
+    return task["phase"].as_string() == "waiting";
+  });
+  if (!waits) {
+    return "";
+  }
+  if (const Json* why = app.find("why"); why != nullptr) {
+    return std::string((*why)["text"].as_string());
+  }
+  const std::string misfits(app["misfits"].as_string());
+  if (!misfits.empty()) {
+    return misfits;
+  }
+  const auto answer = ask_master(
+      session, target,
+      fmt::format("/synod/v1/explain?cpus={}&mem={}&disk={}&ports={}", app["cpus"].as_double(),
+                  app["mem"].as_double(), app["disk"].as_double(), app["ports"].as_int()));
+  return answer.ok() ? std::string((*answer)["text"].as_string()) : answer.error().message;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,29 @@
+// The service scheduler as commands see it (docs/formats/cluster-view.md, /synod/v1/services).
+#pragma once
+
+#include <string>
+
+#include "cli/client/session.h"
+#include "platform/json/value.h"
+
+namespace synod::cli {
+
+// GET /synod/v1/services of whoever leads; `app` empty: all.
+Result<json::Value> ask_services(Session& session, const Target& target, const std::string& app);
+
+// One app's entry with `now_at_ms` added; not_found if it is not wanted (any more).
+Result<json::Value> find_app(Session& session, const Target& target, const std::string& app);
+
+// Of one app's entry: without the places whose volumes alone are kept.
+std::int64_t count_of_tasks(const json::Value& app);
+
+// Any request to the scheduler, redirects followed. The answer's status is not judged.
+Result<http::Response> call_services(Session& session, const Target& target, http::Request request);
+
+// What a refusal says, with the fields that are wrong. `sent`: the body, where it was JSON.
+std::string message_of(const http::Response& response, const json::Value& sent = {});
+
+// Why instances of the app wait for an offer, in words; empty if none waits.
+std::string why_waiting(Session& session, const Target& target, const json::Value& app);
+
+}  // namespace synod::cli

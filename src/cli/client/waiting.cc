@@ -1,0 +1,50 @@
+#include "cli/client/waiting.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "cli/client/cluster_view.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr Duration look_again_interval = Duration::millis(100);
+constexpr Duration silence_max = Duration::seconds(3);
+
+}  // namespace
+
+void add_timeout_flag(Flags& flags, Duration* limit) {
+  flags.duration(
+      "timeout", limit,
+      "stop waiting after so long, with exit code 4; what was asked for goes on. 0: wait "
+      "for as long as it takes");
+}
+
+bool Waiting::goes_on() {
+  if (limit_ == Duration()) {
+    return session_.wait(look_again_interval);
+  }
+  const Duration left = limit_ - elapsed();
+  return left > Duration() && session_.wait(std::min(left, look_again_interval));
+}
+
+std::string Waiting::how_it_ended() const {
+  return session_.interrupted() ? "interrupted" : "after " + span_in_words(elapsed().millis());
+}
+
+int Waiting::exit_code() const { return session_.interrupted() ? exit_failed : exit_timed_out; }
+
+void Waiting::moved() { moved_at_ = session_.lane().now(); }
+
+void Waiting::tell(const std::string& about, std::string_view kind, const std::string& reason) {
+  if (kind.empty() || kind == told_ || session_.lane().now() - moved_at_ < silence_max) {
+    return;
+  }
+  told_ = kind;
+  std::printf(" %s: waits, because %s\n", about.c_str(), reason.c_str());
+  std::fflush(stdout);
+}
+
+}  // namespace synod::cli

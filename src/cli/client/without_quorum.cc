@@ -1,0 +1,135 @@
+#include "cli/client/without_quorum.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <memory>
+#include <vector>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/word.h"
+#include "cli/config/commands.h"
+#include "cli/config/installed.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+// Spent only where too few serve: a busy machine needs a while for a handshake, and a quorum that
+// is there must never be called lost.
+constexpr Duration quorum_patience = Duration::seconds(2);
+constexpr Duration agent_answer_patience = Duration::millis(500);
+constexpr std::uint16_t installed_agent_port = 5051;
+
+enum class Standing { silent, serves, does_not_serve };
+
+Standing standing_of(const WordQuestion* question) {
+  if (question == nullptr || !question->answer() || !question->answer()->ok()) {
+    return Standing::silent;
+  }
+  auto lines = lines_of_mntr(**question->answer());
+  if (lines.contains("zk_synod_serving")) {
+    return lines["zk_synod_serving"] == "1" ? Standing::serves : Standing::does_not_serve;
+  }
+  // A genuine ZooKeeper: it may not answer this word, and says so.
+  return question->answer()->value().find("not currently serving") == std::string::npos
+             ? Standing::serves
+             : Standing::does_not_serve;
+}
+
+// "web.1" of "web.1.5f3a1c22-7"; other frameworks' ids as they are.
+std::string instance_in(const std::string& task) {
+  const std::size_t last = task.rfind('.');
+  const std::size_t before =
+      last == std::string::npos || last == 0 ? std::string::npos : task.rfind('.', last - 1);
+  return before == std::string::npos ? task : task.substr(0, last);
+}
+
+}  // namespace
+
+std::optional<std::string> quorum_trouble(Session& session, const Target& target) {
+  std::vector<std::unique_ptr<WordQuestion>> questions;
+  for (const std::string& server : target.coordinators) {
+    const auto at = ports::parse_host_port(server, 2181);
+    questions.push_back(
+        at.ok() ? std::make_unique<WordQuestion>(session, *at, "mntr", quorum_patience) : nullptr);
+  }
+  const std::size_t all = questions.size();
+  const Instant deadline = session.lane().now() + quorum_patience;
+  std::size_t silent = 0;
+  std::size_t serving = 0;
+  do {
+    silent = serving = 0;
+    std::size_t open = 0;
+    for (const auto& question : questions) {
+      const Standing standing = standing_of(question.get());
+      silent += standing == Standing::silent ? 1 : 0;
+      serving += standing == Standing::serves ? 1 : 0;
+      open += question != nullptr && !question->answer() ? 1 : 0;
+    }
+    if (2 * serving > all || all == 0) {
+      return std::nullopt;
+    }
+    if (open == 0) {
+      break;
+    }
+  } while (session.lane().now() < deadline && session.wait(Duration::millis(2)));
+  if (serving > 0) {
+    return std::nullopt;  // whoever serves has a quorum, or observes one
+  }
+  return silent == all ? fmt::format("none of {} coordinators answers", all)
+                       : fmt::format("{} of {} coordinators {}, which is no quorum", all - silent,
+                                     all, all - silent == 1 ? "answers" : "answer");
+}
+
+std::string tasks_of_agents(Session& session, const Target& target) {
+  std::vector<std::string> agents;
+  for (const ClusterProcess* agent :
+       target.file ? target.file->of_role("agent") : std::vector<const ClusterProcess*>()) {
+    agents.push_back(agent->address);
+  }
+  if (!target.file) {
+    agents.push_back(ports::to_string(
+        ports::HostPort{installed_ip(session.machine().disk()), installed_agent_port}));
+  }
+  std::string text;
+  for (const std::string& agent : agents) {
+    const auto answer = session.get(agent, "/synod/v1/agent", agent_answer_patience);
+    const std::string name = name_of(target, agent);
+    if (!answer.ok()) {
+      text += fmt::format(" {:<8} does not answer: {}\n", name, answer.error().message);
+      continue;
+    }
+    std::string tasks;
+    for (const Json& task : (*answer)["tasks"].items()) {
+      if (task["state"].as_string() == "TASK_RUNNING") {
+        tasks += (tasks.empty() ? "" : ", ") + instance_in(std::string(task["id"].as_string()));
+      }
+    }
+    text += fmt::format(" {:<8} runs {}\n", name, tasks.empty() ? "nothing" : tasks);
+  }
+  return text;
+}
+
+std::optional<int> tell_lost_quorum(Session& session, const Target& target,
+                                    const std::string& command) {
+  const auto trouble = quorum_trouble(session, target);
+  if (!trouble || (target.file && !may_recover(session, target))) {
+    return std::nullopt;
+  }
+  std::printf(
+      " Attention: %s. No master can lead: nothing new starts, and what ends is not "
+      "replaced. What runs goes on.\n",
+      trouble->c_str());
+  std::printf("%s", tasks_of_agents(session, target).c_str());
+  if (!target.file) {
+    std::printf(" (That is this machine; ask the others there.)\n");
+  }
+  std::fflush(stdout);
+  const bool may_start = !target.file && has_units(session.machine().disk());
+  return fail(command, Error{ErrorCode::unreachable, *trouble},
+              may_start ? "systemctl start synod.target" : "");
+}
+
+}  // namespace synod::cli

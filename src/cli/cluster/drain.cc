@@ -1,0 +1,360 @@
+// `synod drain`: an agent is emptied, or kept free of new tasks, so that its machine can be worked
+// on; and taken back into service.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <set>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/end_task.h"
+#include "cli/client/services_client.h"
+#include "cli/client/session.h"
+#include "cli/client/waiting.h"
+#include "cli/cluster/drain.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+struct DrainOptions {
+  TargetOptions target;
+  std::vector<std::string> agents;
+  std::string grace;
+  bool keep = false;
+  bool gone = false;
+  bool off = false;
+  bool now = false;
+  bool detach = false;
+  Duration limit;
+};
+
+// By name, id, host or address; a name that several have is no name.
+Result<Json> find_agent(const ClusterView& view, const std::string& which) {
+  std::vector<const Json*> found;
+  for (const Json& agent : view.json["agents"].items()) {
+    if (agent["id"].as_string() == which) {
+      return agent;
+    }
+    for (const char* key : {"name", "hostname", "address"}) {
+      if (agent[key].as_string() == which) {
+        found.push_back(&agent);
+        break;
+      }
+    }
+  }
+  if (found.empty()) {
+    std::string names;
+    for (const Json& agent : view.json["agents"].items()) {
+      names += (names.empty() ? "" : ", ") + std::string(agent["name"].as_string());
+    }
+    return Error{ErrorCode::not_found, "there is no agent \"" + which + "\"" +
+                                           (names.empty() ? "" : "; there are: " + names)};
+  }
+  if (found.size() > 1) {
+    std::string names;
+    for (const Json* agent : found) {
+      names += " " + std::string((*agent)["name"].as_string());
+    }
+    return Error{ErrorCode::invalid_argument,
+                 "several agents are at \"" + which + "\"; name one:" + names};
+  }
+  return *found.front();
+}
+
+Json keep_call(std::string_view agent) {
+  const Json id = Json::object({{"value", agent}});
+  return Json::object(
+      {{"type", "DEACTIVATE_AGENT"}, {"deactivate_agent", Json::object({{"agent_id", id}})}});
+}
+
+Json call_of(const DrainOptions& options, std::string_view agent) {
+  const Json id = Json::object({{"value", agent}});
+  if (options.off) {
+    return Json::object(
+        {{"type", "REACTIVATE_AGENT"}, {"reactivate_agent", Json::object({{"agent_id", id}})}});
+  }
+  if (options.keep) {
+    return keep_call(agent);
+  }
+  Json drain = Json::object({{"agent_id", id}, {"mark_gone", options.gone}});
+  if (!options.grace.empty()) {
+    constexpr std::int64_t nanos_in_second = 1'000'000'000;
+    const std::int64_t nanos = parse_duration(options.grace)->nanos();
+    drain.set("max_grace_period", Json::object({{"seconds", nanos / nanos_in_second},
+                                                {"nanos", nanos % nanos_in_second}}));
+  }
+  return Json::object({{"type", "DRAIN_AGENT"}, {"drain_agent", drain}});
+}
+
+std::vector<std::string> tasks_on(const ClusterView& view, std::string_view agent) {
+  std::vector<std::string> names;
+  for (const Json& task : view.json["tasks"].items()) {
+    if (task["agent_id"].as_string() == agent && is_live(task)) {
+      names.emplace_back(task["name"].as_string());
+    }
+  }
+  return names;
+}
+
+// "web.1, web.2 and 5 more"
+std::string some_of(const std::vector<std::string>& names) {
+  constexpr std::size_t named_max = 3;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(names.size(), named_max); ++i) {
+    text += (i == 0 ? "" : ", ") + names[i];
+  }
+  return names.size() <= named_max ? text
+                                   : fmt::format("{} and {} more", text, names.size() - named_max);
+}
+
+Status call_master(Session& session, const ClusterView& view, const Json& call) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/api/v1";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(call);
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   session.call(view.master_leader(), std::move(request), Duration::seconds(5)));
+  if (auto denial = denial_of(answer, session.proof())) {
+    return std::move(*denial);
+  }
+  return answer.status / 100 == 2 ? Status()
+                                  : Status(Error{ErrorCode::refused, sentence_of(answer)});
+}
+
+// The master drains only an agent that it reaches.
+Status forget_unreachable(Session& session, const ClusterView& view, const Json& id) {
+  const Json agent = Json::object({{"agent_id", Json::object({{"value", id}})}});
+  return call_master(session, view,
+                     Json::object({{"type", "MARK_AGENT_GONE"}, {"mark_agent_gone", agent}}));
+}
+
+// Says how many tasks are left, until none is; with `is_gone`, until the agent is removed.
+int follow(Session& session, const Target& target, const Json& agent, bool is_gone,
+           Waiting& waiting) {
+  const std::string name(agent["name"].as_string());
+  std::size_t told = SIZE_MAX;
+  std::vector<std::string> left;
+  do {
+    const auto view = read_cluster_view(session, target);
+    if (!view.ok()) {
+      waiting.tell(name, "no master", view.error().message);
+      continue;
+    }
+    left = tasks_on(*view, agent["id"].as_string());
+    const auto now = find_agent(*view, std::string(agent["id"].as_string()));
+    const std::string state(now.ok() ? (*now)["state"].as_string() : "gone");
+    if (is_gone && left.empty() && state != "gone") {
+      const Status asked =
+          state == "unreachable" ? forget_unreachable(session, *view, agent["id"]) : Status();
+      if (!asked.ok()) {
+        return fail("drain", asked.error());
+      }
+      waiting.tell(name, "not removed", "the master has not removed it yet");
+      continue;
+    }
+    if (left.empty()) {
+      std::printf(" %s %s   %s\n %s\n", name.c_str(),
+                  state == "unreachable" ? "is unreachable, and may still run tasks" : "is empty",
+                  span_in_words(waiting.elapsed().millis()).c_str(),
+                  is_gone ? "it never comes back: its machine may be switched off"
+                          : as_typed("back into service: synod drain --off " + name).c_str());
+      return exit_success;
+    }
+    if (left.size() != told) {
+      told = left.size();
+      waiting.moved();
+      std::printf(" %s: %zu task%s left\n", name.c_str(), told, told == 1 ? "" : "s");
+      std::fflush(stdout);
+    }
+    waiting.tell(name, std::to_string(told),
+                 some_of(left) + (told == 1 ? " has" : " have") +
+                     " been told to end and may take the time of their grace periods");
+  } while (waiting.goes_on());
+  std::printf("%s %s: %s; still there: %s. They are told to end, and no new ones come: %s\n",
+              session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
+              some_of(left).c_str(), as_typed("synod status").c_str());
+  return waiting.exit_code();
+}
+
+// Without certificates a master hears operators of its own machine alone.
+int not_drained(const Session& session, const ClusterView& view, const Error& error) {
+  const std::string leader = view.master_leader();
+  return fail("drain", error,
+              error.code == ErrorCode::permission_denied && !session.tls().enabled()
+                  ? "ssh " + leader.substr(0, leader.rfind(':')) + " synod drain ..."
+                  : "");
+}
+
+// --- apps go first
+
+// Apps whose instances there are being replaced elsewhere; none where there is no scheduler.
+Result<std::set<std::string>> apps_that_leave(Session& session, const Target& target,
+                                              const Json& agent) {
+  http::Request request;
+  request.method = "POST";
+  request.target = "/synod/v1/leave";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(Json::object({{"agent_id", agent["id"]}}));
+  const auto answer = call_services(session, target, std::move(request));
+  const bool is_denied = !answer.ok() && answer.error().code == ErrorCode::permission_denied;
+  // 404: a scheduler from before this route.
+  if (is_denied || (answer.ok() && answer->status != 200 && answer->status != 404)) {
+    return Error{ErrorCode::refused, is_denied ? answer.error().message : message_of(*answer)};
+  }
+  const auto json = answer.ok() && answer->status == 200 ? json::parse(answer->body) : Json();
+  std::set<std::string> apps;
+  for (const Json& app : json.ok() ? (*json)["apps"].items() : Json::Array()) {
+    apps.emplace(app.as_string());
+  }
+  return apps;
+}
+
+std::size_t instances_on(const Json& app, std::string_view agent) {
+  const auto& tasks = app["tasks"].items();
+  return static_cast<std::size_t>(
+      std::count_if(tasks.begin(), tasks.end(), [agent](const Json& task) {
+        return task["agent_id"].as_string() == agent && !task["task_id"].as_string().empty();
+      }));
+}
+
+}  // namespace
+
+bool let_apps_leave(Session& session, const Target& target, const Json& agent, Waiting& waiting,
+                    const std::set<std::string>& bound_apps) {
+  constexpr Duration told_after = Duration::seconds(10);
+  const std::string name(agent["name"].as_string());
+  auto leaving = apps_that_leave(session, target, agent);
+  if (!leaving.ok()) {
+    std::fprintf(stderr, " warning: apps on %s are stopped before their replacements start: %s\n",
+                 name.c_str(), leaving.error().message.c_str());
+  }
+  std::set<std::string> apps = std::move(leaving).value_or({});
+  std::erase_if(apps, [&](const std::string& app) { return bound_apps.count(app) > 0; });
+  std::size_t told = 0;
+  Instant changed = session.lane().now();
+  while (!apps.empty()) {
+    std::size_t left = 0;
+    std::string why;
+    for (const std::string& app : std::set<std::string>(apps)) {
+      const auto found = find_app(session, target, app);
+      const bool gone = !found.ok() && found.error().code == ErrorCode::not_found;
+      const std::size_t there =
+          found.ok() ? instances_on(*found, agent["id"].as_string()) : (gone ? 0 : 1);
+      left += there;
+      if (there == 0) {
+        apps.erase(app);
+      } else if (found.ok() && session.lane().now() - changed > told_after) {
+        const std::string waits = why_waiting(session, target, *found);
+        why += waits.empty() ? "" : "\n   " + app + ": " + waits;
+      }
+    }
+    if (left != told && left != 0) {
+      std::printf(" %s: %zu instance%s of apps, until others serve elsewhere\n", name.c_str(), left,
+                  left == 1 ? "" : "s");
+      std::fflush(stdout);
+      changed = session.lane().now();
+    } else if (!why.empty()) {
+      std::printf(" they wait for room:%s\n %s\n", why.c_str(),
+                  as_typed("end them all the same: synod drain --now " + name).c_str());
+      std::fflush(stdout);
+      changed = Instant::max();  // once is enough
+    }
+    told = left;
+    if (!apps.empty() && !waiting.goes_on()) {
+      std::printf("%s %s: %s; apps go on leaving it, and nothing else was ended: %s\n",
+                  session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
+                  as_typed("synod drain " + name).c_str());
+      return false;
+    }
+  }
+  return true;
+}
+
+namespace {
+
+int drain(Session& session, const Target& target, const DrainOptions& options,
+          const std::string& which) {
+  Waiting waiting(session, options.limit);
+  const auto view = read_cluster_view(session, target);
+  if (!view.ok()) {
+    return fail("drain", view.error());
+  }
+  const auto agent = find_agent(*view, which);
+  if (!agent.ok()) {
+    return fail("drain", agent.error(), "synod status --output json");
+  }
+  const std::string_view id = (*agent)["id"].as_string();
+  if (!options.off && !options.keep && !options.now && !options.detach) {
+    if (const Status kept = call_master(session, *view, keep_call(id)); !kept.ok()) {
+      return not_drained(session, *view, kept.error());
+    }
+    if (!let_apps_leave(session, target, *agent, waiting)) {
+      return waiting.exit_code();
+    }
+  }
+  if (const Status called = call_master(session, *view, call_of(options, id)); !called.ok()) {
+    return not_drained(session, *view, called.error());
+  }
+  const std::string name((*agent)["name"].as_string());
+  if (options.off || options.keep) {
+    std::printf(
+        " %s %s\n", name.c_str(),
+        options.off ? "may have tasks again" : "gets no new tasks; what runs there goes on");
+    return exit_success;
+  }
+  return options.detach ? exit_success : follow(session, target, *agent, options.gone, waiting);
+}
+
+}  // namespace
+
+int drain_main(const std::vector<std::string>& arguments) {
+  DrainOptions options;
+  Flags flags("drain",
+              "empty an agent and keep new tasks away, so that its machine can be worked on: apps "
+              "serve elsewhere first, then all that is left ends");
+  add_target_flags(flags, &options.target);
+  flags.text("grace", &options.grace,
+             "the longest that a task may take to end, whatever its own grace period says");
+  flags.toggle("keep", &options.keep, "only keep new tasks away; what runs there goes on");
+  flags.toggle("gone", &options.gone, "once it is empty the agent never comes back");
+  flags.toggle("off", &options.off, "take the agent back into service");
+  flags.toggle("now", &options.now,
+               "end apps' instances at once; others start when they have ended");
+  add_timeout_flag(flags, &options.limit);
+  flags.toggle("detach", &options.detach, "as --now, and do not wait until it is empty");
+  flags.rest("AGENT", &options.agents, "its name, id, host or address");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (options.agents.empty()) {
+    return fail("drain", Error{ErrorCode::invalid_argument, "which agent?"}, "synod status");
+  }
+  if (options.off + options.keep + (options.gone || !options.grace.empty()) > 1) {
+    return fail("drain", Error{ErrorCode::invalid_argument,
+                               "--off, --keep and --gone or --grace exclude one another"});
+  }
+  if (!options.grace.empty()) {
+    if (const auto grace = parse_duration(options.grace); !grace.ok()) {
+      return fail("drain", with_context("--grace", grace.error()));
+    }
+  }
+  Session session;
+  const auto target = find_target(session, options.target);
+  if (!target.ok()) {
+    return fail("drain", target.error());
+  }
+  for (const std::string& agent : options.agents) {
+    if (const int exit = drain(session, *target, options, agent); exit != exit_success) {
+      return exit;
+    }
+  }
+  return exit_success;
+}
+
+}  // namespace synod::cli

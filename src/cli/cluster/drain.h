@@ -1,0 +1,19 @@
+// How apps leave an agent: for `synod drain`, and for a machine that leaves its cluster.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "cli/client/session.h"
+#include "cli/client/waiting.h"
+#include "platform/json/value.h"
+
+namespace synod::cli {
+
+// Waits until others serve in place of what the apps run on the agent, which is expected to get no
+// new tasks; says how many are left. `bound_apps` are not waited for. False if the waiting
+// ended before.
+bool let_apps_leave(Session& session, const Target& target, const json::Value& agent,
+                    Waiting& waiting, const std::set<std::string>& bound_apps = {});
+
+}  // namespace synod::cli

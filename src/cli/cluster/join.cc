@@ -1,0 +1,439 @@
+// `synod join HOST`: this machine becomes an agent of HOST's cluster, and with --coordinator a
+// voter of its ensemble, too. `synod join --first ADDRESS` founds a cluster that others can join.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+#include <optional>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/locate.h"
+#include "cli/client/word.h"
+#include "cli/cluster/ensemble.h"
+#include "cli/cluster/join_key.h"
+#include "cli/cluster/join_plan.h"
+#include "cli/cluster/join_start.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/installed.h"
+#include "cli/config/secret_file.h"
+#include "cli/config/secrets_key.h"
+#include "cli/config/typed.h"
+#include "coordination/coordinator/zookeeper/authentication.h"
+#include "orchestration/rights/keeper.h"
+#include "platform/base/input_limits.h"
+#include "platform/http/members.h"
+#include "platform/machine/key_store.h"
+#include "platform/machine/socket_address.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr std::uint16_t coordinator_port = 2181;
+constexpr Duration answer_patience = Duration::seconds(10);
+// For an ensemble to take in another voter, or a new cluster to stand.
+constexpr Duration join_patience = Duration::seconds(60);
+constexpr Duration join_pause = Duration::millis(200);
+
+struct JoinFlags {
+  std::vector<std::string> hosts;
+  bool coordinator = false;
+  bool first = false;
+  std::string auth;
+  std::string path = "/mesos";
+  std::string directory;
+};
+
+Result<ports::Address> resolve(Session& session, const ports::HostPort& host) {
+  std::optional<Result<std::vector<ports::Address>>> found;
+  session.machine().network().resolve(session.lane(), host, [&](auto addresses) {
+    found = std::move(addresses);
+    session.machine().stop();
+  });
+  session.machine().run();
+  if (!found.has_value()) {
+    return Error{ErrorCode::closed, "interrupted"};
+  }
+  if (!found->ok()) {
+    return found->error();
+  }
+  return (*found)->front();
+}
+
+// "super:password" of "digest:super:password".
+Result<std::string> super_of(const std::string& auth) {
+  constexpr std::string_view scheme = "digest:";
+  if (!auth.empty() && (!auth.starts_with(scheme) || auth.find(':', scheme.size()) == auth.npos)) {
+    return Error{ErrorCode::invalid_argument, "--auth is digest:super:PASSWORD"};
+  }
+  return auth.empty() ? std::string() : auth.substr(scheme.size());
+}
+
+class Join {
+ public:
+  Join(Session& session, const JoinFlags& flags) : session_(session), flags_(flags) {}
+
+  Status run() {
+    SYNOD_TRY(find_places());
+    coordinator::ZooConfig members;
+    if (!flags_.first) {
+      SYNOD_TRY_ASSIGN(members, ask_members());
+    }
+    const JoinPlan plan = plan_join(wishes_, members, own_path());
+    const bool becomes_member = plan.coordinator && !flags_.first && !plan.is_member;
+    if (becomes_member) {
+      SYNOD_TRY(check_data(plan));
+      SYNOD_TRY(check_right());
+    }
+    SYNOD_TRY(write_secrets(plan));
+    SYNOD_TRY(units_ ? start_units(session_, plan) : start_own(session_, plan));
+    if (becomes_member) {
+      SYNOD_TRY(become_member(plan));
+    }
+    SYNOD_TRY(await_agent(plan.agent));
+    tell(plan);
+    return {};
+  }
+
+ private:
+  Status find_places() {
+    SYNOD_TRY_ASSIGN(wishes_.through,
+                     ports::parse_host_port(flags_.hosts.front(), coordinator_port));
+    SYNOD_TRY_ASSIGN(const ports::Address other, resolve(session_, wishes_.through));
+    wishes_.own_address = other.host;
+    wishes_.through_host = other.host;
+    if (!flags_.first) {
+      SYNOD_TRY_ASSIGN(wishes_.own_address, machine::own_address_towards(other));
+    } else if (!is_own(other.host)) {
+      return Error{ErrorCode::invalid_argument,
+                   other.host + " is no address of this machine, where others could join it"};
+    }
+    SYNOD_TRY_ASSIGN(wishes_.super, super_of(flags_.auth));
+    units_ = flags_.directory.empty() && has_units(session_.machine().disk());
+    wishes_.first = flags_.first;
+    wishes_.coordinator = flags_.coordinator || flags_.first;
+    wishes_.path = flags_.path;
+    wishes_.directory =
+        absolute_path(flags_.directory.empty() ? default_directory() : flags_.directory);
+    wishes_.data_dir = units_ ? installed_data_dir : wishes_.directory + "/c1";
+    wishes_.zoo_config = units_ ? joined_zoo_config_path : wishes_.directory + "/c1/zoo.cfg";
+    wishes_.login_path = units_ ? joined_login_path : wishes_.directory + "/login";
+    super_path_ = units_ ? joined_super_path : wishes_.directory + "/super";
+    SYNOD_TRY(look_for_coordinator());
+    SYNOD_TRY(settle_tls());
+    // A cluster that began without a login goes on so.
+    wishes_.has_login = wishes_.closed || (flags_.first && wishes_.own_zoo_config.empty()) ||
+                        !read_secret(wishes_.login_path).empty();
+    return settle_super();
+  }
+
+  // By the super user's login more machines join as coordinators, and leave. It is kept for whoever
+  // may read the file, so that a failed attempt does not take it along.
+  Status settle_super() {
+    if (wishes_.super.empty() && wishes_.coordinator) {
+      wishes_.super = read_secret(super_path_);
+    }
+    // The registry that the package has begun here goes on, and has a login of this one's.
+    if (wishes_.super.empty() && flags_.first && units_) {
+      wishes_.super = read_secret(installed_super_path);
+    }
+    if (wishes_.super.empty() && flags_.first && wishes_.own_zoo_config.empty()) {
+      wishes_.super = fmt::format("super:{:016x}", session_.lane().entropy().next());
+    }
+    return {};
+  }
+
+  std::string login() const { return wishes_.super.empty() ? "" : "digest:" + wishes_.super; }
+
+  // Before anything is started that needs them.
+  Status write_secrets(const JoinPlan& plan) {
+    if (!plan.coordinator || wishes_.super.empty()) {
+      return {};
+    }
+    const KeyRequest key{zk_through(), wishes_.path, wishes_.super,
+                         units_ ? installed_secrets_key : secrets_key_in(wishes_.directory),
+                         units_ ? installed_user : ""};
+    // Repeated where a cluster began, it must not bring back a key that was rotated out.
+    const bool has_key = !wishes_.own_zoo_config.empty() &&
+                         read_secret(super_path_) == wishes_.super &&
+                         session_.machine().disk().exists(key.file).value_or(false);
+    SYNOD_TRY(write_secret(super_path_, wishes_.super));
+    if (!flags_.first) {
+      SYNOD_TRY(obtain_secrets_key(session_, key));
+    } else if (!has_key) {
+      SYNOD_TRY(put_joined_secrets_key(key.file, key.super, key.user));
+    }
+    return wishes_.has_login ? write_secret(wishes_.login_path, registry_login(wishes_.super),
+                                            units_ ? installed_user : "")
+                             : Status();
+  }
+
+  // With certificates a new cluster's coordinators hear only who shows one, as masters do. Those of
+  // earlier releases speak clear text, and go on to.
+  Status settle_tls() {
+    wishes_.tls = own_tls(session_.machine().disk());
+    if (wishes_.tls.empty()) {
+      return {};
+    }
+    wishes_.tls = absolute_path(wishes_.tls);
+    SYNOD_TRY(check_certificate(wishes_.tls));
+    if (units_) {
+      SYNOD_TRY(check_readable(wishes_.tls));
+    }
+    if (flags_.first) {
+      wishes_.closed = wishes_.own_zoo_config.empty() || own_speaks_tls_;
+      return {};
+    }
+    wishes_.closed = true;
+    session_.reach_coordinators_as(zk_through());
+    const auto answer = ask_word(session_, wishes_.through, "srvr", answer_patience);
+    if (!answer.ok()) {
+      wishes_.closed = false;
+      session_.reach_coordinators_as(zk_through());
+      without_tls_because_ = answer.error().message;
+    }
+    return {};
+  }
+
+  // The others hear a server only by a certificate for the address from which it comes.
+  Status check_certificate(const std::string& path) const {
+    SYNOD_TRY_ASSIGN(machine::KeyStore store, machine::read_key_store(path, {}));
+    if (const Status ordered = machine::order_chain(store); !ordered.ok()) {
+      return with_context(path, ordered.error());
+    }
+    const std::string& own = wishes_.own_address;
+    return machine::is_for(store.certificates.front().get(), own)
+               ? Status()
+               : Error{ErrorCode::invalid_argument,
+                       fmt::format("{} is the certificate of another machine: it does not name "
+                                   "{}, by which the others reach this one. Let SYNOD_TLS name "
+                                   "this machine's own, or make one: synod tls init {}",
+                                   path, own, own)};
+  }
+
+  // The units' servers run as a user of their own.
+  Status check_readable(const std::string& path) {
+    const Status read =
+        run_program(session_, {"runuser", "-u", installed_user, "--", "test", "-r", path});
+    return read.ok() ? read
+                     : Status(Error{ErrorCode::permission_denied,
+                                    fmt::format("the user {} cannot read {}; try: chgrp {} {} && "
+                                                "chmod g+r {}",
+                                                installed_user, path, installed_user, path, path)});
+  }
+
+  // What may be wrong if nobody answers.
+  Error unanswered(Error error) const {
+    error.message += wishes_.tls.empty()
+                         ? "; if it speaks TLS, SYNOD_TLS must name this machine's certificate"
+                         : ", neither in clear text nor by TLS (" + without_tls_because_ + ")";
+    return error;
+  }
+
+  // Whether this machine has a zoo.cfg in which it is a server of an ensemble.
+  Status look_for_coordinator() {
+    ports::Disk& disk = session_.machine().disk();
+    const std::string path = units_ ? installed_zoo_config(disk) : wishes_.zoo_config;
+    const auto text = ports::read_file(disk, path, limits::zoo_cfg_size);
+    const auto config = coordinator::parse_zoo_config(text.ok() ? *text : "");
+    if (!config.ok() || std::none_of(config->servers.begin(), config->servers.end(),
+                                     [&](const coordinator::ServerLine& server) {
+                                       return server.peer.host == wishes_.own_address;
+                                     })) {
+      return {};
+    }
+    wishes_.own_zoo_config = path;
+    own_speaks_tls_ = std::any_of(config->servers.begin(), config->servers.end(),
+                                  [](const auto& server) { return server.secure_client; });
+    if (flags_.first && !wishes_.super.empty() &&
+        coordinator::digest_identity(wishes_.super) != config->super_digest) {
+      return Error{ErrorCode::already_exists,
+                   "a cluster began here already, and " + path + " names another super user"};
+    }
+    return {};
+  }
+
+  bool is_own(const std::string& host) const {
+    const auto own = session_.machine().network().local_addresses();
+    // All of 127.0.0.0/8 is this machine's, listed or not.
+    return ports::is_loopback({host, 0}) ||
+           std::any_of(own.begin(), own.end(), [&](const auto& one) { return one.host == host; });
+  }
+
+  Result<coordinator::ZooConfig> ask_members() {
+    Ensemble ensemble(session_, zk_through(), "");
+    if (const Status connected = ensemble.connect(); !connected.ok()) {
+      return unanswered(connected.error());
+    }
+    SYNOD_TRY_ASSIGN(const std::string text, ensemble.read("/zookeeper/config"));
+    const auto rights = ensemble.read(wishes_.path + rights::records_path);
+    const bool is_closed = !rights.ok() && rights.error().code == ErrorCode::permission_denied;
+    wishes_.has_login = wishes_.closed || is_closed;  // a voter that is told of others stays one
+    ensemble.leave();
+    SYNOD_TRY(leading_master(session_, zk_through()));
+    SYNOD_TRY_ASSIGN(coordinator::ZooConfig members, coordinator::parse_members(text));
+    if (wishes_.coordinator && members.servers.empty()) {
+      return Error{ErrorCode::invalid_argument,
+                   "the coordinator there stands alone and can take in no other; a cluster that "
+                   "can grow begins with synod join --first ADDRESS"};
+    }
+    return members;
+  }
+
+  // A coordinator that was of another cluster would be refused by this one. Data of an attempt that
+  // did not come to its end is this one's.
+  Status check_data(const JoinPlan& plan) {
+    ports::Disk& disk = session_.machine().disk();
+    const auto earlier = ports::read_file(disk, wishes_.zoo_config, limits::zoo_cfg_size);
+    if ((earlier.ok() && earlier->find(plan.server_line) != std::string::npos) ||
+        !disk.exists(wishes_.data_dir + "/log").value_or(false)) {
+      return {};
+    }
+    return Error{ErrorCode::already_exists, wishes_.data_dir +
+                                                " holds a coordinator's data, and not this "
+                                                "cluster's; end that one and move the data away"};
+  }
+
+  // Before anything is started.
+  Status check_right() {
+    Ensemble ensemble(session_, zk_through(), login());
+    SYNOD_TRY(ensemble.connect());
+    const Status right = ensemble.check_right();
+    ensemble.leave();
+    return right;
+  }
+
+  Status become_member(const JoinPlan& plan) {
+    Ensemble ensemble(session_, zk_through(), login());
+    SYNOD_TRY(ensemble.connect());
+    const Instant deadline = session_.lane().now() + join_patience;
+    while (true) {
+      SYNOD_TRY_ASSIGN(const bool added, ensemble.change(plan.server_line, ""));
+      if (added) {
+        ensemble.leave();
+        return {};
+      }
+      if (session_.lane().now() > deadline || !session_.wait(join_pause)) {
+        return Error{ErrorCode::timed_out,
+                     "this coordinator did not catch up with the others; its log says why"};
+      }
+    }
+  }
+
+  // Until a master leads and this machine's agent belongs to it.
+  Status await_agent(const std::string& agent) {
+    const Instant deadline = session_.lane().now() + join_patience;
+    Error lacks{ErrorCode::timed_out, "nothing answers"};
+    do {
+      const Status there = ask_agent(agent);
+      if (there.ok()) {
+        return {};
+      }
+      lacks = there.error();
+    } while (session_.lane().now() < deadline && session_.wait(join_pause));
+    return Error{ErrorCode::timed_out, "started, but not joined yet: " + lacks.message};
+  }
+
+  std::string zk_through() const {
+    return "zk://" + ports::to_string(wishes_.through) + wishes_.path +
+           (wishes_.closed ? "?tls=" + wishes_.tls : "");
+  }
+
+  // It knows best: a master may still list one that was here before.
+  Status ask_agent(const std::string& agent) {
+    SYNOD_TRY_ASSIGN(master_, leading_master(session_, zk_through()));
+    const auto answer = session_.get(agent, "/synod/v1/agent");
+    if (!answer.ok()) {
+      // That rights are on it has heard from its master: it belongs to one.
+      return answer.error().code == ErrorCode::permission_denied ? Status() : answer.error();
+    }
+    const json::Value& told = *answer;
+    const std::string master(told["master"].as_string());
+    if (!master.empty() && master != master_) {
+      return Error{
+          ErrorCode::not_found,
+          fmt::format("the agent at {} follows the master at {}, not {}", agent, master, master_)};
+    }
+    if (!told["registered"].as_bool()) {
+      return Error{ErrorCode::not_found,
+                   "the agent at " + agent + " is not registered; its log says why"};
+    }
+    SYNOD_TRY_ASSIGN(const json::Value state, session_.get(agent, "/state"));
+    resources_ = state["resources"];
+    return {};
+  }
+
+  void tell(const JoinPlan& plan) const {
+    const std::string size =
+        resources_.is_null()
+            ? ""
+            : fmt::format(", {} cpus, {:.1f} GiB", number_in_words(resources_["cpus"].as_double()),
+                          resources_["mem"].as_double() / 1024);
+    std::printf(" %s   agent %s%s%s\n", flags_.first ? "a cluster begins here" : "joined",
+                plan.agent.c_str(), size.c_str(),
+                plan.coordinator ? ", with a coordinator, a master and a scheduler" : "");
+    std::printf(" page     %s%s\n", http::scheme_of(session_.tls()), master_.c_str());
+    if (flags_.first) {
+      std::printf(
+          " others   synod join %s                 makes another machine an agent\n"
+          "          synod join %s --coordinator --auth digest:%s\n"
+          "                                     and a coordinator, too%s%s\n",
+          wishes_.own_address.c_str(), wishes_.own_address.c_str(),
+          wishes_.super.empty() ? "super:PASSWORD" : wishes_.super.c_str(),
+          wishes_.super.empty() ? "; PASSWORD was told when the cluster began"
+                                : "; the password is kept in ",
+          wishes_.super.empty() ? "" : super_path_.c_str());
+      if (wishes_.closed) {
+        std::printf("          each with a certificate of its own, which SYNOD_TLS names there\n");
+      }
+    }
+    if (!wishes_.tls.empty() && !wishes_.closed) {
+      std::printf(
+          " open     the coordinators of this cluster speak clear text, as it was founded: whoever "
+          "reaches\n          them reads and writes there\n");
+    }
+  }
+
+  Session& session_;
+  const JoinFlags& flags_;
+  JoinWishes wishes_;
+  bool units_ = false;
+  bool own_speaks_tls_ = false;  // the coordinator that this machine has already
+  std::string super_path_;
+  std::string without_tls_because_;
+  std::string master_;
+  json::Value resources_;  // of this machine's agent; null: only the masters tell
+};
+
+}  // namespace
+
+int join_main(const std::vector<std::string>& arguments) {
+  JoinFlags join;
+  Flags flags("join", "make this machine an agent of the cluster that HOST belongs to");
+  flags.rest("HOST", &join.hosts, "HOST[:PORT] of one of its coordinators [2181]");
+  flags.toggle("coordinator", &join.coordinator,
+               "a coordinator that votes, a master and a service scheduler, too");
+  flags.toggle("first", &join.first,
+               "begin a cluster that others can join; HOST is this machine's own address");
+  flags.text("auth", &join.auth, "digest:super:PASSWORD, for --coordinator");
+  flags.text("path", &join.path, "where the masters' election is");
+  flags.text("dir", &join.directory,
+             "keep state there and run without systemd; `synod down --dir` ends it");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (join.hosts.size() != 1 || !join.path.starts_with('/')) {
+    return fail(
+        "join",
+        Error{ErrorCode::invalid_argument,
+              join.hosts.size() == 1 ? "--path begins with /" : "which cluster? Name a HOST"},
+        "synod join HOST");
+  }
+  Session session;
+  session.reach_members_by(own_tls(session.machine().disk()));
+  const Status joined = Join(session, join).run();
+  return joined.ok() ? exit_success : fail("join", joined.error());
+}
+
+}  // namespace synod::cli

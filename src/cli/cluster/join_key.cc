@@ -1,0 +1,93 @@
+#include "cli/cluster/join_key.h"
+
+#include <algorithm>
+#include <set>
+
+#include "cli/client/locate.h"
+#include "cli/cluster/ensemble.h"
+#include "cli/cluster/join_plan.h"
+#include "cli/cluster/set_aside.h"
+#include "cli/config/secret_file.h"
+#include "cli/config/secrets_key.h"
+#include "orchestration/rights/keeper.h"
+#include "platform/access/digest.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::cli {
+namespace {
+
+Result<access::SecretKeys> keys_of_leader(Session& session, const KeyRequest& wanted) {
+  SYNOD_TRY_ASSIGN(const std::string master, leading_master(session, wanted.zk));
+  const std::string login = registry_login(wanted.super);
+  const std::string challenge = to_string(session.lane().entropy().uuid());
+  http::Request request;
+  request.method = "POST";
+  request.target = "/synod/v1/secrets-key";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(json::Value::object(
+      {{"challenge", challenge}, {"proof", access::key_transfer_proof(login, challenge)}}));
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   session.call(master, std::move(request), Duration::seconds(10)));
+  if (answer.status != 200) {
+    return Error{ErrorCode::refused, "the master answered " + std::to_string(answer.status)};
+  }
+  SYNOD_TRY_ASSIGN(const json::Value body, json::parse(answer.body));
+  return access::unwrapped_keys(login, challenge,
+                                access::from_base64url(body["keys"].as_string()).value_or(""));
+}
+
+// The name of each encrypted value ends with the id of its key.
+Result<std::set<std::string>> key_ids_in_use(Session& session, const KeyRequest& wanted) {
+  Ensemble ensemble(session, wanted.zk, "digest:" + wanted.super);
+  SYNOD_TRY(ensemble.connect());
+  auto names = ensemble.children(wanted.path + rights::records_path + "/sealed");
+  ensemble.leave();
+  if (!names.ok() && names.error().code != ErrorCode::not_found) {
+    return names.error();
+  }
+  std::set<std::string> ids;
+  for (const std::string& name : std::move(names).value_or({})) {
+    ids.insert(name.substr(name.rfind('.') + 1));
+  }
+  return ids;
+}
+
+// Masters of release 0.4.0, and those whose registry has no password, transfer no key.
+Status use_known_key(Session& session, const KeyRequest& wanted, const Error& why) {
+  SYNOD_TRY_ASSIGN(std::set<std::string> missing, key_ids_in_use(session, wanted));
+  const bool has_secrets = !missing.empty();
+  for (const Bytes& key : read_secrets_key(wanted.file).value_or({})) {
+    missing.erase(access::id_of_secret_key(key));
+  }
+  if (has_secrets && missing.empty()) {
+    return {};
+  }
+  missing.erase(access::id_of_secret_key(joined_secrets_key(wanted.super)));
+  if (missing.empty()) {
+    return put_joined_secrets_key(wanted.file, wanted.super, wanted.user);
+  }
+  return Error{ErrorCode::not_found, "the key of this cluster's secrets cannot be obtained (" +
+                                         why.message +
+                                         "): copy the key file of a machine with a master to " +
+                                         wanted.file + " (mode 600), and join again"};
+}
+
+}  // namespace
+
+Status obtain_secrets_key(Session& session, const KeyRequest& request) {
+  const auto keys = keys_of_leader(session, request);
+  if (!keys.ok()) {
+    return use_known_key(session, request, keys.error());
+  }
+  const auto own = read_secrets_key(request.file);
+  if (own.ok() && *own == *keys) {
+    return {};
+  }
+  ports::Disk& disk = session.machine().disk();
+  if (disk.exists(request.file).value_or(false)) {
+    SYNOD_TRY(set_aside(disk, request.file));  // backups of an earlier cluster may need it
+  }
+  return write_secret(request.file, access::text_of_secret_keys(*keys), request.user);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,22 @@
+// Starts what `synod join` has planned: by the units of the package, or as processes of our own.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/client/session.h"
+#include "cli/cluster/join_plan.h"
+
+namespace synod::cli {
+
+// Runs it to its end; its output is ours. An error tells how it failed.
+Status run_program(Session& session, const std::vector<std::string>& argv);
+
+// Enables and (re)starts them.
+Status start_units(Session& session, const JoinPlan& plan);
+
+// Starts `synod keep`, which keeps the plan's processes running until `synod down`. Those that were
+// kept before are ended first.
+Status start_own(Session& session, const JoinPlan& plan);
+
+}  // namespace synod::cli

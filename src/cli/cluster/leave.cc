@@ -1,0 +1,470 @@
+// `synod leave`: this machine goes from its cluster, and leaves nothing behind there or here.
+//
+//   1. its agent takes no new tasks, and what runs there starts elsewhere first
+//   2. its coordinator leaves the ensemble, if the others are a quorum
+//   3. its servers stop and are disabled, its tasks end
+//   4. what they kept is set aside, as PATH.left or, beside an earlier one, PATH.left.N
+//
+// Before the first step it looks whether that harms: who has data here alone is named.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <functional>
+#include <set>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/services_client.h"
+#include "cli/client/word.h"
+#include "cli/cluster/down.h"
+#include "cli/cluster/drain.h"
+#include "cli/cluster/ensemble.h"
+#include "cli/cluster/join_plan.h"
+#include "cli/cluster/join_start.h"
+#include "cli/cluster/local_volumes.h"
+#include "cli/cluster/set_aside.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/installed.h"
+#include "cli/config/secret_file.h"
+#include "cli/config/typed.h"
+#include "orchestration/agent/meter.h"
+#include "platform/machine/proc.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr Duration srvr_patience = Duration::seconds(2);
+constexpr Duration agent_patience = Duration::seconds(15);
+constexpr Duration change_patience = Duration::seconds(60);
+constexpr Duration change_pause = Duration::millis(200);
+constexpr std::uint16_t agent_port = 5051;
+
+struct LeaveFlags {
+  TargetOptions target;
+  std::string auth;
+  bool lose_data = false;
+  bool now = false;
+  bool tasks = false;
+};
+
+// host:port of agents whose tasks run here and have their sandbox below `work_dir`. Tasks in images
+// see their sandbox elsewhere, and name the same agent.
+std::set<std::string> agents_of_tasks(const std::string& work_dir) {
+  std::set<std::string> agents;
+  for (const std::int64_t pid : machine::all_pids()) {
+    const auto environment = machine::read_kernel_file(fmt::format("/proc/{}/environ", pid));
+    std::string sandbox;
+    std::string agent;
+    for (const std::string& one :
+         machine::split_zero_ended(environment.ok() ? *environment : std::string())) {
+      if (one.starts_with("MESOS_DIRECTORY=")) {
+        sandbox = one.substr(one.find('=') + 1);
+      } else if (one.starts_with("MESOS_AGENT_ENDPOINT=")) {
+        agent = one.substr(one.find('=') + 1);
+      }
+    }
+    if (!agent.empty() && sandbox.starts_with(work_dir + "/")) {
+      agents.insert(agent);
+    }
+  }
+  return agents;
+}
+
+// Ends what the agent of the package has left running.
+int end_installed_tasks(Session& session) {
+  const std::set<std::string> agents = agents_of_tasks(installed_work_dirs().front());
+  const auto left = [&] {
+    std::vector<ports::RunningProcess> all;
+    for (const std::string& agent : agents) {
+      const auto found =
+          session.machine().processes().find_by_environment("MESOS_AGENT_ENDPOINT", agent);
+      all.insert(all.end(), found.begin(), found.end());
+    }
+    return all;
+  };
+  const auto before = left();
+  const auto tasks = std::count_if(before.begin(), before.end(), [](const auto& process) {
+    return process.argv.size() > 1 && process.argv[1] == "executor";
+  });
+  if (!end_tasks(session, left)) {
+    return fail("leave", Error{ErrorCode::internal, "some tasks of this machine will not end"});
+  }
+  if (tasks > 0) {
+    std::printf(" %lld task%s of this machine ended\n", static_cast<long long>(tasks),
+                tasks == 1 ? "" : "s");
+  }
+  return exit_success;
+}
+
+class Leave {
+ public:
+  Leave(Session& session, const LeaveFlags& flags) : session_(session), flags_(flags) {}
+
+  int run() {
+    for (const auto step : {&Leave::find_self, &Leave::check_members, &Leave::check_data}) {
+      if (const Status ok = (this->*step)(); !ok.ok()) {
+        return fail("leave", ok.error());
+      }
+    }
+    if (!agent_.is_null() && !is_last_) {
+      if (const Status empty = empty_agent(); !empty.ok()) {
+        return fail("leave", empty.error());
+      }
+      end_agent();
+    }
+    if (const Status left = leave_ensemble(); !left.ok()) {
+      return fail("leave", left.error());
+    }
+    if (const int code = stop(); code != exit_success) {
+      return code;
+    }
+    if (const Status moved = set_state_aside(); !moved.ok()) {
+      return fail("leave", moved.error());
+    }
+    std::printf(" this machine has left its cluster%s\n", remaining_in_words().c_str());
+    return exit_success;
+  }
+
+ private:
+  Status find_self() {
+    ports::Disk& disk = session_.machine().disk();
+    SYNOD_TRY_ASSIGN(target_, find_target(session_, flags_.target));
+    units_ = !target_.file.has_value();
+    if (units_ && !disk.exists(joined_settings_path).value_or(false)) {
+      return alone("systemctl disable --now synod.target");
+    }
+    if (units_ && ::geteuid() != 0) {
+      return Error{ErrorCode::permission_denied, "only root may stop this machine's servers"};
+    }
+    std::string agent = ports::to_string(ports::HostPort{installed_ip(disk), agent_port});
+    if (target_.file) {
+      const auto agents = target_.file->of_role("agent");
+      const auto at = agents.size() == 1 ? ports::parse_host_port(agents.front()->address, 0)
+                                         : Result<ports::HostPort>(Error{});
+      if (!at.ok() || (!target_.joined && ports::is_loopback({at->host, 0}))) {
+        return alone("synod down");
+      }
+      agent = agents.front()->address;
+    }
+    own_host_ = ports::parse_host_port(agent, agent_port)->host;
+    SYNOD_TRY_ASSIGN(others_, zkclient::parse_connect_string(target_.zk));
+    std::erase_if(others_.servers, [&](const auto& server) { return server.host == own_host_; });
+    SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session_, target_));
+    for (const Json& one : view.json["agents"].items()) {
+      const bool lives =
+          one["state"].as_string() != "gone" && one["state"].as_string() != "unreachable";
+      if (one["address"].as_string() == agent) {
+        agent_ = one;
+      } else if (lives) {
+        ++other_agents_;
+      }
+    }
+    return {};
+  }
+
+  static Error alone(const std::string& how) {
+    return Error{ErrorCode::invalid_argument,
+                 "this machine is a cluster of its own and has none to leave; it ends by " + how};
+  }
+
+  // Whether the others go on without our coordinator.
+  Status check_members() {
+    Ensemble ensemble(session_, target_.zk, "");
+    SYNOD_TRY(ensemble.connect());
+    SYNOD_TRY_ASSIGN(const std::string text, ensemble.read("/zookeeper/config"));
+    ensemble.leave();
+    SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, coordinator::parse_members(text));
+    bool votes = false;
+    for (const coordinator::ServerLine& server : members.servers) {
+      if (server.peer.host == own_host_) {
+        number_ = coordinator::number_of(server.id);
+        votes = !server.observer;
+      } else {
+        voters_left_ += server.observer ? 0 : 1;
+      }
+    }
+    if (!number_ || !votes) {
+      return {};
+    }
+    if (voters_left_ == 0) {
+      return check_last();
+    }
+    std::size_t answer = 0;
+    for (const ports::HostPort& server : others_.servers) {
+      const auto said = ask_word(session_, server, "srvr", srvr_patience);
+      answer += said.ok() && said->find("Mode:") != std::string::npos ? 1 : 0;
+    }
+    if (2 * answer <= voters_left_) {
+      return Error{ErrorCode::permission_denied,
+                   fmt::format("without this machine {} of {} coordinators would answer, which is "
+                               "no quorum; start the others first",
+                               answer, voters_left_)};
+    }
+    return check_right();
+  }
+
+  Status check_last() {
+    if (other_agents_ > 0) {
+      return Error{ErrorCode::permission_denied,
+                   fmt::format("the cluster's only coordinator is here, and {} other machine{} "
+                               "would have none; on another one first: synod join {} --coordinator",
+                               other_agents_, other_agents_ == 1 ? "" : "s", own_host_)};
+    }
+    is_last_ = true;
+    return flags_.lose_data
+               ? Status()
+               : Status(Error{ErrorCode::permission_denied,
+                              "this machine is the last of its cluster, which ends with it; end it "
+                              "all the same: synod leave --lose-data"});
+  }
+
+  std::string login() const {
+    const std::string kept = read_secret(units_ ? joined_super_path : target_.directory + "/super");
+    return !flags_.auth.empty() ? flags_.auth : kept.empty() ? "" : "digest:" + kept;
+  }
+
+  Status check_right() {
+    Ensemble ensemble(session_, zkclient::whole_text(others_), login());
+    SYNOD_TRY(ensemble.connect());
+    const Status right = ensemble.check_right();
+    ensemble.leave();
+    return right;
+  }
+
+  // As the app scheduler knows them, stopped ones included.
+  Result<std::vector<std::string>> apps_with_data() {
+    if (agent_.is_null()) {
+      return std::vector<std::string>();
+    }
+    http::Request request;
+    request.method = "POST";
+    request.target = "/synod/v1/leave";
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(Json::object({{"data_on", agent_["id"]}}));
+    SYNOD_TRY_ASSIGN(const auto answer, call_services(session_, target_, std::move(request)));
+    if (answer.status != 200) {
+      return Error{ErrorCode::refused, message_of(answer)};
+    }
+    SYNOD_TRY_ASSIGN(const Json body, json::parse(answer.body));
+    std::vector<std::string> apps;
+    for (const Json& app : body["apps"].items()) {
+      apps.push_back("/" + std::string(app.as_string()));
+      bound_apps_.emplace(app.as_string());
+    }
+    return apps;
+  }
+
+  // The disk also shows what the scheduler does not know: volumes of deleted apps and of
+  // frameworks.
+  Status check_data() {
+    if (is_last_) {
+      return {};
+    }
+    const auto apps = apps_with_data();
+    std::string found;
+    for (const std::string& app : apps.ok() ? *apps : std::vector<std::string>()) {
+      found += "\n  app     " + app;
+    }
+    for (const std::string& volume : volumes_with_data(agent_work_dir())) {
+      found += "\n  volume  " + volume;
+    }
+    if (flags_.lose_data || (apps.ok() && found.empty())) {
+      return {};
+    }
+    if (found.empty()) {
+      return Error{ErrorCode::unreachable,
+                   "the app scheduler did not say whether apps have data here: " +
+                       apps.error().message + "; to leave anyway: synod leave --lose-data"};
+    }
+    return Error{ErrorCode::permission_denied,
+                 "this machine has data that exists nowhere else:" + found +
+                     "\nCopy it away, then type: synod leave --lose-data"};
+  }
+
+  std::string agent_work_dir() const {
+    return units_ ? installed_work_dirs().front()
+                  : target_.directory + "/" + target_.file->of_role("agent").front()->id;
+  }
+
+  // As the masters know it now; null: they do not.
+  Json agent_now() const {
+    const auto view = read_cluster_view(session_, target_);
+    for (const Json& one : view.ok() ? view->json["agents"].items() : Json::Array()) {
+      if (one["id"].as_string() == agent_["id"].as_string()) {
+        return one;
+      }
+    }
+    return {};
+  }
+
+  bool wait_until(Duration patience, const std::function<bool()>& done) {
+    const Instant deadline = session_.lane().now() + patience;
+    while (!done()) {
+      if (session_.lane().now() > deadline || !session_.wait(change_pause)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  // It tells the masters itself that it wants no more: they would not hear us from here.
+  Status empty_agent() {
+    ports::Disk& disk = session_.machine().disk();
+    const std::string sign = agent_work_dir() + "/" + agent::leaving_file;
+    SYNOD_TRY(ports::write_file_atomically(disk, sign, ""));
+    if (flags_.now) {
+      return {};
+    }
+    wait_until(agent_patience, [this] {
+      const Json agent = agent_now();
+      return agent.is_null() || !agent["note"].as_string().empty();
+    });
+    Waiting waiting(session_);
+    if (let_apps_leave(session_, target_, agent_, waiting, bound_apps_)) {
+      return {};
+    }
+    const Status stays = disk.remove(sign);
+    return Error{ErrorCode::closed, stays.ok() ? "interrupted; this machine stays"
+                                               : "interrupted; remove " + sign + " to stay"};
+  }
+
+  // What is left there ends, and the masters forget the agent at once.
+  void end_agent() {
+    const Status asked = units_ ? run_program(session_, {"systemctl", "kill", "--kill-whom=main",
+                                                         "--signal=SIGUSR1", "synod-agent.service"})
+                                : session_.machine().processes().signal(
+                                      target_.file->of_role("agent").front()->process, SIGUSR1);
+    if (asked.ok()) {
+      wait_until(agent_patience, [this] {
+        const Json agent = agent_now();
+        return agent.is_null() || agent["state"].as_string() != "active";
+      });
+    }
+  }
+
+  Status leave_ensemble() {
+    if (!number_ || is_last_) {
+      return {};
+    }
+    Ensemble ensemble(session_, zkclient::whole_text(others_), login());
+    SYNOD_TRY(ensemble.connect());
+    const Instant deadline = session_.lane().now() + change_patience;
+    while (true) {
+      SYNOD_TRY_ASSIGN(const bool left, ensemble.change("", std::to_string(*number_)));
+      if (left) {
+        ensemble.leave();
+        return {};
+      }
+      if (session_.lane().now() > deadline || !session_.wait(change_pause)) {
+        return Error{ErrorCode::timed_out,
+                     "the other coordinators did not let this one go: they are no quorum, or "
+                     "another change is under way; the agent stays empty, try again"};
+      }
+    }
+  }
+
+  int stop() {
+    if (!units_) {
+      return take_down(session_, target_.directory);
+    }
+    const Status stopped =
+        run_program(session_, {"systemctl", "--quiet", "disable", "--now", "synod.target",
+                               "synod-agent.service", "synod-services.service",
+                               "synod-master.service", "synod-coordinator.service"});
+    return stopped.ok() ? end_installed_tasks(session_) : fail("leave", stopped.error());
+  }
+
+  // A machine that joins again begins anew; what lay here may still be wanted by somebody.
+  Status set_state_aside() {
+    ports::Disk& disk = session_.machine().disk();
+    std::vector<std::string> directories = installed_work_dirs();
+    std::vector<std::string> files = {joined_settings_path, joined_zoo_config_path,
+                                      joined_super_path, joined_login_path};
+    if (units_) {
+      directories.emplace_back(installed_data_dir);
+    } else {
+      directories.clear();
+      for (const ClusterProcess& process : target_.file->processes) {
+        directories.push_back(target_.directory + "/" + process.id);
+      }
+      files = {cluster_file_path(target_.directory), target_.directory + "/super",
+               target_.directory + "/login"};
+    }
+    Status result;
+    for (const std::string& directory : directories) {
+      if (!disk.exists(directory).value_or(false)) {
+        continue;
+      }
+      const auto aside = set_aside(disk, directory);
+      if (!aside.ok()) {
+        result = with_context("this machine has left its cluster, but " + directory +
+                                  " must be moved away before it joins one again",
+                              aside.error());
+      } else if (!volumes_with_data(*aside).empty()) {
+        std::printf(" its volumes are now in %s\n", aside->c_str());
+      }
+    }
+    for (const std::string& file : files) {
+      const Status removed = disk.remove(file);
+      if (!removed.ok() && removed.error().code != ErrorCode::not_found) {
+        result = with_context("this machine has left its cluster, but still has " + file,
+                              removed.error());
+      }
+    }
+    return result;
+  }
+
+  std::string remaining_in_words() const {
+    if (!number_ || is_last_) {
+      return "";
+    }
+    return voters_left_ == 1   ? "; 1 coordinator remains, and all depends on it"
+           : voters_left_ == 2 ? "; 2 coordinators remain, and both are needed: let another "
+                                 "machine join with --coordinator"
+                               : fmt::format("; {} coordinators remain", voters_left_);
+  }
+
+  Session& session_;
+  const LeaveFlags& flags_;
+  Target target_;
+  bool units_ = false;
+  std::string own_host_;
+  zkclient::ConnectString others_;  // the coordinators without ours
+  Json agent_;                      // ours, as the masters know it; null: they do not
+  std::size_t other_agents_ = 0;
+  std::optional<std::uint32_t> number_;  // of our coordinator
+  std::size_t voters_left_ = 0;
+  bool is_last_ = false;
+  std::set<std::string> bound_apps_;
+};
+
+}  // namespace
+
+int leave_main(const std::vector<std::string>& arguments) {
+  LeaveFlags leave;
+  Flags flags("leave",
+              "take this machine out of its cluster: what runs here starts elsewhere first, then "
+              "its servers end");
+  flags.text("dir", &leave.target.directory, "the directory that `synod join --dir` was given");
+  flags.text("auth", &leave.auth,
+             "digest:super:PASSWORD, if this machine has a coordinator and did not keep it");
+  flags.toggle("lose-data", &leave.lose_data,
+               "also if apps have data here that are nowhere else, or if it is the last machine");
+  flags.toggle(
+      "now", &leave.now,
+      "do not wait until apps serve elsewhere: they start there when they have ended here");
+  flags.toggle("tasks", &leave.tasks,
+               "only end the tasks that the package's agent has left running");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  Session session;
+  return leave.tasks ? end_installed_tasks(session) : Leave(session, leave).run();
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,62 @@
+#include "cli/config/secret_file.h"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "cli/config/certificates.h"
+
+namespace synod::cli {
+namespace {
+
+Status flush_path(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const bool flushed = descriptor >= 0 && ::fsync(descriptor) == 0;
+  if (descriptor >= 0) {
+    ::close(descriptor);
+  }
+  return flushed ? Status() : Status(Error{ErrorCode::io, path + " cannot be flushed to disk"});
+}
+
+}  // namespace
+
+std::string read_secret(const std::string& path) {
+  std::string line;
+  std::ifstream file(path);
+  std::getline(file, line);
+  return line;
+}
+
+Status write_secret(const std::string& path, const std::string& secret, const std::string& user) {
+  const std::string fresh = path + ".new";
+  std::error_code error;
+  std::filesystem::create_directories(std::filesystem::path(path).parent_path(), error);
+  std::filesystem::remove(fresh, error);
+  SYNOD_TRY(write_new_file(fresh, secret + "\n"));
+  if (const passwd* entry = user.empty() ? nullptr : ::getpwnam(user.c_str())) {
+    if (::chown(fresh.c_str(), entry->pw_uid, entry->pw_gid) != 0) {
+      return Error{ErrorCode::io, path + " cannot be given to the user " + user};
+    }
+  }
+  // A key that a power cut turns into an empty file takes all secrets with it.
+  SYNOD_TRY(flush_path(fresh));
+  std::filesystem::rename(fresh, path, error);
+  return error ? Status(Error{ErrorCode::io, path + ": " + error.message()})
+               : flush_path(std::filesystem::absolute(path).parent_path());
+}
+
+Status take_login(zkclient::ConnectString* connect) {
+  if (connect->login_path.empty() || !connect->digest.empty()) {
+    return {};
+  }
+  connect->digest = read_secret(connect->login_path);
+  return connect->digest.find(':') != std::string::npos
+             ? Status()
+             : Status(Error{ErrorCode::invalid_argument,
+                            connect->login_path + " cannot be read, or holds no user:password"});
+}
+
+}  // namespace synod::cli

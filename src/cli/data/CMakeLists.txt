@@ -1,0 +1,4 @@
+synod_folder(cli/data LINKS synod_base synod_json synod_ports synod_machine synod_znode synod_storage synod_zkdata
+  synod_mirror synod_coordinator_messages synod_coordinator_config synod_coordinator_journal synod_cli_config
+  synod_cli_client
+  TEST_LINKS synod_cli synod_sim)

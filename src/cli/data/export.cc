@@ -1,0 +1,151 @@
+// `synod export`: what a coordinator or a backup holds becomes the dataDir of an Apache ZooKeeper.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/data/archive.h"
+#include "cli/data/recover.h"
+#include "coordination/coordinator/journal/offline.h"
+#include "coordination/zkdata/data_tree.h"
+#include "coordination/zkdata/snapshot_writer.h"
+#include "coordination/znode/node.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr char versions[] = "/version-2";
+
+struct ExportFlags {
+  std::string from;
+  std::string logs;
+  std::string to;
+};
+
+// As of its end. A server that runs would go on behind it.
+Result<coordinator::Replayed> read_stopped(ports::Disk& disk, const ExportFlags& flags) {
+  const coordinator::DataPlace place{(flags.logs.empty() ? flags.from : flags.logs) + "/log",
+                                     flags.from + "/snapshots"};
+  SYNOD_TRY_ASSIGN(const bool there, disk.exists(place.log));
+  if (!there) {
+    return Error{ErrorCode::invalid_argument,
+                 place.log +
+                     " is missing: --from takes the dataDir of a coordinator (with --logs "
+                     "its dataLogDir, if that is another one) or a backup"};
+  }
+  const auto lock = disk.lock(place.log);
+  if (!lock.ok() && lock.error().code == ErrorCode::busy) {
+    return Error{ErrorCode::busy, "a coordinator uses " + flags.from +
+                                      ": stop it, or export what `synod backup` takes of it"};
+  }
+  return coordinator::replay(disk, place, {});
+}
+
+Result<coordinator::Replayed> read_backup(ports::Disk& disk, const ExportFlags& flags,
+                                          const ArchiveManifest& manifest) {
+  coordinator::ReplayLimit limit;
+  limit.slot = manifest.slot;
+  limit.chosen = manifest.gaps;
+  SYNOD_TRY_ASSIGN(coordinator::Replayed replayed,
+                   coordinator::replay(disk, place_of_archive(flags.from), limit));
+  if (replayed.state.digest() != manifest.digest) {
+    return Error{ErrorCode::corrupt, "the backup is damaged: the state has another digest"};
+  }
+  return replayed;
+}
+
+Status write_file(ports::Disk& disk, const std::string& directory, const znode::State& state) {
+  SYNOD_TRY(disk.make_directories(directory));
+  const std::string path = directory + "/" + zkdata::snapshot_name(state.last_zxid());
+  const std::string unfinished = directory + "/unfinished";
+  SYNOD_TRY_ASSIGN(const auto file, disk.open(unfinished, ports::OpenMode::create));
+  SYNOD_TRY(file->truncate(0));
+  std::uint64_t size = 0;
+  SYNOD_TRY(zkdata::write_snapshot(state, [&](ByteView piece) {
+    return file->write_at(std::exchange(size, size + piece.size()), piece);
+  }));
+  SYNOD_TRY(file->flush());
+  SYNOD_TRY(disk.rename(unfinished, path));
+  return disk.sync_directory(directory);
+}
+
+void say_what_it_is(const ExportFlags& flags, const znode::State& state) {
+  const auto goes_on = [](const auto& session) {
+    return session.second.password == zkdata::password_of(session.first.value());
+  };
+  const auto& sessions = state.sessions();
+  const auto kept = std::count_if(sessions.begin(), sessions.end(), goes_on);
+  std::printf(
+      "%s%s holds %llu znodes as of zxid %s. Copy it into the dataDir of every server of the "
+      "ensemble before any of them starts: one without it could lead, and the others would take "
+      "its empty tree.\n",
+      flags.to.c_str(), versions, static_cast<unsigned long long>(state.counts().nodes),
+      zxid_text(state.last_zxid()).c_str());
+  std::printf(
+      "%lld of %zu sessions go on, those that ZooKeeper had begun; clients of the others are told "
+      "that theirs expired, and their ephemeral nodes go at the end of its timeout.\n",
+      static_cast<long long>(kept), sessions.size());
+  const auto& expiring = state.expiring();
+  if (std::any_of(expiring.begin(), expiring.end(), [&state](const std::string& path) {
+        return znode::ttl_of_owner(state.tree().find(path)->owner) >= 0;
+      })) {
+    std::puts(
+        "There are TTL nodes: start ZooKeeper with -Dzookeeper.extendedTypesEnabled=true, or it "
+        "deletes them.");
+  }
+}
+
+Result<int> export_data(const ExportFlags& flags) {
+  machine::Machine machine(
+      {.log_path = "", .log_level = LogLevel::error, .others = machine::Others::nothing});
+  ports::Disk& disk = machine.disk();
+  const std::string directory = flags.to + versions;
+  SYNOD_TRY_ASSIGN(const bool taken, disk.exists(directory));
+  if (taken) {
+    return Error{ErrorCode::already_exists,
+                 directory + " exists: ZooKeeper would mix what is there with the new snapshot"};
+  }
+  SYNOD_TRY_ASSIGN(const auto manifest, read_manifest(disk, flags.from));
+  SYNOD_TRY_ASSIGN(const coordinator::Replayed replayed, manifest.has_value()
+                                                             ? read_backup(disk, flags, *manifest)
+                                                             : read_stopped(disk, flags));
+  if (replayed.missing != Slot()) {
+    return Error{ErrorCode::corrupt,
+                 fmt::format("slot {} cannot be read there: export another server's dataDir",
+                             replayed.missing.value())};
+  }
+  SYNOD_TRY(write_file(disk, directory, replayed.state));
+  say_what_it_is(flags, replayed.state);
+  return exit_success;
+}
+
+}  // namespace
+
+int export_main(const std::vector<std::string>& arguments) {
+  ExportFlags options;
+  Flags flags("export", "make an Apache ZooKeeper's dataDir of that of a coordinator");
+  flags.text("from", &options.from, "the dataDir of a coordinator that has stopped, or a backup");
+  flags.text("logs", &options.logs, "its dataLogDir, if that is another one");
+  flags.text("to", &options.to, "dataDir of the ZooKeeper, without a version-2");
+  flags.footer("ZooKeeper 3.8 to 3.10 load it.");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (options.from.empty() || options.to.empty()) {
+    std::fputs("synod export: --from=DIR and --to=DIR\n", stderr);
+    return exit_usage;
+  }
+  const Result<int> done = export_data(options);
+  if (!done.ok()) {
+    std::fputs(fmt::format("synod export: {}\n", done.error().message).c_str(), stderr);
+    return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
+  }
+  return *done;
+}
+
+}  // namespace synod::cli

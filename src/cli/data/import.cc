@@ -1,0 +1,93 @@
+// `synod import`: the dataDir of an Apache ZooKeeper becomes that of a coordinator, or of several.
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/data/moved_in.h"
+#include "cli/data/recover.h"
+#include "coordination/mirror/data_files.h"
+
+namespace synod::cli {
+namespace {
+
+struct ImportFlags {
+  std::string from;
+  std::string logs;
+  std::string to;
+  std::string members;
+  std::int64_t id = 0;
+  bool anyway = false;
+};
+
+Result<int> import_data(machine::Machine& machine, const ImportFlags& flags) {
+  ports::Disk& disk = machine.disk();
+  NewDirectories directories;
+  directories.to = flags.to;
+  SYNOD_TRY_ASSIGN(directories.self, own_id(disk, flags.id, flags.from));
+  SYNOD_TRY_ASSIGN(directories.members, parse_members(flags.members, directories.self));
+  SYNOD_TRY(check_free(disk, directories));
+  SYNOD_TRY_ASSIGN(const std::string snapshots, mirror::versioned(disk, flags.from));
+  SYNOD_TRY_ASSIGN(const std::string logs,
+                   mirror::versioned(disk, flags.logs.empty() ? flags.from : flags.logs));
+  SYNOD_TRY_ASSIGN(zkdata::DataTree tree,
+                   mirror::read_data(
+                       disk, snapshots, logs,
+                       [](const std::string& note) { std::fprintf(stderr, "%s\n", note.c_str()); },
+                       flags.anyway ? mirror::Lacking::passed_over : mirror::Lacking::refused));
+  const bool compared = tree.agrees();
+  coordinator::Replayed replayed;
+  SYNOD_TRY_ASSIGN(replayed.state, tree.state(!flags.anyway));
+  SYNOD_TRY(make_directories(machine, directories, replayed,
+                             found_members(machine, directories.members)));
+  std::printf(
+      "%s is the dataDir of server %u: %llu znodes and %zu sessions as of zxid %s%s. zxids go on, "
+      "and so do sessions whose clients come in time.\n",
+      flags.to.c_str(), directories.self.value(),
+      static_cast<unsigned long long>(replayed.state.counts().nodes),
+      replayed.state.sessions().size(), zxid_text(replayed.state.last_zxid()).c_str(),
+      compared ? ", with the digest that ZooKeeper told" : "");
+  return exit_success;
+}
+
+}  // namespace
+
+int import_main(const std::vector<std::string>& arguments) {
+  ImportFlags options;
+  Flags flags("import", "make a coordinator's dataDir of that of an Apache ZooKeeper");
+  flags.text("from", &options.from, "the dataDir of a ZooKeeper that has stopped");
+  flags.text("logs", &options.logs, "its dataLogDir, if that is another one");
+  flags.text("to", &options.to, "dataDir of the coordinator, to be made");
+  flags.number("id", &options.id, "the server's number; else as in myid");
+  flags.text("members", &options.members,
+             "the new ensemble, as 1,2,3: the others get DIR.member-N; else this one alone");
+  flags.toggle("anyway", &options.anyway,
+               "take what the files hold, though a snapshot is missing or ZooKeeper's digest is "
+               "another one: what they lack is lost");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (options.from.empty() || options.to.empty()) {
+    std::fputs("synod import: --from=DIR and --to=DIR\n", stderr);
+    return exit_usage;
+  }
+  machine::Machine machine(
+      {.log_path = "", .log_level = LogLevel::error, .others = machine::Others::nothing});
+  const Result<int> done = import_data(machine, options);
+  if (!done.ok()) {
+    const bool has_way_out = !options.anyway && (done.error().code == ErrorCode::corrupt ||
+                                                 done.error().code == ErrorCode::not_found);
+    std::fputs(fmt::format("synod import: {}{}\n", done.error().message,
+                           has_way_out ? ". --anyway takes what is there, and loses the rest" : "")
+                   .c_str(),
+               stderr);
+    return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
+  }
+  return *done;
+}
+
+}  // namespace synod::cli

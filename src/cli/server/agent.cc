@@ -1,0 +1,526 @@
+// `synod agent`: the flags of a Mesos agent, two Lanes, one Node.
+#include "orchestration/agent/node.h"
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <sstream>
+
+#include "cli/client/session.h"
+#include "cli/config/commands.h"
+#include "cli/config/coordinators_file.h"
+#include "cli/config/flags.h"
+#include "cli/config/member_tls.h"
+#include "cli/config/secrets_key.h"
+#include "cli/server/agent_names.h"
+#include "cli/server/agent_socket.h"
+#include "cli/server/agent_work_dir.h"
+#include "cli/server/audit_file.h"
+#include "cli/server/container_logger.h"
+#include "cli/server/domain.h"
+#include "cli/server/guest_flags.h"
+#include "cli/server/oversubscription.h"
+#include "orchestration/containerizer/network.h"
+#include "orchestration/containerizer/paths.h"
+#include "platform/json/value.h"
+#include "platform/machine/authority.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/server_ports.h"
+
+namespace synod::cli {
+
+namespace {
+
+struct AgentFlags {
+  agent::Options options;
+  std::int64_t port = 5051;
+  std::int64_t advertise_port = 0;
+  std::string isolation = "auto";
+  std::string launcher;
+  std::string task_hardening;
+  std::string containerizers = "mesos";
+  std::string executor_environment_variables;
+  std::string docker_config;
+  std::string docker_registry;
+  std::string container_network = "10.87.0.0/16";
+  std::string tls;
+  AuditFlags audit;
+  std::string fetcher_cache_size = "2GB";
+  std::string gc_disk_headroom = "0.1";
+  std::string container_logger;
+  std::string modules;
+  std::string resource_estimator;
+  std::string qos_controller;
+  std::string domain;
+  std::int64_t completed_executors_max = 150;
+  std::string log_file;
+  std::string logging_level = "INFO";
+  std::int64_t disk_reserve_mb = 64;
+  GuestFlags guests;
+  SocketFlags socket;
+  std::string credential;
+  std::string authenticatee = "crammd5";
+  NamesFlags names;
+};
+
+// What comes into sandboxes, and when it goes.
+void add_sandbox_flags(Flags& flags, AgentFlags& given) {
+  agent::Options& options = given.options;
+  flags.text("frameworks_home", &options.frameworks_home,
+             "where relative paths among the URIs of tasks begin");
+  flags.text("fetcher_cache_dir", &options.fetcher_cache_directory,
+             "of URIs that frameworks let us share among tasks; WORK_DIR/fetch where absent");
+  flags.text("fetcher_cache_size", &given.fetcher_cache_size, "what lies there at most");
+  flags.duration("fetcher_stall_timeout", &options.fetcher_stall_timeout,
+                 "after which a download that stands still has failed");
+  flags.duration("gc_delay", &options.sandboxes.gc_delay,
+                 "after which the sandbox of an ended executor goes, earlier as the disk fills");
+  flags.text("gc_disk_headroom", &given.gc_disk_headroom,
+             "part of the disk that is to stay free: 0 to 1");
+  flags.duration("disk_watch_interval", &options.sandboxes.disk_watch_interval,
+                 "between looks for sandboxes that have to go");
+  flags.toggle("enforce_container_disk_quota", &options.enforce_disk_quota,
+               "end tasks that write more than their `disk`");
+  flags.duration("container_disk_watch_interval", &options.disk_count_interval,
+                 "between counts of what they have written");
+  flags.text("container_logger", &given.container_logger,
+             "org_apache_mesos_LogrotateContainerLogger: keep stdout and stderr small");
+  flags.text("modules", &given.modules,
+             "JSON; the parameters of that logger, the estimator and the controller");
+  flags.number("max_completed_executors_per_framework", &given.completed_executors_max,
+               "that /state remembers");
+}
+
+void add_oversubscription_flags(Flags& flags, AgentFlags& given) {
+  agent::Oversubscription& options = given.options.oversubscription;
+  flags.text("resource_estimator", &given.resource_estimator,
+             std::string(fixed_estimator) + ": offer revocable resources, too");
+  flags.toggle("revocable_cpu_low_priority", &options.cpu_low_priority,
+               "tasks with revocable cpus give way to all others");
+  flags.text("qos_controller", &given.qos_controller,
+             std::string(load_controller) + ": end revocable tasks when the load is high");
+  flags.duration("qos_correction_interval_min", &options.interval_min,
+                 "between its looks at the load; it looks once a second at most");
+  flags.without_meaning("oversubscribed_resources_interval",
+                        "the revocable amount is fixed, and masters are told of it at once");
+}
+
+void add_flags(Flags& flags, AgentFlags& given) {
+  agent::Options& options = given.options;
+  flags.environment_prefix("MESOS_");
+  flags.text("master", &options.master, "host:port, or zk://host:port,.../path");
+  flags.text("work_dir", &options.work_dir, "where sandboxes and the journal are kept; required");
+  flags.text("resources", &options.resources,
+             "\"cpus:2;mem:1024;disk:4096;ports:[31000-32000]\" or JSON; measured where absent");
+  flags.text("attributes", &options.attributes, "\"rack:r1;zone:a\"");
+  flags.text("domain", &given.domain, "JSON: the region and the zone in which this machine stands");
+  flags.text("default_role", &options.default_role, "of resources that name none");
+  flags.number("port", &given.port, "to listen on; 0 takes any");
+  flags.text("ip", &options.ip, "address to listen on and to advertise; 0.0.0.0 is all");
+  flags.text("advertise_ip", &options.advertise_ip, "told to others in place of --ip");
+  flags.number("advertise_port", &given.advertise_port, "told to others in place of --port");
+  flags.text("hostname", &options.hostname, "told to frameworks; the machine's where absent");
+  add_tls_flag(flags, &given.tls);
+  add_audit_flags(flags, &given.audit);
+  add_guest_flags_of_agent(flags, given.guests);
+  flags.path("credential", &given.credential,
+             "JSON file with the principal and the secret that masters are shown");
+  flags.toggle("authenticate_http_executors", &options.asks_executors,
+               "executors show the token that the agent gives them");
+  flags.without_meaning("jwt_secret_key", "the agent makes a key of its own for its executors");
+  flags.text("authenticatee", &given.authenticatee, "crammd5 alone");
+  add_socket_flags(flags, given.socket);
+  flags.text("isolation", &given.isolation,
+             "auto, or a list of posix/cpu, posix/mem, cgroups/cpu, cgroups/mem");
+  flags.text("launcher", &given.launcher, "posix: without cgroups");
+  flags.text("containerizers", &given.containerizers,
+             "mesos, docker: both are there, as far as the machine allows");
+  flags.text("cgroups_hierarchy", &options.cgroups.hierarchy, "where cgroups are mounted");
+  flags.text("cgroups_root", &options.cgroups.root, "below which containers get theirs");
+  flags.toggle("cgroups_enable_cfs", &options.cgroups_enable_cfs, "enforce cpus by quota");
+  flags.text("sandbox_directory", &options.sandbox_directory, "of a task in its image");
+  flags.text("docker_config", &given.docker_config,
+             "config.json with credentials for registries: a path or the text itself");
+  flags.text("docker_registry", &given.docker_registry, "of images whose name has no host");
+  flags.text("container_network", &given.container_network,
+             "where the addresses of containers with a network of their own lie");
+  flags.duration("image_unused_max", &options.image_unused_max,
+                 "after which an image that no task uses is removed");
+  add_sandbox_flags(flags, given);
+  add_oversubscription_flags(flags, given);
+  flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
+  flags.text("task_hardening", &given.task_hardening, task_hardening_help);
+  flags.text("executor_environment_variables", &given.executor_environment_variables,
+             "JSON object of what every executor finds in its environment");
+  flags.duration("executor_registration_timeout", &options.executor_registration_timeout,
+                 "until an executor must have subscribed");
+  flags.duration("executor_reregistration_timeout", &options.executor_reregistration_timeout,
+                 "until it must have done so again after a restart of the agent");
+  flags.duration("executor_shutdown_grace_period", &options.executor_shutdown_grace_period,
+                 "from SHUTDOWN to SIGKILL");
+  flags.duration("recovery_timeout", &options.recovery_timeout,
+                 "for how long executors wait for an agent that is away");
+  flags.duration("registration_backoff_factor", &options.registration_backoff_factor,
+                 "first window of attempts to register");
+  flags.duration("zk_session_timeout", &options.zk_session_timeout, "of the detector's session");
+  flags.toggle("accept_new_lineage", &options.accept_new_lineage,
+               "obey masters of another registry than so far: it was founded anew");
+  flags.number("disk_reserve_mb", &given.disk_reserve_mb,
+               "free space of work_dir below which no new tasks are taken");
+  add_names_flags(flags, &given.names);
+  flags.text("log_file", &given.log_file, "in place of standard error");
+  flags.text("logging_level", &given.logging_level, "DEBUG, INFO, WARNING or ERROR");
+}
+
+void add_flags_without_meaning(Flags& flags) {
+  for (const char* name :
+       {"runtime_dir", "launcher_dir", "hadoop_home", "docker", "docker_socket", "docker_store_dir",
+        "docker_remove_delay", "docker_kill_orphans", "docker_stop_timeout", "docker_mesos_image",
+        "image_providers", "image_provisioner_backend", "network_cni_config_dir",
+        "network_cni_plugins_dir"}) {
+    flags.without_meaning(name,
+                          "networks by CNI and URIs by hadoop are not there, "
+                          "and images need no docker");
+  }
+  for (const char* name : {"systemd_enable_support",
+                           "cgroups_limit_swap",
+                           "cgroups_destroy_timeout",
+                           "cgroups_cpu_enable_pids_and_tids_count",
+                           "hostname_lookup",
+                           "http_command_executor",
+                           "http_heartbeat_interval",
+                           "recover",
+                           "strict",
+                           "reconfiguration_policy",
+                           "quiet",
+                           "logbufsecs",
+                           "log_dir",
+                           "external_log_file",
+                           "memory_profiling",
+                           "agent_features",
+                           "version",
+                           "gc_non_executor_container_sandboxes",
+                           "hooks",
+                           "modules_dir",
+                           "perf_duration",
+                           "perf_events",
+                           "perf_interval"}) {
+    flags.without_meaning(name, "it changes nothing here");
+  }
+}
+
+bool lists(const std::string& list, const std::string& item) {
+  return ("," + list + ",").find("," + item + ",") != std::string::npos;
+}
+
+std::string user_name() {
+  const passwd* entry = ::getpwuid(::geteuid());
+  return entry != nullptr ? entry->pw_name : "";
+}
+
+// libmesos.so, where a build or a package has put it: programs of Java look for it by a variable.
+std::string library_beside(const std::string& program) {
+  const std::filesystem::path folder = std::filesystem::path(program).parent_path();
+  for (const auto& path : {folder / "libmesos.so", folder / "../lib/synod/libmesos.so"}) {
+    std::error_code error;
+    if (std::filesystem::is_regular_file(path, error)) {
+      return path.lexically_normal().string();
+    }
+  }
+  return "";
+}
+
+// "runc 1.1.5" by what the program says of itself; empty if there is none. Those of Debian lie
+// where users other than root do not look.
+std::string runtime_found(const std::string& name) {
+  const std::string command =
+      "PATH=\"$PATH:/usr/local/sbin:/usr/sbin:/sbin\" " + name + " --version 2>/dev/null";
+  std::FILE* output = ::popen(command.c_str(), "re");
+  if (output == nullptr) {
+    return "";
+  }
+  char line[128] = "";
+  const bool said = std::fgets(line, sizeof(line), output) != nullptr;
+  ::pclose(output);
+  const std::string text = said ? line : "";
+  const std::string prefix = name + " version ";
+  return text.starts_with(prefix)
+             ? name + " " + text.substr(prefix.size(), text.find_first_of("+\n") - prefix.size())
+             : "";
+}
+
+// Where runc and the programs that pull images lie, for whoever starts us.
+constexpr char more_places[] = ":/usr/local/sbin:/usr/sbin:/sbin";
+
+// Bits of the capabilities that a child of ours could have.
+std::uint64_t capabilities_bounding() {
+  std::ifstream status("/proc/self/status");
+  for (std::string line; std::getline(status, line);) {
+    if (const std::string name = "CapBnd:"; line.starts_with(name)) {
+      return std::strtoull(line.c_str() + name.size(), nullptr, 16);
+    }
+  }
+  return 0;
+}
+
+// What is wrong; empty: nothing is.
+std::string complete_images(AgentFlags& given) {
+  agent::Options& options = given.options;
+  options.own_environment = own_environment();
+  options.own_environment["PATH"] += more_places;
+  options.capabilities = capabilities_bounding();
+  options.docker_config = given.docker_config;
+  if (!given.docker_config.empty() && given.docker_config.front() != '{') {
+    std::ifstream file(given.docker_config);
+    std::ostringstream text;
+    text << file.rdbuf();
+    options.docker_config = text.str();
+    if (!file.is_open() || options.docker_config.empty()) {
+      return "--docker_config: cannot read " + given.docker_config;
+    }
+  }
+  const auto prefix = containerizer::network_prefix(given.container_network);
+  if (!prefix.ok()) {
+    return "--container_network: " + prefix.error().message;
+  }
+  options.network_prefix = *prefix;
+  std::string registry = given.docker_registry;
+  for (const std::string scheme : {"https://", "http://"}) {
+    registry = registry.starts_with(scheme) ? registry.substr(scheme.size()) : registry;
+  }
+  while (registry.ends_with('/')) {
+    registry.pop_back();
+  }
+  if (registry.find('/') != std::string::npos || given.docker_registry.starts_with('/')) {
+    return "--docker_registry is HOST[:PORT]; images in files are named by their path, "
+           "/DIR/FILE.tar";
+  }
+  if (!registry.empty() && registry != "registry-1.docker.io") {
+    options.default_registry = registry;
+  }
+  return "";
+}
+
+// What is wrong; empty: nothing is.
+std::string complete_fetcher(AgentFlags& given) {
+  agent::Options& options = given.options;
+  const auto size = parse_mebibytes(given.fetcher_cache_size);
+  if (!size.ok()) {
+    return "--fetcher_cache_size: " + size.error().message;
+  }
+  options.fetcher_cache_bytes = static_cast<std::uint64_t>(*size * (1 << 20));
+  if (!options.fetcher_cache_directory.empty()) {
+    // Several agents may be told the same directory, and each clears its own at its start.
+    std::string own = options.work_dir.substr(1);
+    std::replace(own.begin(), own.end(), '/', '_');
+    options.fetcher_cache_directory = absolute_path(options.fetcher_cache_directory) + "/" + own;
+  }
+  return "";
+}
+
+// What is wrong; empty: nothing is.
+std::string complete_housekeeping(AgentFlags& given) {
+  agent::Options& options = given.options;
+  char* rest = nullptr;
+  options.sandboxes.gc_disk_headroom = std::strtod(given.gc_disk_headroom.c_str(), &rest);
+  const bool is_part =
+      options.sandboxes.gc_disk_headroom >= 0 && options.sandboxes.gc_disk_headroom <= 1;
+  if (given.gc_disk_headroom.empty() || *rest != '\0' || !is_part) {
+    return "--gc_disk_headroom must lie between 0 and 1";
+  }
+  if (given.completed_executors_max < 0) {
+    return "--max_completed_executors_per_framework cannot be negative";
+  }
+  options.completed_executors_max = static_cast<std::size_t>(given.completed_executors_max);
+  auto rotation = rotation_from(given.container_logger, given.modules);
+  if (!rotation.ok()) {
+    return rotation.error().message;
+  }
+  options.rotation = std::move(*rotation);
+  const Status lent = read_oversubscription(given.resource_estimator, given.qos_controller,
+                                            given.modules, options.oversubscription);
+  return lent.ok() ? "" : lent.error().message;
+}
+
+Status complete_guests(const Flags& flags, AgentFlags& given) {
+  if (given.authenticatee != "crammd5") {
+    return Error{ErrorCode::invalid_argument, "--authenticatee is crammd5 here; the module \"" +
+                                                  given.authenticatee + "\" cannot be loaded"};
+  }
+  SYNOD_TRY_ASSIGN(given.options.guests, agent_guests_from(given.guests, flags.given()));
+  if (!given.credential.empty()) {
+    SYNOD_TRY_ASSIGN(given.options.credential, read_credential(given.credential));
+  }
+  return {};
+}
+
+// Of executors.
+std::string complete_environment(const std::map<std::string, std::string>& own, AgentFlags& given) {
+  agent::Options& options = given.options;
+  // `synod down` finds what a cluster left behind by this one.
+  if (const auto it = own.find("SYNOD_CLUSTER"); it != own.end()) {
+    options.executor_environment["SYNOD_CLUSTER"] = it->second;
+  }
+  if (given.executor_environment_variables.empty()) {
+    return "";
+  }
+  const auto json = json::parse(given.executor_environment_variables);
+  if (!json.ok() || !json->is_object()) {
+    return "--executor_environment_variables is no JSON object";
+  }
+  for (const auto& [name, value] : json->members()) {
+    options.executor_environment[name] = std::string(value.as_string());
+  }
+  return "";
+}
+
+// What flags say that is not said by a value of their own. False after telling what is wrong.
+bool complete(const Flags& flags, AgentFlags& given) {
+  agent::Options& options = given.options;
+  const auto wrong = [&flags](const std::string& what) {
+    std::fprintf(stderr, "synod agent: %s\n", flags.as_given(what).c_str());
+    return false;
+  };
+  if (options.master.empty()) {
+    return wrong("--master is required, such as --master=zk://127.0.0.1:2181/mesos");
+  }
+  if (options.work_dir.empty()) {
+    return wrong("--work_dir is required, such as --work_dir=/var/lib/mesos");
+  }
+  if (given.port < 0 || given.port > 65535) {
+    return wrong("--port must lie between 0 and 65535");
+  }
+  if (given.advertise_port < 0 || given.advertise_port > 65535) {
+    return wrong("--advertise_port must lie between 0 and 65535");
+  }
+  if (const Status read = read_domain(given.domain, &options.region, &options.zone); !read.ok()) {
+    return wrong(read.error().message);
+  }
+  options.work_dir = absolute_path(options.work_dir);
+  options.port = static_cast<std::uint16_t>(given.port);
+  options.advertise_port = static_cast<std::uint16_t>(given.advertise_port);
+  options.disk_reserve_bytes = static_cast<std::uint64_t>(given.disk_reserve_mb) << 20;
+  options.journal_room_bytes = 4 << 20;
+  const bool automatic = given.isolation == "auto";
+  const bool all = lists(given.isolation, "cgroups/all");
+  options.cgroups.cpu = automatic || all || lists(given.isolation, "cgroups/cpu");
+  options.cgroups.memory = automatic || all || lists(given.isolation, "cgroups/mem");
+  options.is_root = ::geteuid() == 0;
+  if (given.launcher == "posix" || !options.is_root) {
+    options.cgroups.cpu = false;
+    options.cgroups.memory = false;
+  }
+  options.own_user = user_name();
+  options.program = own_path();
+  options.version = SYNOD_VERSION;
+  options.secrets_directory = folder_in_memory(options.work_dir, options.is_root);
+  options.make_key = []() -> Result<agent::Options::KeyPair> {
+    SYNOD_TRY_ASSIGN(machine::KeyPair made, machine::make_key());
+    return agent::Options::KeyPair{std::move(made.key), std::move(made.public_key)};
+  };
+  options.audit = audit_options(given.audit, options.work_dir);
+  options.runtime = runtime_found("runc");
+  if (options.runtime.empty()) {
+    options.runtime = runtime_found("crun");
+  }
+  const auto environment = own_environment();
+  auto tls = member_tls(given.tls, environment);
+  if (!tls.ok()) {
+    return wrong(tls.error().message);
+  }
+  options.tls = std::move(*tls);
+  for (const Status& part :
+       {complete_guests(flags, given), complete_socket(given.socket, options)}) {
+    if (!part.ok()) {
+      return wrong(part.error().message);
+    }
+  }
+  options.java_library = library_beside(options.program);
+  for (const std::string& problem :
+       {complete_environment(environment, given), complete_images(given), complete_fetcher(given),
+        complete_housekeeping(given)}) {
+    if (!problem.empty()) {
+      return wrong(problem);
+    }
+  }
+  return true;
+}
+
+int serve(const AgentFlags& given) {
+  machine::Machine machine({given.log_file, log_level_of(given.logging_level)});
+  ports::Lane& lane = machine.start_lane("agent");
+  ports::Lane& journal_lane = machine.start_lane("agent-journal");
+  ports::Lane& files_lane = machine.start_lane("agent-files");
+  std::unique_ptr<agent::Node> node;
+  int code = exit_success;
+  const auto ended = [&](const Status& why) {
+    if (!why.ok()) {
+      machine.log().error("agent", "{}", to_string(why.error()));
+      std::fprintf(stderr, "synod agent: %s\n", why.error().message.c_str());
+      code = exit_failed;
+    }
+    machine.stop();
+  };
+  machine.on_signal(SIGUSR1, [&] {
+    if (!lane.try_post([&] { node->stop("asked to by SIGUSR1"); })) {
+      machine.stop();
+    }
+  });
+  agent::Options options = given.options;
+  if (const Status prepared = prepare_work_dir(machine.disk(), given.task_hardening, &options);
+      !prepared.ok()) {
+    std::fprintf(stderr, "synod agent: %s\n", prepared.error().message.c_str());
+    return exit_usage;
+  }
+  follow_credentials(given.guests, machine.log(), &options.guests);
+  if (const auto connect = zkclient::parse_connect_string(options.master); connect.ok()) {
+    options.coordinators = keep_coordinators(machine.main_lane(), options.work_dir, *connect);
+  }
+  const machine::ServerPorts announced(
+      "agent", {{options.ip, static_cast<std::uint16_t>(options.port)},
+                {"127.0.0.1", static_cast<std::uint16_t>(given.names.dns_port)},
+                {"127.0.0.1", static_cast<std::uint16_t>(given.names.xds_port)}});
+  auto names = AgentNames::make(machine, files_lane, given.names, &options);
+  if (!names.ok()) {
+    std::fprintf(stderr, "synod agent: %s\n", names.error().message.c_str());
+    return exit_usage;
+  }
+  machine.call(lane, [&] {
+    node = std::make_unique<agent::Node>(
+        options,
+        agent::NodePorts{lane, journal_lane, files_lane, machine.network(), machine.disk(),
+                         machine.processes(), machine.host()},
+        agent::NodeHandler{[](const ports::Address&) {}, ended});
+    if (const Status started = node->start(); !started.ok()) {
+      ended(started);
+    }
+  });
+  machine.run();
+  // Tasks go on: they wait for the next agent on this work_dir.
+  names->reset();
+  machine.call(lane, [&] { node.reset(); });
+  machine.call(files_lane, [] {});
+  machine.call(journal_lane, [] {});
+  return code;
+}
+
+}  // namespace
+
+int agent_main(const std::vector<std::string>& arguments) {
+  AgentFlags given;
+  Flags flags("agent", "runs tasks on this machine: a Mesos agent");
+  add_flags(flags, given);
+  add_flags_without_meaning(flags);
+  if (const auto code = flags.parse(arguments)) {
+    return *code;
+  }
+  return complete(flags, given) ? serve(given) : exit_usage;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,190 @@
+// `synod services`: the built-in service scheduler.
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+
+#include "cli/client/session.h"
+#include "cli/config/commands.h"
+#include "cli/config/coordinators_file.h"
+#include "cli/config/flags.h"
+#include "cli/config/member_tls.h"
+#include "cli/config/secret_file.h"
+#include "cli/server/audit_file.h"
+#include "network/names/dns_server.h"
+#include "orchestration/services/node.h"
+#include "platform/machine/datagrams.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/server_ports.h"
+
+namespace synod::cli {
+namespace {
+
+// Of the tzdata package.
+std::optional<Bytes> read_zone(const std::string& name) {
+  const std::filesystem::path path = "/usr/share/zoneinfo/" + name;
+  std::error_code none;
+  std::ifstream file(path, std::ios::binary);
+  if (!std::filesystem::is_regular_file(path, none) || !file) {
+    return std::nullopt;
+  }
+  return Bytes(std::istreambuf_iterator<char>(file), {});
+}
+
+// What Marathon's flags say of callers.
+struct MarathonFlags {
+  std::string credentials;  // NAME:PASSWORD
+  std::string realm = "Mesosphere";
+  std::string plugin_dir;
+  std::string plugin_conf;
+};
+
+void add_marathon_flags(Flags& flags, MarathonFlags& out) {
+  flags.text("http_credentials", &out.credentials,
+             "NAME:PASSWORD that every caller shows; better file:///PATH, which others cannot see");
+  flags.text("http_realm", &out.realm, "how browsers name what they ask the password for");
+  flags.text("plugin_dir", &out.plugin_dir, "refused: rights do what plugins did");
+  flags.text("plugin_conf", &out.plugin_conf, "refused: rights do what plugins did");
+}
+
+Result<http::Guests> marathon_guests_from(const MarathonFlags& given) {
+  if (!given.plugin_dir.empty() || !given.plugin_conf.empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 std::string(given.plugin_dir.empty() ? "--plugin_conf" : "--plugin_dir") +
+                     ": Marathon's plugins are classes of Java and cannot run here. Rights do the "
+                     "same: for View `synod rights grant NAME read /PLACE`, for Create, Update, "
+                     "Delete and Kill `synod rights grant NAME change /PLACE`"};
+  }
+  http::Guests guests;
+  if (given.credentials.empty()) {
+    return guests;
+  }
+  auto read = access::Credentials::from_pair(given.credentials);
+  if (!read.ok()) {
+    return with_context("--http_credentials", read.error());
+  }
+  guests.credentials = [held = std::make_shared<const access::Credentials>(*std::move(read))] {
+    return held;
+  };
+  guests.readonly = guests.readwrite = true;
+  guests.realms = given.realm;
+  guests.is_one_realm = true;
+  guests.own_everything = true;
+  return guests;
+}
+
+// nullptr: it is not wanted.
+std::unique_ptr<names::DnsServer> dns_of(machine::Machine& machine,
+                                         ports::DatagramNetwork& datagrams, services::Node& node,
+                                         const std::string& ip, std::uint16_t port) {
+  std::vector<names::DnsPlace> places;
+  for (const std::string& host : names::hosts_of(machine.network(), ip)) {
+    places.push_back({{host, port}});
+  }
+  return port == 0 ? nullptr
+                   : std::make_unique<names::DnsServer>(machine.main_lane(), machine.network(),
+                                                        datagrams, node.directory(), places);
+}
+
+int serve(services::NodeOptions options, const std::string& work_dir, std::uint16_t dns_port) {
+  const machine::ServerPorts announced("scheduler",
+                                       {options.listen, {options.listen.host, dns_port}});
+  machine::MachineOptions with;
+  with.watches_steps = true;
+  machine::Machine machine(with);
+  options.passwords = &machine.start_lane("passwords");
+  options.zk.roster = keep_coordinators(machine.main_lane(), work_dir, options.zk);
+  int code = exit_success;
+  services::Node node(machine.main_lane(), machine.network(), machine.processes(), options,
+                      [&](const std::string& why) {
+                        machine.log().error("services", "ends: {}", why);
+                        code = exit_failed;
+                        machine.stop();
+                      });
+  if (const Status started = node.start(); !started.ok()) {
+    return fail("services", started.error());
+  }
+  machine.log().info("services", "listening at {}", ports::to_string(node.address()));
+  const bool by_loopback = options.tls.enabled();  // a resolver cannot show who asks
+  const auto datagrams = machine::make_datagram_network();
+  const auto dns =
+      dns_of(machine, *datagrams, node, by_loopback ? "127.0.0.1" : options.listen.host, dns_port);
+  if (machine.run() != 0) {
+    node.stop([&] { machine.stop(); });
+    machine.run();
+  }
+  return code;
+}
+
+}  // namespace
+
+int services_main(const std::vector<std::string>& arguments) {
+  std::string zk;
+  std::string ip = "127.0.0.1";
+  std::string hostname;
+  std::int64_t port = 8080;
+  std::string tls_file;
+  std::string work_dir;
+  services::NodeOptions options;
+  Flags flags("services", "the service scheduler: keeps apps running, speaks Marathon's /v2/apps");
+  flags.text("zk", &zk, "coordinators and the masters' path: zk://host:port,.../mesos");
+  flags.text("ip", &ip, "address to listen on; 0.0.0.0 is all");
+  flags.number("port", &port, "port to listen on");
+  flags.text("hostname", &hostname, "name that others reach it by (the address)");
+  flags.text("work_dir", &work_dir, "where the list of coordinators is kept; all else is theirs");
+  add_tls_flag(flags, &tls_file);
+  MarathonFlags marathon;
+  add_marathon_flags(flags, marathon);
+  AuditFlags audit;
+  add_audit_flags(flags, &audit);
+  flags.text("user", &options.user, "whom tasks run as");
+  flags.duration("zk_session_timeout", &options.session_timeout,
+                 "how long a silent leader is waited for");
+  std::int64_t dns_port = 8600;
+  flags.number("dns_port", &dns_port,
+               "where names of apps are answered: web.shop.synod; 0: nowhere. On 127.0.0.1, and "
+               "with --tls, only if it is given: there agents answer");
+  flags.environment_prefix("SYNOD_SERVICES_");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  auto connect = zkclient::parse_connect_string(zk);
+  if (!connect.ok() || connect->path.empty()) {
+    return fail("services",
+                Error{ErrorCode::invalid_argument,
+                      connect.ok() ? "--zk lacks the masters' path, such as /mesos"
+                                   : "--zk: " + connect.error().message},
+                "synod services --zk=zk://127.0.0.1:2181/mesos");
+  }
+  if (const Status login = take_login(&*connect); !login.ok()) {
+    return fail("services", login.error());
+  }
+  options.zk = *connect;
+  auto guests = marathon_guests_from(marathon);
+  if (!guests.ok()) {
+    return fail("services", guests.error());
+  }
+  options.guests = *std::move(guests);
+  auto tls = member_tls(tls_file, own_environment());
+  if (!tls.ok()) {
+    return fail("services", tls.error());
+  }
+  options.tls = std::move(*tls);
+  if (port < 0 || port > 65535 || dns_port < 0 || dns_port > 65535) {
+    return fail("services", Error{ErrorCode::invalid_argument, "ports must be 0 to 65535"});
+  }
+  options.listen = {ip, static_cast<std::uint16_t>(port)};
+  options.advertised = {hostname.empty() ? ip : hostname, static_cast<std::uint16_t>(port)};
+  options.read_zone = read_zone;
+  options.audit = audit_options(audit, work_dir);
+  options.sentinel_command = {own_path(), "sentinel"};
+  options.sentinel_environment = own_environment();
+  // An agent of this machine tells its programs better addresses than we could.
+  const bool is_local = options.tls.enabled() || ports::is_loopback({ip, 0});
+  if (is_local && !flags.given().contains("dns_port")) {
+    dns_port = 0;
+  }
+  return serve(std::move(options), work_dir, static_cast<std::uint16_t>(dns_port));
+}
+
+}  // namespace synod::cli

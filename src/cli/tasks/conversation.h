@@ -1,0 +1,70 @@
+// Talking with a process beside a task, or hearing what a task writes: what `synod exec` and
+// `synod attach` do once they know where.
+//
+// Threads  The main thread only: it turns the main Lane until the process has ended.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/client/task_agent.h"
+#include "orchestration/mesos/recordio.h"
+#include "platform/machine/console.h"
+
+namespace synod::cli {
+
+struct ConversationOptions {
+  std::vector<std::string> command;
+  bool interactive = false;  // with our standard input
+  bool terminal = false;
+};
+
+class Conversation {
+ public:
+  Conversation(Session& session, const TaskAgent& agent, std::string container);
+  ~Conversation();
+  Conversation(const Conversation&) = delete;
+  Conversation& operator=(const Conversation&) = delete;
+
+  // Runs the command in the task's container; its exit code (128 and the signal's number for one
+  // that was killed). It ends when we do.
+  Result<int> run(const ConversationOptions& options);
+  // What the task writes from now on, until it ends: its exit code. nullopt: interrupted, and the
+  // task goes on.
+  Result<std::optional<int>> listen();
+
+ private:
+  using Call = ::mesos::v1::agent::Call;
+
+  void open(const Call& call, std::function<void()> begun);
+  void take(ByteView piece);
+  void send_input();
+  void send(const Call& call);
+  void send_typed(ByteView piece);
+  void send_size();
+  void beat_later();
+  void wait_for_end(const Call& call);
+  Result<int> turn();
+
+  Session& session_;
+  const TaskAgent& agent_;
+  const std::string container_;
+  std::string id_;  // of the command's own container in it
+  http::Client client_;
+  machine::Console console_;
+  std::unique_ptr<http::Call> output_;
+  std::unique_ptr<http::Call> input_;
+  std::unique_ptr<http::Call> end_;
+  mesos::RecordDecoder records_;
+  int refused_ = 0;      // status of an answer that is no success
+  std::string refusal_;  // and its text
+  std::optional<Error> failed_;
+  std::optional<int> exit_code_;
+  bool heard_all_ = false;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::cli

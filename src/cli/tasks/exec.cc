@@ -1,0 +1,137 @@
+// `synod exec` and `synod attach`: a command beside a task, and what a task writes.
+#include <unistd.h>
+
+#include <cstdio>
+
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/tasks/conversation.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+int refused_to_strangers(const std::string& command, const Error& error, const ClusterView& view) {
+  const std::string leader = view.master_leader();
+  return fail(command, error,
+              error.code == ErrorCode::permission_denied &&
+                      error.message.find("own machine") != std::string::npos
+                  ? "ssh " + leader.substr(0, leader.rfind(':')) + " synod " + command + " ..."
+                  : "");
+}
+
+int exec_in(Session& session, const Target& target, const std::string& task_name,
+            const ConversationOptions& options) {
+  // Every other code is the command's.
+  const auto not_run = [](int /*told*/) { return static_cast<int>(exit_not_run); };
+  const auto task = find_task(session, target, task_name, Living::only);
+  if (!task.ok()) {
+    return not_run(fail("exec", task.error(), "synod ps"));
+  }
+  const auto agent = TaskAgent::reach(session, target, *task);
+  if (!agent.ok()) {
+    return not_run(fail("exec", agent.error()));
+  }
+  const auto container = agent->container();
+  if (!container.ok()) {
+    return not_run(fail("exec", container.error(), "synod ps"));
+  }
+  std::optional<Result<int>> code;
+  {
+    Conversation conversation(session, *agent, *container);
+    code = conversation.run(options);
+  }  // the terminal is as it was
+  if (code->ok()) {
+    return **code;
+  }
+  if (session.interrupted()) {
+    return exit_interrupted;
+  }
+  if (code->error().code == ErrorCode::invalid_argument) {
+    constexpr int not_started = 127;  // as of a shell's command
+    fail("exec", code->error());
+    return not_started;
+  }
+  const auto view = read_cluster_view(session, target);
+  return not_run(view.ok() ? refused_to_strangers("exec", code->error(), *view)
+                           : fail("exec", code->error()));
+}
+
+}  // namespace
+
+int exec_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  ConversationOptions wishes;
+  std::vector<std::string> words;
+  Flags flags("exec", "run a command beside a task: synod exec -it web.1 -- sh");
+  add_target_flags(flags, &options);
+  flags.toggle("interactive,-i", &wishes.interactive, "with your standard input");
+  flags.toggle("tty,-t", &wishes.terminal, "in a terminal, as shells and editors want it");
+  flags.command_line(
+      "TASK", &words,
+      "web.1, a task id or the beginning of one; then the command and its arguments");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (words.size() > 1 && words[1] == "--") {
+    words.erase(words.begin() + 1);
+  }
+  if (words.size() < 2) {
+    return fail("exec", Error{ErrorCode::invalid_argument, "which command, beside which task?"},
+                "synod exec -it web.1 -- sh");
+  }
+  if (wishes.terminal && wishes.interactive && !machine::Console::is_terminal(STDIN_FILENO)) {
+    return fail("exec", Error{ErrorCode::invalid_argument,
+                              "-t wants a terminal, and standard input is none; leave it out"});
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("exec", target.error());
+  }
+  wishes.command.assign(words.begin() + 1, words.end());
+  return exec_in(session, *target, words.front(), wishes);
+}
+
+int attach_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::vector<std::string> names;
+  Flags flags("attach", "what a task writes from now on, until it ends with its exit code");
+  add_target_flags(flags, &options);
+  flags.rest("TASK", &names, "web.1, a task id or the beginning of one");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (names.size() != 1) {
+    return fail("attach", Error{ErrorCode::invalid_argument, "to which task?"}, "synod ps");
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("attach", target.error());
+  }
+  const auto task = find_task(session, *target, names.front(), Living::only);
+  if (!task.ok()) {
+    return fail("attach", task.error(), "synod ps");
+  }
+  const auto agent = TaskAgent::reach(session, *target, *task);
+  const auto container = agent.ok() ? agent->container() : Result<std::string>(agent.error());
+  if (!container.ok()) {
+    return fail("attach", container.error());
+  }
+  Conversation conversation(session, *agent, *container);
+  const auto code = conversation.listen();
+  if (!code.ok()) {
+    const auto view = read_cluster_view(session, *target);
+    return view.ok() ? refused_to_strangers("attach", code.error(), *view)
+                     : fail("attach", code.error());
+  }
+  if (!*code) {
+    std::fprintf(stderr, "\n %s runs on\n", std::string((*task)["name"].as_string()).c_str());
+    return exit_success;
+  }
+  return **code;
+}
+
+}  // namespace synod::cli

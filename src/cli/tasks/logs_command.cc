@@ -1,0 +1,156 @@
+// `synod logs`: what tasks print, from the agents that ran them (docs/formats/agent-http.md).
+#include <algorithm>
+#include <memory>
+#include <vector>
+
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/tasks/log_subject.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr Duration follow_interval = Duration::millis(200);
+// As often the scheduler is asked while nothing ends.
+constexpr Duration subject_interval = Duration::seconds(1);
+
+struct LogsOptions {
+  TargetOptions target;
+  std::vector<std::string> names;
+  bool follow = false;
+  bool previous = false;
+  std::string only;
+
+  bool as_json() const { return target.output == "json"; }
+};
+
+class Printer {
+ public:
+  Printer(Session& session, const LogsOptions& options, LogSubject& subject, AgentBook& agents)
+      : session_(session), options_(options), subject_(subject), agents_(agents) {}
+
+  // Prints what is there of each. An error of one does not keep the others back.
+  Status print(const std::map<Launch, std::string>& launches) {
+    add(launches);
+    Status all;
+    for (const auto& tail : tails_) {
+      if (Status printed = print(*tail); !printed.ok()) {
+        all = std::move(printed);
+      }
+    }
+    return all;
+  }
+
+  // Until all has ended and nothing comes after it.
+  int follow() {
+    add(subject_.launches());
+    Instant looked = session_.lane().now();
+    while (true) {
+      bool ended = false;
+      for (auto& tail : tails_) {
+        const Status printed = print(*tail);
+        // One that never began, or whose agent is lost, has nothing more to say.
+        if (tail->is_over() || (!printed.ok() && !subject_.is_current(tail->launch()))) {
+          ended = true;
+          tail.reset();
+        }
+      }
+      std::erase(tails_, nullptr);
+      if (ended || tails_.empty() || session_.lane().now() - looked >= subject_interval) {
+        subject_.look();
+        looked = session_.lane().now();
+        add(subject_.launches());
+        if (tails_.empty() && !subject_.goes_on()) {
+          return exit_success;
+        }
+      }
+      if (!session_.wait(follow_interval)) {
+        return exit_success;
+      }
+    }
+  }
+
+ private:
+  void add(const std::map<Launch, std::string>& launches) {
+    for (const auto& [launch, name] : launches) {
+      if (!known_.insert(launch).second) {
+        continue;
+      }
+      for (const char* stream : {"stdout", "stderr"}) {
+        if (options_.only.empty() || options_.only == stream) {
+          tails_.push_back(std::make_unique<LogTail>(agents_, launch, stream));
+          if (options_.as_json()) {
+            tails_.back()->print_json(name);
+          }
+        }
+      }
+    }
+  }
+
+  Status print(LogTail& tail) {
+    return tail.print_new(tail.stream() == "stderr" && !options_.as_json() ? stderr : stdout);
+  }
+
+  Session& session_;
+  const LogsOptions& options_;
+  LogSubject& subject_;
+  AgentBook& agents_;
+  std::set<Launch> known_;
+  std::vector<std::unique_ptr<LogTail>> tails_;
+};
+
+int print_logs(Session& session, const Target& target, const LogsOptions& options) {
+  LogSubject subject(session, target, options.names.front());
+  if (const Status found = subject.find(); !found.ok()) {
+    return fail("logs", found.error(), "synod ps");
+  }
+  AgentBook agents(session, target);
+  Printer printer(session, options, subject, agents);
+  if (options.follow) {
+    return printer.follow();
+  }
+  auto launches = options.previous ? subject.previous(agents)
+                                   : Result<std::map<Launch, std::string>>(subject.launches());
+  if (!launches.ok()) {
+    return fail("logs", launches.error());
+  }
+  if (launches->empty()) {
+    return fail("logs",
+                Error{ErrorCode::not_found, options.names.front() + " has not been started yet"},
+                "synod explain " + options.names.front());
+  }
+  const Status printed = printer.print(*launches);
+  return printed.ok() ? exit_success : fail("logs", printed.error());
+}
+
+}  // namespace
+
+int logs_main(const std::vector<std::string>& arguments) {
+  LogsOptions options;
+  Flags flags("logs", "what a task printed");
+  add_target_flags(flags, &options.target);
+  flags.toggle("follow,-f", &options.follow,
+               "go on as more comes, also from its next instances, until it has ended");
+  flags.toggle("previous,-p", &options.previous,
+               "of the last run that has ended: before a restart, a crash or a change");
+  flags.text("stream", &options.only, "stdout or stderr alone");
+  flags.rest("NAME", &options.names,
+             "an app (web), one of its tasks (web.1), a task id, or a job: its last run");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (options.names.size() != 1 ||
+      (options.only != "" && options.only != "stdout" && options.only != "stderr")) {
+    return fail("logs", Error{ErrorCode::invalid_argument, "which task's, and of which stream?"},
+                "synod logs web.1 --stream=stderr");
+  }
+  if (options.follow && options.previous) {
+    return fail("logs", Error{ErrorCode::invalid_argument,
+                              "--previous has ended: there is nothing to follow"});
+  }
+  Session session;
+  const auto target = find_target(session, options.target);
+  return target.ok() ? print_logs(session, *target, options) : fail("logs", target.error());
+}
+
+}  // namespace synod::cli

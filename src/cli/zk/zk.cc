@@ -1,0 +1,475 @@
+// `synod zk ls|get|set|create|rm|stat|watch|quota|config|reconfig|copy`: a small ZooKeeper client.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <functional>
+#include <optional>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/session.h"
+#include "cli/client/zk_connection.h"
+#include "cli/config/commands.h"
+#include "cli/config/content.h"
+#include "cli/config/flags.h"
+#include "cli/zk/zk_ask.h"
+#include "cli/zk/zk_copy.h"
+#include "cli/zk/zk_quota.h"
+#include "cli/zk/zk_remove.h"
+#include "cli/zk/zk_words.h"
+#include "coordination/zkclient/client.h"
+#include "coordination/zkclient/connect_string.h"
+#include "platform/base/nearest.h"
+#include "platform/json/value.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+using zkclient::Answer;
+
+struct ZkFlags {
+  TargetOptions target;
+  Duration timeout = Duration::seconds(10);
+  bool create_parents = false;
+  bool ephemeral = false;
+  bool sequential = false;
+  bool recursive = false;
+  std::int64_t version = -1;
+  std::string auth;  // scheme:text
+  std::string to;    // copy
+  // reconfig
+  std::string add;
+  std::string remove;
+  std::string members;
+  std::string from;
+  QuotaFlags quota;
+  std::vector<std::string> words;
+};
+
+// One connection, one verb.
+class ZkCommand {
+ public:
+  ZkCommand(Session& session, const ZkFlags& flags, const Target& target)
+      : session_(session),
+        flags_(flags),
+        connection_(session, target, {flags.timeout, flags.auth, may_keep(flags, target)}) {}
+
+  int run(const std::string& verb);
+
+ private:
+  // Whether the session may serve the next command too: ephemeral nodes and watches are this one's.
+  static bool may_keep(const ZkFlags& flags, const Target& target) {
+    return target.file.has_value() && !flags.ephemeral && flags.auth.empty() &&
+           flags.words.front() != "watch";
+  }
+  zkclient::Client& client() { return connection_.client(); }
+  // Waits for the answer of a request.
+  template <typename T>
+  Result<T> await(const std::function<void(zkclient::Done<T>)>& request);
+  int told(const Error& error) const;
+  bool json() const { return flags_.target.output == "json"; }
+  std::string path() const {
+    return flags_.words.size() < 2 ? "/zookeeper/config" : flags_.words[1];
+  }
+  // The data of `set` and `create`; "-" reads standard input.
+  Result<Bytes> data_from(std::size_t word) const;
+
+  int list();
+  int get();
+  int set();
+  int create();
+  int remove();
+  int stat();
+  int watch();
+  int config();
+  int reconfig();
+  int remove_all();
+  int copy();
+  int quota();
+  Result<void> make_parents(const std::string& path);
+
+  Session& session_;
+  const ZkFlags& flags_;
+  ZkConnection connection_;
+};
+
+template <typename T>
+Result<T> ZkCommand::await(const std::function<void(zkclient::Done<T>)>& request) {
+  return ask<T>(connection_, path(), flags_.timeout, request);
+}
+
+int ZkCommand::told(const Error& error) const { return fail("zk", error); }
+
+Result<Bytes> ZkCommand::data_from(std::size_t word) const {
+  if (word >= flags_.words.size()) {
+    return Bytes();
+  }
+  return flags_.words[word] == "-" ? read_content("-") : Result<Bytes>(flags_.words[word]);
+}
+
+int ZkCommand::list() {
+  auto children = await<zkclient::Children>(
+      [&](auto done) { client().get_children(path(), nullptr, std::move(done)); });
+  if (!children.ok()) {
+    return told(children.error());
+  }
+  std::sort(children->names.begin(), children->names.end());
+  Json names = Json::array();
+  for (const std::string& name : children->names) {
+    names.push(name);
+    if (!json()) {
+      std::printf("%s\n", name.c_str());
+    }
+  }
+  if (json()) {
+    std::printf("%s\n", json::to_string(names).c_str());
+  }
+  return exit_success;
+}
+
+int ZkCommand::get() {
+  const auto data = await<zkclient::Data>(
+      [&](auto done) { client().get_data(path(), nullptr, std::move(done)); });
+  if (!data.ok()) {
+    return told(data.error());
+  }
+  if (json()) {
+    Json node = Json::object({{"path", path()}});
+    add_data(node, data->data);
+    std::printf("%s\n", json::to_string(node.set("stat", to_json(data->stat))).c_str());
+    return exit_success;
+  }
+  std::fwrite(data->data.data(), 1, data->data.size(), stdout);
+  const bool ended = !data->data.empty() && data->data.back() == '\n';
+  if (!ended && ::isatty(STDOUT_FILENO) != 0) {  // anybody else wants the bytes
+    std::fputc('\n', stdout);
+  }
+  return exit_success;
+}
+
+Result<void> ZkCommand::make_parents(const std::string& child) {
+  const std::string parent = child.substr(0, child.rfind('/'));
+  if (parent.empty()) {
+    return {};
+  }
+  return await<void>([&](auto done) { client().create_path(parent, std::move(done)); });
+}
+
+int ZkCommand::set() {
+  if (flags_.words.size() != 3) {
+    return fail("zk", Error{ErrorCode::invalid_argument, "set what, and to what?"},
+                "synod zk set [-c] /path data");
+  }
+  const auto typed = data_from(2);
+  if (!typed.ok()) {
+    return told(typed.error());
+  }
+  const Bytes& data = *typed;
+  const auto version = static_cast<std::int32_t>(flags_.version);
+  auto done_set = await<zkwire::Stat>(
+      [&](auto done) { client().set_data(path(), data, version, std::move(done)); });
+  if (!done_set.ok() && done_set.error().code == ErrorCode::not_found && flags_.create_parents) {
+    if (const auto made = make_parents(path()); !made.ok()) {
+      return told(made.error());
+    }
+    const auto created = await<zkclient::Created>([&](auto done) {
+      client().create(path(), data, zkclient::CreateMode::persistent, std::move(done));
+    });
+    return created.ok() ? exit_success : told(created.error());
+  }
+  if (!done_set.ok()) {
+    return fail(
+        "zk", done_set.error(),
+        done_set.error().code == ErrorCode::not_found ? "synod zk set -c " + path() + " ..." : "");
+  }
+  return exit_success;
+}
+
+int ZkCommand::create() {
+  const auto data = data_from(2);
+  if (!data.ok()) {
+    return told(data.error());
+  }
+  zkclient::CreateMode mode = zkclient::CreateMode::persistent;
+  if (flags_.ephemeral) {
+    mode = flags_.sequential ? zkclient::CreateMode::ephemeral_sequential
+                             : zkclient::CreateMode::ephemeral;
+  } else if (flags_.sequential) {
+    mode = zkclient::CreateMode::persistent_sequential;
+  }
+  if (flags_.create_parents) {
+    if (const auto made = make_parents(path()); !made.ok()) {
+      return told(made.error());
+    }
+  }
+  const auto created = await<zkclient::Created>(
+      [&](auto done) { client().create(path(), *data, mode, std::move(done)); });
+  if (!created.ok()) {
+    return told(created.error());
+  }
+  const std::string line =
+      json() ? json::to_string(Json::object({{"path", created->path}})) : created->path;
+  std::printf("%s\n", line.c_str());
+  std::fflush(stdout);
+  if (flags_.ephemeral) {
+    std::fprintf(stderr, "it lives as long as this command: Ctrl-C ends both\n");
+    session_.machine().run();
+  }
+  return exit_success;
+}
+
+int ZkCommand::remove() {
+  if (flags_.recursive) {
+    return remove_all();
+  }
+  const auto removed = await<void>([&](auto done) {
+    client().remove(path(), static_cast<std::int32_t>(flags_.version), std::move(done));
+  });
+  return removed.ok() ? exit_success : told(removed.error());
+}
+
+int ZkCommand::remove_all() {
+  if (flags_.version != -1) {
+    return told(Error{ErrorCode::invalid_argument,
+                      "--version is that of one node: it does not go together with -r"});
+  }
+  const auto result = remove_tree(connection_, path(), flags_.timeout);
+  if (!result.ok()) {
+    return told(result.error());
+  }
+  return tell_removal(*result, path(), json());
+}
+
+int ZkCommand::copy() {
+  Target there;
+  const auto connect = zkclient::parse_connect_string(flags_.to);
+  if (!connect.ok() || connect->servers.empty()) {
+    return fail("zk", Error{ErrorCode::invalid_argument, "--to names the servers to copy to"},
+                "synod zk copy " + path() + " --to zk://host:2181");
+  }
+  for (const ports::HostPort& server : connect->servers) {
+    there.coordinators.push_back(ports::to_string(server));
+  }
+  there.zk = flags_.to;
+  ZkConnection to(session_, there, {flags_.timeout, flags_.auth, false});
+  if (const auto error = to.connect()) {
+    return told(*error);
+  }
+  if (const std::string parent = path().substr(0, path().rfind('/')); !parent.empty()) {
+    const auto made =
+        await<void>([&](auto done) { to.client().create_path(parent, std::move(done)); });
+    if (!made.ok()) {
+      return told(made.error());
+    }
+  }
+  const auto result = copy_tree(session_, connection_, to, path(), flags_.timeout);
+  to.leave();
+  return result.ok() ? tell_copy(*result, json()) : told(result.error());
+}
+
+int ZkCommand::quota() {
+  const std::string of = flags_.words.size() < 2 ? "" : flags_.words[1];
+  return zk_quota(connection_, of, flags_.quota, flags_.timeout, json());
+}
+
+int ZkCommand::stat() {
+  const auto found = await<std::optional<zkwire::Stat>>(
+      [&](auto done) { client().exists(path(), nullptr, std::move(done)); });
+  if (!found.ok()) {
+    return told(found.error());
+  }
+  if (!found->has_value()) {
+    return told(Error{ErrorCode::not_found, "no node " + path()});
+  }
+  const Json stat = to_json(**found);
+  if (json()) {
+    std::printf("%s\n", json::to_string(stat).c_str());
+    return exit_success;
+  }
+  for (const auto& [name, value] : stat.members()) {
+    const bool hex = name.ends_with("zxid") || name == "ephemeralOwner";
+    std::printf("%-15s %s\n", name.c_str(),
+                hex ? fmt::format("0x{:x}", value.as_int()).c_str()
+                    : std::to_string(value.as_int()).c_str());
+  }
+  return exit_success;
+}
+
+// The text ends without a newline, as ZooKeeper's does.
+int ZkCommand::config() {
+  const auto synced = await<void>([&](auto done) { client().sync(path(), std::move(done)); });
+  return synced.ok() ? get() : told(synced.error());
+}
+
+int ZkCommand::reconfig() {
+  constexpr int base = 16;
+  const std::int64_t from =
+      flags_.from.empty() ? -1 : std::strtoll(flags_.from.c_str(), nullptr, base);
+  const auto changed = await<zkclient::Data>([&](auto done) {
+    client().reconfig(flags_.add, flags_.remove, flags_.members, from, std::move(done));
+  });
+  if (!changed.ok()) {
+    return told(changed.error());
+  }
+  std::printf("%s\n", changed->data.c_str());
+  return exit_success;
+}
+
+// Prints every change of the node and its children until Ctrl-C.
+int ZkCommand::watch() {
+  bool armed = false;
+  bool armed_children = false;
+  const auto told_event = [&](const zkwire::WatcherEvent& event, bool* flag) {
+    const std::string line =
+        json()
+            ? json::to_string(Json::object({{"path", event.path}, {"event", word_for(event.type)}}))
+            : event.path + " " + word_for(event.type);
+    std::printf("%s\n", line.c_str());
+    std::fflush(stdout);
+    *flag = false;
+  };
+  std::fprintf(stderr, "watching %s; Ctrl-C ends it\n", path().c_str());
+  do {
+    if (!armed) {
+      armed = true;
+      client().exists(
+          path(),
+          [&](const zkwire::WatcherEvent& event) {
+            told_event(event, &armed);
+            // A node that was not there had no children to watch.
+            armed_children = armed_children && event.type != zkwire::EventType::node_created;
+          },
+          [](const Answer<std::optional<zkwire::Stat>>&) {});
+    }
+    if (!armed_children) {
+      armed_children = true;
+      client().get_children(
+          path(),
+          [&](const zkwire::WatcherEvent& event) {
+            armed_children = false;
+            if (event.type == zkwire::EventType::node_children_changed) {
+              told_event(event, &armed_children);
+            }
+          },
+          [](const Answer<zkclient::Children>&) {});
+    }
+    if (client().state() == zkclient::State::expired) {
+      return told(Error{ErrorCode::unreachable, "the session expired"});
+    }
+  } while (session_.wait(Duration::millis(20)));
+  return exit_success;
+}
+
+struct Verb {
+  const char* name;
+  int (ZkCommand::*run)();
+};
+
+int ZkCommand::run(const std::string& verb) {
+  if (const auto error = connection_.connect()) {
+    return told(*error);
+  }
+  static constexpr Verb verbs[] = {
+      {"ls", &ZkCommand::list},           {"get", &ZkCommand::get},
+      {"set", &ZkCommand::set},           {"create", &ZkCommand::create},
+      {"rm", &ZkCommand::remove},         {"stat", &ZkCommand::stat},
+      {"watch", &ZkCommand::watch},       {"config", &ZkCommand::config},
+      {"reconfig", &ZkCommand::reconfig}, {"copy", &ZkCommand::copy},
+      {"quota", &ZkCommand::quota}};
+  int code = exit_usage;
+  for (const Verb& candidate : verbs) {
+    if (verb == candidate.name) {
+      code = (this->*candidate.run)();
+    }
+  }
+  connection_.leave();
+  return code;
+}
+
+// What can be told wrong before any server is asked; nullopt if nothing is.
+std::optional<int> usage_error(const std::vector<std::string>& words) {
+  static const std::vector<std::string> verbs = {
+      "ls", "get", "set", "create", "rm", "stat", "watch", "config", "reconfig", "copy", "quota"};
+  const std::string forms =
+      "synod zk ls|get|set|create|rm|stat|watch|copy|quota /path, synod zk config|reconfig";
+  if (words.empty()) {
+    return fail("zk", Error{ErrorCode::invalid_argument, "what?"}, forms);
+  }
+  const std::string& verb = words.front();
+  if (std::find(verbs.begin(), verbs.end(), verb) == verbs.end()) {
+    const auto suggestion = nearest(verb, verbs);
+    const std::string hint = suggestion ? "; did you mean \"" + *suggestion + "\"?" : "";
+    return fail("zk", Error{ErrorCode::invalid_argument, "unknown verb \"" + verb + "\"" + hint},
+                forms);
+  }
+  if (verb == "config" || verb == "reconfig") {
+    return words.size() == 1
+               ? std::nullopt
+               : std::optional(fail("zk",
+                                    Error{ErrorCode::invalid_argument, verb + " takes no path"},
+                                    "synod zk " + verb));
+  }
+  if (verb == "quota" && words.size() == 1) {
+    return std::nullopt;  // all of them
+  }
+  if (words.size() < 2 || !words[1].starts_with('/')) {
+    return fail("zk", Error{ErrorCode::invalid_argument, "give a path that begins with /"},
+                "synod zk " + verb + " /path");
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+int zk_main(const std::vector<std::string>& arguments) {
+  ZkFlags zk;
+  Flags flags("zk",
+              "a small ZooKeeper client: ls, get, set, create, rm, stat, watch, config, reconfig, "
+              "copy, quota");
+  add_target_flags(flags, &zk.target);
+  flags.duration("timeout", &zk.timeout, "how long to wait for an answer");
+  flags.toggle("parents,-c", &zk.create_parents, "set, create: make what is missing");
+  flags.toggle("ephemeral,-e", &zk.ephemeral, "create: for as long as this command runs");
+  flags.toggle("sequential,-s", &zk.sequential, "create: with the next number");
+  flags.toggle("recursive,-r", &zk.recursive, "rm: children too");
+  flags.number("version", &zk.version, "set, rm: only if it has this version");
+  flags.text("auth", &zk.auth, "scheme:text, as digest:user:password");
+  flags.text("add", &zk.add, "reconfig: server.N=host:port:electionPort[:role];clientPort,...");
+  flags.text("remove", &zk.remove, "reconfig: servers that leave: 3,4");
+  flags.text("members", &zk.members, "reconfig: all lines of the new configuration, by commas");
+  flags.text("to", &zk.to, "copy: the servers to copy to, zk://host:port,...");
+  flags.text("from", &zk.from, "reconfig: only if this is the present version (hexadecimal)");
+  flags.text("nodes,-n", &zk.quota.nodes,
+             "quota: nodes there may be before the log warns, or none");
+  flags.text("bytes,-b", &zk.quota.bytes, "quota: the same for bytes of data");
+  flags.text("hard-nodes,-N", &zk.quota.nodes_hard, "quota: nodes there may be, with enforceQuota");
+  flags.text("hard-bytes,-B", &zk.quota.bytes_hard, "quota: the same for bytes of data");
+  flags.toggle("delete", &zk.quota.remove, "quota: take it away");
+  flags.rest("VERB", &zk.words, "VERB PATH [DATA]; data \"-\" is read from standard input");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (const auto error = usage_error(zk.words)) {
+    return *error;
+  }
+  Session session;
+  const auto target = find_target(session, zk.target);
+  if (!target.ok()) {
+    return fail("zk", target.error());
+  }
+  if (target->file && !may_recover(session, *target)) {
+    const bool any = std::any_of(
+        target->file->processes.begin(), target->file->processes.end(),
+        [&](const ClusterProcess& p) { return session.machine().processes().alive(p.process); });
+    if (!any) {
+      return fail("zk", Error{ErrorCode::unreachable, "nothing runs in " + target->directory +
+                                                          "; start it with `synod up`"});
+    }
+  }
+  return ZkCommand(session, zk, *target).run(zk.words.front());
+}
+
+}  // namespace synod::cli
