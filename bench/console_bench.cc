@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "orchestration/master/page_rows.h"
+#include "orchestration/master/views/page_rows.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/resources/text.h"
 

@@ -5,7 +5,7 @@
 #include "bench/allocator/cluster.h"
 #include "bench/instructions/cases.h"
 #include "bench/launches.h"
-#include "orchestration/master/outgoing.h"
+#include "orchestration/master/protocol/outgoing.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/resources/text.h"
 #include "platform/http/reader.h"

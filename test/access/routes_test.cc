@@ -9,7 +9,7 @@
 #include "coordination/coordinator/admin/admin.h"
 #include "coordination/coordinator/zookeeper/crowded_edge_test.h"
 #include "orchestration/agent/node.h"
-#include "orchestration/master/api_server.h"
+#include "orchestration/master/api/api_server.h"
 #include "orchestration/services/node.h"
 #include "platform/http/client.h"
 #include "test/real/real.h"

@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-#include "orchestration/master/options.h"
+#include "orchestration/master/model/options.h"
 #include "platform/access/secrets.h"
 
 namespace synod::cli {

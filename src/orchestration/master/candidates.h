@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "coordination/zkclient/client.h"
-#include "orchestration/master/identity.h"
+#include "orchestration/master/model/identity.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "orchestration/master/framework_access.h"
+#include "orchestration/master/model/framework_access.h"
 #include "platform/base/trace.h"
 #include "platform/json/writer.h"
 #include "platform/ports/entropy.h"

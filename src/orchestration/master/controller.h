@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "orchestration/master/core/core.h"
-#include "orchestration/master/messages.h"
-#include "orchestration/master/options.h"
-#include "orchestration/master/registry.h"
-#include "orchestration/master/store.h"
+#include "orchestration/master/model/messages.h"
+#include "orchestration/master/model/options.h"
+#include "orchestration/master/registry/registry.h"
+#include "orchestration/master/registry/store.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/outbox.h"
 #include "platform/ports/scope.h"

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "coordination/election/names.h"
-#include "orchestration/master/scheduler_calls.h"
-#include "orchestration/master/store_for_tests.h"
+#include "orchestration/master/protocol/scheduler_calls.h"
+#include "orchestration/master/registry/store_for_tests.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/resources/text.h"

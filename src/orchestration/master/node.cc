@@ -1,6 +1,6 @@
 #include "orchestration/master/node.h"
 
-#include "orchestration/master/secrets_key_notice.h"
+#include "orchestration/master/views/secrets_key_notice.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::master {

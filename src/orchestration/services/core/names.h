@@ -36,7 +36,8 @@ auto end_below(Names& names, const std::string& group) {
 
 // Apps that carry runs of jobs are called "job.NAME-RUN". Users of apps neither see nor name them.
 inline constexpr std::string_view run_prefix = "job.";
-// Their label that names the job. Masters read it of their tasks (orchestration/master/visible.cc).
+// Their label that names the job. Masters read it of their tasks
+// (orchestration/master/views/visible.cc).
 inline constexpr char job_label[] = "synod.job";
 
 // One word for records and task ids: "team_web".

@@ -1,0 +1,3 @@
+synod_folder(master/api LINKS synod_base synod_json synod_ports synod_access synod_http synod_mesos synod_resources
+  synod_rights synod_master_core synod_master_model synod_master_protocol synod_master_views synod_master_zkbrowser
+  TEST_LINKS synod_master synod_machine)

@@ -1,0 +1,57 @@
+#include "orchestration/master/api/apps_rows.h"
+
+#include "platform/http/members.h"
+
+namespace synod::master {
+
+namespace {
+
+constexpr Duration apps_rows_age_max = Duration::millis(900);
+constexpr Duration apps_rows_patience = Duration::seconds(1);
+// Of an answer to us; a scheduler of an earlier release tells everything at once.
+constexpr std::size_t apps_piece_size_max = 256 << 10;
+constexpr std::size_t apps_answer_size_max = 64 << 20;
+
+}  // namespace
+
+void AppsRows::ask(const ports::HostPort& leader, const std::string& target, Answered answered) {
+  http::Request request;
+  request.target = target;
+  // The caller's rights are judged here, row by row.
+  http::sign(&request.headers, vouch_, access::of_the_cluster());
+  http::CallOptions options;
+  options.timeout = apps_rows_patience;
+  options.body_size_bytes_max = apps_answer_size_max;
+  const std::uint64_t number = ++asked_;
+  calls_[number] = client_.request(
+      leader, std::move(request), options,
+      scope_.wrap([this, number, answered = std::move(answered)](Result<http::Response> response) {
+        const auto call = calls_.extract(number);
+        if (!response.ok()) {
+          answered(response.error());
+        } else if (response->status != 200) {
+          answered(Error{ErrorCode::unreachable, "it answers " + std::to_string(response->status)});
+        } else {
+          answered(std::move(response->body));
+        }
+      }));
+}
+
+void AppsRows::look(const ports::HostPort& leader, const std::string& number, Answered answered) {
+  if (lane_.now() - looked_at_ < apps_rows_age_max) {
+    answered(Bytes());
+    return;
+  }
+  looked_at_ = lane_.now();
+  ask(leader,
+      "/synod/v1/changes?since=" + number + "&size_max=" + std::to_string(apps_piece_size_max),
+      [leader, answered = std::move(answered)](Result<Bytes> changes) {
+        if (!changes.ok()) {
+          changes = Error{changes.error().code, "the scheduler of apps at " + to_string(leader) +
+                                                    " does not answer: " + changes.error().message};
+        }
+        answered(std::move(changes));
+      });
+}
+
+}  // namespace synod::master

@@ -1,7 +1,0 @@
-#include "orchestration/master/messages.h"
-
-namespace synod::master {
-
-SYNOD_ONE_OF_MEMBERS(ToController);
-
-}  // namespace synod::master

@@ -1,0 +1,7 @@
+#include "orchestration/master/model/messages.h"
+
+namespace synod::master {
+
+SYNOD_ONE_OF_MEMBERS(ToController);
+
+}  // namespace synod::master

@@ -1,0 +1,3 @@
+synod_folder(master/registry LINKS synod_base synod_ports synod_zkclient synod_election synod_mesos
+  synod_master_core synod_master_model synod_master_protocol
+  TEST_LINKS synod_master synod_machine)

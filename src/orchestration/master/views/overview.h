@@ -1,0 +1,45 @@
+// `/synod/v1/cluster`: the whole on one page, for people, the page and `synod status`.
+//
+// Source   docs/formats/cluster-view.md and console.md.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "orchestration/master/model/identity.h"
+#include "orchestration/master/model/messages.h"
+#include "orchestration/master/views/coordinators.h"
+#include "orchestration/master/views/reports.h"
+#include "platform/json/rows.h"
+
+namespace synod::master {
+
+// What people call an address: "127.0.0.1:5050" -> "m1".
+using Names = std::map<std::string, std::string>;
+// Of "m1=127.0.0.1:5050,c1=127.0.0.1:2181"; what is not of that form is left out.
+Names names_from(const std::string& text);
+
+// All that is shown, as it was at a moment. Nothing in it changes: any Lane may render it.
+struct Moment {
+  std::shared_ptr<const Picture> picture;
+  std::shared_ptr<const Reports> reports;
+  std::vector<CoordinatorView> coordinators;
+  Identity self;
+  Names names;
+};
+
+std::string cluster_page(const Picture& picture, const Identity& self, WallTime now,
+                         const std::vector<CoordinatorView>& coordinators, const Reports& reports,
+                         const Names& names);
+
+// The same as rows, for those who follow what changes: all but agents and tasks.
+void cluster_rows(const Moment& moment, json::Rows& to);
+
+// "14:02 UTC"
+std::string clock_text(WallTime at);
+// The same to the second: "14:02:09 UTC".
+std::string exact_clock_text(WallTime at);
+
+}  // namespace synod::master
