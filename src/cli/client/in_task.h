@@ -1,5 +1,6 @@
 // What a command finds that runs inside a task of the cluster: beside the task's identity its agent
-// keeps the address of the leading master up to date (orchestration/agent/task_identities.h).
+// keeps the address of the leading master up to date
+// (orchestration/agent/secrets/task_identities.h).
 //
 // Threads  The main thread only.
 #pragma once

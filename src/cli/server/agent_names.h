@@ -13,7 +13,7 @@
 #include "network/names/ads/door.h"
 #include "network/names/node.h"
 #include "network/names/window.h"
-#include "orchestration/agent/options.h"
+#include "orchestration/agent/model/options.h"
 #include "platform/machine/machine.h"
 #include "platform/ports/scope.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cli/config/flags.h"
-#include "orchestration/agent/options.h"
+#include "orchestration/agent/model/options.h"
 
 namespace synod::cli {
 

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "orchestration/agent/options.h"
+#include "orchestration/agent/model/options.h"
 #include "orchestration/containerizer/paths.h"
 #include "platform/access/digest.h"
 #include "platform/machine/disk.h"

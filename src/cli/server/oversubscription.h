@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "orchestration/agent/options.h"
+#include "orchestration/agent/model/options.h"
 
 namespace synod::cli {
 

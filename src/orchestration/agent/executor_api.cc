@@ -1,6 +1,6 @@
 #include "orchestration/agent/executor_api.h"
 
-#include "orchestration/agent/convert.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/recordio.h"
 #include "orchestration/mesos/v1.h"

@@ -13,8 +13,8 @@
 #include <string>
 
 #include "orchestration/agent/core/core.h"
-#include "orchestration/agent/files.h"
 #include "orchestration/agent/history.h"
+#include "orchestration/agent/io/files.h"
 #include "platform/access/pass.h"
 
 namespace mesos::v1::agent {

@@ -6,8 +6,8 @@
 #include <set>
 #include <sstream>
 
-#include "orchestration/agent/kernel_file.h"
-#include "orchestration/agent/limits.h"
+#include "orchestration/agent/os/kernel_file.h"
+#include "orchestration/agent/runner/limits.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/ports/post.h"
 

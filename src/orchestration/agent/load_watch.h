@@ -10,8 +10,8 @@
 #include <string>
 
 #include "orchestration/agent/core/core.h"
-#include "orchestration/agent/launcher_ports.h"
-#include "orchestration/agent/options.h"
+#include "orchestration/agent/model/options.h"
+#include "orchestration/agent/os/launcher_ports.h"
 #include "platform/ports/scope.h"
 
 namespace synod::agent {

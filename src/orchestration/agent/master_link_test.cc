@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "orchestration/agent/convert.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/recordio.h"

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "orchestration/agent/convert.h"
-#include "orchestration/agent/limits.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
+#include "orchestration/agent/runner/limits.h"
 #include "orchestration/agent/views.h"
 #include "orchestration/mesos/internal.h"
 #include "orchestration/mesos/v1.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "orchestration/agent/convert.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/internal.h"

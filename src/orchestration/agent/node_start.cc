@@ -1,10 +1,10 @@
 // The start of an agent, step by step between the two Lanes.
 #include <algorithm>
 
-#include "orchestration/agent/convert.h"
-#include "orchestration/agent/look_up.h"
-#include "orchestration/agent/memory_folders.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
+#include "orchestration/agent/runner/look_up.h"
+#include "orchestration/agent/secrets/memory_folders.h"
 #include "orchestration/agent/views.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/mesos/internal.h"

@@ -1,8 +1,8 @@
 #include "orchestration/agent/operator_api.h"
 
+#include "orchestration/agent/io/session.h"
+#include "orchestration/agent/io/session_input.h"
 #include "orchestration/agent/operator_parts.h"
-#include "orchestration/agent/session.h"
-#include "orchestration/agent/session_input.h"
 #include "orchestration/containerizer/session.h"
 #include "orchestration/mesos/internal.h"
 #include "platform/http/members.h"

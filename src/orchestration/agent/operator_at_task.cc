@@ -1,5 +1,5 @@
 // The part of OperatorApi that holds calls to the one task for which a master has judged them.
-#include "orchestration/agent/files.h"
+#include "orchestration/agent/io/files.h"
 #include "orchestration/agent/operator_parts.h"
 #include "orchestration/containerizer/paths.h"
 

@@ -2,10 +2,10 @@
 #include <algorithm>
 #include <set>
 
-#include "orchestration/agent/convert.h"
+#include "orchestration/agent/io/session.h"
+#include "orchestration/agent/io/session_input.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/operator_parts.h"
-#include "orchestration/agent/session.h"
-#include "orchestration/agent/session_input.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/reference.h"
 #include "orchestration/containerizer/session.h"

@@ -1,5 +1,5 @@
 // The part of OperatorApi that reads sandboxes, on the journal Lane.
-#include "orchestration/agent/files.h"
+#include "orchestration/agent/io/files.h"
 #include "orchestration/agent/operator_parts.h"
 #include "platform/ports/post.h"
 

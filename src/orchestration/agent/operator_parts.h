@@ -2,9 +2,9 @@
 #pragma once
 
 #include "orchestration/agent/core/core.h"
+#include "orchestration/agent/io/output_tail.h"
 #include "orchestration/agent/node.h"
 #include "orchestration/agent/operator_api.h"
-#include "orchestration/agent/output_tail.h"
 #include "orchestration/mesos/v1/agent.pb.h"
 
 namespace synod::agent {

@@ -1,8 +1,8 @@
 // The part of OperatorApi that tells what is: GET_ calls.
 #include "coordination/election/detector.h"
-#include "orchestration/agent/convert.h"
+#include "orchestration/agent/io/session.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/operator_parts.h"
-#include "orchestration/agent/session.h"
 #include "orchestration/translate/resources.h"
 
 namespace synod::agent {

@@ -6,10 +6,10 @@
 #include <set>
 #include <sstream>
 
-#include "orchestration/agent/convert.h"
-#include "orchestration/agent/files.h"
+#include "orchestration/agent/io/files.h"
+#include "orchestration/agent/io/output_times.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node.h"
-#include "orchestration/agent/output_times.h"
 #include "orchestration/agent/views.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/plan.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "coordination/election/detector.h"
-#include "orchestration/agent/convert.h"
+#include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node.h"
 #include "orchestration/agent/views.h"
 #include "orchestration/containerizer/paths.h"

@@ -1,0 +1,1 @@
+synod_folder(agent/fetcher LINKS synod_base synod_ports synod_containerizer synod_agent_os)

@@ -1,0 +1,1 @@
+synod_folder(agent/images LINKS synod_base synod_json synod_ports synod_access synod_containerizer synod_agent_os)

@@ -1,0 +1,332 @@
+#include "orchestration/agent/images/image_pull.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "orchestration/agent/images/pull_files.h"
+#include "orchestration/containerizer/confinement.h"
+#include "platform/ports/post.h"
+
+namespace synod::agent {
+
+namespace {
+
+constexpr char layout_image[] = "oci:layout:image";
+constexpr char mounted_file[] = "confined-image";  // in the pull's directory
+constexpr int tries_max = 5;
+constexpr int first_tries_max = 3;  // while nothing has arrived at all: is it there?
+// Less than that is no reason to go on for ever.
+constexpr std::uint64_t progress_min = 64 << 10;
+constexpr int watches_per_stall = 6;
+constexpr std::uint64_t bytes_per_mb = 1'000'000;
+
+std::string seconds_in_words(Duration duration) {
+  return std::to_string(duration.seconds()) + (duration.seconds() == 1 ? " second" : " seconds");
+}
+
+}  // namespace
+
+ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Done done)
+    : ports_(ports), wish_(std::move(wish)), known_(std::move(known)), done_(std::move(done)) {
+  if (!is_remote() && !wish_.confined_to.empty()) {
+    confined_file_ = std::exchange(wish_.reference.file, mounted_file);
+    for (std::string& source : wish_.reference.sources) {
+      source.replace(source.find(confined_file_), confined_file_.size(), mounted_file);
+    }
+  }
+  if (!is_remote()) {
+    identify();
+  } else if (wish_.credentials.empty()) {
+    find_credentials();
+  } else {
+    use_credentials(wish_.credentials);
+  }
+}
+
+// skopeo finds most of them by itself, but not what a program of another's knows.
+void ImagePull::find_credentials() {
+  auto back = scope_.wrap(
+      [this](const std::string& text) { text.empty() ? begin() : use_credentials(text); });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               registry = wish_.reference.host, environment = wish_.environment, back] {
+                const std::string text = usual_credentials(*disk, environment, registry);
+                post_surely(*journal_lane, *lane, [back, text]() mutable { back(text); });
+              });
+}
+
+void ImagePull::use_credentials(const std::string& text) {
+  const auto credentials = containerizer::credentials_for(text, wish_.reference.host);
+  if (!credentials.ok()) {
+    ports_.lane.after(Duration(), scope_.wrap([this, why = credentials.error()] { finish(why); }));
+  } else if (credentials->helper.empty() || !wish_.runs_helpers) {
+    if (!credentials->helper.empty()) {
+      login_trouble_ = "a credential helper that a framework names is not run";
+    }
+    keep_credentials(credentials->file);
+  } else {
+    ask_helper(*credentials);
+  }
+}
+
+// Most images are everybody's: what goes wrong here is told only if this one is not.
+void ImagePull::ask_helper(const containerizer::Credentials& credentials) {
+  const std::string program = "docker-credential-" + credentials.helper;
+  constexpr char script[] =
+      "command -v \"$0\" >/dev/null || exit 127; printf %s \"$1\" | timeout 60 \"$0\" get";
+  const auto answered = [this, credentials, program](const ProgramEnd& end) {
+    const auto file = end.well() ? with_answer(credentials, end.output)
+                                 : Result<std::string>(Error{ErrorCode::not_found, ""});
+    if (file.ok()) {
+      return keep_credentials(*file);
+    }
+    if (end.status.code == 127) {
+      login_trouble_ = program + " is not installed on this agent";
+    } else if (end.output.find("credentials not found") == std::string::npos) {
+      login_trouble_ = program + " gives no credentials" +
+                       (end.well() ? "" : ": " + last_words(end.output + end.errors));
+    }
+    keep_credentials(credentials.file);
+  };
+  run({"/bin/sh", "-c", script, program, credentials.server}, answered);
+}
+
+void ImagePull::keep_credentials(const std::string& file) {
+  has_credentials_ = true;
+  auto back =
+      scope_.wrap([this](const Status& made) { made.ok() ? begin() : finish(made.error()); });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = wish_.directory, registry = wish_.reference.host, file, back] {
+                const Status made = write_credentials(*disk, directory, file, registry);
+                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
+              });
+}
+
+void ImagePull::begin() { inspect(); }
+
+// A file that was written anew is another image.
+void ImagePull::identify() {
+  constexpr char script[] =
+      "stat -L -c %i-%s-%y \"$0/index.json\" 2>/dev/null || stat -L -c %i-%s-%y \"$0\"";
+  run({"/bin/sh", "-c", script, wish_.reference.file}, [this](const ProgramEnd& end) {
+    if (!end.well()) {
+      return fail(last_words(end.errors));
+    }
+    digest_ = wish_.reference.name + "@" + end.output.substr(0, end.output.find('\n'));
+    proceed();
+  });
+}
+
+void ImagePull::proceed() { known_(digest_) ? finish(Pulled{digest_, ""}) : copy(0); }
+
+std::vector<std::string> ImagePull::skopeo(const char* command) const {
+  // What it unpacks on the way goes when the pull goes.
+  std::vector<std::string> argv = {"skopeo", "--override-os=linux", "--tmpdir=.", command};
+  if (has_credentials_) {
+    argv.push_back(std::string("--authfile=") + credentials_file);
+  }
+  return argv;
+}
+
+void ImagePull::run(std::vector<std::string> argv, Program::Ended ended) {
+  ports::ProcessSpec spec;
+  spec.argv =
+      confined_file_.empty()
+          ? std::move(argv)
+          : containerizer::bind_arguments(
+                wish_.program, {wish_.confined_to, confined_file_, mounted_file, true}, argv);
+  spec.env = wish_.environment;
+  spec.directory = wish_.directory;
+  ++runs_;
+  program_ = std::make_unique<Program>(ports_, std::move(spec),
+                                       [this, ended = std::move(ended)](const ProgramEnd& end) {
+                                         ++runs_;
+                                         ended(end);
+                                       });
+}
+
+void ImagePull::inspect() {
+  std::vector<std::string> argv = skopeo("inspect");
+  argv.insert(argv.begin() + 1,
+              "--command-timeout=" +
+                  std::to_string(std::max<std::int64_t>(wish_.stall_timeout.seconds(), 1)) + "s");
+  if (wish_.reference.plain_http) {
+    argv.emplace_back("--tls-verify=false");
+  }
+  argv.insert(argv.end(), {"--no-tags", "--format={{.Digest}}{{range .Layers}}\n{{.}}{{end}}",
+                           wish_.reference.sources.front()});
+  run(std::move(argv), [this](const ProgramEnd& end) {
+    if (!end.well()) {
+      return try_again(containerizer::pull_failure(last_words(end.errors)), [this] { inspect(); });
+    }
+    std::istringstream lines(end.output);
+    std::getline(lines, digest_);
+    layers_.clear();
+    for (std::string layer; std::getline(lines, layer);) {
+      layers_.push_back(layer);
+    }
+    tries_ = 0;
+    proceed();
+  });
+}
+
+void ImagePull::copy(std::size_t source) {
+  std::vector<std::string> argv = skopeo("copy");
+  if (wish_.reference.plain_http) {
+    argv.emplace_back("--src-tls-verify=false");
+  }
+  // By digest: the tag may have moved on since.
+  const std::string from =
+      is_remote() ? wish_.reference.repository + "@" + digest_ : wish_.reference.sources[source];
+  // umoci reads no other compression.
+  argv.insert(argv.end(), {"--quiet", "--dest-compress-format=gzip", from, layout_image});
+  run(std::move(argv), [this, source](const ProgramEnd& end) { copied(end, source); });
+  if (is_remote()) {
+    watch(0, Duration());
+  }
+}
+
+void ImagePull::copied(const ProgramEnd& end, std::size_t source) {
+  if (end.well()) {
+    unpack();
+  } else if (is_remote()) {
+    try_again(containerizer::pull_failure(last_words(end.errors)), [this] { mend(); });
+  } else if (source + 1 < wish_.reference.sources.size()) {
+    copy(source + 1);
+  } else if (!is_opened_) {
+    open_archive(end);
+  } else {
+    fail(last_words(end.errors));
+  }
+}
+
+// As by "docker save IMAGE | gzip".
+void ImagePull::open_archive(const ProgramEnd& refused) {
+  constexpr char script[] = R"sh([ -f "$0" ] || exit 1
+case $(head -c 2 "$0" | od -An -tx1) in
+  ' 1f 8b') exec gzip -dc ;;
+  ' 28 b5') exec zstd -dc ;;
+  ' fd 37') exec xz -dc ;;
+  ' 42 5a') exec bzip2 -dc ;;
+esac <"$0" >opened.tar
+exit 1)sh";
+  run({"/bin/sh", "-c", script, wish_.reference.file}, [this, refused](const ProgramEnd& end) {
+    if (!end.well()) {
+      return fail(last_words(end.errors.empty() ? refused.errors : end.errors));
+    }
+    is_opened_ = true;
+    const std::string& whole =
+        wish_.reference.sources.back();  // and perhaps the image's name in it
+    const std::size_t name = whole.find(wish_.reference.file) + wish_.reference.file.size();
+    wish_.reference.sources = {"docker-archive:opened.tar" + whole.substr(name)};
+    copy(0);
+  });
+}
+
+void ImagePull::mend() {
+  run(containerizer::layers_program(wish_.reference, layers_, wish_.stall_timeout),
+      [this](const ProgramEnd& end) {
+        if (!containerizer::passes(end.status.code.value_or(0))) {
+          return copy(0);  // which finds what is there now, and knows more ways
+        }
+        try_again({"the connection to the registry was lost", true}, [this] { mend(); });
+      });
+}
+
+void ImagePull::measure(std::function<void(std::uint64_t)> then) {
+  auto back = scope_.wrap(std::move(then));
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = wish_.directory, back] {
+                const std::uint64_t bytes = arrived_bytes(*disk, directory);
+                post_surely(*journal_lane, *lane, [back, bytes]() mutable { back(bytes); });
+              });
+}
+
+// skopeo waits for ever for who says nothing any more.
+void ImagePull::watch(std::uint64_t bytes, Duration still) {
+  const Duration pause = wish_.stall_timeout / watches_per_stall;
+  ports_.lane.after(pause, scope_.wrap([this, bytes, still, pause, run = runs_] {
+    if (run != runs_) {
+      return;
+    }
+    measure([this, bytes, still, pause, run](std::uint64_t now) {
+      if (run != runs_) {
+        return;
+      }
+      seen_ = now;
+      if (now != bytes || still + pause < wish_.stall_timeout) {
+        return watch(now, now == bytes ? still + pause : Duration());
+      }
+      ++runs_;
+      program_.reset();
+      try_again(
+          {"the registry has sent nothing for " + seconds_in_words(wish_.stall_timeout), true},
+          [this] { mend(); });
+    });
+  }));
+}
+
+void ImagePull::try_again(const containerizer::PullFailure& failure, std::function<void()> step) {
+  measure([this, failure, step = std::move(step)](std::uint64_t bytes) {
+    tries_ = bytes >= arrived_ + progress_min ? 1 : tries_ + 1;
+    arrived_ = seen_ = bytes;
+    lately_ = failure.why;
+    if (!failure.passes || tries_ == (bytes == 0 ? first_tries_max : tries_max)) {
+      const std::string often = tries_ > 1 ? ", " + std::to_string(tries_) + " times" : "";
+      const bool is_login = failure.why.find("credentials") != std::string::npos;
+      const std::string more = is_login && !login_trouble_.empty() ? "; " + login_trouble_ : "";
+      return finish(Error{ErrorCode::not_found, failure.why + often + more});
+    }
+    const Duration pause = Duration::seconds(1LL << (tries_ - 1));
+    ports_.lane.log().info("agent", "image {}: {}; tries again in {}", wish_.reference.name,
+                           failure.why, seconds_in_words(pause));
+    ports_.lane.after(pause, scope_.wrap(step));
+  });
+}
+
+std::string ImagePull::progress() const {
+  std::string text = "pulls the image " + wish_.reference.name;
+  if (seen_ >= bytes_per_mb) {
+    text += ", " + std::to_string(seen_ / bytes_per_mb) + " MB so far";
+  }
+  return text + (lately_.empty() ? "" : " (" + lately_ + "; it goes on)");
+}
+
+void ImagePull::unpack() {
+  run({"umoci", "raw", "unpack", "--image=layout:image", "rootfs"}, [this](const ProgramEnd& end) {
+    end.well() ? sync() : fail("unpack: " + last_words(end.errors));
+  });
+}
+
+// After a power cut an image is whole, or not there at all.
+void ImagePull::sync() {
+  run({"sync", "--file-system", "."}, [this](const ProgramEnd& end) {
+    end.well() ? settle() : fail("sync: " + last_words(end.errors));
+  });
+}
+
+void ImagePull::settle() {
+  auto back = scope_.wrap([this](const Result<std::string>& id) {
+    id.ok() ? finish(Pulled{digest_, *id}) : finish(id.error());
+  });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = wish_.directory, back] {
+                const Result<std::string> id = settle_files(*disk, directory);
+                post_surely(*journal_lane, *lane, [back, id]() mutable { back(id); });
+              });
+}
+
+void ImagePull::fail(const std::string& said) {
+  finish(Error{ErrorCode::not_found, containerizer::pull_failure(said).why});
+}
+
+void ImagePull::finish(const Result<Pulled>& result) {
+  const Done done = std::move(done_);  // which may destroy us
+  done(result);
+}
+
+}  // namespace synod::agent

@@ -1,0 +1,105 @@
+// One image on its way from a registry or file to an unpacked directory.
+//
+//   credentials  whose file says that another program knows them: it is asked
+//   inspect      which digest does the name mean?     at hand already: done
+//                (of a file: which of its versions)
+//   copy         into an OCI layout
+//   mend         after a lost connection: its layers, each from where it broke off; then copy again
+//   unpack       its layers, one over the other
+//   settle       configuration beside them, all of it synced, all else gone
+//
+// What fails for a reason that passes is tried again, with growing pauses, as long as something
+// arrives now and then.
+//
+// Source   skopeo(1), umoci(1); OCI image-layout 1.0.
+// Threads  Confined to the main Lane, its files to the journal Lane.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "orchestration/agent/os/program.h"
+#include "orchestration/containerizer/credentials.h"
+#include "orchestration/containerizer/reference.h"
+#include "orchestration/containerizer/registry.h"
+
+namespace synod::agent {
+
+struct PullWish {
+  containerizer::ImageReference reference;
+  std::string
+      credentials;        // text of a docker config.json; empty: what is found where it usually is
+  std::string directory;  // exists, is empty and ours
+  std::map<std::string, std::string> environment;
+  Duration stall_timeout;  // a registry that sends nothing for so long has failed
+  // The credentials are the operator's: a helper that they name may run, as root.
+  bool runs_helpers = true;
+  std::string confined_to = {};  // the directory that an image in a file must not leave
+  std::string program = {};      // this binary, which holds it there
+};
+
+struct Pulled {
+  std::string digest;  // of the registry's manifest; of a file what tells its versions apart
+  std::string id;      // of what lies in the directory: rootfs, config.json. Empty: nothing does
+};
+
+class ImagePull {
+ public:
+  using Done = std::function<void(const Result<Pulled>&)>;
+  // Whether an image of that digest is at hand.
+  using Known = std::function<bool(const std::string& digest)>;
+
+  ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Done done);
+
+  // "pulls the image h/app:1, 12 MB so far".
+  std::string progress() const;
+
+ private:
+  bool is_remote() const { return wish_.reference.file.empty(); }
+  void find_credentials();
+  void use_credentials(const std::string& text);
+  void ask_helper(const containerizer::Credentials& credentials);
+  void keep_credentials(const std::string& file);
+  void begin();
+  void inspect();
+  void identify();
+  void proceed();
+  void copy(std::size_t source);
+  void copied(const ProgramEnd& end, std::size_t source);
+  void open_archive(const ProgramEnd& refused);
+  void mend();
+  void unpack();
+  void sync();
+  void settle();
+  void run(std::vector<std::string> argv, Program::Ended ended);
+  void measure(std::function<void(std::uint64_t bytes)> then);
+  void watch(std::uint64_t bytes, Duration still);
+  void try_again(const containerizer::PullFailure& failure, std::function<void()> step);
+  void fail(const std::string& said);
+  void finish(const Result<Pulled>& result);
+  std::vector<std::string> skopeo(const char* command) const;
+
+  LauncherPorts ports_;
+  PullWish wish_;
+  std::string confined_file_;  // as the task has named it; wish_ has the place where it is mounted
+  Known known_;
+  Done done_;
+  std::string digest_;
+  std::vector<std::string> layers_;  // digests
+  bool has_credentials_ = false;
+  std::string login_trouble_;  // why there are none that another program should know
+  bool is_opened_ = false;     // the archive had been packed as a whole
+  std::uint64_t arrived_ = 0;  // bytes, at the last failure
+  std::uint64_t seen_ = 0;     // bytes, at the last look
+  std::string lately_;         // the last failure
+  int tries_ = 0;              // that failed since something arrived
+  std::unique_ptr<Program> program_;
+  std::uint64_t runs_ = 0;  // of programs: a watch ends with its own
+  ports::Scope scope_;
+};
+
+}  // namespace synod::agent

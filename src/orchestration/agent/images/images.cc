@@ -1,0 +1,480 @@
+#include "orchestration/agent/images/images.h"
+
+#include <algorithm>
+#include <sstream>
+#include <utility>
+
+#include "platform/access/digest.h"
+#include "platform/json/value.h"
+#include "platform/ports/entropy.h"
+#include "platform/ports/post.h"
+
+namespace synod::agent {
+
+namespace {
+
+using Json = json::Value;
+
+constexpr std::int64_t index_format = 1;
+constexpr std::size_t file_size_max = 4 << 20;
+// A tenth of the disk is kept free of images that nobody uses.
+constexpr std::uint64_t room_parts = 10;
+
+// runc makes a cgroup in every hierarchy for each container. The mount is in a namespace of its
+// own, which ends with it. Containers may see the cgroups of their machine and yet change nothing.
+// A trial that dies with its agent leaves a cgroup. Pids come again, so its name is $0, a random
+// number. The file `cgroup` has that of the trial before: others may be another agent's.
+constexpr char trial_script[] = R"sh(
+for program in skopeo umoci; do
+  command -v $program >/dev/null || { echo "$program is not installed" >&2; exit 1; }
+done
+grep -q ' - cgroup2* ' /proc/self/mountinfo || { echo 'no cgroups are mounted' >&2; exit 1; }
+hint='; an agent in a container needs its --privileged'
+mounted='s/^\([^ ]* \)\{4\}\([^ ]*\) .* - cgroup2* .*/\2/p'
+hierarchies=$(sed -n "$mounted" /proc/self/mountinfo)
+for cgroups in $hierarchies; do
+  [ ! -s cgroup ] || rmdir "$cgroups/$(cat cgroup)" 2>/dev/null
+done
+echo "synod-trial-$0" >cgroup
+for cgroups in $hierarchies; do
+  group=$cgroups/synod-trial-$0
+  why=$(mkdir "$group" 2>&1) || { echo "no cgroup can be made: $why$hint" >&2; exit 1; }
+  # Those of a v1's cpuset take nobody before they have processors.
+  [ -e "$group/cpuset.cpus" ] ||
+    why=$(/bin/sh -c 'echo $$ >"$0/cgroup.procs"' "$group" 2>&1) || why=${why:-refused}
+  rmdir "$group"
+  [ -z "$why" ] || { echo "no process can enter a cgroup: $why$hint" >&2; exit 1; }
+done
+folders=lowerdir=lower,upperdir=upper,workdir=work
+why=$(unshare --mount mount -t overlay overlay -o $folders root 2>&1) ||
+  { echo "$why$hint" >&2; exit 1; }
+)sh";
+
+std::string text_or_none(ports::Disk& disk, const std::string& path) {
+  auto text = ports::read_file(disk, path, file_size_max);
+  return text.ok() ? std::move(*text) : std::string();
+}
+
+// Of what a stranger packed: a link in it leads nowhere else.
+std::string text_beneath(ports::Disk& disk, const std::string& directory, const char* path) {
+  const auto file = disk.open_beneath(directory, path);
+  auto text = file.ok() ? (*file)->read_at(0, file_size_max) : Result<Bytes>(file.error());
+  return text.ok() ? std::move(*text) : std::string();
+}
+
+Result<Images::Provided> read_image(ports::Disk& disk, const std::string& directory,
+                                    const std::string& id) {
+  Images::Provided made;
+  made.image.id = id;
+  SYNOD_TRY_ASSIGN(made.image.config,
+                   ports::read_file(disk, directory + "/config.json", file_size_max));
+  made.image.passwd = text_beneath(disk, directory + "/rootfs", "etc/passwd");
+  made.image.group = text_beneath(disk, directory + "/rootfs", "etc/group");
+  made.host = {text_or_none(disk, "/etc/passwd"), text_or_none(disk, "/etc/group"),
+               text_or_none(disk, "/etc/hosts"), text_or_none(disk, "/etc/resolv.conf"),
+               text_or_none(disk, "/proc/sys/kernel/osrelease")};
+  return made;
+}
+
+// Of that name there may be files that nobody knows: of a try that failed, or of an agent's that
+// could not write the index any more.
+Status put_in_place(ports::Disk& disk, const std::string& from, const std::string& to) {
+  SYNOD_TRY_ASSIGN(const bool is_taken, disk.exists(to));
+  if (is_taken) {
+    SYNOD_TRY(disk.rename(to, from + "-old"));
+  }
+  SYNOD_TRY(disk.rename(from, to));
+  return disk.sync_directory(to.substr(0, to.rfind('/')));
+}
+
+// What a framework's own credentials have opened is no answer to those who lack them.
+std::string indexed_name(const containerizer::ImageWish& wish) {
+  return wish.credentials.empty()
+             ? wish.image.name
+             : wish.image.name + "#" + access::to_hex(access::sha256(wish.credentials));
+}
+
+std::vector<std::string> names_in(ports::Disk& disk, const std::string& directory) {
+  auto names = disk.list(directory);
+  return names.ok() ? std::move(*names) : std::vector<std::string>();
+}
+
+}  // namespace
+
+// What the journal Lane finds at the start.
+struct Images::Opened {
+  Status status;
+  std::string index;
+  std::vector<std::string> images;
+  std::vector<std::pair<std::string, std::string>> containers;  // and the images of each, in lines
+  std::vector<std::string> unfinished;                          // pulls
+};
+
+Images::Images(const LauncherPorts& ports, ImagesOptions options, Removal& removal)
+    : ports_(ports), options_(std::move(options)), removal_(removal) {}
+
+Images::~Images() = default;
+
+void Images::start(const std::set<std::string>& running) {
+  if (options_.runtime.empty() || !options_.is_root) {
+    return decide(
+        options_.runtime.empty()
+            ? "no OCI runtime is installed; the packages runc, skopeo and umoci are needed"
+            : "the agent does not run as root");
+  }
+  auto back = scope_.wrap([this, running](const std::shared_ptr<Opened>& found) {
+    std::vector<std::string> left = found->unfinished;
+    for (const auto& [container, images] : found->containers) {
+      if (running.count(container) != 0) {
+        std::istringstream lines(images);
+        for (std::string id; std::getline(lines, id);) {
+          containers_[container].insert(id);
+        }
+      } else {
+        left.push_back(options_.directory + "/containers/" + container);
+      }
+    }
+    removal_.remove(left);
+    opened(*found);
+  });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = options_.directory, back] {
+                auto found = std::make_shared<Opened>();
+                for (const char* name : {"images", "containers", "trial/lower", "trial/upper",
+                                         "trial/work", "trial/root"}) {
+                  if (found->status.ok()) {
+                    found->status = disk->make_passing_directories(directory + "/" + name);
+                  }
+                }
+                found->index = text_or_none(*disk, directory + "/index");
+                found->images = names_in(*disk, directory + "/images");
+                for (const std::string& id : found->images) {  // older agents left it there
+                  static_cast<void>(disk->remove(directory + "/images/" + id + "/auth.json"));
+                }
+                for (const std::string& name : names_in(*disk, directory + "/containers")) {
+                  found->containers.emplace_back(
+                      name, text_or_none(*disk, directory + "/containers/" + name + "/image"));
+                }
+                for (const std::string& name : names_in(*disk, directory)) {
+                  if (name.starts_with("new-")) {
+                    found->unfinished.push_back(directory + "/" + name);
+                  }
+                }
+                post_surely(*journal_lane, *lane, [back, found]() mutable { back(found); });
+              });
+}
+
+void Images::opened(const Opened& opened) {
+  if (!opened.status.ok()) {
+    return decide(opened.status.error().message);
+  }
+  // One that cannot be read names nothing: what was there is pulled anew.
+  const auto index = json::parse(opened.index);
+  const bool known = index.ok() && (*index)["format"].as_int() == index_format;
+  for (const std::string& id : opened.images) {
+    const Json* names = known ? (*index)["images"].find(id) : nullptr;
+    if (names == nullptr && !in_use(id)) {
+      discard(id);
+      continue;
+    }
+    Image& image = index_[id];
+    image.used_ms = ports_.lane.wall().millis;  // when that was, is not kept
+    for (const Json& name : names == nullptr ? Json::Array() : names->items()) {
+      image.names.emplace(name.as_string());
+    }
+  }
+  ports::ProcessSpec spec;
+  spec.argv = {"/bin/sh", "-c", trial_script, std::to_string(ports_.lane.entropy().next())};
+  spec.env = options_.environment;
+  spec.directory = options_.directory + "/trial";
+  trial_ = std::make_unique<Program>(ports_, std::move(spec), [this](const ProgramEnd& end) {
+    decide(end.well() ? "" : last_words(end.errors));
+  });
+}
+
+void Images::decide(const std::string& why_not) {
+  decided_ = true;
+  why_not_ = why_not;
+  ports_.lane.log().info("agent", "images {}", in_words());
+  for (const auto& ask : std::exchange(waiting_, {})) {
+    ask();
+  }
+}
+
+std::string Images::in_words() const {
+  if (!decided_) {
+    return "";
+  }
+  return why_not_.empty() ? "can be run, by " + options_.runtime : "cannot be run: " + why_not_;
+}
+
+void Images::provide(const containerizer::ImageWish& wish, const std::string& container,
+                     Done done) {
+  if (!decided_) {
+    waiting_.push_back([this, wish, container, done] { provide(wish, container, done); });
+    return;
+  }
+  if (!why_not_.empty()) {
+    ports_.lane.after(Duration(), scope_.wrap([done, why = why_not_] {
+      done(Error{ErrorCode::unsupported, "images cannot be run on this agent: " + why});
+    }));
+    return;
+  }
+  const std::string name = indexed_name(wish);
+  const std::string* id = id_of(name);
+  // Whether a file is still the same is found out like a pull.
+  if (id != nullptr && !wish.force_pull && wish.image.file.empty()) {
+    hand_over({wish, container, std::move(done)}, *id);
+  } else {
+    pull({wish, container, std::move(done)}, name);
+  }
+}
+
+const std::string* Images::id_of(const std::string& name) const {
+  for (const auto& [id, image] : index_) {
+    if (image.names.count(name) != 0) {
+      return &id;
+    }
+  }
+  return nullptr;
+}
+
+void Images::pull(Asked asked, const std::string& name) {
+  // Those who have other credentials or limits may not share the answer.
+  const std::string key = name + " " + asked.wish.confined_to;
+  std::unique_ptr<Pull>& under_way = pulls_[key];
+  if (under_way != nullptr) {
+    under_way->asked.push_back(std::move(asked));
+    return;
+  }
+  under_way = std::make_unique<Pull>();
+  Pull& begun = *under_way;
+  begun.directory = options_.directory + "/new-" + std::to_string(ports_.lane.entropy().next());
+  PullWish wish{asked.wish.image,
+                asked.wish.credentials.empty() ? options_.credentials : asked.wish.credentials,
+                begun.directory, options_.environment, options_.stall_timeout};
+  wish.runs_helpers = asked.wish.credentials.empty();
+  wish.confined_to = asked.wish.confined_to;
+  wish.program = options_.program;
+  ports_.lane.log().info("agent", "pulls the image {}", asked.wish.image.name);
+  begun.asked.push_back(std::move(asked));
+  auto back = scope_.wrap([this, key, name, wish](const Status& made) {
+    if (const auto it = pulls_.find(key);
+        it == pulls_.end() || it->second->directory != wish.directory) {
+      return removal_.remove({wish.directory});  // cancelled
+    }
+    if (!made.ok()) {
+      return pulled(key, name, made.error());
+    }
+    pulls_.at(key)->pull = std::make_unique<ImagePull>(
+        ports_, wish, [this](const std::string& digest) { return id_of(digest) != nullptr; },
+        [this, key, name](const Result<Pulled>& result) { pulled(key, name, result); });
+  });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = begun.directory, back] {
+                const Status made = disk->make_passing_directories(directory);
+                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
+              });
+}
+
+void Images::pulled(const std::string& key, const std::string& name, const Result<Pulled>& result) {
+  const std::unique_ptr<Pull> over = std::move(pulls_.at(key));
+  pulls_.erase(key);
+  if (!result.ok()) {
+    removal_.remove({over->directory});
+    return refuse(over->asked, result.error());
+  }
+  const std::string* known = result->id.empty() ? id_of(result->digest) : nullptr;
+  if (result->id.empty() && known == nullptr) {
+    removal_.remove({over->directory});
+    return refuse(over->asked, Error{ErrorCode::busy, "it was removed meanwhile"});
+  }
+  const std::string id = known == nullptr ? result->id : *known;
+  const bool is_new = index_.count(id) == 0;
+  for (auto& [other, image] : index_) {
+    image.names.erase(name);  // a tag that has moved on
+  }
+  Image& image = index_[id];
+  image.used_ms = ports_.lane.wall().millis;
+  image.names.insert(name);
+  if (!result->digest.empty()) {
+    image.names.insert(result->digest);
+  }
+  for (const Asked& asked : over->asked) {
+    containers_[asked.container].insert(id);  // M1
+  }
+  auto back = scope_.wrap(
+      [this, id, directory = over->directory, asked = over->asked](const Status& placed) {
+        removal_.remove({directory, directory + "-old"});
+        if (!placed.ok()) {
+          index_.erase(id);
+          return refuse(asked, placed.error());
+        }
+        write_index();
+        for (const Asked& one : asked) {
+          hand_over(one, id);
+        }
+      });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               is_new, from = over->directory, to = options_.directory + "/images/" + id, back] {
+                const Status placed = is_new ? put_in_place(*disk, from, to) : Status();
+                post_surely(*journal_lane, *lane, [back, placed]() mutable { back(placed); });
+              });
+}
+
+void Images::refuse(const std::vector<Asked>& asked, const Error& why) {
+  for (const Asked& one : asked) {
+    containers_.erase(one.container);
+    one.done(Error{why.code, "image " + one.wish.image.name + ": " + why.message});
+  }
+}
+
+void Images::hand_over(Asked asked, const std::string& id) {
+  containers_[asked.container].insert(id);
+  auto back = scope_.wrap([this, id, asked = std::move(asked)](const Result<Provided>& made) {
+    if (!made.ok()) {
+      if (made.error().code == ErrorCode::not_found) {
+        index_.erase(id);  // somebody took its files: it is pulled anew by the next who asks
+      }
+      return refuse({asked}, made.error());
+    }
+    asked.done(made);
+  });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = options_.directory + "/images/" + id, id, back] {
+                const Result<Provided> made = read_image(*disk, directory, id);
+                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
+              });
+}
+
+bool Images::cancel(const std::string& container) {
+  for (auto it = pulls_.begin(); it != pulls_.end(); ++it) {
+    Pull& pull = *it->second;
+    if (std::erase_if(pull.asked,
+                      [&container](const Asked& one) { return one.container == container; }) == 0) {
+      continue;
+    }
+    if (pull.asked.empty()) {
+      const std::string directory = pull.directory;
+      pulls_.erase(it);  // ends its programs
+      removal_.remove({directory});
+    }
+    return true;
+  }
+  return false;
+}
+
+std::string Images::progress(const std::string& container) const {
+  for (const auto& [key, pull] : pulls_) {
+    const bool is_asked =
+        std::any_of(pull->asked.begin(), pull->asked.end(),
+                    [&container](const Asked& one) { return one.container == container; });
+    if (is_asked && pull->pull != nullptr) {
+      return pull->pull->progress();
+    }
+  }
+  return "";
+}
+
+void Images::release(const std::string& container) {
+  const auto it = containers_.find(container);
+  if (it == containers_.end()) {
+    return;
+  }
+  for (const std::string& id : it->second) {
+    if (const auto image = index_.find(id); image != index_.end()) {
+      image->second.used_ms = ports_.lane.wall().millis;
+    }
+  }
+  containers_.erase(it);
+  removal_.remove({options_.directory + "/containers/" + container});
+}
+
+bool Images::in_use(const std::string& id) const {
+  return std::any_of(containers_.begin(), containers_.end(),
+                     [&id](const auto& item) { return item.second.count(id) != 0; });
+}
+
+// One without a name is not wanted any more.
+void Images::prune(const std::set<std::string>& but_for) {
+  for (auto& [id, image] : index_) {
+    const bool stays =
+        in_use(id) ||
+        std::any_of(image.names.begin(), image.names.end(), [&](const std::string& name) {
+          return but_for.contains(name.substr(0, name.rfind('#')));
+        });
+    if (!stays) {
+      image.names.clear();
+    }
+  }
+  write_index();
+}
+
+void Images::on_space(const ports::Space& space) {
+  if (!decided_ || !why_not_.empty() || removal_.busy()) {
+    return;
+  }
+  const std::int64_t now = ports_.lane.wall().millis;
+  const bool full = space.available_bytes < space.total_bytes / room_parts;
+  auto oldest = index_.end();
+  for (auto it = index_.begin(); it != index_.end(); ++it) {
+    const bool unwanted =
+        it->second.names.empty() || full || now - it->second.used_ms > options_.unused_max.millis();
+    if (unwanted && !in_use(it->first) &&
+        (oldest == index_.end() || it->second.used_ms < oldest->second.used_ms)) {
+      oldest = it;
+    }
+  }
+  if (oldest == index_.end()) {
+    return;
+  }
+  ports_.lane.log().info(
+      "agent", "removes the image {}, which no container uses{}",
+      oldest->second.names.empty() ? oldest->first : *oldest->second.names.begin(),
+      full ? ": the disk is almost full" : "");
+  discard(oldest->first);
+  index_.erase(oldest);
+  write_index();
+}
+
+// By another name: before its files are gone the same image may have been pulled again.
+void Images::discard(const std::string& id) {
+  const std::string aside =
+      options_.directory + "/new-" + std::to_string(ports_.lane.entropy().next());
+  auto back = scope_.wrap([this, aside] { removal_.remove({aside}); });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               path = options_.directory + "/images/" + id, aside, back] {
+                static_cast<void>(disk->rename(path, aside));
+                post_surely(*journal_lane, *lane, [back]() mutable { back(); });
+              });
+}
+
+std::string Images::index_text() const {
+  Json images = Json::object();
+  for (const auto& [id, image] : index_) {
+    Json names = Json::array();
+    for (const std::string& name : image.names) {
+      names.push(name);
+    }
+    images.set(id, names);
+  }
+  return json::to_string(Json::object({{"format", index_format}, {"images", images}})) + "\n";
+}
+
+void Images::write_index() {
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, log = &ports_.lane.log(), path = options_.directory + "/index",
+               text = index_text()] {
+                if (const Status kept = ports::write_file_atomically(*disk, path, text);
+                    !kept.ok()) {
+                  log->warning("agent", "{}", to_string(kept.error()));
+                }
+              });
+}
+
+}  // namespace synod::agent

@@ -1,0 +1,116 @@
+// The images of this machine: pulled once however many ask, unpacked once, removed when nobody has
+// used them for long or the disk is full.
+//
+// Below WORK_DIR/provisioner (docs/formats/provisioner.md). Which names mean which images is kept
+// in `index`; a directory that it does not name is swept at the start, as is what containers left
+// behind that do not run any more.
+//
+// Invariants  M1 an image that a container runs of is never removed.
+//             M2 the index names an image only after all of its files are durable.
+// Threads     Confined to the main Lane, its files to the journal Lane.
+// Memory      An entry per image, per name of it and per container that runs one.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "orchestration/agent/images/image_pull.h"
+#include "orchestration/agent/os/launcher_ports.h"
+#include "orchestration/agent/os/program.h"
+#include "orchestration/agent/os/removal.h"
+#include "orchestration/containerizer/plan.h"
+
+namespace synod::agent {
+
+struct ImagesOptions {
+  std::string directory;  // .../provisioner
+  std::string runtime;    // program; empty: there is none
+  std::string program;    // this binary
+  bool is_root = false;
+  std::string credentials;  // docker config.json; empty: those where docker keeps them
+  std::map<std::string, std::string> environment;  // of skopeo and umoci
+  Duration unused_max = Duration::seconds(7 * 24 * 3600);
+  Duration stall_timeout = Duration::seconds(60);  // of a registry that says nothing
+};
+
+class Images {
+ public:
+  struct Provided {
+    containerizer::ImageFiles image;
+    containerizer::HostFiles host;
+  };
+  using Done = std::function<void(const Result<Provided>&)>;
+
+  Images(const LauncherPorts& ports, ImagesOptions options, Removal& removal);
+  ~Images();
+  Images(const Images&) = delete;
+  Images& operator=(const Images&) = delete;
+
+  // Finds out whether images can be run; `running` are the containers that outlived the last agent.
+  void start(const std::set<std::string>& running);
+  // "can be run, by runc", "cannot be run: ..."; empty: it is not known yet.
+  std::string in_words() const;
+
+  // The image is the container's until it is released, beside others that it asks for. `done` comes
+  // on a later turn.
+  void provide(const containerizer::ImageWish& wish, const std::string& container, Done done);
+  // Nobody waits for the container's image any more: a pull that was for it alone ends. False if it
+  // waits for none; else `done` is not called.
+  bool cancel(const std::string& container);
+  // What is done for the container, in words; empty: nothing.
+  std::string progress(const std::string& container) const;
+  // The container is gone: what it changed is removed. Nothing if it had no image.
+  void release(const std::string& container);
+  // Those that nobody uses go one by one from now on, but for these: as tasks name them.
+  void prune(const std::set<std::string>& but_for);
+  // Makes room: called as often as space is measured.
+  void on_space(const ports::Space& space);
+
+ private:
+  struct Image {
+    std::int64_t used_ms = 0;     // when a container last had it
+    std::set<std::string> names;  // references and digests that mean it
+  };
+  struct Opened;
+  struct Asked {
+    containerizer::ImageWish wish;
+    std::string container;
+    Done done;
+  };
+  struct Pull {
+    std::vector<Asked> asked;
+    std::string directory;
+    std::unique_ptr<ImagePull> pull;
+  };
+
+  void opened(const Opened& opened);
+  void decide(const std::string& why_not);
+  void pull(Asked asked, const std::string& name);
+  void pulled(const std::string& key, const std::string& name, const Result<Pulled>& result);
+  void refuse(const std::vector<Asked>& asked, const Error& why);
+  void hand_over(Asked asked, const std::string& id);
+  void discard(const std::string& id);
+  const std::string* id_of(const std::string& name) const;
+  bool in_use(const std::string& id) const;
+  std::string index_text() const;
+  void write_index();
+
+  LauncherPorts ports_;
+  ImagesOptions options_;
+  Removal& removal_;
+  std::string why_not_;
+  bool decided_ = false;
+  std::vector<std::function<void()>> waiting_;  // for the decision
+  std::map<std::string, Image> index_;
+  std::map<std::string, std::set<std::string>> containers_;  // and the images of each
+  std::map<std::string, std::unique_ptr<Pull>> pulls_;
+  std::unique_ptr<Program> trial_;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::agent

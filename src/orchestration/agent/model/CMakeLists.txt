@@ -1,0 +1,2 @@
+synod_folder(agent/model LINKS synod_base synod_ports synod_http synod_mesos synod_resources synod_translate
+  synod_containerizer synod_agent_core)

@@ -1,0 +1,81 @@
+#include "orchestration/agent/os/removal.h"
+
+#include "platform/ports/post.h"
+
+namespace synod::agent {
+
+namespace {
+
+// A command line has an end.
+constexpr std::size_t removed_at_once_max = 500;
+constexpr int not_started = 127;
+
+}  // namespace
+
+Removal::Removal(const LauncherPorts& ports, std::string directory,
+                 std::map<std::string, std::string> environment)
+    : ports_(ports), directory_(std::move(directory)), environment_(std::move(environment)) {}
+
+void Removal::remove(const std::vector<std::string>& paths) {
+  waiting_.insert(waiting_.end(), paths.begin(), paths.end());
+  if (!busy_ && !waiting_.empty()) {
+    begin();
+  }
+}
+
+void Removal::begin() {
+  busy_ = true;
+  auto back = scope_.wrap([this] { run(); });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               directory = directory_, back] {
+                // The program says what is wrong if this failed.
+                static_cast<void>(disk->make_passing_directories(directory));
+                post_surely(*journal_lane, *lane, [back]() mutable { back(); });
+              });
+}
+
+void Removal::run() {
+  const std::size_t count = std::min(waiting_.size(), removed_at_once_max);
+  const auto end = waiting_.begin() + static_cast<std::ptrdiff_t>(count);
+  const std::vector<std::string> paths(waiting_.begin(), end);
+  waiting_.erase(waiting_.begin(), end);
+  ports::ProcessSpec spec;
+  spec.argv = {"rm", "-rf", "--"};
+  spec.argv.insert(spec.argv.end(), paths.begin(), paths.end());
+  spec.env = environment_;
+  spec.directory = directory_;
+  program_ =
+      std::make_unique<Program>(ports_, std::move(spec), [this, paths](const ProgramEnd& ended) {
+        if (ended.status.code == not_started) {
+          program_.reset();
+          return remove_here(paths);
+        }
+        if (!ended.well()) {
+          ports_.lane.log().warning("agent", "{}", last_words(ended.errors));
+        }
+        program_.reset();
+        busy_ = false;
+        remove({});
+      });
+}
+
+// The first one makes room for the program that removes the others.
+void Removal::remove_here(const std::vector<std::string>& paths) {
+  waiting_.insert(waiting_.end(), paths.begin() + 1, paths.end());
+  auto back = scope_.wrap([this](const Status& removed) {
+    if (!removed.ok()) {
+      ports_.lane.log().warning("agent", "{}", to_string(removed.error()));
+    }
+    busy_ = false;
+    remove({});
+  });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+               path = paths.front(), back] {
+                const Status removed = disk->remove_tree(path);
+                post_surely(*journal_lane, *lane, [back, removed]() mutable { back(removed); });
+              });
+}
+
+}  // namespace synod::agent

@@ -1,0 +1,93 @@
+#include "orchestration/agent/runner/volumes.h"
+
+#include "orchestration/agent/runner/sandboxes.h"
+#include "orchestration/containerizer/kept_volumes.h"
+#include "platform/ports/entropy.h"
+#include "platform/ports/post.h"
+
+namespace synod::agent {
+
+namespace {
+
+struct Arranged {
+  std::vector<std::string> out;  // of their places, to be removed with all that is in them
+  std::vector<std::string> errors;
+};
+
+void note(Arranged& arranged, const std::string& path, const Status& status) {
+  if (!status.ok()) {
+    arranged.errors.push_back(path + ": " + to_string(status.error()));
+  }
+}
+
+Status move_out(ports::Disk& disk, const std::string& path, const std::string& name,
+                Arranged& arranged) {
+  SYNOD_TRY_ASSIGN(const bool there, disk.exists(path));
+  if (!there) {
+    return {};
+  }
+  const std::string out = containerizer::leaving_directory(path);
+  SYNOD_TRY(disk.make_directories(out));
+  SYNOD_TRY(disk.rename(path, out + "/" + name));
+  arranged.out.push_back(out + "/" + name);
+  return disk.sync_directory(path.substr(0, path.rfind('/')));
+}
+
+Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
+                       const std::string& name) {
+  Arranged arranged;
+  for (std::size_t i = 0; i < order.remove.size(); ++i) {
+    const std::string& path = order.remove[i];
+    note(arranged, path, move_out(disk, path, name + "." + std::to_string(i), arranged));
+  }
+  for (const std::string& path : order.make) {
+    note(arranged, path, disk.make_directories(path));
+    hide_names_above(disk, path, 2);  // of volumes, and of roles
+  }
+  return arranged;
+}
+
+}  // namespace
+
+Volumes::Volumes(const LauncherPorts& ports, Removal& removal, std::string work_dir,
+                 Removed removed)
+    : ports_(ports),
+      removal_(removal),
+      work_dir_(std::move(work_dir)),
+      removed_(std::move(removed)) {}
+
+void Volumes::start() {
+  auto back = scope_.wrap([this](const std::vector<std::string>& left) { removal_.remove(left); });
+  post_surely(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+       directory = containerizer::leaving_directory(work_dir_ + "/persistent/ROLE/ID"), back] {
+        std::vector<std::string> paths;
+        if (const auto names = disk->list(directory); names.ok()) {
+          for (const std::string& name : *names) {
+            paths.push_back(directory + "/" + name);
+          }
+        }
+        post_surely(*journal_lane, *lane, [back, paths]() mutable { back(paths); });
+      });
+}
+
+void Volumes::arrange(const core::ArrangeVolumes& order) {
+  auto back = scope_.wrap([this, order](const Arranged& arranged) {
+    for (const std::string& error : arranged.errors) {
+      ports_.lane.log().error("agent", "volume {}", error);
+    }
+    removal_.remove(arranged.out);
+    if (arranged.errors.empty() && !order.remove.empty()) {
+      removed_(order.remove);
+    }
+  });
+  post_surely(ports_.lane, ports_.journal_lane,
+              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane, order,
+               name = to_string(ports_.lane.entropy().uuid()), back] {
+                const Arranged arranged = arrange_files(*disk, order, name);
+                post_surely(*journal_lane, *lane, [back, arranged]() mutable { back(arranged); });
+              });
+}
+
+}  // namespace synod::agent
