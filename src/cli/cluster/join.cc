@@ -24,8 +24,8 @@
 #include "orchestration/rights/keeper.h"
 #include "platform/base/input_limits.h"
 #include "platform/http/members.h"
-#include "platform/machine/key_store.h"
-#include "platform/machine/socket_address.h"
+#include "platform/machine/crypto/key_store.h"
+#include "platform/machine/posix/socket_address.h"
 
 namespace synod::cli {
 namespace {

@@ -31,7 +31,7 @@
 #include "cli/config/secret_file.h"
 #include "cli/config/typed.h"
 #include "orchestration/agent/meter.h"
-#include "platform/machine/proc.h"
+#include "platform/machine/posix/proc.h"
 
 namespace synod::cli {
 namespace {

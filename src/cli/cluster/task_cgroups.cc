@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "orchestration/containerizer/plan.h"
-#include "platform/machine/cgroup.h"
-#include "platform/machine/proc.h"
+#include "platform/machine/posix/cgroup.h"
+#include "platform/machine/posix/proc.h"
 
 namespace synod::cli {
 namespace {

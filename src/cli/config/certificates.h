@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 
 namespace synod::cli {
 

@@ -29,7 +29,7 @@
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/paths.h"
 #include "platform/json/value.h"
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 #include "platform/machine/machine.h"
 #include "platform/machine/server_ports.h"
 

@@ -7,7 +7,7 @@
 #include "orchestration/containerizer/paths.h"
 #include "platform/access/digest.h"
 #include "platform/machine/disk.h"
-#include "platform/machine/untrusted_paths.h"
+#include "platform/machine/posix/untrusted_paths.h"
 
 namespace synod::cli {
 namespace {

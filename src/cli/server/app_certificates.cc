@@ -3,7 +3,7 @@
 #include <map>
 #include <memory>
 
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 
 namespace synod::cli {
 

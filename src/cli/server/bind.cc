@@ -5,7 +5,7 @@
 #include <cstdio>
 
 #include "cli/config/commands.h"
-#include "platform/machine/mounts.h"
+#include "platform/machine/posix/mounts.h"
 
 namespace synod::cli {
 

@@ -17,7 +17,7 @@
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/node.h"
 #include "coordination/zkdata/snapshot_writer.h"
-#include "platform/machine/kerberos.h"
+#include "platform/machine/crypto/kerberos.h"
 #include "platform/machine/machine.h"
 #include "platform/machine/server_ports.h"
 

@@ -15,10 +15,10 @@
 #include "orchestration/executor/node.h"
 #include "orchestration/executor/shim.h"
 #include "platform/machine/machine.h"
-#include "platform/machine/mounts.h"
+#include "platform/machine/posix/mounts.h"
+#include "platform/machine/posix/untrusted_paths.h"
 #include "platform/machine/spawn.h"
 #include "platform/machine/terminal_socket.h"
-#include "platform/machine/untrusted_paths.h"
 
 namespace synod::cli {
 

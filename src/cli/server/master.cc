@@ -25,9 +25,9 @@
 #include "orchestration/mesos/internal.h"
 #include "orchestration/resources/quantities.h"
 #include "orchestration/resources/text.h"
+#include "platform/machine/crypto/signatures.h"
 #include "platform/machine/machine.h"
 #include "platform/machine/server_ports.h"
-#include "platform/machine/signatures.h"
 
 namespace synod::cli {
 

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "coordination/zkwire/frame.h"
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 #include "test/real/real.h"
 
 namespace synod::zkclient {

@@ -2,7 +2,7 @@
 //
 // Whether a symbolic link leads out is known only on the machine, at the moment of the mount. So
 // the plan names the directory, and `synod bind` checks and mounts in one step
-// (platform/machine/mounts.h).
+// (platform/machine/posix/mounts.h).
 //
 // Purity  Functions of their arguments.
 #pragma once

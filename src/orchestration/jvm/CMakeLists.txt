@@ -52,9 +52,9 @@ if(NOT SYNOD_SANITIZE)  # whose libraries a Java machine does not have
   synod_shared_part(coordination/zkclient)
   synod_shared_part(coordination/election detector.cc names.cc)
   synod_shared_part(platform/http client.cc message.cc reader.cc wire.cc)
-  synod_shared_part(platform/machine descriptor.cc java_key_store.cc key_store.cc lane.cc log.cc network.cc resolver.cc
-    socket_address.cc step_watch.cc stream.cc subject.cc tls.cc tls_folder.cc transport.cc user_behind.cc
-    watch.cc)
+  synod_shared_part(platform/machine posix/descriptor.cc crypto/java_key_store.cc crypto/key_store.cc lane.cc log.cc
+    network.cc resolver.cc posix/socket_address.cc step_watch.cc stream.cc crypto/subject.cc tls.cc
+    crypto/tls_folder.cc transport.cc user_behind.cc watch.cc)
   target_sources(libmesos PRIVATE $<TARGET_OBJECTS:synod_jvm>)
 
   target_link_libraries(libmesos PRIVATE synod_options Threads::Threads OpenSSL::SSL Boost::json)

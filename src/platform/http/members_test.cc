@@ -6,7 +6,7 @@
 
 #include "platform/http/client.h"
 #include "platform/http/members.h"
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 #include "test/real/real.h"
 
 namespace synod::http {

@@ -1,6 +1,10 @@
 find_package(OpenSSL REQUIRED)
 find_package(spdlog REQUIRED)
-synod_folder(machine LINKS synod_base synod_ports Threads::Threads OpenSSL::SSL
+add_subdirectory(posix)
+add_subdirectory(crypto)
+
+synod_folder(machine LINKS synod_machine_posix synod_machine_crypto synod_base synod_ports Threads::Threads
+  OpenSSL::SSL
   TEST_LINKS OpenSSL::Crypto)
 # Compiled into log.cc, its one user; its target would bring fmt as a shared library.
 target_include_directories(synod_machine SYSTEM PRIVATE

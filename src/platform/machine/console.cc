@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "platform/machine/lane.h"
-#include "platform/machine/terminal.h"
+#include "platform/machine/posix/terminal.h"
 
 namespace synod::machine {
 

@@ -2,9 +2,9 @@
 
 #include <array>
 
-#include "platform/machine/descriptor.h"
 #include "platform/machine/lane.h"
-#include "platform/machine/socket_address.h"
+#include "platform/machine/posix/descriptor.h"
+#include "platform/machine/posix/socket_address.h"
 #include "platform/machine/watch.h"
 
 namespace synod::machine {

@@ -15,9 +15,9 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "platform/machine/descriptor.h"
-#include "platform/machine/untrusted_paths.h"
-#include "platform/machine/user_number.h"
+#include "platform/machine/posix/descriptor.h"
+#include "platform/machine/posix/untrusted_paths.h"
+#include "platform/machine/posix/user_number.h"
 
 namespace synod::machine {
 namespace {

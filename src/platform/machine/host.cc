@@ -9,11 +9,11 @@
 #include <set>
 #include <sstream>
 
-#include "platform/machine/cgroup.h"
-#include "platform/machine/descriptor.h"
-#include "platform/machine/file_facts.h"
 #include "platform/machine/lane.h"
-#include "platform/machine/proc.h"
+#include "platform/machine/posix/cgroup.h"
+#include "platform/machine/posix/descriptor.h"
+#include "platform/machine/posix/file_facts.h"
+#include "platform/machine/posix/proc.h"
 
 namespace synod::machine {
 namespace {

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "platform/machine/cgroup.h"
 #include "platform/machine/disk.h"
+#include "platform/machine/posix/cgroup.h"
 #include "platform/machine/processes.h"
 #include "test/real/real.h"
 

@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "platform/base/limits.h"
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/machine/step_watch.h"
 #include "platform/ports/entropy.h"
 #include "platform/ports/lane.h"

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 
 namespace synod::machine {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "platform/base/check.h"
 #include "platform/machine/lane.h"
+#include "platform/machine/posix/socket_address.h"
 #include "platform/machine/resolver.h"
-#include "platform/machine/socket_address.h"
 #include "platform/machine/stream.h"
 #include "platform/machine/tls.h"
 #include "platform/machine/watch.h"

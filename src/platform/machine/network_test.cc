@@ -5,8 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "platform/machine/descriptor.h"
-#include "platform/machine/socket_address.h"
+#include "platform/machine/posix/descriptor.h"
+#include "platform/machine/posix/socket_address.h"
 #include "test/real/real.h"
 
 namespace synod::machine {

@@ -13,11 +13,11 @@
 #include <thread>
 
 #include "platform/machine/lane.h"
-#include "platform/machine/proc.h"
+#include "platform/machine/posix/proc.h"
+#include "platform/machine/posix/terminal.h"
 #include "platform/machine/spawn.h"
 #include "platform/machine/starters.h"
 #include "platform/machine/stream.h"
-#include "platform/machine/terminal.h"
 #include "platform/machine/watch.h"
 
 namespace synod::machine {

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "platform/machine/proc.h"
+#include "platform/machine/posix/proc.h"
 #include "platform/machine/spawn.h"
 #include "test/real/real.h"
 

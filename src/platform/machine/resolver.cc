@@ -12,7 +12,7 @@
 #include <thread>
 #include <utility>
 
-#include "platform/machine/socket_address.h"
+#include "platform/machine/posix/socket_address.h"
 
 namespace synod::machine {
 namespace {

@@ -15,7 +15,7 @@
 #include <random>
 #include <thread>
 
-#include "platform/machine/socket_address.h"
+#include "platform/machine/posix/socket_address.h"
 
 namespace synod::machine {
 namespace {

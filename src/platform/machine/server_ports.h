@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/ports/address.h"
 
 namespace synod::machine {

@@ -10,7 +10,7 @@
 #include <functional>
 #include <map>
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/machine/watch.h"
 
 namespace synod::machine {

@@ -17,10 +17,10 @@
 #include <cerrno>
 #include <cstring>
 
-#include "platform/machine/proc.h"
-#include "platform/machine/terminal.h"
-#include "platform/machine/untrusted_paths.h"
-#include "platform/machine/user_number.h"
+#include "platform/machine/posix/proc.h"
+#include "platform/machine/posix/terminal.h"
+#include "platform/machine/posix/untrusted_paths.h"
+#include "platform/machine/posix/user_number.h"
 
 namespace synod::machine {
 namespace {

@@ -19,7 +19,7 @@
 #include <map>
 #include <optional>
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/ports/processes.h"
 
 namespace synod::machine {

@@ -6,8 +6,8 @@
 
 #include <cstring>
 
-#include "platform/machine/descriptor.h"
-#include "platform/machine/socket_address.h"
+#include "platform/machine/posix/descriptor.h"
+#include "platform/machine/posix/socket_address.h"
 #include "platform/machine/stream.h"
 
 namespace synod::machine {

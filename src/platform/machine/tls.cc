@@ -10,9 +10,9 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "platform/machine/key_store.h"
-#include "platform/machine/subject.h"
-#include "platform/machine/tls_folder.h"
+#include "platform/machine/crypto/key_store.h"
+#include "platform/machine/crypto/subject.h"
+#include "platform/machine/crypto/tls_folder.h"
 
 namespace synod::machine {
 

@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 #include "platform/machine/log.h"
 #include "test/real/real.h"
 

@@ -16,8 +16,8 @@
 #include <cstring>
 #include <memory>
 
-#include "platform/machine/descriptor.h"
-#include "platform/machine/socket_address.h"
+#include "platform/machine/posix/descriptor.h"
+#include "platform/machine/posix/socket_address.h"
 #include "platform/ports/socket_path.h"
 
 namespace synod::machine {

@@ -1,4 +1,4 @@
-#include "platform/machine/kerberos.h"
+#include "platform/machine/crypto/kerberos.h"
 
 #include <dlfcn.h>
 #include <gssapi/gssapi_ext.h>

@@ -1,4 +1,4 @@
-#include "platform/machine/proc.h"
+#include "platform/machine/posix/proc.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 #include <memory>
 #include <sstream>
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 
 namespace synod::machine {
 

@@ -1,11 +1,11 @@
-#include "platform/machine/socket_address.h"
+#include "platform/machine/posix/socket_address.h"
 
 #include <arpa/inet.h>
 #include <sys/un.h>
 
 #include <cstring>
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/ports/socket_path.h"
 
 namespace synod::machine {

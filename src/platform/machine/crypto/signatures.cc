@@ -1,4 +1,4 @@
-#include "platform/machine/signatures.h"
+#include "platform/machine/crypto/signatures.h"
 
 #include <cjose/jws.h>
 #include <dlfcn.h>

@@ -4,7 +4,7 @@
 // Threads  any.
 #pragma once
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/ports/processes.h"
 
 namespace synod::machine {

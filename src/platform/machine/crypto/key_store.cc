@@ -1,4 +1,4 @@
-#include "platform/machine/key_store.h"
+#include "platform/machine/crypto/key_store.h"
 
 #include <fmt/format.h>
 #include <openssl/err.h>
@@ -13,8 +13,8 @@
 #include <string_view>
 
 #include "platform/base/saved_text.h"
-#include "platform/machine/descriptor.h"
-#include "platform/machine/java_key_store.h"
+#include "platform/machine/crypto/java_key_store.h"
+#include "platform/machine/posix/descriptor.h"
 
 namespace synod::machine {
 

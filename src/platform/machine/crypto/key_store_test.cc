@@ -1,4 +1,4 @@
-#include "platform/machine/key_store.h"
+#include "platform/machine/crypto/key_store.h"
 
 #include <gtest/gtest.h>
 #include <openssl/x509.h>
@@ -6,8 +6,8 @@
 #include <fstream>
 
 #include "platform/base/prng.h"
-#include "platform/machine/authority.h"
-#include "platform/machine/subject.h"
+#include "platform/machine/crypto/authority.h"
+#include "platform/machine/crypto/subject.h"
 #include "test/real/real.h"
 
 namespace synod::machine {

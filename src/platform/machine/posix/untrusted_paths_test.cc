@@ -1,4 +1,4 @@
-#include "platform/machine/untrusted_paths.h"
+#include "platform/machine/posix/untrusted_paths.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -8,7 +8,7 @@
 #include <fstream>
 
 #include "platform/machine/disk.h"
-#include "platform/machine/mounts.h"
+#include "platform/machine/posix/mounts.h"
 #include "platform/machine/spawn.h"
 
 namespace synod::machine {

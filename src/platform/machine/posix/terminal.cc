@@ -1,4 +1,4 @@
-#include "platform/machine/terminal.h"
+#include "platform/machine/posix/terminal.h"
 
 #include <fcntl.h>
 #include <stdlib.h>

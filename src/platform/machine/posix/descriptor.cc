@@ -1,4 +1,4 @@
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
@@ -15,7 +15,7 @@
 #include <array>
 #include <memory>
 
-#include "platform/machine/key_store.h"
+#include "platform/machine/crypto/key_store.h"
 
 namespace synod::machine {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "platform/base/result.h"
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 
 namespace synod::machine {
 

@@ -1,11 +1,11 @@
-#include "platform/machine/cgroup.h"
+#include "platform/machine/posix/cgroup.h"
 
 #include <charconv>
 #include <functional>
 #include <sstream>
 #include <vector>
 
-#include "platform/machine/proc.h"
+#include "platform/machine/posix/proc.h"
 
 namespace synod::machine {
 namespace {

@@ -1,4 +1,4 @@
-#include "platform/machine/file_facts.h"
+#include "platform/machine/posix/file_facts.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 #include <map>
 #include <memory>
 
-#include "platform/machine/descriptor.h"
+#include "platform/machine/posix/descriptor.h"
 
 namespace synod::machine {
 namespace {

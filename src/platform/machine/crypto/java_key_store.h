@@ -16,7 +16,7 @@
 #include <string_view>
 
 #include "platform/base/result.h"
-#include "platform/machine/key_store.h"
+#include "platform/machine/crypto/key_store.h"
 
 namespace synod::machine {
 

@@ -1,4 +1,4 @@
-#include "platform/machine/tls_folder.h"
+#include "platform/machine/crypto/tls_folder.h"
 
 #include <algorithm>
 #include <filesystem>

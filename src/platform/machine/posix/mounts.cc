@@ -1,4 +1,4 @@
-#include "platform/machine/mounts.h"
+#include "platform/machine/posix/mounts.h"
 
 #include <fcntl.h>
 #include <linux/openat2.h>

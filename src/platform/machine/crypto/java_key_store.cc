@@ -1,4 +1,4 @@
-#include "platform/machine/java_key_store.h"
+#include "platform/machine/crypto/java_key_store.h"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>

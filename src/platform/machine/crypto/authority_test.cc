@@ -1,10 +1,10 @@
-#include "platform/machine/authority.h"
+#include "platform/machine/crypto/authority.h"
 
 #include <gtest/gtest.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "platform/machine/key_store.h"
+#include "platform/machine/crypto/key_store.h"
 
 namespace synod::machine {
 namespace {

@@ -1,4 +1,4 @@
-#include "platform/machine/untrusted_paths.h"
+#include "platform/machine/posix/untrusted_paths.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

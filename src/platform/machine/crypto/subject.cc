@@ -1,4 +1,4 @@
-#include "platform/machine/subject.h"
+#include "platform/machine/crypto/subject.h"
 
 #include <openssl/objects.h>
 #include <openssl/x509.h>
