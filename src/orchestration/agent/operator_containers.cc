@@ -6,8 +6,8 @@
 #include "orchestration/agent/io/session_input.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/operator_parts.h"
+#include "orchestration/containerizer/images/reference.h"
 #include "orchestration/containerizer/paths.h"
-#include "orchestration/containerizer/reference.h"
 #include "orchestration/containerizer/session.h"
 #include "platform/ports/post.h"
 

@@ -1,1 +1,4 @@
-synod_folder(containerizer LINKS synod_resources synod_translate synod_access synod_json synod_mesos synod_ports synod_base)
+add_subdirectory(images)
+
+synod_folder(containerizer LINKS synod_containerizer_images synod_resources synod_translate synod_access synod_json
+  synod_mesos synod_ports synod_base)

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/containerizer/reference.h"
+#include "orchestration/containerizer/images/reference.h"
 #include "platform/base/result.h"
 
 namespace mesos::v1 {

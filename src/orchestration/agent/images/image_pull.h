@@ -23,9 +23,9 @@
 #include <vector>
 
 #include "orchestration/agent/os/program.h"
-#include "orchestration/containerizer/credentials.h"
-#include "orchestration/containerizer/reference.h"
-#include "orchestration/containerizer/registry.h"
+#include "orchestration/containerizer/images/credentials.h"
+#include "orchestration/containerizer/images/reference.h"
+#include "orchestration/containerizer/images/registry.h"
 
 namespace synod::agent {
 

@@ -1,6 +1,6 @@
 #include "orchestration/agent/images/pull_files.h"
 
-#include "orchestration/containerizer/credentials.h"
+#include "orchestration/containerizer/images/credentials.h"
 #include "platform/json/value.h"
 
 namespace synod::agent {

@@ -1,4 +1,4 @@
-#include "orchestration/containerizer/registry.h"
+#include "orchestration/containerizer/images/registry.h"
 
 #include <algorithm>
 #include <array>

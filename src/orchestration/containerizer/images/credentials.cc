@@ -1,4 +1,4 @@
-#include "orchestration/containerizer/credentials.h"
+#include "orchestration/containerizer/images/credentials.h"
 
 #include "orchestration/mesos/base64.h"
 #include "platform/json/value.h"

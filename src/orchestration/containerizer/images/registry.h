@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/containerizer/reference.h"
+#include "orchestration/containerizer/images/reference.h"
 #include "platform/base/instant.h"
 #include "platform/base/result.h"
 

@@ -1,9 +1,9 @@
-#include "orchestration/containerizer/reference.h"
+#include "orchestration/containerizer/images/reference.h"
 
 #include <gtest/gtest.h>
 
-#include "orchestration/containerizer/credentials.h"
-#include "orchestration/containerizer/registry.h"
+#include "orchestration/containerizer/images/credentials.h"
+#include "orchestration/containerizer/images/registry.h"
 
 namespace synod::containerizer {
 namespace {

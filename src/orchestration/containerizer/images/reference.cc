@@ -1,4 +1,4 @@
-#include "orchestration/containerizer/reference.h"
+#include "orchestration/containerizer/images/reference.h"
 
 #include <algorithm>
 
