@@ -67,7 +67,7 @@ THIRD_PARTY = [
     (r'(zlib|snappy-c)\.h', {'coordination/zkdata'}),
     (r'CLI/', {'cli/config'}),
     (r'yaml\.h', {'platform/yaml'}),
-    (r're2/', {'orchestration/master/protocol', 'orchestration/services/wishes'}),
+    (r're2/', {'orchestration/master/protocol', 'orchestration/services/spec'}),
 ]
 BANNED_NAMES = {'util', 'utils', 'common', 'helpers', 'helper', 'manager', 'misc'}
 # Names of functions that object files of pure folders must not want.

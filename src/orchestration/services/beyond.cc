@@ -1,7 +1,7 @@
 #include "orchestration/services/beyond.h"
 
 #include "orchestration/services/marathon/reach.h"
-#include "orchestration/services/wishes/walls.h"
+#include "orchestration/services/spec/walls.h"
 #include "platform/json/value.h"
 
 namespace synod::services {

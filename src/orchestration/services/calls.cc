@@ -7,9 +7,9 @@
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
 #include "orchestration/services/pod_tasks.h"
+#include "orchestration/services/spec/pods.h"
 #include "orchestration/services/task_info.h"
 #include "orchestration/services/volumes.h"
-#include "orchestration/services/wishes/pods.h"
 #include "orchestration/translate/amounts.h"
 #include "orchestration/translate/task_state.h"
 

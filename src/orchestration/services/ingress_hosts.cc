@@ -7,7 +7,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/marathon/answers.h"
-#include "orchestration/services/wishes/pods.h"
+#include "orchestration/services/spec/pods.h"
 
 namespace synod::services {
 namespace {

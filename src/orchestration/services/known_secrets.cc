@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "orchestration/services/wishes/app_secrets.h"
+#include "orchestration/services/spec/app_secrets.h"
 #include "platform/access/secrets.h"
 
 namespace synod::services {

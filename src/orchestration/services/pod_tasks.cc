@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "orchestration/mesos/v1.h"
+#include "orchestration/services/spec/container.h"
+#include "orchestration/services/spec/pod_instances.h"
+#include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/time_text.h"
 #include "orchestration/services/task_info.h"
-#include "orchestration/services/wishes/container.h"
-#include "orchestration/services/wishes/pod_instances.h"
-#include "orchestration/services/wishes/pods.h"
-#include "orchestration/services/wishes/time_text.h"
 #include "orchestration/translate/amounts.h"
 
 namespace synod::services {

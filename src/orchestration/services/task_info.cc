@@ -7,12 +7,12 @@
 
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/app_secrets.h"
+#include "orchestration/services/spec/container.h"
+#include "orchestration/services/spec/readiness.h"
+#include "orchestration/services/spec/time_text.h"
 #include "orchestration/services/volumes.h"
-#include "orchestration/services/wishes/app_parts.h"
-#include "orchestration/services/wishes/app_secrets.h"
-#include "orchestration/services/wishes/container.h"
-#include "orchestration/services/wishes/readiness.h"
-#include "orchestration/services/wishes/time_text.h"
 #include "orchestration/translate/amounts.h"
 #include "orchestration/translate/output.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/services/wishes/app_json.h"
+#include "orchestration/services/spec/app_json.h"
 #include "platform/http/message.h"
 #include "platform/json/value.h"
 

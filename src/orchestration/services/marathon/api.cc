@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/explain/change_words.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
-#include "orchestration/services/why/change_words.h"
-#include "orchestration/services/wishes/time_text.h"
-#include "orchestration/services/wishes/walls.h"
+#include "orchestration/services/spec/time_text.h"
+#include "orchestration/services/spec/walls.h"
 #include "platform/base/input_limits.h"
 #include "platform/http/long_answer.h"
 #include "platform/ports/entropy.h"

@@ -6,8 +6,8 @@
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/label_selector.h"
-#include "orchestration/services/wishes/pods.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/time_text.h"
 
 namespace synod::services {
 namespace {

@@ -9,7 +9,7 @@
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/time_text.h"
 
 namespace synod::services {
 namespace {

@@ -7,7 +7,7 @@
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/views_console.h"
-#include "orchestration/services/wishes/pods.h"
+#include "orchestration/services/spec/pods.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services {

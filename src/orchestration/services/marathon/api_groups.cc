@@ -9,7 +9,7 @@
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/group_json.h"
 #include "orchestration/services/records/record_json.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/time_text.h"
 #include "platform/http/long_answer.h"
 
 namespace synod::services {

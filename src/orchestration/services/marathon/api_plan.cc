@@ -7,7 +7,7 @@
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/records/record_json.h"
-#include "orchestration/services/wishes/differences.h"
+#include "orchestration/services/spec/differences.h"
 #include "platform/http/long_answer.h"
 
 namespace synod::services {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/why/views_why.h"
+#include "orchestration/services/explain/views_why.h"
 #include "platform/json/rows.h"
 
 namespace synod::services {

@@ -6,7 +6,7 @@
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/views.h"
 #include "orchestration/services/records/record_json.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/time_text.h"
 #include "platform/base/input_limits.h"
 
 namespace synod::services {

@@ -8,9 +8,9 @@
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/marathon/views.h"
 #include "orchestration/services/marathon/views_pods.h"
-#include "orchestration/services/wishes/app_parts.h"
-#include "orchestration/services/wishes/pods.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/time_text.h"
 #include "platform/base/service_limits.h"
 
 namespace synod::services {

@@ -12,7 +12,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/marathon/reach.h"
-#include "orchestration/services/wishes/app_json.h"
+#include "orchestration/services/spec/app_json.h"
 #include "platform/base/bytes.h"
 #include "platform/json/value.h"
 

@@ -4,9 +4,9 @@
 #include <array>
 
 #include "orchestration/services/records/record_json.h"
-#include "orchestration/services/wishes/app_json.h"
-#include "orchestration/services/wishes/readiness.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/readiness.h"
+#include "orchestration/services/spec/time_text.h"
 
 namespace synod::services {
 namespace {

@@ -5,10 +5,10 @@
 #include <set>
 
 #include "orchestration/services/core/past.h"
-#include "orchestration/services/wishes/app_json.h"
-#include "orchestration/services/wishes/differences.h"
-#include "orchestration/services/wishes/pods.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/differences.h"
+#include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/time_text.h"
 
 namespace synod::services {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/why/views_why.h"
+#include "orchestration/services/explain/views_why.h"
 #include "platform/json/value.h"
 
 namespace synod::services {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "orchestration/services/wishes/pods.h"
-#include "orchestration/services/wishes/time_text.h"
+#include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/time_text.h"
 
 namespace synod::services {
 namespace {

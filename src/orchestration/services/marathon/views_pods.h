@@ -7,8 +7,8 @@
 #include <cstdint>
 
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/why/past_runs.h"
-#include "orchestration/services/wishes/pod_instances.h"
+#include "orchestration/services/explain/past_runs.h"
+#include "orchestration/services/spec/pod_instances.h"
 #include "platform/json/value.h"
 
 namespace synod::services {

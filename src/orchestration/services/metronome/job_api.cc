@@ -6,8 +6,8 @@
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/metronome/run_app.h"
 #include "orchestration/services/metronome/seen_job.h"
-#include "orchestration/services/wishes/app_json.h"
-#include "orchestration/services/wishes/walls.h"
+#include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/walls.h"
 #include "platform/access/area.h"
 
 namespace synod::services {

@@ -1,8 +1,8 @@
 #include "orchestration/services/metronome/job_limits.h"
 
 #include "orchestration/services/metronome/run_app.h"
-#include "orchestration/services/wishes/app_limits.h"
-#include "orchestration/services/wishes/field_types.h"
+#include "orchestration/services/spec/app_limits.h"
+#include "orchestration/services/spec/field_types.h"
 
 namespace synod::services {
 namespace {

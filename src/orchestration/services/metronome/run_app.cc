@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 
-#include "orchestration/services/wishes/app_json.h"
-#include "orchestration/services/wishes/app_limits.h"
+#include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/app_limits.h"
 #include "orchestration/translate/output.h"
 
 namespace synod::services {

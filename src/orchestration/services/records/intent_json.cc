@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/services/records/record_json.h"
-#include "orchestration/services/wishes/canary.h"
+#include "orchestration/services/spec/canary.h"
 
 namespace synod::services {
 namespace {

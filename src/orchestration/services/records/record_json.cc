@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "orchestration/services/wishes/app_json.h"
-#include "orchestration/services/wishes/canary.h"
-#include "orchestration/services/wishes/pods.h"
+#include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/canary.h"
+#include "orchestration/services/spec/pods.h"
 #include "platform/base/service_limits.h"
 
 namespace synod::services {

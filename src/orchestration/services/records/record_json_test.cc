@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "orchestration/mesos/v1.h"
-#include "orchestration/services/wishes/app_json.h"
-#include "orchestration/services/wishes/container.h"
+#include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/container.h"
 
 namespace synod::services {
 namespace {

@@ -1,0 +1,394 @@
+#include "orchestration/services/explain/views_why.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/constraints.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/words.h"
+
+namespace synod::services {
+namespace {
+
+using Json = json::Value;
+using core::Misfit;
+using core::Phase;
+using Entry = core::Core::Entry;
+
+// "a1, a2 and 5 more"
+std::string names_in_words(const std::vector<std::string>& names) {
+  constexpr std::size_t named_max = 3;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(names.size(), named_max); ++i) {
+    text += (i == 0 ? "" : i + 1 == names.size() ? " and " : ", ") + names[i];
+  }
+  return names.size() <= named_max
+             ? text
+             : text + " and " + std::to_string(names.size() - named_max) + " more";
+}
+
+// "hostname UNIQUE"
+std::string in_words(const core::Constraint& constraint) {
+  return constraint.field + " " + core::to_string(constraint.op) +
+         (constraint.value.empty() ? "" : " " + constraint.value);
+}
+
+// The first of its constraints that the agent does not meet.
+const core::Constraint* unmet(const Entry& entry, const core::App& app, const core::Offer& offer,
+                              const core::Matches& matches) {
+  for (const core::Constraint& constraint : app.constraints) {
+    core::Spread spread;
+    for (const auto& [index, instance] : entry.instances) {
+      const auto value = instance.traits.find(constraint.field);
+      if (!instance.task_id.empty() && instance.version == app.version &&
+          value != instance.traits.end()) {
+        ++spread[value->second];
+      }
+    }
+    const auto value = offer.traits.find(constraint.field);
+    if (!core::suits(constraint, value == offer.traits.end() ? nullptr : &value->second, spread,
+                     matches)) {
+      return &constraint;
+    }
+  }
+  return nullptr;
+}
+
+// Agents that were offered, and that its own wishes exclude.
+std::optional<Why> excluded(const Entry& entry, const core::App& app,
+                            const core::Matches& matches) {
+  std::map<std::string, std::vector<std::string>> by_wish;
+  Why why;
+  for (const auto& [agent, last] : entry.tried.last()) {
+    std::string wish;
+    if (last.why == Misfit::constraint) {
+      const core::Constraint* constraint = unmet(entry, app, *last.offer, matches);
+      wish = constraint == nullptr ? "" : "its constraints (" + in_words(*constraint) + ")";
+    } else if (last.why == Misfit::ports && app.ports_required) {
+      wish = "the ports that it requires";
+    }
+    if (!wish.empty()) {
+      by_wish[wish].push_back(last.offer->agent_name);
+      why.links.push_back({"agent", agent, last.offer->agent_name});
+    }
+  }
+  if (by_wish.empty()) {
+    return std::nullopt;
+  }
+  for (const auto& [wish, agents] : by_wish) {
+    why.text += (why.text.empty() ? "" : "; ") + wish + " exclude " + names_in_words(agents);
+  }
+  why.kind = "excluded";
+  why.next = "starts on another agent that suits it, or once the app asks for less";
+  why.links.resize(std::min<std::size_t>(why.links.size(), 3));
+  return why;
+}
+
+// What makes the scheduler forget where the volumes are.
+std::string way_to_give_up(const core::App& app) {
+  return app.name.starts_with(core::run_prefix)
+             ? "remove the job and make it again"
+             : "synod scale " + app.name + " 0, then synod scale " + app.name + " " +
+                   std::to_string(app.instances);
+}
+
+// It writes to volumes, which lie on one agent, and goes nowhere else.
+Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::Instance& instance) {
+  const std::string& name = instance.home_name.empty() ? instance.home : instance.home_name;
+  Why why{
+      "no_room", true, "its volumes are on " + name + ", which takes no tasks at present",
+      "starts there once it does; if it never will, give the data up and begin anew elsewhere: " +
+          way_to_give_up(entry.app)};
+  const auto last = entry.tried.last().find(instance.home);
+  if (last != entry.tried.last().end()) {
+    const core::Offer& offer = *last->second.offer;
+    const char* lacking = offer.cpus_milli < app.cpus_milli   ? "cpus"
+                          : offer.mem_milli < app.mem_milli   ? "memory"
+                          : offer.disk_milli < app.disk_milli ? "disk"
+                                                              : "free ports, or does not suit it";
+    why.text = "its volumes are on " + name + ", which has not enough " + lacking;
+    why.next = "starts there once there is room";
+  }
+  why.links.push_back({"agent", instance.home, name});
+  return why;
+}
+
+// How the last task of the place ended.
+std::string end_of(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
+  std::string text = instance.last.empty() ? "it ended" : instance.last;
+  if (instance.failures > 1) {
+    text += ", " + std::to_string(instance.failures) + " times in a row";
+  }
+  const PastRun* run = around.runs.last_failure(place_in(entry, instance));
+  if (run != nullptr && !run->last_lines.empty()) {
+    text += "; it printed last: " + run->last_lines.substr(run->last_lines.rfind('\n') + 1);
+  }
+  return text;
+}
+
+Why why_waiting(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
+  if (!around.subscribed) {
+    return {"no_scheduler", true, "no master takes the calls of the scheduler of apps",
+            "goes on once a master leads"};
+  }
+  if (const std::string why = around.waits_for_quota ? around.waits_for_quota(entry) : "";
+      !why.empty()) {
+    return {"quota", true, why, "starts once less is wanted there, or the quota is raised"};
+  }
+  const core::App& app = core::Core::definition(entry, instance.index);
+  if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
+    return why_waiting_at_home(entry, app, instance);
+  }
+  const auto room = around.rooms.find(need_of(app));
+  if (room != around.rooms.end() && !room->second.is_somewhere) {
+    return {"no_room", true, room->second.text, room->second.advice};
+  }
+  if (auto why = excluded(entry, app, around.matches)) {
+    return *why;
+  }
+  const std::vector<std::string> avoided = around.avoided_by(entry.app.name);
+  if (!avoided.empty() && !instance.last.empty()) {
+    return {"fails", true, end_of(entry, instance, around),
+            "starts on another machine, or on " + names_in_words(avoided) +
+                " again if no other has room"};
+  }
+  if (around.is_room_kept_from && around.is_room_kept_from(entry)) {
+    return {"no_offer", false,
+            "it waits for an offer, and what is guaranteed to other folders is not offered to it",
+            "starts once there is room beside their guarantees, which `synod quota` lists"};
+  }
+  return {"no_offer", false,
+          room == around.rooms.end() ? "it waits for an offer of room"
+                                     : room->second.text + ", and the next offer is awaited",
+          ""};
+}
+
+Why why_launching(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
+  constexpr Duration usual_start = Duration::seconds(15);
+  Why why{"starting", false, "it is being started on " + instance.agent_name, ""};
+  if (instance.phase == Phase::launching && around.now - instance.since > usual_start) {
+    const Duration patience = core::Core::patience_with(core::Core::ran(entry, instance), instance);
+    why.next = "unless it begins, is ended and tried anew";
+    why.next_at_ms = around.wall_of(instance.since + patience);
+  }
+  return why;
+}
+
+// It serves, but what failed again and again is not taken to be well because it runs this moment.
+Why why_recovering(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
+  const Duration span = core::recovers_after(entry.app, instance.failures);
+  Why why{"recovers", true, end_of(entry, instance, around) + "; it runs again",
+          "counts as healthy"};
+  why.next_at_ms = around.wall_of(instance.since + span);
+  return why;
+}
+
+std::optional<Why> why_running(const Entry& entry, const core::Instance& instance,
+                               const Surroundings& around) {
+  const Heard* heard = heard_of(entry, instance, around);
+  const std::string said = heard == nullptr ? "" : heard->health;
+  if (instance.healthy == false) {
+    return Why{"unhealthy", true, said.empty() ? "its health checks fail" : said, ""};
+  }
+  if (!core::Core::is_good(entry, instance)) {
+    return Why{"starting", false, "its health checks have not succeeded yet", ""};
+  }
+  if (core::is_recovering(instance)) {
+    return why_recovering(entry, instance, around);
+  }
+  return std::nullopt;
+}
+
+int rank_of(const Why& why) {
+  const auto order = {"no_scheduler", "gave_up",   "fails",    "recovers", "quota",   "no_room",
+                      "excluded",     "unhealthy", "no_offer", "starting", "stopping"};
+  return static_cast<int>(std::find(order.begin(), order.end(), why.kind) - order.begin());
+}
+
+// What holds for all instances that wait, and needs no name of one.
+bool is_of_all(const Why& why) {
+  return why.kind == "no_scheduler" || why.kind == "quota" || why.kind == "no_room" ||
+         why.kind == "excluded" || why.kind == "no_offer";
+}
+
+std::optional<Why> worst_of(const Entry& entry, const Surroundings& around) {
+  std::optional<Why> worst;
+  std::string name;
+  std::size_t alike = 0;
+  for (const auto& [index, instance] : entry.instances) {
+    auto why = why_of(entry, instance, around);
+    if (!why) {
+      continue;
+    }
+    if (worst && rank_of(*why) == rank_of(*worst)) {
+      ++alike;
+    } else if (!worst || rank_of(*why) < rank_of(*worst)) {
+      worst = std::move(why);
+      name = name_of(entry, instance);
+      alike = 0;
+      if (!instance.task_id.empty()) {
+        worst->links.insert(worst->links.begin(), Link{"task", instance.task_id, name});
+      }
+    }
+  }
+  if (worst && !is_of_all(*worst) && entry.instances.size() > 1) {
+    worst->text = name + ": " + worst->text;
+    worst->text += alike == 0 ? "" : " (" + std::to_string(alike) + " more are like it)";
+  }
+  return worst;
+}
+
+// `share`: what the new version has, in words.
+Why why_tried(const Entry& entry, const std::string& share, const Surroundings& around) {
+  Why tried{"canary", false, "a change is tried out: " + share, ""};
+  const core::Answers& answers = entry.trial.next();
+  if (answers.count != 0) {
+    tried.text += ", and " + std::to_string(answers.failed) + " of its " +
+                  std::to_string(answers.count) + " calls have failed (of the former version " +
+                  std::to_string(entry.trial.former().failed) + " of " +
+                  std::to_string(entry.trial.former().count) + ")";
+  }
+  const auto end = core::Core::canary_end(entry);
+  if (end && answers.count < entry.app.canary_calls) {
+    tried.next = "goes on once it has had " + std::to_string(entry.app.canary_calls) +
+                 " calls; it has had " + std::to_string(answers.count);
+  } else if (end) {
+    tried.next = "goes on if it serves well until then";
+    tried.next_at_ms = around.wall_of(*end);
+  }
+  return tried;
+}
+
+}  // namespace
+
+Json to_json(const std::optional<Why>& why) {
+  if (!why) {
+    return {};
+  }
+  Json links = Json::array();
+  for (const Link& link : why->links) {
+    links.push(Json::object({{"kind", link.kind}, {"id", link.id}, {"name", link.name}}));
+  }
+  return Json::object({{"kind", why->kind},
+                       {"level", why->is_bad ? "bad" : "waits"},
+                       {"text", why->text},
+                       {"next", why->next},
+                       {"next_at_ms", why->next_at_ms},
+                       {"links", links}});
+}
+
+std::vector<std::string> Surroundings::avoided_by(const std::string& app) const {
+  return machines != nullptr && machines->has_other(app, now) ? machines->avoided(app, now)
+                                                              : std::vector<std::string>();
+}
+
+Need need_of(const core::App& app) {
+  return {app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size()};
+}
+
+// One that has taken its place in a change was heard when it was the next one.
+const Heard* heard_of(const Entry& entry, const core::Instance& instance,
+                      const Surroundings& around) {
+  for (const std::uint32_t index : {instance.index, instance.index ^ core::next_place}) {
+    const auto heard = around.heard.find({entry.app.name, index});
+    if (heard != around.heard.end() && heard->second.task_id == instance.task_id &&
+        (heard->second.health_at_ms != 0 || !heard->second.health.empty())) {
+      return &heard->second;
+    }
+  }
+  return nullptr;
+}
+
+PastRuns::Place place_in(const Entry& entry, const core::Instance& instance) {
+  return {entry.app.name, core::place_of(instance.index)};
+}
+
+std::string name_of(const Entry& entry, const core::Instance& instance) {
+  return entry.app.name + "." + std::to_string(core::place_of(instance.index));
+}
+
+std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
+                          const Surroundings& around) {
+  std::optional<Why> why;
+  switch (instance.phase) {
+    case Phase::waiting: why = why_waiting(entry, instance, around); break;
+    case Phase::storing:
+    case Phase::launching: why = why_launching(entry, instance, around); break;
+    case Phase::running: why = why_running(entry, instance, around); break;
+    case Phase::restarting:
+      why = Why{"fails", true, end_of(entry, instance, around), "is tried again"};
+      if (instance.until == Instant::max()) {
+        why->next = "waits for its agent to come back";
+      } else {
+        why->next_at_ms = around.wall_of(instance.until);
+        const std::vector<std::string> avoided = around.avoided_by(entry.app.name);
+        if (!avoided.empty() && instance.home.empty()) {
+          why->next += " (on " + names_in_words(avoided) + " only if no other machine has room)";
+        }
+      }
+      break;
+    case Phase::leaving:
+      why = Why{"stopping", false, "others serve in its place", "ends"};
+      why->next_at_ms = around.wall_of(instance.until);
+      break;
+    case Phase::stopping: why = Why{"stopping", false, "it is being ended", ""}; break;
+    case Phase::failed:
+      why = Why{"gave_up", true, end_of(entry, instance, around),
+                "is not tried again, unless you ask for it or change the app"};
+      break;
+    case Phase::resting:
+    case Phase::finished: return std::nullopt;
+  }
+  if (why && !instance.agent_id.empty()) {
+    why->links.push_back({"agent", instance.agent_id, instance.agent_name});
+  }
+  return why;
+}
+
+std::optional<Why> why_of(const Entry& entry, const Surroundings& around) {
+  if (entry.removed) {
+    return Why{"stopping", false, "it is being taken down", ""};
+  }
+  auto why = worst_of(entry, around);
+  if (!entry.after.empty()) {
+    Why waits{"waits_for", false, "", "changes once they serve"};
+    std::vector<std::string> others;
+    for (const std::string& other : entry.after) {
+      others.push_back(other);
+      waits.links.push_back({"app", other, other});
+    }
+    waits.text = "it waits for " + names_in_words(others);
+    return why && why->is_bad ? why : waits;
+  }
+  if (!entry.former) {
+    return why;
+  }
+  if (why && why->is_bad) {
+    const bool serves =
+        std::any_of(entry.instances.begin(), entry.instances.end(), [&entry](const auto& one) {
+          return one.second.version != entry.app.version && core::Core::is_good(entry, one.second);
+        });
+    if (serves) {  // first of all: whether anybody is hit
+      why->text = std::string("the new version ") + (is_of_all(*why) ? "waits" : "fails") +
+                  ", what ran before serves on: " + why->text;
+    }
+    return why;
+  }
+  const auto changed = static_cast<std::size_t>(
+      std::count_if(entry.instances.begin(), entry.instances.end(), [&entry](const auto& one) {
+        return one.second.version == entry.app.version && core::Core::is_good(entry, one.second);
+      }));
+  const auto share = core::Core::canary_share(entry);
+  const std::string far =
+      share ? "the new version has " + std::to_string(*share) + " % of the calls"
+            : std::to_string(changed) + " of " + std::to_string(entry.places.size()) + " run it";
+  if (share && !entry.on_hold) {
+    return why_tried(entry, far, around);
+  }
+  if (entry.on_hold) {
+    return Why{"held", false, "a change is held: " + far,
+               "nothing more is replaced until it goes on"};
+  }
+  return Why{"changing", false, "a change is rolled out: " + far, why ? why->text : ""};
+}
+
+}  // namespace synod::services

@@ -1,0 +1,278 @@
+#include "orchestration/services/spec/app_parts.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "orchestration/mesos/v1.h"
+
+namespace synod::services {
+namespace {
+
+namespace v1 = ::mesos::v1;
+using Json = json::Value;
+
+constexpr std::array<std::string_view, 7> protocols = {
+    "HTTP", "HTTPS", "TCP", "COMMAND", "MESOS_HTTP", "MESOS_HTTPS", "MESOS_TCP"};
+
+constexpr std::array<std::string_view, 12> told_only = {
+    "version",        "versionInfo",           "tasks",
+    "tasksStaged",    "tasksRunning",          "tasksHealthy",
+    "tasksUnhealthy", "deployments",           "lastTaskFailure",
+    "taskStats",      "readinessCheckResults", "taskRateLimit"};
+
+std::string place(const char* list, std::size_t index, const std::string& field) {
+  return "/" + std::string(list) + "(" + std::to_string(index) + ")" +
+         (field.empty() ? "" : "/" + field);
+}
+
+// A number from the JSON, or what Marathon takes if there is none.
+void copy_number(const Json& from, const char* name, std::int64_t otherwise,
+                 const std::string& where, Json* to, Faults* faults) {
+  const Json* value = from.find(name);
+  if (value != nullptr && value->as_int(-1) < 0) {
+    faults->push_back({where + "/" + name, "error.expected.jsnumber", true});
+  }
+  to->set(name, value == nullptr ? otherwise : value->as_int());
+}
+
+Json check_from(const Json& json, std::size_t ports, const std::string& where, Faults* faults) {
+  static const std::array<std::string_view, 14> known = {"protocol",
+                                                         "path",
+                                                         "portIndex",
+                                                         "port",
+                                                         "command",
+                                                         "gracePeriodSeconds",
+                                                         "intervalSeconds",
+                                                         "timeoutSeconds",
+                                                         "maxConsecutiveFailures",
+                                                         "delaySeconds",
+                                                         "ipProtocol",
+                                                         "ignoreHttp1xx",
+                                                         "healthCheckResults",
+                                                         "type"};
+  for (const auto& [name, value] : json.members()) {
+    if (std::find(known.begin(), known.end(), name) == known.end() && !says_nothing(value)) {
+      faults->push_back({where + "/" + name, "is not supported"});
+    }
+  }
+  const std::string protocol(json.find("protocol") == nullptr ? "HTTP"
+                                                              : json["protocol"].as_string());
+  Json check = Json::object({{"protocol", protocol}});
+  if (std::find(protocols.begin(), protocols.end(), protocol) == protocols.end()) {
+    faults->push_back({where + "/protocol", "error.unknown.enum.literal", true});
+  }
+  if (json["ipProtocol"].as_string() == "IPv6") {
+    faults->push_back({where + "/ipProtocol", "IPv6 is not supported"});
+  }
+  if (protocol == "COMMAND") {
+    const Json& command = json["command"];
+    const std::string_view text =
+        command.is_string() ? command.as_string() : command["value"].as_string();
+    if (text.empty()) {
+      faults->push_back({where + "/command", "a check by command needs one"});
+    }
+    check.set("command", Json::object({{"value", text}}));
+  } else {
+    if (protocol.find("HTTP") != std::string::npos) {
+      check.set("path", json.find("path") == nullptr ? "/" : json["path"].as_string());
+      if (json["ignoreHttp1xx"].as_bool()) {
+        check.set("ignoreHttp1xx", true);
+      }
+    }
+    if (json.find("port") != nullptr) {
+      copy_number(json, "port", 0, where, &check, faults);
+    } else {
+      copy_number(json, "portIndex", 0, where, &check, faults);
+      if (check["portIndex"].as_int() >= static_cast<std::int64_t>(ports)) {
+        faults->push_back({where + "/portIndex",
+                           "Health check port index must address an element "
+                           "of the ports array"});
+      }
+    }
+  }
+  copy_number(json, "gracePeriodSeconds", 300, where, &check, faults);
+  copy_number(json, "intervalSeconds", 60, where, &check, faults);
+  copy_number(json, "timeoutSeconds", 20, where, &check, faults);
+  copy_number(json, "maxConsecutiveFailures", 3, where, &check, faults);
+  copy_number(json, "delaySeconds", 15, where, &check, faults);
+  return check;
+}
+
+bool is_archive(std::string_view uri) {
+  constexpr std::array<std::string_view, 9> endings = {
+      ".tgz", ".tar.gz", ".tbz2", ".tar.bz2", ".txz", ".tar.xz", ".tar", ".zip", ".gz"};
+  return std::any_of(endings.begin(), endings.end(),
+                     [uri](std::string_view ending) { return uri.ends_with(ending); });
+}
+
+Json fetched(std::string_view uri, bool extract, bool executable, bool cache) {
+  return Json::object(
+      {{"uri", uri}, {"extract", extract}, {"executable", executable}, {"cache", cache}});
+}
+
+}  // namespace
+
+bool says_nothing(const Json& value) {
+  return value == Json() || (value.is_string() && value.as_string().empty()) ||
+         (value.is_number() && value.as_double() == 0) || value == Json(false) ||
+         (value.is_array() && value.items().empty()) ||
+         (value.is_object() && value.members().empty());
+}
+
+bool is_told_only(std::string_view field) {
+  return std::find(told_only.begin(), told_only.end(), field) != told_only.end();
+}
+
+Json sorted(const Json& value) {
+  if (value.is_array()) {
+    Json array = Json::array();
+    for (const Json& item : value.items()) {
+      array.push(sorted(item));
+    }
+    return array;
+  }
+  if (!value.is_object()) {
+    return value;
+  }
+  Json::Object members = value.members();
+  std::stable_sort(members.begin(), members.end(),
+                   [](const Json::Member& a, const Json::Member& b) { return a.first < b.first; });
+  Json object = Json::object();
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    if (i + 1 == members.size() || members[i].first != members[i + 1].first) {  // the last counts
+      object.append_member(members[i].first, sorted(members[i].second));
+    }
+  }
+  return object;
+}
+
+std::string health_checks_from(const Json& checks, std::size_t ports, Faults* faults) {
+  if (!checks.is_array()) {
+    faults->push_back({"/healthChecks", "error.expected.jsarray", true});
+    return "";
+  }
+  if (checks.items().size() > 1) {
+    faults->push_back({"/healthChecks", "more than one check of an app is not supported"});
+    return "";
+  }
+  Json all = Json::array();
+  for (std::size_t i = 0; i < checks.items().size(); ++i) {
+    all.push(check_from(checks.items()[i], ports, place("healthChecks", i, ""), faults));
+  }
+  return all.items().empty() ? "" : json::to_string(all);
+}
+
+std::string fetch_from(const Json& fetch, Faults* faults) {
+  Json all = Json::array();
+  for (std::size_t i = 0; i < fetch.items().size(); ++i) {
+    const Json& one = fetch.items()[i];
+    const std::string_view uri = one["uri"].as_string();
+    if (uri.empty()) {
+      faults->push_back({place("fetch", i, "uri"), "error.path.missing", true});
+    }
+    Json kept = fetched(uri, one["extract"].as_bool(true), one["executable"].as_bool(),
+                        one["cache"].as_bool());
+    for (const auto& [name, value] : one.members()) {
+      const bool known = name == "uri" || name == "extract" || name == "executable" ||
+                         name == "cache" || name == "destPath";
+      if (!known && !says_nothing(value)) {
+        faults->push_back({place("fetch", i, name), "is not supported"});
+      }
+    }
+    if (!one["destPath"].as_string().empty()) {
+      kept.set("destPath", one["destPath"].as_string());
+    }
+    all.push(std::move(kept));
+  }
+  return all.items().empty() ? "" : json::to_string(all);
+}
+
+std::string fetch_from_uris(const Json& uris, Faults* faults) {
+  Json all = Json::array();
+  for (const Json& uri : uris.items()) {
+    if (!uri.is_string()) {
+      faults->push_back({"/uris", "error.expected.jsstring", true});
+    }
+    all.push(fetched(uri.as_string(), is_archive(uri.as_string()), false, false));
+  }
+  return all.items().empty() ? "" : json::to_string(all);
+}
+
+// Marathon asks some protocols from its own machine. Here the agent asks them all, beside the task:
+// a check costs the scheduler nothing, and goes on while nobody leads.
+std::optional<Duration> lingers_of(const core::App& app) {
+  constexpr Duration usual = Duration::seconds(2);
+  return labelled_time(app, "discovery.drain", app.ports.empty() ? Duration() : usual);
+}
+
+std::optional<Duration> labelled_time(const core::App& app, const std::string& name,
+                                      Duration otherwise) {
+  constexpr std::int64_t most_ms = 3'600'000;
+  const auto label = app.labels.find(name);
+  if (label == app.labels.end()) {
+    return otherwise;
+  }
+  const std::string& text = label->second;
+  std::int64_t number = -1;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
+  const std::int64_t factor = unit.empty() || unit == "s" ? 1000
+                              : unit == "ms"              ? 1
+                              : unit == "m"               ? 60'000
+                                                          : 0;
+  if (error != std::errc() || factor == 0 || number < 0 || number > most_ms / factor) {
+    return std::nullopt;
+  }
+  return Duration::millis(number * factor);
+}
+
+void fill_health_check(const std::string& text, const std::vector<std::uint32_t>& ports,
+                       v1::HealthCheck* target) {
+  const auto checks = json::parse(text);
+  const Json check = checks.ok() && !checks->items().empty() ? checks->items().front() : Json();
+  const std::string_view protocol = check["protocol"].as_string();
+  const auto index = static_cast<std::size_t>(check["portIndex"].as_int());
+  const std::uint32_t port = check.find("port") != nullptr
+                                 ? static_cast<std::uint32_t>(check["port"].as_int())
+                             : index < ports.size() ? ports[index]
+                                                    : 0;
+  if (protocol == "COMMAND") {
+    target->set_type(v1::HealthCheck::COMMAND);
+    target->mutable_command()->set_value(std::string(check["command"]["value"].as_string()));
+  } else if (protocol.ends_with("TCP")) {
+    target->set_type(v1::HealthCheck::TCP);
+    target->mutable_tcp()->set_port(port);
+  } else {
+    target->set_type(v1::HealthCheck::HTTP);
+    target->mutable_http()->set_scheme(protocol.ends_with("S") ? "https" : "http");
+    target->mutable_http()->set_port(port);
+    target->mutable_http()->set_path(std::string(check["path"].as_string()));
+  }
+  // Marathon's own checks begin after five seconds; only those of agents have a delay of their own.
+  const bool by_agent = protocol == "COMMAND" || protocol.starts_with("MESOS");
+  target->set_delay_seconds(by_agent ? check["delaySeconds"].as_double()
+                                     : std::min(check["intervalSeconds"].as_double(), 5.0));
+  target->set_interval_seconds(check["intervalSeconds"].as_double());
+  target->set_timeout_seconds(check["timeoutSeconds"].as_double());
+  target->set_grace_period_seconds(check["gracePeriodSeconds"].as_double());
+  const std::int64_t failures = check["maxConsecutiveFailures"].as_int();
+  target->set_consecutive_failures(failures == 0 ? UINT32_MAX
+                                                 : static_cast<std::uint32_t>(failures));
+}
+
+void fill_fetch(const std::string& text, v1::CommandInfo* target) {
+  const auto all = json::parse(text);
+  for (const Json& one : all.ok() ? all->items() : Json::Array()) {
+    v1::CommandInfo::URI* uri = target->add_uris();
+    uri->set_value(std::string(one["uri"].as_string()));
+    uri->set_extract(one["extract"].as_bool());
+    uri->set_executable(one["executable"].as_bool());
+    uri->set_cache(one["cache"].as_bool());
+    if (one.find("destPath") != nullptr) {
+      uri->set_output_file(std::string(one["destPath"].as_string()));
+    }
+  }
+}
+
+}  // namespace synod::services

@@ -1,0 +1,44 @@
+// The parts of an app's JSON that only agents need: kept as text, with all defaults filled in, so
+// that the same wish is the same text.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "orchestration/services/spec/app_json.h"
+#include "platform/json/value.h"
+
+namespace mesos::v1 {
+class CommandInfo;
+class HealthCheck;
+}  // namespace mesos::v1
+
+namespace synod::services {
+
+// Null, "", 0, false, and what is empty.
+bool says_nothing(const json::Value& value);
+// Fields that answers tell, and that mean nothing in a wish: "tasks", "deployments".
+bool is_told_only(std::string_view field);
+// Members in the order of their names, all the way down.
+json::Value sorted(const json::Value& value);
+
+// "" if there are none.
+std::string health_checks_from(const json::Value& checks, std::size_t ports, Faults* faults);
+std::string fetch_from(const json::Value& fetch, Faults* faults);
+// The older form: bare addresses, unpacked if their names say so.
+std::string fetch_from_uris(const json::Value& uris, Faults* faults);
+
+// How long an instance that others replace runs on after it was taken off the lists: the label
+// `discovery.drain` ("5s", "500ms", "2" are seconds), else 2 s where the app has ports. Nullopt:
+// the label says no time, or more than an hour.
+std::optional<Duration> lingers_of(const core::App& app);
+// Of any such label.
+std::optional<Duration> labelled_time(const core::App& app, const std::string& name,
+                                      Duration otherwise);
+
+// Precondition: `text` is of the above.
+void fill_health_check(const std::string& text, const std::vector<std::uint32_t>& ports,
+                       ::mesos::v1::HealthCheck* target);
+void fill_fetch(const std::string& text, ::mesos::v1::CommandInfo* target);
+
+}  // namespace synod::services

@@ -1,0 +1,184 @@
+#include "orchestration/services/spec/container.h"
+
+#include <algorithm>
+#include <set>
+
+#include "orchestration/containerizer/container.h"
+#include "orchestration/containerizer/parameters.h"
+#include "orchestration/mesos/v1.h"
+#include "orchestration/services/spec/app_parts.h"
+
+namespace synod::services {
+namespace {
+
+namespace v1 = ::mesos::v1;
+using Json = json::Value;
+
+Error unfit(const std::string& field, const std::string& what) {
+  return Error{ErrorCode::invalid_argument, "container" + field + " " + what};
+}
+
+Status refuse_others(const Json& json, const std::string& where,
+                     const std::set<std::string>& known) {
+  for (const auto& [name, value] : json.members()) {
+    if (known.count(name) == 0 && !says_nothing(value)) {
+      return unfit(where + "." + name, "is not supported");
+    }
+  }
+  return {};
+}
+
+Status check_docker(const Json& docker) {
+  SYNOD_TRY(refuse_others(docker, ".docker",
+                          {"image", "network", "privileged", "forcePullImage", "parameters"}));
+  if (docker["image"].as_string().empty()) {
+    return unfit(".docker.image", "is missing");
+  }
+  const std::string_view network = docker["network"].as_string();
+  if (!network.empty() && network != "HOST" && network != "NONE") {
+    return unfit(".docker.network", "must be HOST, BRIDGE or NONE");
+  }
+  for (const Json& parameter : docker["parameters"].items()) {
+    if (!parameter["key"].is_string() || !parameter["value"].is_string()) {
+      return unfit(".docker.parameters", "must have a key and a value, both strings");
+    }
+  }
+  return {};
+}
+
+Status check_volume(const Json& volume) {
+  SYNOD_TRY(refuse_others(volume, ".volumes", {"containerPath", "hostPath", "mode"}));
+  if (volume["containerPath"].as_string().empty() || volume["hostPath"].as_string().empty()) {
+    return unfit(".volumes", "need containerPath and hostPath");
+  }
+  const std::string_view mode = volume["mode"].as_string();
+  return mode.empty() || mode == "RO" || mode == "RW" ? Status()
+                                                      : unfit(".volumes.mode", "must be RO or RW");
+}
+
+}  // namespace
+
+Result<std::string> container_from_json(const Json& json) {
+  if (!json.is_object()) {
+    return unfit("", "must be an object");
+  }
+  SYNOD_TRY(refuse_others(json, "", {"type", "docker", "volumes"}));
+  const std::string_view type = json["type"].as_string();
+  if (!type.empty() && type != "DOCKER" && type != "MESOS") {
+    return unfit(".type", "must be DOCKER or MESOS");
+  }
+  if (!json["volumes"].items().empty() && json["docker"]["image"].as_string().empty()) {
+    return unfit(".volumes", "from the host need an image: container.docker.image");
+  }
+  SYNOD_TRY(check_docker(json["docker"]));
+  if (type == "MESOS") {
+    for (const char* name : {"network", "privileged", "parameters"}) {
+      if (!says_nothing(json["docker"][name])) {
+        return unfit(std::string(".docker.") + name, "needs the type DOCKER");
+      }
+    }
+  }
+  for (const Json& volume : json["volumes"].items()) {
+    SYNOD_TRY(check_volume(volume));
+  }
+  return json::to_string(json);
+}
+
+Status check_for_agents(const std::string& text, bool bridged) {
+  v1::ContainerInfo info;
+  fill_container(text, &info);
+  if (bridged) {
+    fill_bridge({}, &info);
+  }
+  const auto given = containerizer::container_from(info, "docker.io");
+  if (given.ok()) {
+    return {};
+  }
+  std::string why = given.error().message;
+  const std::string one = " by this agent";
+  if (const std::size_t at = why.find(one); at != std::string::npos) {
+    why.replace(at, one.size(), " by agents");
+  }
+  return Error{ErrorCode::invalid_argument, why};
+}
+
+core::Keeps kept_by(const std::string& text) {
+  const auto read = json::parse(text);
+  const Json json = read.ok() ? *read : Json();
+  core::Keeps keeps = core::Keeps::nothing;
+  const auto writes_to = [&keeps](core::Keeps what) { keeps = std::max(keeps, what); };
+  for (const Json& volume : json["volumes"].items()) {
+    // A relative path lies in the sandbox, which ends with its task.
+    if (volume["mode"].as_string() != "RO" && volume["hostPath"].as_string().starts_with('/')) {
+      writes_to(core::Keeps::folders);
+    }
+  }
+  containerizer::Container container;
+  for (const Json& parameter : json["docker"]["parameters"].items()) {
+    // As agents read them; one that they refuse keeps nothing.
+    static_cast<void>(containerizer::apply_parameter(std::string(parameter["key"].as_string()),
+                                                     std::string(parameter["value"].as_string()),
+                                                     container));
+  }
+  for (const containerizer::Mount& mount : container.mounts) {
+    if (!mount.read_only) {
+      writes_to(mount.is_named ? core::Keeps::volumes : core::Keeps::folders);
+    }
+  }
+  return keeps;
+}
+
+void fill_container(const std::string& text, v1::ContainerInfo* target) {
+  const auto read = json::parse(text);
+  const Json json = read.ok() ? *read : Json();
+  const Json& docker = json["docker"];
+  const std::string image(docker["image"].as_string());
+  if (json["type"].as_string() == "MESOS") {
+    target->set_type(v1::ContainerInfo::MESOS);
+    v1::Image* wanted = target->mutable_mesos()->mutable_image();
+    wanted->set_type(v1::Image::DOCKER);
+    wanted->mutable_docker()->set_name(image);
+    wanted->set_cached(!docker["forcePullImage"].as_bool());
+  } else {
+    using Docker = v1::ContainerInfo::DockerInfo;
+    target->set_type(v1::ContainerInfo::DOCKER);
+    Docker* wanted = target->mutable_docker();
+    wanted->set_image(image);
+    wanted->set_network(docker["network"].as_string() == "NONE" ? Docker::NONE : Docker::HOST);
+    wanted->set_privileged(docker["privileged"].as_bool());
+    wanted->set_force_pull_image(docker["forcePullImage"].as_bool());
+    for (const Json& said : docker["parameters"].items()) {
+      v1::Parameter* parameter = wanted->add_parameters();
+      parameter->set_key(std::string(said["key"].as_string()));
+      parameter->set_value(std::string(said["value"].as_string()));
+    }
+  }
+  for (const Json& said : json["volumes"].items()) {
+    v1::Volume* volume = target->add_volumes();
+    volume->set_container_path(std::string(said["containerPath"].as_string()));
+    volume->set_host_path(std::string(said["hostPath"].as_string()));
+    volume->set_mode(said["mode"].as_string() == "RO" ? v1::Volume::RO : v1::Volume::RW);
+  }
+}
+
+void fill_bridge(const std::vector<PortPair>& ports, v1::ContainerInfo* target) {
+  const auto fill = [](const PortPair& port, auto* mapping) {
+    mapping->set_host_port(port.outside);
+    mapping->set_container_port(port.inside);
+    mapping->set_protocol("tcp");
+  };
+  if (target->type() == v1::ContainerInfo::DOCKER) {
+    target->mutable_docker()->set_network(v1::ContainerInfo::DockerInfo::BRIDGE);
+    for (const PortPair& port : ports) {
+      fill(port, target->mutable_docker()->add_port_mappings());
+    }
+    return;
+  }
+  v1::NetworkInfo* network = target->add_network_infos();
+  network->set_name("mesos-bridge");
+  for (const PortPair& port : ports) {
+    fill(port, network->add_port_mappings());
+  }
+}
+
+}  // namespace synod::services

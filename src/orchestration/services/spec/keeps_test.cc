@@ -1,0 +1,88 @@
+// What is read from an app beside its definition: what it writes to, and how long it lingers.
+#include <gtest/gtest.h>
+
+#include "orchestration/services/records/record_json.h"
+#include "orchestration/services/spec/app_json.h"
+
+namespace synod::services {
+namespace {
+
+core::App read_app(const std::string& more) {
+  const auto json = json::parse(R"({"id":"/db","cmd":"x")" + more + "}");
+  EXPECT_TRUE(json.ok());
+  auto app = app_from_json(*json);
+  EXPECT_TRUE(app.ok()) << app.error().message;
+  return app.ok() ? *app : core::App();
+}
+
+core::Keeps keeps(const std::string& container) {
+  return read_app(R"(,"container":{"docker":{"image":"a")" + container + "}").keeps;
+}
+
+std::string volume(const std::string& value) {
+  return R"(,"parameters":[{"key":"volume","value":")" + value + R"("}]})";
+}
+
+TEST(Keeps, says_what_a_container_writes_to_on_its_agent) {
+  EXPECT_EQ(read_app("").keeps, core::Keeps::nothing);
+  EXPECT_EQ(keeps("}"), core::Keeps::nothing);
+  EXPECT_EQ(keeps(volume("data:/var/lib/db")), core::Keeps::volumes);
+  EXPECT_EQ(keeps(volume("data:/var/lib/db:ro")), core::Keeps::nothing);
+  EXPECT_EQ(keeps(volume("/srv/db:/var/lib/db")), core::Keeps::folders);
+  EXPECT_EQ(keeps(R"(,"parameters":[{"key":"mount","value":"source=data,target=/db"}]})"),
+            core::Keeps::volumes);
+  const auto host = [](const std::string& path, const std::string& mode) {
+    return keeps(R"(},"volumes":[{"containerPath":"/d","hostPath":")" + path + R"(","mode":")" +
+                 mode + R"("}])");
+  };
+  EXPECT_EQ(host("/srv/db", "RW"), core::Keeps::folders);
+  EXPECT_EQ(host("/srv/db", "RO"), core::Keeps::nothing);
+  EXPECT_EQ(host("cache", "RW"), core::Keeps::nothing);  // in the sandbox
+}
+
+TEST(Lingers, is_a_label_or_two_seconds_where_there_are_ports) {
+  EXPECT_EQ(read_app("").lingers, Duration::seconds(2));
+  EXPECT_EQ(read_app(R"(,"portDefinitions":[])").lingers, Duration());
+  const auto labelled = [](const std::string& text) {
+    return read_app(R"(,"labels":{"discovery.drain":")" + text + R"("})").lingers;
+  };
+  EXPECT_EQ(labelled("5s"), Duration::seconds(5));
+  EXPECT_EQ(labelled("500ms"), Duration::millis(500));
+  EXPECT_EQ(labelled("0"), Duration());
+  for (const char* wrong : {"", "soon", "5 s", "-1s", "61m", "5d"}) {
+    const auto json = json::parse(R"({"id":"/db","cmd":"x","labels":{"discovery.drain":")" +
+                                  std::string(wrong) + R"("}})");
+    EXPECT_FALSE(app_from_json(*json).ok()) << wrong;
+  }
+}
+
+TEST(LabelledTime, is_read_or_refused_by_name) {
+  const auto waits = [](const std::string& text) {
+    return app_from_json(
+        *json::parse(R"({"id":"/db","cmd":"x","labels":{"discovery.wait":")" + text + R"("}})"));
+  };
+  EXPECT_TRUE(waits("20s").ok());
+  ASSERT_FALSE(waits("soon").ok());
+  EXPECT_NE(waits("soon").error().message.find("discovery.wait"), std::string::npos);
+}
+
+TEST(Keeps, a_record_tells_the_next_leader_where_the_volumes_are) {
+  core::Record record;
+  record.app = read_app(R"(,"container":{"docker":{"image":"a")" + volume("data:/d") + "}");
+  core::Instance waiting;
+  waiting.index = 1;
+  waiting.home = "S1";
+  waiting.home_name = "a1";
+  waiting.lost_task = "db.1.t-1";
+  record.instances = {waiting};
+  const auto read = record_from_json(record_to_json(record));
+  ASSERT_TRUE(read.ok()) << read.error().message;
+  ASSERT_EQ(read->instances.size(), 1U);
+  EXPECT_EQ(read->instances[0].home, "S1");
+  EXPECT_EQ(read->instances[0].home_name, "a1");
+  EXPECT_EQ(read->instances[0].lost_task, "db.1.t-1");
+  EXPECT_EQ(read->app.keeps, core::Keeps::volumes);
+}
+
+}  // namespace
+}  // namespace synod::services

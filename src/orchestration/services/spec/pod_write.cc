@@ -1,0 +1,42 @@
+// Writes pods, with the fields that a client of Marathon expects.
+#include "orchestration/services/spec/pods.h"
+
+namespace synod::services {
+namespace {
+
+using Json = json::Value;
+
+Json scheduling_of(const Json& app) {
+  Json constraints = Json::array();
+  for (const Json& said : app["constraints"].items()) {
+    Json one = Json::object({{"fieldName", said.items()[0]}, {"operator", said.items()[1]}});
+    if (said.items().size() > 2) {
+      one.set("value", said.items()[2]);
+    }
+    constraints.push(std::move(one));
+  }
+  return Json::object(
+      {{"backoff", Json::object({{"backoff", app["backoffSeconds"]},
+                                 {"backoffFactor", app["backoffFactor"]},
+                                 {"maxLaunchDelay", app["maxLaunchDelaySeconds"]}})},
+       {"upgrade", app["upgradeStrategy"]},
+       {"placement", Json::object({{"constraints", constraints},
+                                   {"acceptedResourceRoles", Json::array().push("*")}})},
+       {"killSelection", app["killSelection"]},
+       {"unreachableStrategy", app["unreachableStrategy"]}});
+}
+
+}  // namespace
+
+Json pod_to_json(const core::App& app) {
+  const Json as_app = app_to_json(app);
+  Json json = Json::object({{"id", "/" + app.name}, {"labels", as_app["labels"]}});
+  const auto own = json::parse(app.pod);
+  for (const auto& [name, value] : own.ok() ? own->members() : Json::Object()) {
+    json.set(name, value);
+  }
+  return json.set("scaling", Json::object({{"kind", "fixed"}, {"instances", app.instances}}))
+      .set("scheduling", scheduling_of(as_app));
+}
+
+}  // namespace synod::services

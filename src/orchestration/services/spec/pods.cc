@@ -1,0 +1,203 @@
+#include "orchestration/services/spec/pods.h"
+
+#include <algorithm>
+#include <set>
+
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/app_secrets.h"
+#include "orchestration/services/spec/field_types.h"
+#include "orchestration/services/spec/pod_parts.h"
+#include "orchestration/translate/amounts.h"
+
+namespace synod::services {
+namespace {
+
+using Json = json::Value;
+
+std::string at(std::size_t container) { return "/containers(" + std::to_string(container) + ")"; }
+
+core::App app_from(const Json& json, PodFrom from, Faults* faults) {
+  return from == PodFrom::user ? changed_by(new_app(), json, "", faults)
+                               : restored_from(new_app(), json, faults);
+}
+
+bool read_networks(const Json& networks, Faults* faults) {
+  const auto& all = networks.items();
+  const std::string_view mode = all.empty() ? "host" : all.front()["mode"].as_string();
+  const std::string_view name = all.empty() ? "" : all.front()["name"].as_string();
+  if (all.size() > 1) {
+    faults->push_back({"/networks", "more than one network is not supported"});
+  } else if (mode != "host" && mode != "container/bridge") {
+    faults->push_back({"/networks(0)/mode", "must be host or container/bridge"});
+  } else if (!name.empty() || !says_nothing(all.empty() ? Json() : all.front()["labels"])) {
+    faults->push_back({"/networks(0)", "networks with a name or labels are not supported"});
+  }
+  return mode == "container/bridge";
+}
+
+void read_own(const Json& resources, Pod* pod, Faults* faults) {
+  for (const auto& [name, value] : resources.members()) {
+    std::int64_t* target = name == "cpus"   ? &pod->cpus_milli
+                           : name == "mem"  ? &pod->mem_milli
+                           : name == "disk" ? &pod->disk_milli
+                                            : nullptr;
+    const auto milli = translate::milli_from_double(value.as_double(-1));
+    if (target != nullptr && milli.ok() && *milli > 0) {
+      *target = *milli;
+    } else if (target != nullptr || !says_nothing(value)) {
+      faults->push_back({"/executorResources/" + name,
+                         target == nullptr ? "is not supported" : "must be more than 0"});
+    }
+  }
+}
+
+// `first`: how many ports the containers before it have.
+PodContainer read_container(const PodParts& parts, const Json& json, std::size_t first,
+                            PodFrom from, Faults* faults) {
+  PodContainer made;
+  made.name = std::string(json["name"].as_string());
+  const Json app = container_as_app(parts, json, &made, faults);
+  if (!faults->empty()) {
+    return made;
+  }
+  made.app = app_from(app, from, faults);
+  std::size_t port = 0;
+  for (PodEndpoint& endpoint : made.endpoints) {
+    if (endpoint.place) {
+      made.app.ports[port].inside = endpoint.inside;
+      made.app.ports[port].outside = endpoint.outside;
+      *endpoint.place = first + port++;
+    }
+  }
+  if (from == PodFrom::user && faults->empty()) {
+    check_app(made.app, faults);
+  }
+  return made;
+}
+
+Pod read_pod(const Json& json, PodFrom from, Faults* faults) {
+  Pod pod;
+  const Json& containers = json["containers"];
+  if (containers.items().empty()) {
+    faults->push_back({"/containers", "error.minLength", true});
+  }
+  pod.has_network = read_networks(json["networks"], faults);
+  read_own(json["executorResources"], &pod, faults);
+  const PodParts parts{json, pod.has_network};
+  std::set<std::string> names;
+  std::set<std::string> endpoints;
+  std::size_t ports = 0;
+  for (std::size_t i = 0; i < containers.items().size(); ++i) {
+    Faults own;
+    PodContainer container = read_container(parts, containers.items()[i], ports, from, &own);
+    if (!names.insert(container.name).second) {
+      own.push_back({"/name", "is that of another container, too"});
+    }
+    for (const PodEndpoint& endpoint : container.endpoints) {
+      ports += endpoint.place ? 1 : 0;
+      if (!endpoints.insert(endpoint.name).second) {
+        own.push_back({"/endpoints", "two endpoints of the pod are called " + endpoint.name});
+      }
+    }
+    for (Fault& fault : own) {
+      fault.path = at(i) + (fault.path == "/" ? "" : fault.path);
+      faults->push_back(std::move(fault));
+    }
+    pod.containers.push_back(std::move(container));
+  }
+  return pod;
+}
+
+// What it needs altogether, and what else of the containers matters to the core.
+void sum_up(const Pod& pod, core::App* app) {
+  app->cpus_milli = pod.cpus_milli;
+  app->mem_milli = pod.mem_milli;
+  app->disk_milli = pod.disk_milli;
+  app->ports.clear();
+  app->kill_grace = Duration();
+  app->keeps = core::Keeps::nothing;
+  // By the place of a port: what it is and where it leads. Of the agent they are ports like those
+  // that lead into a container.
+  app->bridged = true;
+  AppSecrets secrets;
+  for (const PodContainer& container : pod.containers) {
+    const core::App& one = container.app;
+    app->cpus_milli += one.cpus_milli;
+    app->mem_milli += one.mem_milli;
+    app->disk_milli += one.disk_milli;
+    app->ports.insert(app->ports.end(), one.ports.begin(), one.ports.end());
+    app->kill_grace = std::max(app->kill_grace, one.kill_grace);
+    app->keeps = std::max(app->keeps, one.keeps);
+    app->health_checks += one.health_checks;
+    AppSecrets own = secrets_of(one);
+    secrets.sources.merge(own.sources);
+    for (const auto& [name, secret] : own.variables) {
+      secrets.variables[container.name + "." + name] = secret;
+    }
+    secrets.files.insert(secrets.files.end(), own.files.begin(), own.files.end());
+  }
+  app->secrets = text_of(secrets);
+  app->lingers = lingers_of(*app).value_or(Duration());
+}
+
+Json parsed(const std::string& text) {
+  auto json = json::parse(text);
+  return json.ok() ? std::move(*json) : Json();
+}
+
+}  // namespace
+
+Pod pod_of(const core::App& app) {
+  Faults ignored;  // it was accepted once
+  return read_pod(parsed(app.pod), PodFrom::record, &ignored);
+}
+
+std::vector<std::string> containers_in(const core::App& app) {
+  std::vector<std::string> names;
+  const Json pod = parsed(app.pod);
+  for (const Json& container : pod["containers"].items()) {
+    names.emplace_back(container["name"].as_string());
+  }
+  return names;
+}
+
+core::App pod_from_json(const Json& json, PodFrom from, Faults* faults) {
+  if (!json.is_object()) {
+    faults->push_back({"/", "error.expected.jsobject", true});
+    return {};
+  }
+  core::App app = app_from(pod_as_app(json, faults), from, faults);
+  app.command.clear();  // only containers have any
+  const Pod pod = read_pod(json, from, faults);
+  sum_up(pod, &app);
+  if (from == PodFrom::user && faults->empty()) {
+    check_pod_types(json, faults);
+  }
+  // Of a wrong one not all containers were read.
+  app.pod = faults->empty() ? json::to_string(pod_in_full(json, pod)) : "-";
+  // What records keep beside: numbers by which balancers know its ports.
+  const auto& numbers = json["servicePorts"].items();
+  for (std::size_t i = 0; i < std::min(numbers.size(), app.ports.size()); ++i) {
+    app.ports[i].number = static_cast<std::uint32_t>(numbers[i].as_int());
+  }
+  if (from == PodFrom::user && faults->empty()) {
+    check_app(app, faults);
+  }
+  return app;
+}
+
+core::App changed_pod(core::App app, const Json& json, Faults* faults) {
+  for (const auto& [name, value] : json.members()) {
+    const bool is_same = name == "id" && core::absolute_name(value.as_string(),
+                                                             core::group_of(app.name)) == app.name;
+    if (name == "instances" && value.as_int(-1) >= 0 && value.as_int() <= UINT32_MAX) {
+      app.instances = static_cast<std::uint32_t>(value.as_int());
+    } else if (!is_same && !says_nothing(value) && !is_told_only(name)) {
+      faults->push_back({"/" + name, "is to be changed by /v2/pods, for this is a pod"});
+    }
+  }
+  return app;
+}
+
+}  // namespace synod::services

@@ -1,0 +1,61 @@
+#include "orchestration/services/spec/volumes.h"
+
+#include <gtest/gtest.h>
+
+namespace synod::services {
+namespace {
+
+// As Marathon's documentation has it.
+constexpr char postgres[] =
+    R"({"id": "/postgres", "cmd": "postgres -D pgdata", "cpus": 1, "mem": 64,
+  "container": {"type": "MESOS", "volumes": [
+    {"containerPath": "pgdata", "mode": "RW", "persistent": {"size": 100}}]},
+  "residency": {"taskLostBehavior": "WAIT_FOREVER"}, "upgradeStrategy": {"minimumHealthCapacity": 0,
+  "maximumOverCapacity": 0}})";
+
+Result<core::App> read(const std::string& text) { return app_from_json(json::parse(text).value()); }
+
+TEST(Volumes, each_instance_has_its_own) {
+  const auto app = read(postgres);
+  ASSERT_TRUE(app.ok()) << app.error().message;
+  EXPECT_EQ(app->volumes, (std::vector<core::Volume>{{"pgdata", 100'000}}));
+  EXPECT_EQ(app->keeps, core::Keeps::volumes);
+  EXPECT_EQ(app->container, "");
+  const auto again = app_from_json(app_to_json(*app));
+  ASSERT_TRUE(again.ok()) << again.error().message;
+  EXPECT_EQ(*again, *app);
+}
+
+TEST(Volumes, an_image_may_have_them_beside_others) {
+  const auto app = read(R"({"id": "/db", "container": {"type": "MESOS", "docker": {"image": "db"},
+    "volumes": [{"containerPath": "/etc/db", "hostPath": "/etc/db", "mode": "RO"},
+                {"containerPath": "data", "mode": "RW", "persistent": {"size": 1}}]}})");
+  ASSERT_TRUE(app.ok()) << app.error().message;
+  EXPECT_EQ(app->volumes.size(), 1u);
+  EXPECT_NE(app->container.find("hostPath"), std::string::npos);
+  EXPECT_EQ(app->container.find("persistent"), std::string::npos);
+  EXPECT_EQ(*app_from_json(app_to_json(*app)), *app);
+}
+
+TEST(Volumes, what_is_not_supported_is_named) {
+  const auto why = [](const std::string& volume, const std::string& more = "") {
+    const auto app =
+        read(R"({"id": "/db", "cmd": "x", "container": {"type": "MESOS", "volumes": [)" + volume +
+             "]}" + more + "}");
+    return app.ok() ? "" : app.error().message;
+  };
+  EXPECT_EQ(
+      why(R"({"containerPath": "a/b", "persistent": {"size": 1}})"),
+      "container.volumes(0).containerPath of a persistent volume must be one name: it lies in "
+      "the sandbox");
+  EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"size": 1, "type": "mount"}})"),
+            "container.volumes(0).persistent.type must be root: other disks are not supported");
+  EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"type": "root"}})"),
+            "container.volumes(0).persistent.size must be a number of MiB from 1 on");
+  EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"size": 1}})",
+                R"(, "residency": {"taskLostBehavior": "RELAUNCH_AFTER_TIMEOUT"})"),
+            "residency.taskLostBehavior must be WAIT_FOREVER: an instance never leaves its volume");
+}
+
+}  // namespace
+}  // namespace synod::services
