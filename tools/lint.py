@@ -19,6 +19,7 @@ from source_files import source_files
 LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
 COLUMNS_MAX = 100
+MODULES_MAX = 25
 
 # Every folder may include it.
 BASE = 'platform/base'
@@ -118,6 +119,17 @@ class Lint:
                     self.check_banned(path, folder, lines)
         for folder in sorted(folders):
             self.check_readme(folder)
+        self.check_modules()
+
+    def check_modules(self):
+        """A module is a header with its source file, or either alone. Tests and subfolders do not count."""
+        modules = {}
+        for path in self.sources():
+            if path.startswith('src/') and not is_test(path):
+                modules.setdefault(os.path.dirname(path), set()).add(os.path.splitext(path)[0])
+        for directory, names in sorted(modules.items()):
+            if len(names) > MODULES_MAX:
+                self.find(directory, 1, 'size', f'{len(names)} modules, at most {MODULES_MAX}: split it by role')
 
     def folder_of(self, path):
         if not path.startswith('src/'):

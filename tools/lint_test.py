@@ -117,6 +117,16 @@ class LintTest(unittest.TestCase):
         self.write('src/platform/base/long.h', GOOD + '// line\n' * 900)
         self.expect('size: ')
 
+    def test_a_folder_with_too_many_modules(self):
+        for number in range(25):
+            for ending in ('.h', '.cc', '_test.cc'):
+                self.folder('orchestration/master', f'part{number}{ending}', GOOD)
+        self.folder('orchestration/master/core', 'core.h', GOOD)
+        code, out = self.lint()
+        self.assertEqual(code, 0, out)
+        self.folder('orchestration/master', 'one_more.cc', GOOD)
+        self.expect('src/orchestration/master:1: size: 26 modules, at most 25')
+
     def test_a_function_that_is_too_long(self):
         body = ''.join(f'  f({i});\n' for i in range(90))
         self.write('src/platform/base/long.cc', 'void f(int);\nvoid g(int a,\n       int b) {\n' + body + '}\n')
