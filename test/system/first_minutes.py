@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A newcomer's first minutes, as docs/operating.md promises them, against the real binary.
+"""A newcomer's first minutes, as README.md promises them, against the real binary.
 
     first_minutes.py --synod build/synod
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Balancers of others find apps by DNS, as docs/names.md tells: HAProxy by SRV records, nginx by an app's own address.
+"""Balancers of others find apps by DNS, as docs/load-balancers.md tells: HAProxy by SRV records, nginx by an app's own address.
 
     names_balancers.py --synod PROGRAM [--changes N]
 

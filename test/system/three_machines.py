@@ -112,7 +112,7 @@ class Story:
             check('without a certificate nobody is heard, at any port', self.refuse_strangers)
 
     def give_certificates(self) -> None:
-        """As docs/secure.md says: made on one machine, copied to each."""
+        """As docs/tls.md says: made on one machine, copied to each."""
         first = self.machines[0]
         synod(first, 'tls', 'init', '--dir', '/root/tls', *(f'h{m.number},{m.address}' for m in self.machines))
         for machine in self.machines:

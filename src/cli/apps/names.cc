@@ -227,7 +227,8 @@ std::string why_not_found_here(Session& session, const Target& target, const std
   const bool is_known = agent != nullptr &&
                         ::stat(fmt::format("/proc/{}", agent->process.pid).c_str(), &process) == 0;
   const std::string setting = fmt::format(
-      "tell this machine's resolver to ask 127.0.0.1:{} for \"synod\", as docs/names.md "
+      "tell this machine's resolver to ask 127.0.0.1:{} for \"synod\", as "
+      "docs/service-discovery.md "
       "says",
       port);
   const std::string fixed = fixed_address(session, target, name);

@@ -13,7 +13,8 @@ struct Options;
 namespace synod::cli {
 
 inline constexpr char task_hardening_help[] =
-    "on or off: seccomp and the other restrictions of docs/tasks.md. Remembered in work_dir; at "
+    "on or off: seccomp and the other restrictions of docs/task-isolation.md. Remembered in "
+    "work_dir; at "
     "first on, or off if an earlier release made work_dir";
 
 // Closes its directories to other users, declares those that tasks write as untrusted, and

@@ -1,7 +1,7 @@
 // Certificates by which apps know each other: masters sign them with an authority that each of them
 // makes of the key of secrets.
 //
-// Source   docs/names.md; SPIFFE, "X.509-SVID".
+// Source   docs/service-mesh.md; SPIFFE, "X.509-SVID".
 #pragma once
 
 #include <functional>

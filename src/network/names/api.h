@@ -2,7 +2,7 @@
 //
 // Lists leave out what the caller may not see. While nothing is known everything is answered 503.
 //
-// Source   docs/names.md, docs/formats/names.md; Consul 1.20, "Blocking Queries".
+// Source   docs/service-discovery.md, docs/formats/names.md; Consul 1.20, "Blocking Queries".
 // Threads  Confined to the Lane of its Server.
 // Memory   Whoever waits for a change, until the time that they named.
 #pragma once

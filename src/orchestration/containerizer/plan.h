@@ -43,7 +43,7 @@ struct Options {
   bool switch_user = true;
   bool is_root = false;
   // The restrictions that would stop tasks which an earlier release ran: seccomp, a group other
-  // than root's, and what docs/tasks.md lists with them.
+  // than root's, and what docs/task-isolation.md lists with them.
   bool hardening = true;
   std::string own_user;
   std::string agent_endpoint;        // ip:port

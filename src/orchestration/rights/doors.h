@@ -6,7 +6,7 @@
 // (open_requests.h), except those of frameworks and agents: to cut a framework's stream may end its
 // tasks, so the master decides that, by renewed().
 //
-// Source   docs/rights.md.
+// Source   docs/access-control.md.
 // Threads  Confined to its Lane.
 #pragma once
 

@@ -1,7 +1,7 @@
 // Whether a credential that was accepted once is still valid, and what it may create. The same
 // functions decide for a new request, a relayed one, one that is still open, and a stored change.
 //
-// Source   docs/rights.md, "Credentials".
+// Source   docs/authentication.md, "Credentials".
 // Purity   Functions of their arguments. Whether a task still runs is for the caller to add.
 #pragma once
 

@@ -6,7 +6,7 @@
 //
 // Equal refusals of a minute are one line more, with their number. Bodies are never in it.
 //
-// Source   docs/rights.md, docs/formats/audit.md.
+// Source   docs/audit-log.md, docs/formats/audit.md.
 // Threads  Confined to its Lane; outlives the Router and all that it has begun.
 // Memory   The last lines, for `synod audit`: changes apart from denials, which anybody can cause.
 #pragma once

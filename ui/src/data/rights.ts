@@ -1,7 +1,7 @@
 // What the viewer may do where. The master has judged each place that has a grant: here its answers are looked up.
 import { Me } from './shapes';
 
-// Each includes those before it (docs/rights.md).
+// Each includes those before it (docs/access-control.md).
 export const rights = ['see', 'read', 'change', 'enter', 'own'] as const;
 export type Granted = (typeof rights)[number];
 

@@ -3,7 +3,7 @@ import { age, moment, plural } from '../words';
 import { lacksCalls } from './measures';
 import { App, Rollout, WholeApp } from './shapes';
 
-// What the app's definition says of it (docs/run.md).
+// What the app's definition says of it (docs/deployments.md).
 export interface Canary {
   weight: number | number[];
   seconds?: number;

@@ -272,7 +272,7 @@ class LabelReader {
       warn(
           "label discovery.callers is NOT enforced unless the app's server is gRPC with xDS "
           "credentials: any other server stays open to all callers, and Envoy clients cannot reach "
-          "it. Put an Envoy in front of it, with a port named \"behind\" (docs/names.md)");
+          "it. Put an Envoy in front of it, with a port named \"behind\" (docs/service-mesh.md)");
     } else {
       warn(
           "label discovery.callers is enforced only at the first port, by the Envoy that the app "

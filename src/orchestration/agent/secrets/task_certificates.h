@@ -7,7 +7,7 @@
 //
 // A task starts without one if no master gives it in time; it is asked for again.
 //
-// Source   docs/names.md. Who reads the files is as with secrets (task_secrets.h).
+// Source   docs/service-mesh.md. Who reads the files is as with secrets (task_secrets.h).
 // Threads  Confined to the main Lane; files are made on the journal Lane.
 #pragma once
 

@@ -10,7 +10,7 @@
 // image each file is for the task's user alone. Executors of frameworks get none: several tasks
 // share one.
 //
-// Source   docs/secure.md, docs/formats/secrets.md.
+// Source   docs/workload-identity.md, docs/formats/secrets.md.
 // Threads  Confined to the main Lane; files are made on the journal Lane.
 // Memory   No identity, but while it is on its way.
 #pragma once

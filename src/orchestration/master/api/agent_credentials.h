@@ -1,6 +1,6 @@
 // Agents that are admitted without a node credential, because they were before it was required.
 //
-// Source   docs/secure.md, docs/decisions/1260.
+// Source   docs/tls.md, docs/decisions/1260.
 // Threads  plain functions of what does not change.
 #pragma once
 

@@ -58,7 +58,7 @@ void ApiServer::give_secret(const http::Request& request, http::Responder respon
     responder.respond(http::text_response(
         403,
         "secrets are not sent to another machine in clear text: the servers of this cluster "
-        "need certificates (docs/secure.md)"));
+        "need certificates (docs/tls.md)"));
     return;
   }
   const auto to = std::make_shared<http::Responder>(std::move(responder));
