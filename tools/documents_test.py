@@ -130,6 +130,10 @@ class DocumentsTest(unittest.TestCase):
             self.assertIn(before, page)
             self.assertNotEqual(difference(page.replace(before, after), other), '', f'{before} -> {after}')
 
+    def test_every_decision_is_in_the_index(self) -> None:
+        notes = [name for name in os.listdir(f'{ROOT}/docs/decisions') if name != 'README.md']
+        self.assertEqual([name for name in notes if f']({name})' not in read('docs/decisions/README.md')], [])
+
     def test_links_lead_somewhere(self) -> None:
         self.assertEqual([dead for path in documents() for dead in dead_links(path)], [])
 
