@@ -3,7 +3,8 @@
 
     scenario.py [--rounds 10]
 
-HAProxy has the instances by SRV records, nginx each app's own address, as docs/load-balancers.md tells. Nobody may be refused.
+HAProxy has the instances by SRV records, nginx each app's own address, as docs/load-balancers.md tells.
+Nobody may be refused.
 """
 import argparse
 import http.client

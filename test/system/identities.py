@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Each task has an identity of its own, as docs/workload-identity.md tells it: what it may, how long, and who can check it.
+"""Each task has an identity of its own, as in docs/workload-identity.md: what it may, how long, and who can check it.
 
     identities.py --synod build/synod --flaky build/test/libflaky.so
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Balancers of others find apps by DNS, as docs/load-balancers.md tells: HAProxy by SRV records, nginx by an app's own address.
+"""Other balancers find apps by DNS (docs/load-balancers.md): HAProxy by SRV records, nginx by an app's own address.
 
     names_balancers.py --synod PROGRAM [--changes N]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Who may do what, as docs/access-control.md tells it: a cluster with two teams, by the commands that their people type.
+"""Who may do what, as in docs/access-control.md: a cluster with two teams, by the commands that their people type.
 
     rights.py --synod build/synod
 """
