@@ -430,7 +430,11 @@ def upgrade_from(name, program, options):
     new = os.path.abspath(options.synod)
     # The first two releases know too little of apps and jobs for the scene of a whole cluster.
     knows_jobs = subprocess.run([program, 'job', '--help'], capture_output=True, check=False).returncode == 0
-    return max(play(Scene(program, new, options.seed)), upgrade_clusters(program, new) if knows_jobs else 0)
+    codes = [play(Scene(program, new, options.seed)), upgrade_clusters(program, new) if knows_jobs else 0]
+    if subprocess.run([program, 'rights', '--help'], capture_output=True, check=False).returncode == 0:
+        script = os.path.join(ROOT, 'test/system/node_certificates.py')
+        codes.append(subprocess.run([sys.executable, '-B', script, '--synod', new, '--old', program]).returncode)
+    return max(codes)
 
 
 def main():
