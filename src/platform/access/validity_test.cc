@@ -21,8 +21,8 @@ struct Validity : testing::Test {
                .until_ms = session_end_ms};
   }
   // Through its record, as other servers get it.
-  Authentication create(const std::string& hash, const Authentication& by, std::int64_t now_ms) {
-    const Token token = as_child({"ann", far_ms, {}, now_ms, ""}, by, book, now_ms);
+  Authentication create(const std::string& hash, const Authentication& by, std::int64_t at_ms) {
+    const Token token = as_child({"ann", far_ms, {}, at_ms, ""}, by, book, at_ms);
     EXPECT_TRUE(take_record(&book, "tokens/" + hash, record_of(token)).ok());
     EXPECT_EQ(book.tokens[hash], token);
     return {.token = hash};

@@ -17,26 +17,26 @@ bool decodes_as(const http::Request& request, google::protobuf::Message& call) {
 }
 
 std::string subject_of(const mesos::v1::master::Call& call) {
-  using Call = mesos::v1::master::Call;
+  using OperatorCall = mesos::v1::master::Call;
   std::string roles;
   switch (call.type()) {
-    case Call::TEARDOWN: return call.teardown().framework_id().value();
-    case Call::DRAIN_AGENT: return call.drain_agent().agent_id().value();
-    case Call::DEACTIVATE_AGENT: return call.deactivate_agent().agent_id().value();
-    case Call::REACTIVATE_AGENT: return call.reactivate_agent().agent_id().value();
-    case Call::MARK_AGENT_GONE: return call.mark_agent_gone().agent_id().value();
-    case Call::RESERVE_RESOURCES: return call.reserve_resources().agent_id().value();
-    case Call::UNRESERVE_RESOURCES: return call.unreserve_resources().agent_id().value();
-    case Call::CREATE_VOLUMES: return call.create_volumes().agent_id().value();
-    case Call::DESTROY_VOLUMES: return call.destroy_volumes().agent_id().value();
-    case Call::GROW_VOLUME: return call.grow_volume().agent_id().value();
-    case Call::SHRINK_VOLUME: return call.shrink_volume().agent_id().value();
-    case Call::UPDATE_QUOTA:
+    case OperatorCall::TEARDOWN: return call.teardown().framework_id().value();
+    case OperatorCall::DRAIN_AGENT: return call.drain_agent().agent_id().value();
+    case OperatorCall::DEACTIVATE_AGENT: return call.deactivate_agent().agent_id().value();
+    case OperatorCall::REACTIVATE_AGENT: return call.reactivate_agent().agent_id().value();
+    case OperatorCall::MARK_AGENT_GONE: return call.mark_agent_gone().agent_id().value();
+    case OperatorCall::RESERVE_RESOURCES: return call.reserve_resources().agent_id().value();
+    case OperatorCall::UNRESERVE_RESOURCES: return call.unreserve_resources().agent_id().value();
+    case OperatorCall::CREATE_VOLUMES: return call.create_volumes().agent_id().value();
+    case OperatorCall::DESTROY_VOLUMES: return call.destroy_volumes().agent_id().value();
+    case OperatorCall::GROW_VOLUME: return call.grow_volume().agent_id().value();
+    case OperatorCall::SHRINK_VOLUME: return call.shrink_volume().agent_id().value();
+    case OperatorCall::UPDATE_QUOTA:
       for (const auto& quota : call.update_quota().quota_configs()) {
         roles += (roles.empty() ? "" : ",") + quota.role();
       }
       return roles;
-    case Call::UPDATE_WEIGHTS:
+    case OperatorCall::UPDATE_WEIGHTS:
       for (const auto& weight : call.update_weights().weight_infos()) {
         roles += (roles.empty() ? "" : ",") + weight.role();
       }
