@@ -140,7 +140,9 @@ void Core::take_in(const Record& record, Instant now) {
       untold_.insert(instance.task_id);
       set_phase(entry, instance, Phase::launching, now);
     } else {
-      set_phase(entry, instance, is_over(stored.phase) ? stored.phase : Phase::waiting, now);
+      const bool stays =
+          is_over(stored.phase) || (stored.phase == Phase::resting && !record.removed);
+      set_phase(entry, instance, stays ? stored.phase : Phase::waiting, now);
     }
   }
   entry.in_blocks = record.in_blocks;

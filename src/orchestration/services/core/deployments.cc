@@ -310,7 +310,7 @@ std::string Core::check_catalog() const {
 // looked at first: so a thousand that start one after the other cost a look each.
 bool Core::is_there(Entry& entry) {
   const auto rests = [](const auto& one) { return one.second.phase == Phase::resting; };
-  const auto resting = entry.app.volumes.empty()
+  const auto resting = entry.app.keeps != Keeps::volumes
                            ? 0
                            : std::count_if(entry.instances.begin(), entry.instances.end(), rests);
   if (entry.removed || !entry.after.empty() || entry.former ||

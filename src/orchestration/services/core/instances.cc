@@ -33,6 +33,13 @@ bool has_task(Phase phase) {
          phase == Phase::leaving || phase == Phase::stopping;
 }
 
+// An instance that is stopped returns to its named volumes. Only one that is stopped while it waits
+// for their agent gives them up.
+bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
+  return entry.app.keeps == Keeps::volumes && !entry.removed && !instance.home.empty() &&
+         !is_next(instance.index) && instance.lost_task.empty() && instance.phase != Phase::waiting;
+}
+
 }  // namespace
 
 void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
@@ -232,7 +239,7 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
       stop(entry, instance, now, effects);
     }
   } else if (surplus && instance.task_id.empty()) {
-    if (has_volumes(entry, instance)) {
+    if (has_volumes(entry, instance) || keeps_named_volumes(entry, instance)) {
       rest(entry, instance, now);
     } else {
       erase(entry, instance.index);
@@ -442,6 +449,11 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   const bool moves = event.drained && entry.app.restart == RestartPolicy::always;
   const bool elsewhere = event.never_began && instance.losses <= elsewhere_tries_max &&
                          instance.home.empty() && machines_.has_other(entry.app.name, event.now);
+  if (asked && !event.agent_gone && !entry.places.contains(instance.index) &&
+      keeps_named_volumes(entry, instance)) {
+    rest(entry, instance, event.now);
+    return;
+  }
   if (asked || moves || elsewhere || event.state == TaskState::lost) {
     // Ours to end, or not the app's fault: it starts again at once if it is still wanted.
     begin_anew(entry, instance, event, asked, moves);

@@ -85,8 +85,9 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app,
 
 // What makes the scheduler forget where the volumes are.
 std::string way_to_give_up(const core::App& app) {
-  return app.name.starts_with(core::run_prefix)
-             ? "remove the job and make it again"
+  return app.name.starts_with(core::run_prefix) ? "remove the job and make it again"
+         : !app.volumes.empty()
+             ? "DELETE /v2/apps/" + app.name + "/tasks?wipe=true at the app scheduler"
              : "synod scale " + app.name + " 0, then synod scale " + app.name + " " +
                    std::to_string(app.instances);
 }

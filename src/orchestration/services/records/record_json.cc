@@ -115,7 +115,7 @@ Json instance_to_json(const core::Instance& instance) {
                                    {"next", instance.next_generation},
                                    {"left", instance.has_wiped_volumes}}));
   }
-  if (core::is_over(instance.phase)) {
+  if (core::is_over(instance.phase) || instance.phase == core::Phase::resting) {
     json.set("phase", core::to_string(instance.phase));
     json.set("last", instance.last);
   }
@@ -148,7 +148,8 @@ core::Instance instance_from_json(const Json& json) {
   instance.generation = json["wipe"]["generation"].as_int();
   instance.next_generation = json["wipe"]["next"].as_int();
   instance.has_wiped_volumes = json["wipe"]["left"].as_bool();
-  for (const core::Phase phase : {core::Phase::failed, core::Phase::finished}) {
+  for (const core::Phase phase :
+       {core::Phase::failed, core::Phase::finished, core::Phase::resting}) {
     if (json["phase"].as_string() == core::to_string(phase)) {
       instance.phase = phase;
       instance.last = std::string(json["last"].as_string());
