@@ -51,7 +51,7 @@ if(NOT SYNOD_SANITIZE)  # whose libraries a Java machine does not have
   synod_shared_part(coordination/zkwire)
   synod_shared_part(coordination/zkclient)
   synod_shared_part(coordination/election detector.cc names.cc)
-  synod_shared_part(platform/http client.cc message.cc reader.cc wire.cc)
+  synod_shared_part(platform/http client.cc framing.cc message.cc reader.cc wire.cc)
   synod_shared_part(platform/machine posix/descriptor.cc crypto/java_key_store.cc crypto/key_store.cc lane.cc log.cc
     network.cc resolver.cc posix/socket_address.cc step_watch.cc stream.cc crypto/subject.cc tls.cc
     crypto/tls_folder.cc transport.cc user_behind.cc watch.cc)
