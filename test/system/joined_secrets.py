@@ -113,6 +113,9 @@ class Story:
         self.put_keys(2, self.old_keys)
         wait_for('it to withdraw', lambda: (now := self.candidates()) and second not in now, interval=0.1)
         expect('status', self.on(2, 'status'), f'{second}:5050 cannot decrypt 1 of 1 secrets')
+        out = self.in_network(2, self.m.synod, 'secret', 'set', '/shop/pw', '--master', f'{second}:5050', input='tiger')
+        demand(out.returncode == 0, f'a secret that is set at that master: {out.stdout}{out.stderr}')
+        demand(second not in self.candidates(), 'it has encrypted the secret with its own key')
         for _ in range(2):
             demand(self.kill_leader() != second, 'the master without the key leads')
         self.a_task_gets_the_secret('two')

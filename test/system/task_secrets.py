@@ -172,6 +172,12 @@ class Shop:
         path = os.path.join(self.c.directory, 'secrets.key')
         with open(path, encoding='utf-8') as file:
             before = file.read()
+        with open(path, 'w', encoding='utf-8') as file:
+            file.write(os.urandom(32).hex())
+        status, body = self.ask('master', 'PUT', '/synod/v1/secrets/shop/new', 'value')
+        demand(status == 409, f'a master with the wrong key takes a new secret: {status} {body}')
+        with open(path, 'w', encoding='utf-8') as file:
+            file.write(before)
         self.c.run('secret', 'rekey')
         with open(path, encoding='utf-8') as file:
             demand(before not in file.read(), 'the key is the same')

@@ -74,6 +74,9 @@ int rekey(Session& session, const Target& target, const std::string& key_file) {
                           : Status(keys.error());
   done = done.ok() ? drop_former_keys(path) : done;
   if (!done.ok()) {
+    std::fprintf(stderr,
+                 " the rotation is not finished: %s keeps all keys. Run this again to finish it\n",
+                 path.c_str());
     return fail("secret", done.error());
   }
   std::printf(

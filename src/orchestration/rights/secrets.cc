@@ -89,6 +89,13 @@ Plan to_set_secret(std::string place, Bytes value, access::SecretKeys keys, acce
     if (value.size() > limits::secret_size.value) {
       return Error{ErrorCode::too_large, limits::past(limits::secret_size)};
     }
+    // With a wrong key it would add one that is lost as soon as the right key is back.
+    const auto unreadable = access::unreadable_secrets(book, keys);
+    if (!unreadable.empty() && !std::binary_search(unreadable.begin(), unreadable.end(), place)) {
+      return Error{ErrorCode::busy,
+                   "This master's key file cannot decrypt some secrets (`synod status`). Restore "
+                   "the file or, if the key is lost, set those again or remove them first"};
+    }
     const auto there = book.secrets.find(place);
     if (there == book.secrets.end() &&
         secrets_in(book, access::folder_of_secret(place)) >= limits::folder_secrets.value) {
@@ -371,7 +378,8 @@ void Secrets::seal_next(const std::shared_ptr<Resealing>& work) {
   const auto [place, version] = work->left.back();
   work->left.pop_back();
   const auto fail = [work, place = place](const Error& error) {
-    work->responder.respond(http::error_response(503, place + ": " + error.message));
+    // Not 503, at which clients try again: a missing key stays missing.
+    work->responder.respond(http::error_response(409, place + ": " + error.message));
   };
   read_(access::sealed_node(place, version),
         scope_.wrap(

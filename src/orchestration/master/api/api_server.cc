@@ -1,11 +1,10 @@
 #include "orchestration/master/api/api_server.h"
 
-#include "orchestration/master/views/secrets_key_notice.h"
-
 #include <algorithm>
 
 #include "orchestration/master/api/agent_credentials.h"
 #include "orchestration/master/protocol/outgoing.h"
+#include "orchestration/master/views/secrets_key_notice.h"
 #include "orchestration/master/views/task_notices.h"
 #include "platform/access/identity.h"
 #include "platform/http/members.h"
@@ -36,6 +35,13 @@ bool needs_leader_for_identity(const http::Request& request) {
          std::any_of(paths.begin(), paths.end(), [&request](const char* path) {
            return request.path.find(path) != std::string::npos;
          });
+}
+
+// A standby with the wrong key would store a secret that no other master can decrypt.
+bool needs_leader(const http::Request& request, const NoticeFacts& facts) {
+  return needs_leader_for_identity(request) ||
+         (request.method != "GET" && request.path.find("/synod/v1/secrets") != std::string::npos &&
+          !secrets_key_notices(facts).empty());
 }
 
 http::ServerOptions server_options(const Options& options, const http::Router& router) {
@@ -83,7 +89,8 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
       router_(doors_.guard(), "master"),
       server_(lane, network, server_options(options, router_),
               doors_.around([this](http::Request request, http::Responder responder) {
-                if (!needs_leader_for_identity(request) || !turn_away(request, responder)) {
+                if (!needs_leader(request, {options_, doors_.book().get()}) ||
+                    !turn_away(request, responder)) {
                   router_(std::move(request), std::move(responder));
                 }
               })),
