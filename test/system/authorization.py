@@ -268,7 +268,14 @@ def entries_name_their_subject(story: Company) -> None:
     story.olga.run('token', 'end', token_id(story, 'temp'))
     said = ask(story, 'olga', 'master', 'POST', '/synod/v1/rights/limits', {'place': '/temp', 'privileged': True})
     demand(said[0] == 200, f'no limit: {said}')
+    volume = {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}
+    ask(story, 'olga', 'services', 'POST', '/v2/apps', {'id': '/temp/db', 'cmd': 'exec sleep 1000', 'cpus': 0.01,
+                                                        'mem': 16, 'container': {'type': 'MESOS', 'volumes': [volume]}})
+    wait_for('a wipe', lambda: '"id"' in str(
+        ask(story, 'olga', 'services', 'DELETE', '/v2/apps/temp/db/tasks?wipe=true')), interval=0.2)
+    ask(story, 'olga', 'services', 'DELETE', '/v2/apps/temp/db?force=true')
     missing = [words for place, *words in (
+        ('/temp/db', 'DELETE /v2/apps/temp/db/tasks wipe'),
         ('/', 'POST /synod/v1/tokens temp'), ('/', 'DELETE /synod/v1/tokens/', ' temp'), ('/temp', 'temp see /temp'),
         ('/temp', 'limits /temp privileged=true'), ('/', 'POST /synod/v1/names ann', 'shop'))
         if not logged(story, place, *words, result='done')]

@@ -138,6 +138,11 @@ void Api::serve(http::Router& router,
   on("DELETE", pod, changes, &Api::delete_pod);
   on("GET", "/v2/tasks", sees, &Api::list_tasks);
   on("POST", "/v2/tasks/delete", changes, &Api::end_tasks);
+  const auto names_wipe = [](const http::Request& request) {
+    return http::Action{.subject = flag(request, "wipe") ? "wipe" : ""};
+  };
+  router.describe("DELETE", app, names_wipe);
+  router.describe("POST", "/v2/tasks/delete", names_wipe);
   on("GET", "/v2/groups/{id...}", sees, &Api::get_group);
   on("POST", "/v2/groups/{id...}", changes, &Api::create_group);
   on("PUT", "/v2/groups/{id...}", changes, &Api::change_group);

@@ -147,8 +147,9 @@ void Api::delete_app_tasks(const http::Request& request, const std::string& name
   const auto is_on_host = [&host](const core::Instance& one) {
     return host.empty() || host == "*" || one.host == host;
   };
-  if (const Entry* app = find(name); app != nullptr && flag(request, "wipe") &&
-                                     !flag(request, "scale") && pass.may(Right::change, place)) {
+  if (const Entry* app = find(name); app != nullptr && is_seen && flag(request, "wipe") &&
+                                     !flag(request, "scale") &&
+                                     !forbidden(pass, Right::change, place)) {
     ToWipe found = to_wipe(*app, [&](const core::Instance& one) {
       return task.empty() ? is_on_host(one) : is_called(one, task);
     });
