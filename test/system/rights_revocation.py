@@ -161,6 +161,24 @@ def revocation_closes_what_is_open(a: Site) -> None:
         session_at_task['exec'].close()
 
 
+def logs_say_that_access_ended(a: Site) -> None:
+    a.run('run', '--name', 'shop/talks', '--mem', '32', '--cpus', '0.1', '--', 'while sleep 0.2; do echo line; done')
+    member = a.token_of_member('reader')
+    a.run('rights', 'grant', 'guest', 'read', '/shop')
+    for token, words in ((member['token'], ('token', 'end', member['id'])),
+                         (a.new_token('guest')['token'], ('rights', 'revoke', 'guest', '/shop'))):
+        wait_for('the logs', lambda token=token: 'line' in a.run_as(token, 'logs', 'shop/talks').stdout)
+        with subprocess.Popen([a.c.synod, 'logs', '-f', 'shop/talks'], env={**a.env, 'SYNOD_TOKEN': token},
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as follows:
+            try:
+                follows.stdout.readline()
+                a.run(*words)
+                said = follows.communicate(timeout=20)[1]
+            finally:
+                follows.kill()
+        demand(follows.returncode != 0 and said, f'logs -f after {words[:2]}: {follows.returncode} {said}')
+
+
 def so_does_expiry(a: Site) -> None:
     """Which changes no record. Masters close the last two kinds at every change, so only this tests them."""
     a.add('expires')
@@ -216,5 +234,6 @@ def clients_of_the_coordinators_lose_their_ids(a: Site) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(run_steps(Site, [revocation_closes_what_is_open, so_does_expiry, the_identity_of_a_task_ends_with_it,
+    sys.exit(run_steps(Site, [revocation_closes_what_is_open, logs_say_that_access_ended, so_does_expiry,
+                              the_identity_of_a_task_ends_with_it,
                               clients_of_the_coordinators_lose_their_ids], masters=2))

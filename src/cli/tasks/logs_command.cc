@@ -49,6 +49,9 @@ class Printer {
       bool ended = false;
       for (auto& tail : tails_) {
         const Status printed = print(*tail);
+        if (!printed.ok() && printed.error().code == ErrorCode::permission_denied) {
+          return fail("logs", printed.error());
+        }
         // One that never began, or whose agent is lost, has nothing more to say.
         if (tail->is_over() || (!printed.ok() && !subject_.is_current(tail->launch()))) {
           ended = true;
