@@ -432,6 +432,8 @@ int master_main(const std::vector<std::string>& arguments) {
       keep_coordinators(machine.main_lane(), parsed.work_dir, parsed.options.zk);
   remember_in(parsed.work_dir, &parsed.options);
   if (!parsed.work_dir.empty()) {
+    std::error_code error;  // the master says so if it cannot listen there
+    std::filesystem::create_directories(parsed.work_dir, error);
     parsed.options.own_socket = absolute_path(parsed.work_dir) + "/" + own_socket_name;
   }
   return serve(machine, std::move(parsed.options));
