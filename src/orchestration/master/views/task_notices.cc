@@ -61,9 +61,12 @@ void add_root_notices(const NoticeFacts& facts, std::vector<Notice>* notices) {
   }
   for (const auto& [place, is_app] : started_unrestricted(facts)) {
     if (!roots.contains(access::top_of(place))) {
-      notices->push_back(
-          {"root_task", place + " was started before its limits, and may run as root",
-           is_app ? "synod restart " + place.substr(1) : "let its framework restart its tasks"});
+      notices->push_back({"root_task",
+                          place + " was started before its limits, and may run as root",
+                          is_app ? "chown -R its volumes to the namespace's user, if it has any; "
+                                   "then synod restart " +
+                                       place.substr(1)
+                                 : "let its framework restart its tasks"});
     }
   }
 }
