@@ -69,6 +69,9 @@ add_library(flaky MODULE system/flaky.cc)
 target_compile_options(flaky PRIVATE -Wall -Wextra -Wconversion -Wshadow -Werror)
 synod_system_test(system_first_minutes 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/first_minutes.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_manual_examples 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/manual_examples.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_manual_examples PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_images 360 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/images.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_images PROPERTIES SKIP_RETURN_CODE 77)

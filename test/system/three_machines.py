@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Three machines of Debian with systemd and the package, joined as docs/install.md says. Each of them is lost in turn,
+"""Three machines of Debian with systemd and the package, joined as docs/nodes.md says. Each of them is lost in turn,
 with its power or its network, the first one and the leading master's included, and comes back. From the others
 everything goes on. Then one leaves, another is purged, and the last one still serves.
 
