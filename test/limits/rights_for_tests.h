@@ -20,10 +20,13 @@ inline std::string named(const std::string& name, const std::vector<std::string>
   return said(rights::to_name(name, access::Name{groups}, asker())(access::Book()));
 }
 
-inline std::string secret_of(std::size_t size, const access::Book& book) {
-  return said(rights::to_set_secret("/shop/key", std::string(size, 'x'),
-                                    {Bytes(access::cipher_key_size_bytes, 'k')}, {},
-                                    asker())(book));
+inline std::string secret_of(std::size_t size, access::Book book) {
+  const Bytes key(access::cipher_key_size_bytes, 'k');
+  for (auto& [place, secret] : book.secrets) {
+    secret.versions.resize(1);
+    secret.versions.front().key = access::id_of_secret_key(key);
+  }
+  return said(rights::to_set_secret("/shop/key", std::string(size, 'x'), {key}, {}, asker())(book));
 }
 
 inline std::string secret_in_variable(std::size_t size) {
