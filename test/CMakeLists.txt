@@ -72,6 +72,10 @@ synod_system_test(system_first_minutes 240 ${system}
 synod_system_test(system_manual_examples 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/manual_examples.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_manual_examples PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_schemas 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/schemas.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_reference 60 ${system}
+  "${PROJECT_SOURCE_DIR}/tools/reference/generate_test.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_images 360 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/images.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_images PROPERTIES SKIP_RETURN_CODE 77)
