@@ -141,7 +141,8 @@ class Confinement(Company):
             self.olga.run('user', 'add', team)
             self.olga.run('rights', 'grant', team, 'change', '/' + team)
             self.tokens[team] = self.olga.run('token', 'new', team).stdout.strip()
-        self.olga.run('run', '--name', 'pay/ledger', '--env', 'P=secret-of-pay', *SLEEP)
+        # A command of its own: tasks of /shop in other tests' clusters have the same user as those here.
+        self.olga.run('run', '--name', 'pay/ledger', '--env', 'P=secret-of-pay', *SLEEP[:-1], 'exec sleep 1739')
         self.olga.run('rights', 'limit', '/shop', f'host_paths={self.allowed},{self.image}:ro')
         self.olga.run('rights', 'limit', '/pay', f'host_paths={self.image}:ro')
 
@@ -275,9 +276,9 @@ class Confinement(Company):
         self.shop.finish('lists', command={'value': (
             'echo begins; cd "${MESOS_SANDBOX%/slaves/*}"; ls slaves/$MESOS_SLAVE_ID/frameworks/*/executors; '
             f'ls {os.path.dirname(self.sandbox("pay_ledger*").split("/runs/")[0])}; '
-            'cat /proc/*/cmdline | tr "\\0" " " | grep -o "sleep 100[0]"')})
+            'cat /proc/*/cmdline | tr "\\0" " " | grep -o "sleep 173[9]"')})
         said = self.output('lists')
-        demand('begins' in said and 'pay_ledger' not in said and 'sleep 1000' not in said, said)
+        demand('begins' in said and 'pay_ledger' not in said and 'sleep 1739' not in said, said)
 
     # ---- containers
 

@@ -72,7 +72,7 @@ class Scene:
         done = subprocess.run([self.synod, 'zk', *words, '--zk', f'zk://{self.servers[0].client}'],
                               capture_output=True, text=True)
         demand(done.returncode == code, f'{words}: {done.returncode}: {done.stdout}{done.stderr}')
-        return done.stdout + done.stderr
+        return done.stdout + '\n' + done.stderr
 
     @staticmethod
     def move_members(server):
@@ -175,7 +175,7 @@ class Scene:
 
     def members_are_written_down(self):
         self.zk('reconfig', '--remove', '3', '--auth', 'digest:' + SUPER)
-        version = self.zk('config').strip().rsplit('version=', 1)[1]
+        version = self.zk('config').strip().rsplit('version=', 1)[1].split()[0]
         for server in self.servers[:2]:
             path = f'{server.config}.dynamic.{version}'
             wait_for(f'{path}', lambda path=path: os.path.exists(path), timeout=PATIENCE_SECONDS)
