@@ -5,27 +5,25 @@
 #include <algorithm>
 #include <charconv>
 #include <set>
-#include <vector>
 
 namespace synod::http {
 namespace {
 
-// The members of all fields of that name, empty ones included.
-std::vector<std::string_view> list_members(const Headers& headers, std::string_view name) {
-  std::vector<std::string_view> members;
+// Visits the members of all fields of that name, empty ones included. Every request passes here.
+template <typename Visit>
+void each_member(const Headers& headers, std::string_view name, Visit visit) {
   for (const auto& [field, value] : headers) {
-    if (!equals_ignoring_case(field, name)) {
+    if (field.size() != name.size() || !equals_ignoring_case(field, name)) {
       continue;
     }
     for (std::size_t at = 0; at <= value.size();) {
       const std::size_t comma = std::min(value.find(',', at), value.size());
       std::string_view member = std::string_view(value).substr(at, comma - at);
       member.remove_prefix(std::min(member.find_first_not_of(" \t"), member.size()));
-      members.push_back(member.substr(0, member.find_last_not_of(" \t") + 1));
+      visit(member.substr(0, member.find_last_not_of(" \t") + 1));
       at = comma + 1;
     }
   }
-  return members;
 }
 
 std::string folded_name(std::string_view name) {
@@ -49,9 +47,8 @@ bool is_connection_field(std::string_view name) {
 
 Headers end_to_end(const Headers& headers) {
   std::set<std::string> named;
-  for (const std::string_view member : list_members(headers, "Connection")) {
-    named.insert(folded_name(member));
-  }
+  each_member(headers, "Connection",
+              [&named](std::string_view member) { named.insert(folded_name(member)); });
   Headers kept;
   for (const auto& [name, value] : headers) {
     if (!is_connection_field(name) && (named.empty() || !named.contains(folded_name(name)))) {
@@ -62,32 +59,31 @@ Headers end_to_end(const Headers& headers) {
 }
 
 bool has_token(const Headers& headers, std::string_view name, std::string_view token) {
-  const auto members = list_members(headers, name);
-  return std::any_of(members.begin(), members.end(),
-                     [token](std::string_view one) { return equals_ignoring_case(one, token); });
+  bool found = false;
+  each_member(headers, name,
+              [&](std::string_view one) { found = found || equals_ignoring_case(one, token); });
+  return found;
 }
 
 std::optional<Framing> framing_of(const Headers& headers, bool is_old_version) {
-  const auto codings = list_members(headers, "Transfer-Encoding");
-  const auto lengths = list_members(headers, "Content-Length");
-  if (!codings.empty()) {
-    const bool is_chunked = codings.size() == 1 && equals_ignoring_case(codings[0], "chunked");
-    return is_chunked && lengths.empty() && !is_old_version
-               ? std::optional(Framing{Framing::Kind::chunked})
-               : std::nullopt;
-  }
   Framing framing;
-  for (const std::string_view text : lengths) {
+  bool is_valid = true;
+  each_member(headers, "Transfer-Encoding", [&](std::string_view coding) {
+    is_valid = is_valid && framing.kind == Framing::Kind::none && !is_old_version &&
+               equals_ignoring_case(coding, "chunked");
+    framing.kind = Framing::Kind::chunked;
+  });
+  each_member(headers, "Content-Length", [&](std::string_view text) {
     std::uint64_t length = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), length);
+    const bool agrees = framing.kind == Framing::Kind::none ||
+                        (framing.kind == Framing::Kind::length && length == framing.length);
     // Many servers keep a length in a signed number.
-    if (error != std::errc() || end != text.data() + text.size() || length > INT64_MAX ||
-        (framing.kind == Framing::Kind::length && length != framing.length)) {
-      return std::nullopt;
-    }
+    is_valid = is_valid && agrees && error == std::errc() && end == text.data() + text.size() &&
+               length <= INT64_MAX;
     framing = {Framing::Kind::length, length};
-  }
-  return framing;
+  });
+  return is_valid ? std::optional(framing) : std::nullopt;
 }
 
 std::string framing_field(const Framing& framing) {
