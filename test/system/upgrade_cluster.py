@@ -46,6 +46,7 @@ class Upgrade:
         self.c, self.old, self.new = cluster, old, new
         self.tls: ssl.SSLContext | None = None
         self.changes = 0
+        self.was_open = subprocess.run([old, 'rights', '--help'], capture_output=True, check=False).returncode != 0
         if cluster.options.get('secure'):
             certificate = cluster.file()['tls']
             self.tls = ssl.create_default_context(cafile=certificate)
@@ -115,7 +116,7 @@ class Upgrade:
         wait_for(f'{process["id"]} of this build', is_back, 60, 0.5)
 
     def another_user_changes(self) -> None:
-        """Without any proof, as the release lets everybody on the machine."""
+        """Without any proof: allowed up to 0.3.0 and denied since, and the upgrade changes neither."""
         if self.tls or os.geteuid() != 0:
             return
         self.changes += 1
@@ -123,7 +124,7 @@ class Upgrade:
                                '-d', json.dumps({'instances': 2 + self.changes % 2}),
                                self.url('services', '/v2/apps/web')], user=pwd.getpwnam('nobody').pw_uid,
                               capture_output=True, text=True, timeout=30, check=False)
-        demand(said.returncode == 0, f'another user is refused: {said.stdout}{said.stderr}')
+        demand((said.returncode == 0) == self.was_open, f'another user: {said.stdout}{said.stderr}')
         self.tasks()
 
     def is_as_it_was(self, stored: list[object], answers: set[str]) -> None:
@@ -155,7 +156,8 @@ class Upgrade:
         self.tasks()
         self.is_as_it_was(stored, answers)
         status = self.c.run('status').stdout
-        demand(self.tls or 'synod rights' in status or '--local' in status, f'how to close it: {status}')
+        demand(self.tls or not self.was_open or 'synod rights' in status or '--local' in status,
+               f'how to close it: {status}')
         print(' by down and up: the same', flush=True)
 
 
