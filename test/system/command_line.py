@@ -65,6 +65,18 @@ def runs_apps_from_elsewhere(cluster, there):
     require('explain as JSON', health['ok'], health)
 
 
+def status_says_that_snapshots_need_a_super_user(cluster):
+    path = os.path.join(cluster.directory, 'c1', 'zoo.cfg')
+    with open(path, encoding='utf-8') as file:
+        before = file.read()
+    for more, is_named in (('admin.serverPort=1\n', True),
+                           ('admin.serverPort=1\nadmin.snapshot.enabled=false\n', False), ('', False)):
+        with open(path, 'w', encoding='utf-8') as file:
+            file.write(before + more)
+        out = cluster.run('status').stdout
+        require(f'status with {more!r}', ('superDigest' in out) == is_named, out)
+
+
 def a_second_up_leaves_the_first_alone(cluster):
     out = cluster.run('up', '--base-port', str(cluster.base_port))
     require('up again', 'already running in' in out.stdout and 'Ctrl-C' not in out.stdout, out.stdout)
@@ -304,6 +316,7 @@ def main():
             removes_and_copies_trees(ensemble, cluster, there)
             sets_and_shows_quotas(ensemble, there)
             done('nodes')
+            status_says_that_snapshots_need_a_super_user(cluster)
             a_second_up_leaves_the_first_alone(cluster)
             runs_apps_from_elsewhere(cluster, there)
             waits_for_the_only_master_it_knows(there)

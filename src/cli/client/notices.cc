@@ -6,10 +6,44 @@
 
 #include "cli/client/locate.h"
 #include "cli/client/services_client.h"
+#include "cli/config/installed.h"
 #include "cli/config/typed.h"
+#include "cli/config/zoo_config_file.h"
 #include "platform/http/printable.h"
 
 namespace synod::cli {
+namespace {
+
+// Coordinators of this machine whose admin server can give a snapshot to nobody: the tree holds
+// cluster state, which needs the super user, and there is none.
+json::Value snapshot_notices(Session& session, const Target& target) {
+  ports::Disk& disk = session.machine().disk();
+  std::vector<std::string> paths;
+  if (!target.file) {
+    paths.push_back(installed_zoo_config(disk));
+  } else {
+    for (const ClusterProcess* process : target.file->of_role("coordinator")) {
+      paths.push_back(target.directory + "/" + process->id + "/zoo.cfg");
+    }
+  }
+  json::Value notices = json::Value::array();
+  for (const std::string& path : paths) {
+    const auto config = read_zoo_config(disk, path);
+    if (config.ok() && config->admin_enabled && config->admin_port &&
+        config->admin_gives_snapshots && config->super_digest.empty() &&
+        config->auth.x509_super.empty()) {
+      notices.push(json::Value::object(
+          {{"id", "admin_snapshot"},
+           {"text", "the admin server's snapshot needs a super user, and " + path + " names none"},
+           {"step",
+            "set DigestAuthenticationProvider.superDigest there, or "
+            "admin.snapshot.enabled=false"}}));
+    }
+  }
+  return notices;
+}
+
+}  // namespace
 
 json::Value gather_notices(Session& session, const Target& target, const ClusterView& view) {
   constexpr char notices_path[] = "/synod/v1/notices";
@@ -43,6 +77,9 @@ json::Value gather_notices(Session& session, const Target& target, const Cluster
     if (const auto scheduler = leading_services(session, target); scheduler.ok()) {
       add(session.get(*scheduler, notices_path, Duration::millis(300)));
     }
+  }
+  if (!view.json["masters"].items().empty()) {
+    add(json::Value::object({{"notices", snapshot_notices(session, target)}}));
   }
   return all;
 }
