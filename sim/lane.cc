@@ -29,6 +29,13 @@ bool SimLane::try_post(ports::Task task) {
   return true;
 }
 
+void SimLane::post(ports::Task task) {
+  World& world = process_.world();
+  if (!world.current_ended()) {
+    deliver(world.here(), std::move(task));
+  }
+}
+
 void SimLane::deliver(Instant when, ports::Task task) {
   if (ended_) {
     return;

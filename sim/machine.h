@@ -88,6 +88,7 @@ class SimLane final : public ports::Lane {
   ~SimLane() override;
 
   bool try_post(ports::Task task) override;
+  void post(ports::Task task) override;
   ports::TimerId after(Duration delay, ports::Task task) override;
   void cancel(ports::TimerId timer) override;
   Instant now() const override;

@@ -49,6 +49,7 @@ class ThreadLane final : public ports::Lane {
   ~ThreadLane() override;
 
   [[nodiscard]] bool try_post(ports::Task task) override;
+  void post(ports::Task task) override;
   ports::TimerId after(Duration delay, ports::Task task) override;
   void cancel(ports::TimerId timer) override;
   Instant now() const override { return boot_now(); }
@@ -57,10 +58,6 @@ class ThreadLane final : public ports::Lane {
   ports::Entropy& entropy() override { return *entropy_; }
   void working_on(std::string_view what) override { step_watch_.name(what); }
   ports::Steps steps(Duration span) const override { return step_watch_.lately(span); }
-
-  // Like try_post without the bound: for the kernel's answers to what was asked for, which must
-  // not be lost. Dropped once the Lane has ended.
-  void post(ports::Task task);
 
   // Turns until stop(). May be called again unless end() was.
   void run();

@@ -5,13 +5,14 @@
 // returns. In production (machine) a Lane is a thread with an event loop; in simulation (sim) all
 // Lanes share one thread and the seed draws their order. Code must not care which.
 //
-// Threads  try_post may be called from any Lane. Everything else only from the Lane itself.
+// Threads  try_post and post may be called from any Lane, everything else only from the Lane.
 // Memory   A Lane outlives every object that belongs to it. A task that was posted and never ran
 //          (the Lane ended) is destroyed, unrun.
 #pragma once
 
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "platform/base/instant.h"
 #include "platform/base/log.h"
@@ -34,6 +35,10 @@ class Lane {
   // dropped, if limits::lane_tasks_max tasks wait already or the Lane has ended: the caller must
   // have an answer for that.
   [[nodiscard]] virtual bool try_post(Task task) = 0;
+  // Like try_post, in the same queue, but never rejected for lack of room: for tasks that must not
+  // be lost and whose number the caller bounds. Dropped only if the Lane has ended. A Lane whose
+  // queue is bounded overrides this.
+  virtual void post(Task task) { static_cast<void>(try_post(std::move(task))); }
 
   // Runs the task at the first turn at or after now() + delay. A delay <= 0 means the next turn.
   virtual TimerId after(Duration delay, Task task) = 0;

@@ -1,4 +1,4 @@
-// A task for another Lane that must not be lost to a queue that is full just now.
+// Superseded by Lane::post and submit.h.
 #pragma once
 
 #include <functional>
@@ -8,12 +8,8 @@
 
 namespace synod::ports {
 
-// Runs the task on `to`; while its queue is full, tries again from `from`, the Lane of the caller.
-inline void post_surely(Lane& from, Lane& to, std::function<void()> task) {
-  if (!to.try_post(task)) {
-    from.after(Duration::millis(1),
-               [&from, &to, task = std::move(task)] { post_surely(from, to, task); });
-  }
+inline void post_surely(Lane& /*from*/, Lane& to, std::function<void()> task) {
+  to.post(std::move(task));
 }
 
 }  // namespace synod::ports
