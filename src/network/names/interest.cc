@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "platform/base/names_limits.h"
+#include "platform/base/input_limits.h"
 
 namespace synod::names {
 namespace {

@@ -1,6 +1,6 @@
 #include "network/names/table_json.h"
 
-#include "platform/base/names_limits.h"
+#include "platform/base/input_limits.h"
 
 namespace synod::names {
 namespace {

@@ -2,7 +2,6 @@
 
 #include <string_view>
 
-#include "platform/base/names_limits.h"
 #include "platform/base/service_limits.h"
 
 namespace synod::limits {

@@ -170,6 +170,14 @@ inline constexpr Limit acls_size{"acls_size", 1 << 20, "bytes", "the rules of --
 inline constexpr Limit acls_count{"acls_count", 10'000, "rules", "the rules of --acls",
                                   "its server does not start"};
 
+// --- what agents and load balancers send to schedulers for service discovery
+inline constexpr Limit followed_names{"followed_names", 2'000, "names",
+                                      "a request to follow some names",
+                                      "refused (400); an agent that needs more follows all"};
+// To read a report keeps a scheduler for a millisecond or two.
+inline constexpr Limit report_rows{"report_rows", 250, "rows", "a report of calls",
+                                   "refused (400); our servers send several reports"};
+
 struct Part {
   const char* title;
   std::vector<const Limit*> limits;

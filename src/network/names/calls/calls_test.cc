@@ -5,7 +5,7 @@
 #include "network/names/calls/http_watch.h"
 #include "network/names/calls/report_json.h"
 #include "network/names/calls/traffic.h"
-#include "platform/base/names_limits.h"
+#include "platform/base/input_limits.h"
 #include "platform/base/prng.h"
 
 namespace synod::names::calls {

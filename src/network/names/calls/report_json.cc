@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "platform/base/input_limits.h"
-#include "platform/base/names_limits.h"
 #include "platform/json/value.h"
 #include "platform/json/writer.h"
 
