@@ -3,7 +3,7 @@
 #include <array>
 
 #include "platform/http/members.h"
-#include "platform/http/unpack.h"
+#include "platform/http/packed.h"
 
 namespace synod::http {
 namespace {

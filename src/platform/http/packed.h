@@ -1,4 +1,4 @@
-// Bodies in fewer bytes, for clients that take them so.
+// Bodies in fewer bytes, for clients that take or send them so.
 //
 // A stream of events may be packed piece by piece: each piece stands for itself, so that one that
 // was packed once goes to any number of clients, behind whatever they had before.
@@ -8,6 +8,7 @@
 #pragma once
 
 #include "platform/base/bytes.h"
+#include "platform/base/result.h"
 #include "platform/http/message.h"
 
 namespace synod::http {
@@ -21,5 +22,9 @@ Bytes packed(ByteView body);
 // What stands before the first piece of a stream; it has no end.
 Bytes packed_head();
 Bytes packed_piece(ByteView piece);
+
+// A request body with `Content-Encoding: gzip`. too_large as soon as it exceeds the bound, since a
+// few kilobytes can hold gigabytes; otherwise malformed.
+Result<Bytes> unpack_gzip(ByteView packed, std::size_t size_bytes_max);
 
 }  // namespace synod::http
