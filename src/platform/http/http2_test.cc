@@ -4,7 +4,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "platform/base/prng.h"
-#include "platform/http/http2_client_for_tests.h"
+#include "platform/http/http2_client_test.h"
 #include "test/real/real.h"
 
 namespace synod::http {

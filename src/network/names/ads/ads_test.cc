@@ -7,7 +7,7 @@
 #include "network/names/ads/door.h"
 #include "network/names/ads/messages.h"
 #include "platform/http/grpc.h"
-#include "platform/http/http2_client_for_tests.h"
+#include "platform/http/http2_client_test.h"
 #include "test/real/real.h"
 
 namespace synod::names::ads {
