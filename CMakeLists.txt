@@ -1,4 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
+include(cmake/compiler.cmake)
 project(synod VERSION 0.5.0 LANGUAGES CXX)
 # What the program calls itself. A release drops the suffix.
 set(SYNOD_VERSION "${PROJECT_VERSION}-dev" CACHE INTERNAL "")
@@ -60,6 +61,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # file, as here, it only looks like a header's.
     target_compile_options(synod_options INTERFACE -Wno-subobject-linkage)
   endif()
+else()
+  # What gcc's -Wextra and -Wconversion leave out in C++.
+  target_compile_options(synod_options INTERFACE -Wno-missing-designated-field-initializers
+    -Wno-sign-conversion)
+  # libstdc++ 12's own std::stable_sort calls a function that it marks as deprecated.
+  target_compile_options(synod_options INTERFACE -U__DEPRECATED)
 endif()
 # Files are named by their paths below the root, by checks and by the debugger, whether the compiler is
 # told where they are or, by its cache, how to get there.
@@ -82,26 +89,13 @@ if(SYNOD_FUZZERS)
   target_compile_options(synod_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
+include(cmake/precompiled.cmake)
 include(cmake/synod.cmake)
 if(SYNOD_PRECOMPILE)
-  add_library(synod_pch STATIC cmake/pch.cc)
-  target_link_libraries(synod_pch PUBLIC synod_options ${SYNOD_FMT})
-  # In quotes it is included by this name; else by its absolute path, and the compiler cache would know
-  # nothing of what another checkout has compiled.
-  target_include_directories(synod_pch PRIVATE cmake)
-  target_precompile_headers(synod_pch PRIVATE "\"pch.h\"")
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(synod_pch PRIVATE -fpch-preprocess)
-  endif()
+  synod_precompiled_header(pch)
   if(SYNOD_TESTS)
-    add_library(synod_test_pch STATIC cmake/test_pch.cc)
-    target_link_libraries(synod_test_pch PUBLIC synod_options ${SYNOD_FMT} GTest::gmock)
+    synod_precompiled_header(test_pch GTest::gmock)
     target_compile_options(synod_test_pch PRIVATE -O0)
-    target_include_directories(synod_test_pch PRIVATE cmake)
-    target_precompile_headers(synod_test_pch PRIVATE "\"test_pch.h\"")
-    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-      target_compile_options(synod_test_pch PRIVATE -fpch-preprocess)
-    endif()
   endif()
 endif()
 
@@ -121,7 +115,8 @@ set(SYNOD_FOLDERS
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
   platform/machine platform/access coordination/znode coordination/zkdata coordination/mirror coordination/storage
   orchestration/translate orchestration/allocator coordination/zkclient
-  platform/http orchestration/containerizer coordination/election orchestration/rights orchestration/master/core
+  platform/http orchestration/mesosclient orchestration/containerizer coordination/election
+  orchestration/rights orchestration/master/core
   orchestration/agent/core orchestration/services/core orchestration/services/jobs
   network/names/core network/names/dns network/names/xds network/names/calls network/names network/names/ads
   orchestration/services/spec orchestration/services/records orchestration/services/explain
@@ -138,6 +133,9 @@ foreach(folder IN LISTS SYNOD_FOLDERS)
   endif()
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/src/${folder}/CMakeLists.txt")
     add_subdirectory(src/${folder})
+  endif()
+  if(folder STREQUAL "orchestration/mesos" AND SYNOD_PRECOMPILE)
+    synod_precompiled_header(mesos_pch synod_mesos_messages)
   endif()
 endforeach()
 foreach(folder sim test bench fuzz interop)

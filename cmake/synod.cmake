@@ -100,13 +100,6 @@ function(synod_tests_of folder)
   endforeach()
 endfunction()
 
-# The precompiled header of standard headers: one, built once, shared by all.
-function(synod_precompile target)
-  if(SYNOD_PRECOMPILE)
-    target_precompile_headers(${target} REUSE_FROM synod_pch)
-  endif()
-endfunction()
-
 # Files of one folder share most of their headers: compiled SYNOD_UNITY at a time, a clean build
 # takes half as long. Names in unnamed namespaces must therefore be unique in their folder. Developers
 # build each file alone (preset dev), which also shows a missing include.

@@ -7,6 +7,7 @@
 # _GLIBCXX_SANITIZE_VECTOR asks for it, which nothing here does, and what the messages allocate comes from
 # the sanitizers' malloc all the same.
 cmake_minimum_required(VERSION 3.25)
+include(../compiler.cmake)
 project(synod_messages LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -1,0 +1,8 @@
+# Before project(). clang 19 is in Debian 12 and 13 and builds the program in half of gcc's time.
+# CXX=g++, or a toolchain file, chooses another compiler.
+if(NOT DEFINED ENV{CXX} AND NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE)
+  find_program(SYNOD_CLANG clang++-19)
+  if(SYNOD_CLANG)
+    set(CMAKE_CXX_COMPILER "${SYNOD_CLANG}")
+  endif()
+endif()

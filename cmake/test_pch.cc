@@ -1,1 +1,0 @@
-// Gives the tests' precompiled header a library to belong to.
