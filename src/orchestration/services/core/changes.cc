@@ -84,7 +84,7 @@ void Core::take_wishes(Instant now, Effects& effects) {
 
 void Core::take(Deploy& wish, Instant now, Effects& effects) {
   const bool at_once = static_cast<std::int64_t>(size_of(wish)) * change_cost <= work_max_;
-  taking_.emplace();
+  taking_.emplace(Taking{});
   taking_->draft = std::make_shared<Draft>(
       *this, std::move(wish), at_once ? Draft::Looks::at_once : Draft::Looks::in_turns);
   while (at_once && taking_) {
