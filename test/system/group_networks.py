@@ -142,8 +142,10 @@ def main():
     if os.geteuid() == 0 and 'OWN_NETWORK' not in os.environ:
         os.environ['OWN_NETWORK'] = 'yes'
         os.environ['PATH'] += ':/usr/sbin:/sbin'
-        os.execvp('unshare', ['unshare', '--net', '--mount', '/bin/sh', '-c', 'ip link set lo up && exec "$@"', 'sh',
-                              sys.executable, '-B', *sys.argv])
+        # Named networks are files of the whole machine: other tests, and earlier runs, have some too.
+        script = 'ip link set lo up && mkdir -p /run/netns && mount -t tmpfs netns /run/netns && exec "$@"'
+        os.execvp('unshare', ['unshare', '--net', '--mount', 'sh', '-c', script, 'sh', sys.executable, '-B',
+                              *sys.argv])
     registry = Registry()
     with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1, no_restart='true') as cluster:
         why_not = why_no_images(cluster.addresses('agent'))
