@@ -283,6 +283,11 @@ def boxed(registry, number):
     return {'type': 'DOCKER', 'docker': {'image': f'{registry.host}/team/app:{number}'}}
 
 
+def active_agents(cluster):
+    with urllib.request.urlopen(f'http://{cluster.addresses("master")[0]}/slaves', timeout=10) as answer:
+        return [agent for agent in json.load(answer)['slaves'] if agent['active']]
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -294,6 +299,8 @@ def main():
         with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=0, no_restart='true') as cluster:
             why_not = why_no_images(cluster.addresses('agent'))
             subprocess.run(['kill', '-9', str(cluster.of_role('agent')[0]['pid'])], check=True)
+            # Or the first launch could take an offer of the agent that was just killed.
+            wait_for('the master to miss its agent', lambda: not active_agents(cluster))
             flaky = Flaky(options.flaky, os.path.join(cluster.directory, 'flaky'))
             scene = Scene(cluster, flaky)
             for what, line in LAUNCH:
