@@ -189,6 +189,9 @@ class Secured:
             with socket.create_connection((host, int(port)), timeout=PATIENCE_SECONDS) as plain:
                 connection = plain if context is None else context.wrap_socket(plain, server_hostname=host)
                 connection.sendall(b'ruok')
+                if context is None:
+                    # Four bytes are less than a TLS header: the server would wait for more until it times out.
+                    plain.shutdown(socket.SHUT_WR)
                 return connection.recv(100)
         except (ssl.SSLError, ConnectionError):
             return b''
