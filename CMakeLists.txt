@@ -76,6 +76,14 @@ target_compile_options(synod_options INTERFACE "-ffile-prefix-map=${PROJECT_SOUR
 if(SYNOD_SANITIZE)
   target_compile_options(synod_options INTERFACE -fsanitize=${SYNOD_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(synod_options INTERFACE -fsanitize=${SYNOD_SANITIZE})
+  if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22)
+    # As gcc and later releases of clang define them.
+    if(SYNOD_SANITIZE MATCHES "address")
+      target_compile_definitions(synod_options INTERFACE __SANITIZE_ADDRESS__)
+    elseif(SYNOD_SANITIZE MATCHES "thread")
+      target_compile_definitions(synod_options INTERFACE __SANITIZE_THREAD__)
+    endif()
+  endif()
   if(SYNOD_SANITIZE MATCHES "undefined")
     # A check at each use of a pointer is half of the compiler's work, and what most of these find
     # the address sanitizer finds too.

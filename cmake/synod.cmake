@@ -95,6 +95,7 @@ function(synod_tests_of folder)
   endif()
   foreach(test IN LISTS arg_TESTS)
     set_property(TEST ${test} APPEND PROPERTY LABELS ${folder} ${length})
+    set_property(TEST ${test} PROPERTY PROCESSORS 2)  # a whole core: ./dev gives ctest two slots for each
     set_property(GLOBAL APPEND_STRING PROPERTY SYNOD_TESTS_TXT
       "${folder} ${length} ${test} ${arg_TARGET}\n")
   endforeach()

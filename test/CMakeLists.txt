@@ -6,7 +6,8 @@ add_test(NAME lint_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools
 # Both READMEs, and the links of all documents.
 add_test(NAME documents_test COMMAND /usr/bin/python3 -B
   "${PROJECT_SOURCE_DIR}/tools/documents_test.py")
-synod_tests_of(tools TESTS lint_test documents_test)
+add_test(NAME tidy_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/tidy_test.py")
+synod_tests_of(tools TESTS lint_test tidy_test documents_test)
 
 # The judge of what clients of real servers were told.
 add_test(NAME history_test COMMAND /usr/bin/python3 -B
@@ -44,12 +45,13 @@ if(TARGET synod_cli)
   synod_test(limits_test SOURCES limits/limits_test.cc LINKS synod_cli FOLDER test/limits)
 endif()
 
-# synod_system_test(NAME TIMEOUT [TIMED] [HUNT] COMMAND...): whole clusters of real processes, each with its
+# synod_system_test(NAME TIMEOUT [TIMED] [HUNT] [BUSY] COMMAND...): whole clusters of real processes, each with its
 # own folder and ports. Those that demand something of time have the machine for themselves, so that what
 # they say means something; the others run side by side. HUNT: in `./dev test --all` only.
+# Most of them wait, so two share a core; a BUSY one takes a whole core.
 set(system "/usr/bin/python3" -B)
 function(synod_system_test name timeout)
-  cmake_parse_arguments(arg "TIMED;HUNT" "" "" ${ARGN})
+  cmake_parse_arguments(arg "TIMED;HUNT;BUSY" "" "" ${ARGN})
   set(when "")
   if(arg_HUNT)
     set(when CONFIGURATIONS all)
@@ -62,6 +64,9 @@ function(synod_system_test name timeout)
     set(folder interop)
   endif()
   synod_tests_of(${folder} LONG TESTS ${name})
+  if(NOT arg_BUSY)
+    set_property(TEST ${name} PROPERTY PROCESSORS 1)
+  endif()
 endfunction()
 set(chaos "${CMAKE_CURRENT_SOURCE_DIR}/system/chaos.py")
 # For LD_PRELOAD; apart from the sanitizers, since it runs before them.
@@ -76,7 +81,7 @@ synod_system_test(system_schemas 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/schemas.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_reference 60 ${system}
   "${PROJECT_SOURCE_DIR}/tools/reference/generate_test.py" --synod $<TARGET_FILE:synod>)
-synod_system_test(system_images 360 ${system}
+synod_system_test(system_images 360 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/images.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_images PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_sandboxes 240 ${system}
@@ -113,10 +118,10 @@ synod_system_test(system_shells 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/shells.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_command_line 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/command_line.py" --synod $<TARGET_FILE:synod>)
-synod_system_test(system_console 600 ${system}
+synod_system_test(system_console 600 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/console/console.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_console PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_firefox 600 ${system}
+synod_system_test(system_firefox 600 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/console/firefox.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_firefox PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_hostile_peers 120 ${system}
@@ -234,7 +239,7 @@ endif()
 synod_system_test(system_faults 600 TIMED ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/faults.py"
   --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>
   --sessions ${returning_sessions})
-synod_system_test(system_chaos 300 ${system} ${chaos} --synod $<TARGET_FILE:synod> --rounds 1
+synod_system_test(system_chaos 300 BUSY ${system} ${chaos} --synod $<TARGET_FILE:synod> --rounds 1
   --stop-seconds 6)
 synod_system_test(system_surroundings 180 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/surroundings.py" --synod $<TARGET_FILE:synod>)
@@ -265,18 +270,18 @@ set_tests_properties(system_leaving PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_joined_secrets 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/joined_secrets.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_joined_secrets PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_packaged 400 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/packaged.py"
+synod_system_test(system_packaged 400 BUSY ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/packaged.py"
   --synod $<TARGET_FILE:synod>)
-synod_system_test(system_container 800 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/container.py"
+synod_system_test(system_container 800 BUSY ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/container.py"
   --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_container PROPERTIES SKIP_RETURN_CODE 77)
 # A few apps on agents that only speak: the benchmark goes on working, and what it asks for is answered.
 if(SYNOD_BENCH)
-  synod_system_test(system_load 120 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/load.py"
+  synod_system_test(system_load 120 BUSY ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/load.py"
     --synod $<TARGET_FILE:synod> --driver $<TARGET_FILE:master_bench>)
 endif()
 # Files that people have for their ZooKeeper, with our image in place of theirs.
-synod_system_test(system_deployed 800 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/deployed.py"
+synod_system_test(system_deployed 800 BUSY ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/deployed.py"
   --synod $<TARGET_FILE:synod> --only settings,bitnami,compose,kubernetes)
 set_tests_properties(system_deployed PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_deployed_otherwise 800 HUNT ${system}
@@ -297,7 +302,7 @@ synod_system_test(system_long_hosts 600 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/hosts.py" --synod $<TARGET_FILE:synod> --long --some 2)
 set_tests_properties(system_long_hosts PROPERTIES SKIP_RETURN_CODE 77)
 # The same masters and agents on Debian's Apache ZooKeeper instead of our coordinators.
-synod_system_test(system_chaos_on_apache_zookeeper 240 ${system}
+synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
   "${PROJECT_SOURCE_DIR}/interop/ensemble.py" --apache -- sh -c
   "exec /usr/bin/python3 -B '${chaos}' --synod '$<TARGET_FILE:synod>' --rounds 1 --stop-seconds 6 --zk zk://$ZK_ADDRESSES/mesos")
 
@@ -309,7 +314,7 @@ foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirro
     if(name MATCHES "^(pymesos|airflow|marathon)$")
       set(when HUNT)
     endif()
-    synod_system_test(interop_${name} 300 ${when} "${PROJECT_SOURCE_DIR}/interop/run" ${name})
+    synod_system_test(interop_${name} 300 BUSY ${when} "${PROJECT_SOURCE_DIR}/interop/run" ${name})
     set_tests_properties(interop_${name} PROPERTIES SKIP_RETURN_CODE 77)
   endif()
 endforeach()
