@@ -19,6 +19,7 @@ from browser import Browser, BrowserFailed  # noqa: E402
 from cluster import Cluster, Failed, wait_for  # noqa: E402
 import front  # noqa: E402
 from rights_checks import RightsChecks, with_rights  # noqa: E402
+import status_checks  # noqa: E402
 from views import at_every_size, axe_is_there  # noqa: E402
 
 FLAKY = {
@@ -99,21 +100,21 @@ class Checks:
     # --- in the numbers and words of the design
 
     def check_1(self):
-        """For a minute the row says "after N failures", N never falls, and it stands below "Not as wanted"."""
+        """For a minute the row says "after N failures", N never falls, and it stands among the unhealthy apps."""
         wait_for('a minute of it', lambda: time.monotonic() - self.begun > WATCHED_S, WATCHED_S + 5, 0.2)
         seen = self.watcher.run('window.seen')
         self.watcher.open('about:blank')  # it has done its work, and would take time from the rest
         counts = [count for count, _ in seen]
         require('N never falls', counts == sorted(counts) and counts[0] > 0, counts)
         require('it has failed at least five times', counts[-1] >= 5, counts[-1])
-        require('it stands below "Not as wanted"', {group for _, group in seen} == {'Not as wanted'}, seen[-1])
+        require('it stands among the unhealthy apps', {group for _, group in seen} == {'Degraded or failed'}, seen[-1])
 
     def check_2(self):
-        """Its last words stand there without a click, and "All of it" leads to that run."""
+        """Its last words stand there without a click, and "Full log" leads to that run."""
         self.open('#/')
         table = self.page.find('table', '^Apps$')
         wait_for('its last words', lambda: 'giving up' in table.text())
-        link = self.page.find('link', '^All of it$')
+        link = self.page.find('link', '^Full log$')
         run = link.run('function () { return this.hash.split("/").pop(); }')
         link.click()
         self.page.find('heading', '^shop/flaky\\.[123] ')
@@ -136,13 +137,13 @@ class Checks:
         self.page.wait('the run before, by key', f'/^Run 1 failed/.test({panel})')
         self.page.run(f'{second}.click()')
         self.page.wait('the second again', f'/^Run 2 failed/.test({panel})')
-        self.page.find('button', '^Run before$').click()
+        self.page.find('button', '^Previous run$').click()
         self.page.wait('the run before, by button', f'/^Run 1 failed/.test({panel})')
 
     def check_4(self):
         """What nobody knows is not drawn as good, and neither are gaps of a second."""
         self.open('#/apps/shop/flaky')
-        self.page.find('img', 'too few ran (once|\\d+ times)\\. Not known before \\d\\d:\\d\\d')
+        self.page.find('img', 'below the desired count (once|\\d+ times)\\. No data before \\d\\d:\\d\\d')
 
     def check_5_begins(self):
         self.open('#/apps/shop/flaky')
@@ -179,7 +180,7 @@ class Checks:
         self.page.find('button', '^More$').click()
         self.page.find('button', '^Delete$').click()
         self.page.find('dialog', '^Delete flaky$')
-        leave = self.page.find('button', '^Leave it$')
+        leave = self.page.find('button', '^Cancel$')
         require('its focus', leave.run('function () { return document.activeElement === this; }'))
         self.page.press('Enter', '\r')
         self.page.wait('no dialog', '!document.querySelector("dialog")')
@@ -188,13 +189,13 @@ class Checks:
     def check_8(self):
         """What is taken out is gone; and there is a word on room before the button."""
         self.open('#/apps/shop/flaky')
-        self.page.find('link', '^Change$').click()
+        self.page.find('link', '^Edit$').click()
         instances = self.page.find('spinbutton', '^Instances$')
         instances.fill('1000000')
-        wait_for('room', lambda: re.search('Room for [0-9,]+ more only', self.page.text()))
+        wait_for('room', lambda: re.search('Capacity for only [0-9,]+ more', self.page.text()))
         instances.fill('3')
         self.page.find('button', '^Remove REGION$').click()
-        self.page.find('button', '^Change 3 instances$').click()
+        self.page.find('button', '^Update 3 instances$').click()
         wait_for('REGION is gone', lambda: self.ask('GET', '/v2/apps/shop/flaky')['app']['env'] == {'QUEUE': 'orders'})
         self.page.find('heading', '^flaky ')
 
@@ -202,12 +203,12 @@ class Checks:
         """One list of all that was printed, in its order; searched, narrowed, and read further back."""
         self.open('#/apps/talker')
         self.page.find('link', '^talker\\.1$').click()
-        search = self.page.find('searchbox', '^Search the output$')
+        search = self.page.find('searchbox', '^Search the logs$')
         self.page.says('line 300')
         search.fill('LINE 29')
         self.page.wait('what was found', '/10 of [\\d,]+ lines/.test(document.querySelector(".bar-of").innerText)')
         search.fill('')
-        every = self.page.find('checkbox', '^all 3 instances in one$')
+        every = self.page.find('checkbox', '^all 3 instances merged$')
         every.click()
         named = 'document.querySelector("pre").textContent.includes(`.${i} `)'
         self.page.wait('all three', f'["1", "2", "3"].every((i) => {named})')
@@ -269,7 +270,7 @@ class Checks:
                 self.page.find('textbox', '^Why').fill(why)
             self.page.run('document.querySelector("dialog button.go").click()')
             self.page.find('heading', paused + said)
-            self.page.find('button', '^Go on$').click()
+            self.page.find('button', '^Resume$').click()
             self.page.find('heading', '^tax runs')
         self.page.find('button', '^More$').click()
         self.page.find('button', '^Delete$').click()
@@ -281,7 +282,7 @@ class Checks:
     def check_14(self):
         """A folder narrows the list, and its address keeps it."""
         self.open('#/')
-        self.page.find('navigation', '^Folders$')
+        self.page.find('navigation', '^Namespaces$')
         self.page.find('link', '^shop [0-9]').click()
         alone = 'document.querySelector("table[aria-label=Apps]")?.innerText'
         holds = f'/shop\\/flaky/.test({alone}) && !/talker/.test({alone})'
@@ -291,19 +292,19 @@ class Checks:
         self.page.wait('the same after a reload', holds)
 
     def check_15(self):
-        """A name in the table puts its app into the middle of "Who calls whom"; and why a name has no address."""
+        """A name in the table puts its app into the middle of "Traffic"; and why a name has no address."""
         self.open('#/addresses')
-        table = self.page.find('table', '^Addresses$')
+        table = self.page.find('table', '^Services$')
         for name, address in (('talker', 'talker.synod'), ('shop/flaky', 'flaky.shop.synod')):
             link = f'[...this.querySelectorAll("a")].find((one) => one.textContent === "{name}")'
             wait_for(f'a link {name}', lambda: table.run(f'function () {{ {link}?.click(); return !!{link}; }}'))
-            wait_for(address, lambda: address in (self.page.find('region', '^Who calls whom$').text() or ''))
-        talker = 'document.querySelector("table[aria-label=Addresses]")?.innerText'
+            wait_for(address, lambda: address in (self.page.find('region', '^Traffic$').text() or ''))
+        talker = 'document.querySelector("table[aria-label=Services]")?.innerText'
         self.page.wait('an address', f'/talker\\.synod/.test({talker})')
         self.ask('PUT', '/v2/apps/talker?force=true', {'instances': 0})
-        self.page.wait('why there is none', f'/Nobody answers[^]*talker[^]*because/.test({talker})')
+        self.page.wait('why there is none', f'/No ready instances[^]*talker[^]*because/.test({talker})')
         self.ask('PUT', '/v2/apps/talker?force=true', {'instances': 1})
-        self.page.wait('the address again', f'/Answers[^]*talker\\.synod/.test({talker})')
+        self.page.wait('the address again', f'/Ready[^]*talker\\.synod/.test({talker})')
 
     def check_16(self) -> None:
         """A new version has a share of the calls: which step it is, and the ways on and back."""
@@ -315,17 +316,17 @@ class Checks:
         self.ask('PUT', '/v2/apps/tried', {**tried, 'env': {'EDITION': 'two'}})
         self.open('#/')
         self.page.wait('a word in the list', '''[...document.querySelectorAll('table[aria-label=Apps] tbody')]
-            .some((row) => /^tried\\s+2, held/.test(row.innerText))''')
-        step = 'document.querySelector("[aria-label=\'Share of the calls\'] [aria-current=step]")?.innerText'
+            .some((row) => /^tried\\s+\\w+\\s+2, paused/.test(row.innerText))''')
+        step = 'document.querySelector("[aria-label=\'Share of requests\'] [aria-current=step]")?.innerText'
         self.open('#/apps/tried')
-        on = self.page.find('button', '^Go on to 50 %$')
+        on = self.page.find('button', '^Promote to 50 %$')
         self.page.wait('the first step', f'/^20 %/.test({step})')
         on.click()
         self.page.wait('the second step', f'/^50 %/.test({step})')
         self.open('#/deployments/tried')
-        self.page.find('button', '^Go on to all calls$')
+        self.page.find('button', '^Promote to all requests$')
         old = {one['task_id'] for one in self.whole_app('tried')['tasks'] if one['old']}
-        self.page.find('button', '^Go back to v1$').click()
+        self.page.find('button', '^Roll back to v1$').click()
         wait_for('the way back', lambda: not self.whole_app('tried')['changing'])
         left = [one['task_id'] for one in self.whole_app('tried')['tasks'] if one['state'] != 'stopping']
         require('what ran before runs on', len(old) == 2 and set(left) == old, (left, old))
@@ -333,7 +334,7 @@ class Checks:
         require('it is wanted again', wanted == {'EDITION': 'one'}, wanted)
         wait_for('the end of that change', lambda: not self.ask('GET', '/v2/apps/tried')['app']['deployments'])
         self.ask('PUT', '/v2/apps/tried', {**tried, 'cmd': 'sleep 1; exit 3'})
-        self.page.says('it went back by itself, because the new version failed')
+        self.page.says('The last deployment was rolled back')
 
     def by_the_page_alone(self) -> None:
         """Why an app fails, its last words, mended, seen mended, taken back. Commands and the API say the same."""
@@ -353,25 +354,30 @@ class Checks:
             out = self.cluster.run(*words, check=False)
             require(f'synod {words[0]} says: {wanted}', wanted in ' '.join((out.stdout + out.stderr).split()), out)
         self.open('#/apps/prices')
-        page.find('link', '^Change$').click()
+        page.find('link', '^Edit$').click()
         page.find('textbox', '^REGION$').fill('eu')
-        page.find('button', '^Change 1 instance$').click()
-        page.find('heading', '^prices 1 run$', 60)
-        page.says('As wanted since')
+        page.find('button', '^Update 1 instance$').click()
+        page.find('heading', '^prices 1 running$', 60)
+        page.says('Healthy since')
         changed = [one['field'] for one in self.whole_app('prices')['versions'][0]['changes']]
         require('nothing else has changed', changed == ['env.REGION'], changed)
         page.find('table', '^Versions').run('function () { this.querySelector("tbody button").click(); }')
-        page.says('While it ran it failed')
-        page.find('button', '^Go back to v1$').click()
+        page.says('This version failed')
+        page.find('button', '^Roll back to v1$').click()
         page.wait('what it was', '/exit status 3/.test(document.querySelector(".title .why")?.innerText)')
         require('it is taken back', self.ask('GET', '/v2/apps/prices')['app']['env'] == {'REGION': 'moon'})
         self.ask('DELETE', '/v2/apps/prices?force=true')
 
+    def statuses(self) -> None:
+        status_checks.a_crash_loop_is_named(self)
+        status_checks.a_failed_run_leads_to_its_job(self)
+        status_checks.a_rollout_fails(self)
+
     def all(self):
         """What takes a minute goes on while others are looked at."""
         return [self.check_2, self.check_3, self.check_4, self.check_9, self.check_10, self.by_the_page_alone,
-                self.check_1, self.check_8, self.check_5_begins, self.check_11, self.check_14, self.check_15,
-                self.check_16, self.check_5, self.check_6, self.check_7]
+                self.statuses, self.check_1, self.check_8, self.check_5_begins, self.check_11, self.check_14,
+                self.check_15, self.check_16, self.check_5, self.check_6, self.check_7]
 
 
 def main():

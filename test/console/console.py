@@ -79,7 +79,7 @@ def keys_reach_everything(page):
     page.wait('the task', 'document.querySelector("h1").textContent.startsWith("web-frontend.3")')
     page.press('/')
     page.type('nothing like it')
-    page.says('Nothing is called')
+    page.says('No matches for')
     page.press('Escape')
     page.wait('the view again', 'document.querySelector("h1").textContent.startsWith("web-frontend.3")')
 
@@ -114,23 +114,23 @@ def changes_move_nothing(page, mock):
       let at = window.kept.closest('tbody');
       while (!at.matches('.group')) at = at.previousElementSibling;
       return at.innerText.trim(); })()'''
-    require('its place', page.run(group) == 'As wanted', page.run(group))
+    require('its place', page.run(group) == 'Healthy or stopped', page.run(group))
     page.run('window.kept.blur()')
     mock.change({'apps': {'geo': made_up.app('geo', 1)}})
-    page.wait('its new place', f'{group} === "Not as wanted"')
+    page.wait('its new place', f'{group} === "Degraded or failed"')
 
 
 def actions(page, mock):
     go(page, '#/apps/web-frontend')
     page.click('Scale')
-    page.says('8 instances wanted now')
+    page.says('Desired now: 8 instances')
     page.run('document.querySelector("dialog input").select()')
     page.type('12')
     page.says('Starts 4 instances')
-    page.says('There is room on ')
+    page.says('There is capacity on ')
     page.click('Scale', 'document.querySelector("dialog")')
-    page.says('web-frontend: 12 wanted instead of 8')
-    page.wait('the new number', 'document.querySelector("h1").innerText.includes("12 run")')
+    page.says('Scaling web-frontend from 8 to 12')
+    page.wait('the new number', 'document.querySelector("h1").innerText.includes("12 running")')
     method, path, headers, body = mock.asked[-1]
     require(
         'scaling',
@@ -139,19 +139,19 @@ def actions(page, mock):
     )
     require('our header', headers.get('X-Synod-Console') == '1', headers)
     page.click('Undo')
-    page.says('web-frontend: 8 wanted instead of 12')
+    page.says('Scaling web-frontend from 12 to 8')
     page.wait('the old number', 'document.querySelector("h1").innerText.includes("8 run")')
     page.click('Stop')
     page.wait('no question', 'document.querySelector("h1").innerText.includes("stopped by ann@desk")')
     require('its versions', page.run('!!document.querySelector("table[aria-label^=Versions]")'))
-    page.says('Its definition and 5 versions stay')
+    page.says('Its definition and 5 versions are kept')
     page.click('Start 8 instances')
     page.wait('as many as before', 'document.querySelector("h1").innerText.includes("8 run")')
     page.click('More')
     page.click('Delete')
-    page.says('8 running instances end')
+    page.says('8 running instances will be stopped')
     focused = page.run('document.activeElement.textContent')
-    require('what changes nothing has the focus', focused == 'Leave it', focused)
+    require('what changes nothing has the focus', focused == 'Cancel', focused)
     asked = len(mock.asked)
     page.press('Enter', '\r')
     page.wait('no question', '!document.querySelector("dialog")')
@@ -160,7 +160,7 @@ def actions(page, mock):
 
 def a_trial_goes_on_or_back(page: Page, mock: Mock) -> None:
     for view in ('apps', 'deployments'):
-        for label, method, body in (('Go on to 50 %', 'PUT', '{"held":false}'), ('Go back to v11', 'DELETE', '')):
+        for label, method, body in (('Promote to 50 %', 'PUT', '{"held":false}'), ('Roll back to v11', 'DELETE', '')):
             go(page, f'#/{view}/shop/prices')
             asked = len(mock.asked)
             page.find('button', f'^{label}$').click()
@@ -171,7 +171,7 @@ def a_trial_goes_on_or_back(page: Page, mock: Mock) -> None:
 
 def a_trial_is_measured(page: Page, mock: Mock) -> None:
     go(page, '#/deployments/shop/prices')
-    said = ' '.join(page.find('table', '^Old and new').text().split())
+    said = ' '.join(page.find('table', '^Canary analysis').text().split())
     for words in ('v11 v12', '19,300 2,140', 'Failed 0.21 % 1.4 % within the limit of 5.2 %', '2.3 times as slow'):
         require(words, words in said, said)
     places = page.run('''['former', 'new', 'limit'].map(
@@ -179,7 +179,7 @@ def a_trial_is_measured(page: Page, mock: Mock) -> None:
     require('old, new and the limit lie on one scale', places == sorted(set(places)), places)
     row = mock.rows['apps']['shop/prices']
     mock.change({'apps': {'shop/prices': {**row, 'answers': None}}})
-    page.says('Nobody has counted calls, so v12 is judged by health and time alone')
+    page.says('No request metrics are available, so v12 is judged by health and time alone')
     mock.change({'apps': {'shop/prices': row}})
 
 
@@ -188,29 +188,29 @@ def calls_are_drawn(page: Page, mock: Mock) -> None:
     def side(name: str) -> str:
         return f'document.querySelector(".loom [aria-label=\'{name}\']")?.innerText'
     go(page, '#/addresses')
-    page.wait('who calls', f'/others[^]*web-frontend\\s+12 of 7,080 failed; 118 requests/.test({side("Called by")})')
-    page.wait('both kinds', f'/prices\\s+38 requests a second\\s+4 connections a minute/.test({side("Calls")})')
+    page.wait('who calls', f'/others[^]*web-frontend\\s+12 of 7,080 failed; 118 requests/.test({side("Inbound")})')
+    page.wait('both kinds', f'/prices\\s+38 requests a second\\s+4 connections a minute/.test({side("Outbound")})')
     widths = page.run('[...document.querySelectorAll(".toward path")].map((one) => +one.getAttribute("stroke-width"))')
     require('the more often, the thicker', len(widths) == 4 and widths == sorted(set(widths)), widths)
     page.click('web-frontend', 'document.querySelector(".loom")')
-    page.wait('callers from outside', f'/^the world\\s+90 requests/.test({side("Called by")})')
-    said = page.find('region', '^Who calls whom$').text()
+    page.wait('callers from outside', f'/^external\\s+90 requests/.test({side("Inbound")})')
+    said = page.find('region', '^Traffic$').text()
     require('its addresses', 'web-frontend.synod:8080' in said and 'shop.example.com' in said, said)
-    for calls, words in (([], 'nobody that is known'), (None, 'not known')):
+    for calls, words in (([], 'no known callers'), (None, 'unknown')):
         mock.calls = calls
         go(page, '#/apps/auth')
         page.find('heading', '^auth ')
         go(page, '#/addresses/auth')
-        page.says('These are the calls' if calls == [] else 'does not count calls')
-        require(words, page.run(side('Called by')) == page.run(side('Calls')) == words, page.text())
-        require('its address', 'auth.synod:8080' in page.find('region', '^Who calls whom$').text())
+        page.says('Requests of the last' if calls == [] else 'has no traffic metrics')
+        require(words, page.run(side('Inbound')) == page.run(side('Outbound')) == words, page.text())
+        require('its address', 'auth.synod:8080' in page.find('region', '^Traffic$').text())
     mock.calls = made_up.calls()
 
 
 def a_folder_tells_of_itself(page: Page) -> None:
     go(page, '#/in/shop')
-    for region, words in (('Quota', 'Cpus 38 of 40 Gpus at most 2 Memory 19.5 of 128 GiB'),
-                          ('Who may what', 'own olga change @shop and ci see gil'), ('Secrets', '/shop/card-key set')):
+    for region, words in (('Quota', 'CPUs 38 of 40 GPUs at most 2 Memory 19.5 of 128 GiB'),
+                          ('Permissions', 'own olga change @shop and ci see gil'), ('Secrets', '/shop/card-key set')):
         said = ' '.join(page.find('region', f'^{region}$').text().split())
         require(region, words in said and '/shopping' not in said, said)
 
@@ -226,9 +226,9 @@ def last_words_stand_there(page):
     page.run(f'{runs}.querySelector("[aria-checked=true]").focus()')
     page.press('ArrowLeft')
     page.says('Run 13 failed')
-    page.click('Run before')
+    page.click('Previous run')
     page.says('Run 12 failed')
-    page.says('Go back to v11')
+    page.says('Roll back to v11')
     go(page, '#/in/shop')
     page.wait('one folder alone', '!document.querySelector("main").innerText.includes("payments-worker")')
 
@@ -238,7 +238,7 @@ def nobody_presses_its_buttons(page, mock):
     page.open(f'{mock.address}/frame')
     button = 'frames[0]?.document.querySelector(".acts button")'
     page.wait('the page in a page', f'!!{button}')
-    require('it does nothing there', page.run(f'{button}.title') == 'Nothing can be done from within another page')
+    require('it does nothing there', page.run(f'{button}.title') == 'Actions are disabled inside another page')
     page.open(f'{mock.address}/')
     page.says('Four apps')
 
@@ -256,7 +256,7 @@ def states(page, mock, pictures):
 
     actions_wait = 'document.querySelectorAll(".acts [aria-disabled=true]").length > 0'
     go(page, '#/')
-    for line, words in (('changing', 'No master leads since'), ('silent', 'does not answer since')):
+    for line, words in (('changing', 'No leading master for'), ('silent', 'has not responded for')):
         mock.put_line(line)
         page.says(words)
         page.says('payments-worker')
@@ -281,29 +281,29 @@ def states(page, mock, pictures):
     mock.may, mock.why_not = {name: False for name in MAY}, 'only programs on this machine may change anything'
     page.open('about:blank')
     page.open(f'{mock.address}/#/')
-    page.says('You may look, not change: only programs on this machine')
+    page.says('Read-only: only programs on this machine')
     shot('look-only')
     go(page, '#/apps/shop/prices')
-    page.says('Go on to 50 %')
+    page.says('Promote to 50 %')
     refused = page.run('document.querySelectorAll(".ways [aria-disabled=true]").length')
     require('a trial waits for who may', refused == 2, refused)
-    page.click('Go on to 50 %')
-    said = page.find('dialog', '^You may not press').text()
+    page.click('Promote to 50 %')
+    said = page.find('dialog', '^Permission denied').text()
     require('it says who may', 'only programs on this machine may' in said, said)
-    page.click('Leave it')
+    page.click('Cancel')
     go(page, '#/')
     mock.may, mock.why_not = dict(MAY), ''
     mock.show('empty')
-    page.says('Nothing is wanted yet')
+    page.says('No apps yet')
     shot('empty')
 
 
 def large(page, mock):
     """2,000 tasks on 200 agents: what a change costs the page."""
     mock.show('large')
-    page.says('All 250 apps are as wanted')
+    page.says('All 250 apps are healthy')
     go(page, '#/agents')
-    page.says('200 agents take work')
+    page.says('200 agents are ready')
     page.run('''window.slow = [];
       new PerformanceObserver((list) => window.slow.push(...list.getEntries().map((entry) => entry.duration)))
         .observe({entryTypes: ["longtask"]})''')
@@ -323,25 +323,25 @@ def mends_an_app(page):
     page.click('New app')
     page.find('textbox', '^Name$').fill('big')
     page.find('textbox', '^Command$').fill('exec sleep 1000')
-    page.find('spinbutton', '^Cpus of each$').fill('100')
-    page.says('No agent has room for one now')
+    page.find('spinbutton', '^CPUs per instance$').fill('100')
+    page.says('No agent has capacity for one now')
     page.click('Start 1 instance')
     page.wait('its view', 'document.querySelector("h1").innerText.startsWith("big")')
-    page.wait('the reason', '/because[^]*100 cpus/.test(document.querySelector(".title").innerText)')
-    page.click('Change')
-    page.click('All of it as text')
+    page.wait('the reason', '/because[^]*100 cpus/i.test(document.querySelector(".title").innerText)')
+    page.click('Edit')
+    page.click('JSON')
     page.wait('its definition', '!!document.querySelector("main textarea")')
     definition = json.loads(page.run('document.querySelector("main textarea").value'))
     page.find('textbox', '^Definition$').fill(json.dumps({**definition, 'cpus': 0.1}))
-    page.says('There is room on a1')
-    page.says('There is room on a1')
-    page.click('Change 1 instance')
-    page.wait('it runs', 'document.querySelector("h1").innerText === "big 1 run"', 30)
+    page.says('There is capacity on a1')
+    page.says('There is capacity on a1')
+    page.click('Update 1 instance')
+    page.wait('it runs', 'document.querySelector("h1").innerText === "big 1 running"', 30)
     page.wait('no reason is left', '!document.querySelector(".title .why")', 30)
     page.click('Stop')
     page.wait('stopped', 'document.querySelector("h1").innerText.startsWith("big stopped")')
     page.click('Start 1 instance')
-    page.wait('it runs again', 'document.querySelector("h1").innerText === "big 1 run"', 30)
+    page.wait('it runs again', 'document.querySelector("h1").innerText === "big 1 running"', 30)
     page.click('More')
     page.click('Delete')
     page.click('Delete big')
@@ -359,8 +359,8 @@ def two_change_it(page, cluster):
     put(cluster, '/v2/apps/shared?force=true', {**app, 'mem': 17, 'env': {'A': '1', 'B': 'theirs'}})
     page.says('changed it meanwhile: mem, env.B')
     page.says('You both changed B')
-    page.click('Take theirs')
-    page.click('Change 1 instance')
+    page.click('Use theirs')
+    page.click('Update 1 instance')
 
     def both():
         wanted = get(cluster, '/v2/apps/shared')['app']
@@ -406,21 +406,21 @@ def holds_a_change(page, cluster):
     }
     put(cluster, '/v2/apps/twins', app)
     go(page, '#/apps/twins')
-    page.wait('both run', 'document.querySelector("h1").innerText === "twins 2 run"')
+    page.wait('both run', 'document.querySelector("h1").innerText === "twins 2 running"')
     page.wait('all as wanted', '!document.querySelector(".title .why")')
     os.remove(ready)
     put(cluster, '/v2/apps/twins', {**app, 'cmd': 'exec sleep 2000'})
     go(page, '#/deployments/twins')
-    page.says('twins changes 0 of 2 replaced')
-    page.click('Hold')
-    page.says('Nothing more is replaced until it goes on')
+    page.says('twins rolling update 0 of 2 replaced')
+    page.click('Pause')
+    page.says('Deployment paused')
     open(ready, 'w').close()
-    page.says('1 of 2 replaced, 3 serve')
+    page.says('1 of 2 replaced, 3 serving')
     # Time enough for the second one, if nobody held it.
     cluster.run('run', '--foreground', '--mem', '16', '--', 'sleep 2')
-    require('it is held', '1 of 2 replaced, 3 serve' in page.text(), page.text()[:500])
-    page.click('Go on')
-    page.says('no change is under way')
+    require('it is held', '1 of 2 replaced, 3 serving' in page.text(), page.text()[:500])
+    page.click('Resume')
+    page.says('no deployment in progress')
     go(page, '#/apps/twins')
     page.says('cmd exec sleep 1000 → exec sleep 2000')
     page.says('Python-urllib')

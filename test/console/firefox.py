@@ -147,7 +147,7 @@ def lives(page, mock):
     views.go(page, '#/apps/web-frontend')
     page.says('Scale')
     page.run('[...document.querySelectorAll("button")].find((one) => one.textContent.trim() === "Stop").click()')
-    page.says('Its definition and 5 versions stay')
+    page.says('Its definition and 5 versions are kept')
     views.require('it was told', json.loads(mock.asked[-1][3])['instances'] == 0, mock.asked[-1])
 
 

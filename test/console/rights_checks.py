@@ -58,7 +58,7 @@ class RightsChecks:
         self.page.find('textbox', '^Name$', 60).fill(name)
         self.page.find('textbox', '^Password or token$').fill(self.company.tokens[name])
         self.page.find('button', '^Sign in$').click()
-        self.page.find('link', f'^you are {name}$', 60)
+        self.page.find('link', f'^signed in as {name}$', 60)
 
     def is_dashed(self, label: str) -> bool:
         return bool(self.page.find('button', f'^{label}$').run('function () { return this.ariaDisabled; }') == 'true')
@@ -68,12 +68,12 @@ class RightsChecks:
         page = self.page
         go(page, '#/apps/pay/db')
         page.find('heading', '^db 1 run', 60)
-        for label in ('Change', 'Scale', 'Restart', 'Stop'):
+        for label in ('Edit', 'Scale', 'Restart', 'Stop'):
             require(f'{label} is dashed', self.is_dashed(label))
         page.find('button', '^Stop$').click()
-        said = page.find('dialog', '^You may not press “Stop”$').text()
-        require('who may', '@pay and olga may' in said and 'ann may see /pay/db, not change it' in said, said)
-        page.find('button', '^Copy a line to ask them$').click()
+        said = page.find('dialog', '^Permission denied for “Stop”$').text()
+        require('who may', '@pay and olga can' in said and 'ann may see /pay/db, not change it' in said, said)
+        page.find('button', '^Copy a request for them$').click()
         page.says(f'Please press “Stop” for me, at /pay/db: {self.url}/#/apps/pay/db')
         app = json.loads(self.company.ask('services', 'GET', '/v2/apps/pay/db', self.company.as_bearer('olga'))[1])
         require('nothing was done', app['app']['instances'] == 1, app)
@@ -82,8 +82,8 @@ class RightsChecks:
         require('in her folder she may', not self.is_dashed('Stop'))
         page.find('button', '^Stop$').click()
         page.find('heading', '^web stopped by you$', 60)
-        page.find('link', '^you are ann$').click()
-        table = page.find('table', '^What you may$')
+        page.find('link', '^signed in as ann$').click()
+        table = page.find('table', '^Your permissions$')
         wait_for('who may', lambda: '/pay see names and states @pay and olga may' in ' '.join(table.text().split()))
 
     def check_13(self) -> None:
@@ -93,8 +93,8 @@ class RightsChecks:
         page.find('button', '^New secret$').click()
         page.find('textbox', '^Name, below /shop$').fill('card-key')
         page.find('textbox', '^Value$').fill(value)
-        page.find('button', '^Set it$').click()
-        page.says('/shop/card-key has its value')
+        page.find('button', '^Save$').click()
+        page.says('/shop/card-key is created')
         ann = self.company.as_bearer('ann')
         wait_for('its app', lambda: self.company.ask('services', 'PUT', '/v2/apps/shop/till', ann, USER)[0] < 300)
         shown = []
@@ -106,18 +106,18 @@ class RightsChecks:
 
         look('by ann')
         for address, words in (('#/apps/shop/till', 'a secret'), ('#/history', 'shop/till'),
-                               ('#/addresses/shop/till', 'till.shop.synod'), ('#/change/shop/till', 'Nothing happens')):
+                               ('#/addresses/shop/till', 'till.shop.synod'), ('#/change/shop/till', 'No changes')):
             go(page, address)
             look(words)
-        page.click('All of it as text')
+        page.click('JSON')
         page.wait('its definition', 'document.querySelector("main textarea")?.value.includes("shop/card-key")')
-        look('Nothing happens')
+        look('No changes')
         go(page, '#/apps/shop/till')
         page.find('link', '^till\\.1$', 60).click()
         look(hashlib.sha256(value.encode()).hexdigest())
         page.find('tab', '^Files$').click()
         page.find('button', '^stdout$', 60).click()
-        page.says('Save it')
+        page.says('Download')
         look(hashlib.sha256(value.encode()).hexdigest())
         heard = page.run('heard')
         for path in ('/synod/v1/changes', '/synod/v1/secrets', '/synod/v1/services', '/v2/apps/', '/synod/v1/logs'):
@@ -145,7 +145,7 @@ class RightsChecks:
         go(page, '#/')
         page.says('pay/db')
         require('her apps alone', 'shop' not in page.text(), page.text())
-        page.find('link', '^you are pia$').click()
+        page.find('link', '^signed in as pia$').click()
         page.find('button', '^Sign out$').click()
         page.find('heading', '^Sign in$', 60)
 

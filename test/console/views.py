@@ -18,34 +18,34 @@ AXE = os.path.join(HERE, '../../tools/typescript/node_modules/axe-core/axe.min.j
 TASK = f'{made_up.FRAMEWORK}/payments-worker.1.5f3a-1'
 # Name, address, and words that are there once it is whole.
 VIEWS = [
-    ('overview', '#/', 'Three apps are not as wanted, two are changing'),
+    ('overview', '#/', 'Three apps are unhealthy, two are progressing'),
     ('folder', '#/in/shop', '/shop/card-key'),
-    ('app', '#/apps/payments-worker', 'Go back to v11'),
+    ('app', '#/apps/payments-worker', 'Roll back to v11'),
     ('crashes', '#/apps/shop/cart-worker', 'Run 14 failed'),
-    ('change', '#/change/payments-worker', 'Nothing happens'),
-    ('new', '#/new', 'Give it a name'),
-    ('deployment', '#/deployments/checkout-api', '4 of 6 replaced, 5 serve'),
-    ('tried', '#/apps/shop/prices', 'Go on to 50 %'),
+    ('change', '#/change/payments-worker', 'No changes'),
+    ('new', '#/new', 'Enter a name'),
+    ('deployment', '#/deployments/checkout-api', '4 of 6 replaced, 5 serving'),
+    ('tried', '#/apps/shop/prices', 'Promote to 50 %'),
     ('trial', '#/deployments/shop/prices', '2.3 times as slow'),
     ('task', f'#/tasks/{TASK}', 'loading 500 statements'),
-    ('agents', '#/agents', '7 of 9 agents take work'),
+    ('agents', '#/agents', '7 of 9 agents are ready'),
     ('agent', '#/agents/5f3a01c2-S4', 'web-frontend.4'),
     ('addresses', '#/addresses', '12 of 7,080 failed'),
-    ('coordination', '#/coordination/locks/ledger-settlement', 'Who waits'),
+    ('coordination', '#/coordination/locks/ledger-settlement', 'Waiters'),
     ('jobs', '#/jobs', 'One of 4 jobs failed last time'),
     ('job', '#/jobs/ledger-export', 'its task ended with status 3'),
     ('paused', '#/jobs/month-end', 'until the new tax rates are in'),
     ('history', '#/history', '5 tasks were started elsewhere within 1.4 s'),
-    ('you', '#/you', 'read definitions and output'),
+    ('you', '#/you', 'read definitions and logs'),
     ('log-in', '#/terminal/BCDF-GHJK', 'Is this your terminal?'),
 ]
 # What has no address of its own: name, address, the buttons that lead there, and words.
 BEHIND_BUTTONS = [
     ('files', f'#/tasks/{TASK}', ['Files'], '40 KiB'),
-    ('text', '#/change/auth', ['All of it as text'], 'Nothing happens'),
-    ('scale', '#/apps/web-frontend', ['Scale'], '8 instances wanted now'),
-    ('delete', '#/apps/auth', ['More', 'Delete'], 'Leave it'),
-    ('refused', '#/apps/team/search/index', ['Stop'], '@search and olga may'),
+    ('text', '#/change/auth', ['JSON'], 'No changes'),
+    ('scale', '#/apps/web-frontend', ['Scale'], 'Desired now: 8 instances'),
+    ('delete', '#/apps/auth', ['More', 'Delete'], 'Cancel'),
+    ('refused', '#/apps/team/search/index', ['Stop'], '@search and olga can'),
     ('secret', '#/in/shop', ['New secret'], 'keep your own copy'),
 ]
 WIDTHS = (320, 390, 820, 1280)
@@ -107,7 +107,7 @@ def walk(page: Any, mock: Mock) -> Iterator[str]:
     for name, address, buttons, words in BEHIND_BUTTONS:
         # The view before may have a button of the same name.
         go(page, '#/you')
-        page.says('What you may')
+        page.says('Your permissions')
         go(page, address)
         for label in buttons:
             press(page, label)
@@ -120,10 +120,10 @@ def walk(page: Any, mock: Mock) -> Iterator[str]:
     yield 'found'
     find(page, '')
     mock.show('empty')
-    page.says('Nothing is wanted yet')
+    page.says('No apps yet')
     yield 'empty'
     mock.put_line('silent')
-    page.says('does not answer since')
+    page.says('has not responded for')
     yield 'silent'
     mock.put_line('stranger')
     page.says('Password or token')

@@ -4,7 +4,7 @@ import { leavingSaid, roomSaid, roomsFor } from './data/room';
 import { Agent, App, Job, Task, Version } from './data/shapes';
 import { Done, Question } from './parts/page';
 import { goOn, to } from './route';
-import { lastOf, plural } from './words';
+import { lastOf, plural, stop } from './words';
 
 // A change that runs into another one can take its place; that is offered, not done.
 export async function change(
@@ -21,9 +21,9 @@ export async function change(
     }
     const forced = `${path}${path.includes('?') ? '&' : '?'}force=true`;
     return {
-      text: 'Not done, because an earlier change of it is still under way',
+      text: 'Not applied: another deployment of this app is in progress',
       bad: true,
-      offer: { label: 'Replace that change', run: async () => done(await act(method, forced, body)) },
+      offer: { label: 'Replace that deployment', run: async () => done(await act(method, forced, body)) },
     };
   }
 }
@@ -42,24 +42,24 @@ export async function changeWithWayBack(method: string, name: string, path: stri
   const before = await versionNow(name);
   return change(method, path, body, () => ({
     text,
-    offer: { label: 'Undo', run: () => rollBack(name, before, 'what it was') },
+    offer: { label: 'Undo', run: () => rollBack(name, before, 'its previous version') },
   }));
 }
 
 export const goBack = (name: string, deployment: string): Promise<Done> =>
   change('DELETE', `/v2/deployments/${encodeURIComponent(deployment)}`, undefined, () => ({
-    text: `${name} goes back to what it was`,
+    text: `Rolling back ${name}`,
   }));
 
 export const hold = (deployment: string, held: boolean): Promise<Done> =>
   change('PUT', `/v2/deployments/${encodeURIComponent(deployment)}`, { held }, () => ({
-    text: held ? 'Nothing more is replaced until it goes on' : 'The change goes on',
+    text: held ? 'Deployment paused' : 'Deployment resumed',
     offer: { label: 'Undo', run: () => hold(deployment, !held) },
   }));
 
 export function setInstances(name: string, from: number, instances: number): Promise<Done> {
   return change('PUT', `${appPath(name)}?${atOnce}`, { instances }, () => ({
-    text: `${name}: ${instances} wanted instead of ${from}`,
+    text: `Scaling ${name} from ${from} to ${instances}`,
     offer: { label: 'Undo', run: () => setInstances(name, instances, from) },
   }));
 }
@@ -68,18 +68,18 @@ export function scaling(app: App, agents: Iterable<Agent>): Question {
   const rooms = roomsFor(app, agents);
   const words = (value: string) => {
     const more = Number(value) - app.instances;
-    const of = `${plural(Math.abs(more), 'instance')} of ${app.cpus} cpus and ${app.mem} MiB`;
+    const of = `${plural(Math.abs(more), 'instance')} of ${app.cpus} CPUs and ${app.mem} MiB`;
     return Number(value) < 0
-      ? 'It cannot be less than 0'
+      ? 'Must be 0 or more'
       : value === '' || more === 0
-        ? 'As it is'
+        ? 'No change'
         : more > 0
           ? `Starts ${of}. ${roomSaid(more, rooms)}`
-          : `Ends ${of}`;
+          : `Stops ${of}`;
   };
   return {
     title: `Scale ${app.name}`,
-    text: `${plural(app.instances, 'instance')} wanted now.`,
+    text: `Desired now: ${plural(app.instances, 'instance')}.`,
     go: 'Scale',
     fields: [
       { name: 'instances', label: 'Instances', kind: 'number', min: 0, value: String(app.instances), hint: words },
@@ -90,32 +90,32 @@ export function scaling(app: App, agents: Iterable<Agent>): Question {
 
 export const restart = (app: App): Promise<Done> =>
   change('POST', `${appPath(app.name)}/restart?${atOnce}`, undefined, () => ({
-    text: `${app.name}: ${plural(app.instances, 'instance')} being replaced by new ones`,
+    text: `${app.name}: restarting ${plural(app.instances, 'instance')}`,
   }));
 
 export const rollBack = (name: string, version: string, said: string): Promise<Done> =>
-  changeWithWayBack('PUT', name, `${appPath(name)}?${atOnce}`, { version }, `${name} goes back to ${said}`);
+  changeWithWayBack('PUT', name, `${appPath(name)}?${atOnce}`, { version }, `Rolling back ${name} to ${said}`);
 
-export const goingBack = (name: string, version: Version, failures: number): Question => ({
-  title: `Go back to v${version.number}`,
-  text: `While it ran it failed ${failures === 1 ? 'once' : `${failures} times`}.`,
-  go: `Go back to v${version.number}`,
+export const goingBack = (name: string, version: Version): Question => ({
+  title: `Roll back to v${version.number}`,
+  text: stop(`This version failed: ${version.mark_message || plural(version.fared?.failures ?? 0, 'failure')}`),
+  go: `Roll back to v${version.number}`,
   danger: true,
   run: () => rollBack(name, version.version, `v${version.number}`),
 });
 
 export const tryNow = async (name: string): Promise<Done> => {
   await act('DELETE', `/v2/queue/${pathOf(name)}/delay`);
-  return { text: `${name} is tried again now` };
+  return { text: `Retrying ${name} now` };
 };
 
 export function deleting(app: App, versions: number, users: string[], keeps: boolean): Question {
-  const ends = app.running > 0 ? `${plural(app.running, 'running instance')} end. ` : '';
-  const data = keeps ? ' So do the data in its volumes: nobody can bring them back.' : '';
-  const used = users.length > 0 ? ` It is needed by ${users.join(', ')}.` : '';
+  const ends = app.running > 0 ? `${plural(app.running, 'running instance')} will be stopped. ` : '';
+  const data = keeps ? ' The data in its volumes is deleted permanently.' : '';
+  const used = users.length > 0 ? ` It is a dependency of ${users.join(', ')}.` : '';
   return {
     title: `Delete ${lastOf(app.name)}`,
-    text: `${ends}Its definition and ${plural(versions, 'version')} go, too.${data} Stop keeps them.${used}`,
+    text: `${ends}Its definition and ${plural(versions, 'version')} will be deleted.${data} Use Stop to keep them.${used}`,
     go: `Delete ${lastOf(app.name)}`,
     danger: true,
     run: () =>
@@ -127,19 +127,19 @@ export function deleting(app: App, versions: number, users: string[], keeps: boo
 }
 
 export function ending(task: Task, app: string): Question {
-  const another = app ? 'Another one takes its place.' : `${task.framework} hears that it was ended.`;
+  const another = app ? 'A new instance replaces it.' : `${task.framework} is notified.`;
   return {
-    title: `End ${task.name}`,
-    text: `Its process on ${task.agent} ends. ${another}`,
-    go: `End ${task.name}`,
+    title: `Kill ${task.name}`,
+    text: `Its process on ${task.agent} is stopped. ${another}`,
+    go: `Kill ${task.name}`,
     danger: true,
     run: () =>
       app
         ? change('DELETE', `${appPath(app)}/tasks/${encodeURIComponent(task.id)}`, undefined, () => ({
-            text: `${task.name} is being ended`,
+            text: `Killing ${task.name}`,
           }))
         : change('POST', '/synod/v1/kill', { framework_id: task.framework_id, task_id: task.id }, () => ({
-            text: `${task.name} is being ended`,
+            text: `Killing ${task.name}`,
           })),
   };
 }
@@ -150,7 +150,7 @@ const agentCall = (type: string, member: string, agent: Agent) =>
 export async function drain(agent: Agent): Promise<Done> {
   await agentCall('DRAIN_AGENT', 'drain_agent', agent);
   return {
-    text: `${agent.name} gets no new tasks, and those that it has move`,
+    text: `Draining ${agent.name}: its tasks move to other agents`,
     offer: { label: 'Undo', run: () => endDrain(agent) },
   };
 }
@@ -158,7 +158,7 @@ export async function drain(agent: Agent): Promise<Done> {
 export function draining(agent: Agent, tasks: Task[], others: Agent[]): Question {
   return {
     title: `Drain ${agent.name}`,
-    text: [`${agent.name} takes no more work.`, ...leavingSaid(tasks, others)].join(' '),
+    text: [`${agent.name} accepts no new tasks.`, ...leavingSaid(tasks, others)].join(' '),
     go: `Drain ${agent.name}`,
     run: () => drain(agent),
   };
@@ -166,18 +166,18 @@ export function draining(agent: Agent, tasks: Task[], others: Agent[]): Question
 
 export async function endDrain(agent: Agent): Promise<Done> {
   await agentCall('REACTIVATE_AGENT', 'reactivate_agent', agent);
-  return { text: `${agent.name} takes work again` };
+  return { text: `${agent.name} accepts tasks again` };
 }
 
 export function forgetting(agent: Agent): Question {
   return {
-    title: `Forget ${agent.name}`,
-    text: 'It can come back only as a new agent, and whatever still runs there ends then.',
-    go: `Forget ${agent.name}`,
+    title: `Remove ${agent.name}`,
+    text: 'It can rejoin only as a new agent, which stops any tasks still running there.',
+    go: `Remove ${agent.name}`,
     danger: true,
     run: async () => {
       await agentCall('MARK_AGENT_GONE', 'mark_agent_gone', agent);
-      return { text: `${agent.name} is forgotten` };
+      return { text: `${agent.name} is removed` };
     },
   };
 }
@@ -187,21 +187,21 @@ const jobPath = (id: string) => `/v1/jobs/${encodeURIComponent(id)}`;
 export async function runJob(job: Job): Promise<Done> {
   const run = JSON.parse(await act('POST', `${jobPath(job.job.id)}/runs`)) as { id?: string };
   return {
-    text: `${job.job.id} runs once more`,
+    text: `Started a run of ${job.job.id}`,
     offer: run.id ? { label: 'Undo', run: () => stopRun(job.job.id, String(run.id)) } : undefined,
   };
 }
 
 export async function stopRun(job: string, run: string): Promise<Done> {
   await act('POST', `${jobPath(job)}/runs/${encodeURIComponent(run)}/actions/stop`);
-  return { text: `The run of ${job} is being ended` };
+  return { text: `Stopping the run of ${job}` };
 }
 
 export function endingRun(job: Job, run: string, since: string): Question {
   return {
-    title: `End the run of ${job.job.id}`,
-    text: `It began ${since} ago. Its schedule stays as it is.`,
-    go: 'End this run',
+    title: `Stop the run of ${job.job.id}`,
+    text: `It started ${since} ago. The schedule is not affected.`,
+    go: 'Stop this run',
     danger: true,
     run: () => stopRun(job.job.id, run),
   };
@@ -218,25 +218,25 @@ export async function pauseJob(job: Job, paused: boolean, why = ''): Promise<Don
     await act('PUT', path + because, { ...schedule, enabled: !paused });
   }
   return {
-    text: paused ? `${job.job.id} is paused: its timetable rests` : `${job.job.id} goes on by its timetable`,
-    offer: { label: paused ? 'Go on' : 'Pause again', run: () => pauseJob(job, !paused, job.pause?.why) },
+    text: paused ? `${job.job.id} is paused: no runs are scheduled` : `${job.job.id} is resumed`,
+    offer: { label: paused ? 'Resume' : 'Pause again', run: () => pauseJob(job, !paused, job.pause?.why) },
   };
 }
 
 export const pausing = (job: Job): Question => ({
   title: `Pause ${job.job.id}`,
-  text: 'Its timetable rests until somebody lets it go on. It still runs when asked.',
+  text: 'No runs are scheduled until it is resumed. It can still be run manually.',
   go: 'Pause',
-  fields: [{ name: 'why', label: 'Why? Others will read it here.', kind: 'text', value: '', optional: true }],
+  fields: [{ name: 'why', label: 'Reason (shown to others)', kind: 'text', value: '', optional: true }],
   run: ({ why }) => pauseJob(job, true, why),
 });
 
 export function deletingJob(job: Job): Question {
-  const runs = job.runs.length > 0 ? 'The run that is under way ends. ' : '';
+  const runs = job.runs.length > 0 ? 'The current run is stopped. ' : '';
   const past = job.successes + job.failures;
   return {
     title: `Delete ${job.job.id}`,
-    text: `${runs}Its definition, its timetable and what is known of ${plural(past, 'run')} go, too. Pause keeps them.`,
+    text: `${runs}Its definition, its schedule and the history of ${plural(past, 'run')} will be deleted. Use Pause to keep them.`,
     go: `Delete ${job.job.id}`,
     danger: true,
     run: async () => {

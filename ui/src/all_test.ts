@@ -11,6 +11,7 @@ import './data/trial_test';
 import './definitions_test';
 import './parts/parts_test';
 import './parts/runs_test';
+import './parts/status_test';
 import './plan_test';
 import './route_test';
 import './views/past_test';

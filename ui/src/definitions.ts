@@ -67,20 +67,20 @@ export function parsed(text: string): Definition {
   try {
     return JSON.parse(text) as Definition;
   } catch (error) {
-    throw new Error(`This is no JSON: ${(error as Error).message}`);
+    throw new Error(`Invalid JSON: ${(error as Error).message}`);
   }
 }
 
 const typed = (value: string) => [{ name: 'definition', label: 'Definition', kind: 'area' as const, value }];
 
 export const send = (name: string, definition: Definition): Promise<Done> =>
-  changeWithWayBack('PUT', name, `${appPath(name)}${whole}&force=true`, definition, `${name} is being changed`);
+  changeWithWayBack('PUT', name, `${appPath(name)}${whole}&force=true`, definition, `Updating ${name}`);
 
 export function start(definition: Definition): Promise<Done> {
   const name = String(definition.id ?? '').replace(/^\//, '');
   return change('POST', '/v2/apps', definition, () => {
     goOn(to.new, to.app(name));
-    return { text: `${name} is wanted` };
+    return { text: `Created ${name}` };
   });
 }
 
@@ -95,17 +95,17 @@ const jobExample = `{
 
 export function changingJob(job: Job): Question {
   return {
-    title: `Change ${job.job.id}`,
-    text: 'The next run goes by it. What is left out here is gone.',
-    go: `Change ${job.job.id}`,
+    title: `Edit ${job.job.id}`,
+    text: 'Applies from the next run. Omitted fields are reset to their defaults.',
+    go: `Edit ${job.job.id}`,
     fields: typed(JSON.stringify(job.job, null, 2)),
     preview: async ({ definition }) => ({
       differs: differences(job.job, parsed(definition)),
-      follows: [job.runs.length > 0 ? 'The run that is under way goes on as it began.' : 'The next run goes by it.'],
+      follows: [job.runs.length > 0 ? 'The current run is not affected.' : 'Applies from the next run.'],
     }),
     run: async ({ definition }) => {
       await act('PUT', `/v0/scheduled-jobs/${encodeURIComponent(job.job.id)}`, parsed(definition));
-      return { text: `${job.job.id} is changed` };
+      return { text: `Updated ${job.job.id}` };
     },
   };
 }
@@ -113,15 +113,15 @@ export function changingJob(job: Job): Question {
 export function creatingJob(): Question {
   return {
     title: 'New job',
-    text: 'A definition as Metronome takes it: a command, its resources, and when.',
-    go: 'Plan it',
+    text: 'A job definition in JSON: a command, its resources and a schedule.',
+    go: 'Create job',
     fields: typed(jobExample),
     run: async ({ definition }) => {
       const job = parsed(definition);
       // A job with its schedules in one document is what the older path takes.
       await act('POST', job.schedules ? '/v0/scheduled-jobs' : '/v1/jobs', job);
       location.hash = to.job(String(job.id));
-      return { text: `${String(job.id)} is planned` };
+      return { text: `Created ${String(job.id)}` };
     },
   };
 }

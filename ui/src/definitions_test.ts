@@ -49,5 +49,5 @@ test('only persistent volumes go with their app', () => {
 });
 
 test('what is no JSON is said to be none', () => {
-  assert.throws(() => parsed('{"cpus": }'), /This is no JSON/);
+  assert.throws(() => parsed('{"cpus": }'), /Invalid JSON/);
 });

@@ -66,7 +66,7 @@ const titleOf = (place: Place) =>
 
 // Seen among other tabs: what is not as wanted comes first.
 function titled(title: string, troubled: number): string {
-  const parts = [troubled > 0 ? `${troubled} not as wanted` : '', title === 'overview' ? '' : title, 'Synod'];
+  const parts = [troubled > 0 ? `${troubled} unhealthy` : '', title === 'overview' ? '' : title, 'Synod'];
   return parts.filter(Boolean).join(' · ');
 }
 
@@ -154,7 +154,7 @@ function Console() {
           document.querySelector('main')?.focus();
         }}
       >
-        To the content
+        Skip to content
       </a>
       <Head store={store} tab={tabOf(place)} text={text} find={setText} />
       <div id="state" role="status">
@@ -171,7 +171,7 @@ function Console() {
       </main>
       <footer>
         <span>
-          Keys: <kbd>/</kbd> find, <kbd>j</kbd> <kbd>k</kbd> next and previous, <kbd>Enter</kbd> open, <kbd>Esc</kbd>{' '}
+          Keys: <kbd>/</kbd> search, <kbd>j</kbd> <kbd>k</kbd> next and previous, <kbd>Enter</kbd> open, <kbd>Esc</kbd>{' '}
           clear
         </span>
       </footer>

@@ -35,9 +35,9 @@ const names: Record<string, string> = {
   cmd: 'Command',
   args: 'Command',
   instances: 'Instances',
-  cpus: 'Cpus of each',
-  mem: 'Memory of each',
-  disk: 'Disk of each',
+  cpus: 'CPUs per instance',
+  mem: 'Memory per instance',
+  disk: 'Disk per instance',
   'container.docker.image': 'Image',
 };
 export const fieldSaid = (path: string): string => names[path] ?? path.replace(/^env\./, '');
@@ -52,13 +52,13 @@ export function followsOf(plan: Planned): string[] {
   const sentences = [
     plan.replaced > 0 &&
       (plan.ends_first
-        ? `${plural(plan.replaced, 'instance')} replaced, one at a time: each old one ends before the new one begins, since both write to the same place.`
-        : `${plural(plan.replaced, 'instance')} replaced: each new one proves itself before an old one ends.`),
+        ? `${plural(plan.replaced, 'instance')} replaced, one at a time: each old one stops before its replacement starts, because they share a volume.`
+        : `${plural(plan.replaced, 'instance')} replaced: each new one must be ready before an old one stops.`),
     more > 0 && `${plural(more, 'instance')} started.`,
-    more < 0 && `${plural(-more, 'instance')} ended.`,
-    !!plan.changing && plan.action !== 'none' && 'The change that is under way gives way to this one.',
-    plan.action === 'update' && 'What runs goes on as it is.',
-    plan.action === 'none' && 'Nothing happens.',
+    more < 0 && `${plural(-more, 'instance')} stopped.`,
+    !!plan.changing && plan.action !== 'none' && 'This replaces the deployment in progress.',
+    plan.action === 'update' && 'Running instances are not restarted.',
+    plan.action === 'none' && 'No changes.',
   ];
   return sentences.filter((one) => one !== false);
 }
@@ -70,9 +70,9 @@ export function goSaid(plan: Planned): string {
     return '';
   }
   if (plan.replaced > 0) {
-    return `Change ${plural(plan.replaced, 'instance')}${more > 0 ? `, start ${more}` : more < 0 ? `, end ${-more}` : ''}`;
+    return `Update ${plural(plan.replaced, 'instance')}${more > 0 ? `, start ${more}` : more < 0 ? `, stop ${-more}` : ''}`;
   }
-  return more > 0 ? `Start ${plural(more, 'instance')}` : more < 0 ? `End ${plural(-more, 'instance')}` : 'Change it';
+  return more > 0 ? `Start ${plural(more, 'instance')}` : more < 0 ? `Stop ${plural(-more, 'instance')}` : 'Apply';
 }
 
 // What a field was before, if it becomes that again: "REGION is what it was in v13, which never failed."
@@ -86,7 +86,7 @@ export function againSaid(field: { path: string; after: unknown }, versions: Ver
     return '';
   }
   const well = then.fared && then.fared.ran && then.fared.failures === 0 && then.fared.since_at_ms <= then.at_ms;
-  return `${fieldSaid(field.path)} is what it was in v${then.number}${well ? ', which never failed' : ''}.`;
+  return `${fieldSaid(field.path)} is the same as in v${then.number}${well ? ', which never failed' : ''}.`;
 }
 
 function roomOf(plan: Planned, rooms: Rooms): string {
@@ -96,9 +96,9 @@ function roomOf(plan: Planned, rooms: Rooms): string {
     return '';
   }
   if (more === 0 && rooms.count === 0) {
-    return 'No agent has room for one more now: the old ones serve on until there is.';
+    return 'No agent has capacity for another instance now: the old ones keep serving until one has.';
   }
-  const chosen = plan.constraints && rooms.count >= more ? ' Its constraints choose among them.' : '';
+  const chosen = plan.constraints && rooms.count >= more ? ' Its constraints may exclude some of them.' : '';
   return roomSaid(Math.max(more, 1), rooms) + chosen;
 }
 
@@ -127,14 +127,14 @@ export async function outcomeOf(
 ): Promise<Outcome> {
   const none = { differs: [], follows: [], refused: '', go: '' };
   if (!name && (!draft.id || !(draft.cmd || draft.args || draft.container))) {
-    return { ...none, follows: ['Give it a name, and a command or an image.'] };
+    return { ...none, follows: ['Enter a name, and a command or an image.'] };
   }
   try {
     const wanted = name ? { ...draft, id: `/${name}` } : draft;
     const answer = await act('POST', `/synod/v1/plan${whole}`, [wanted]);
     const plan = (JSON.parse(answer) as { apps: Planned[] }).apps[0];
     if (!name && plan.action !== 'create') {
-      return { ...none, refused: 'There is an app of this name already.' };
+      return { ...none, refused: 'An app with this name already exists.' };
     }
     const room = roomOf(plan, roomsFor(plan.each, agents));
     const again = plan.fields.map((field) => againSaid(field, app?.versions ?? []));

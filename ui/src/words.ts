@@ -101,20 +101,20 @@ export function stop(text: string): string {
 // TASK_RUNNING as people say it.
 export function stateOf(state: string): string {
   const said: Record<string, string> = {
-    TASK_STAGING: 'being prepared',
+    TASK_STAGING: 'staging',
     TASK_STARTING: 'starting',
-    TASK_RUNNING: 'runs',
-    TASK_KILLING: 'is being ended',
+    TASK_RUNNING: 'running',
+    TASK_KILLING: 'stopping',
     TASK_FINISHED: 'finished',
     TASK_FAILED: 'failed',
-    TASK_KILLED: 'was ended',
-    TASK_ERROR: 'refused',
+    TASK_KILLED: 'killed',
+    TASK_ERROR: 'rejected',
     TASK_LOST: 'lost',
-    TASK_DROPPED: 'never started',
-    TASK_UNREACHABLE: 'its agent is silent',
+    TASK_DROPPED: 'dropped',
+    TASK_UNREACHABLE: 'unreachable',
     TASK_GONE: 'gone',
     TASK_GONE_BY_OPERATOR: 'gone',
-    TASK_UNKNOWN: 'not known',
+    TASK_UNKNOWN: 'unknown',
   };
   return said[state] ?? state.replace('TASK_', '').toLowerCase();
 }

@@ -79,7 +79,7 @@ export const serving = (app: Addressed) => app.instances.filter((one) => one.sta
 // Why a name has no address, as far as the instances say it; '' if it has one.
 export function whyNobody(app: Addressed): string {
   if (serving(app).length > 0) {
-    return serving(app).every((one) => !one.address) ? 'no master has told yet where its machines are' : '';
+    return serving(app).every((one) => !one.address) ? 'no master has reported its agents yet' : '';
   }
   const count = (state: string) => app.instances.filter((one) => one.state === state).length;
   return count('starting') > 0
@@ -87,6 +87,6 @@ export function whyNobody(app: Addressed): string {
     : count('unhealthy') > 0
       ? 'the health checks of all its instances fail'
       : count('draining') > 0
-        ? 'its instances are ending'
-        : 'no instance runs';
+        ? 'its instances are stopping'
+        : 'no instance is running';
 }

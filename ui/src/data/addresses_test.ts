@@ -32,15 +32,15 @@ test('from outside an app has the hosts of its labels', () => {
 
 test('a name without an address has a reason', () => {
   assert.equal(whyNobody(app({ instances: [instance('healthy')] })), '');
-  assert.equal(whyNobody(app()), 'no instance runs');
+  assert.equal(whyNobody(app()), 'no instance is running');
   for (const [state, why] of [
     ['starting', /starting/],
     ['unhealthy', /checks/],
-    ['draining', /ending/],
+    ['draining', /stopping/],
   ] as const) {
     assert.match(whyNobody(app({ instances: [instance(state)] })), why);
   }
-  assert.match(whyNobody(app({ instances: [instance('healthy', '')] })), /where/);
+  assert.match(whyNobody(app({ instances: [instance('healthy', '')] })), /no master has reported/);
 });
 
 test('the table is what its stream has told, and never a part of it', () => {

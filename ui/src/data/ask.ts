@@ -41,13 +41,13 @@ const faults: Record<string, string> = {
   'error.expected.jsstring': 'must be text',
   'error.expected.jsboolean': 'must be true or false',
   'error.expected.jsarray': 'must be a list',
-  'error.expected.jsobject': 'must have fields of its own',
+  'error.expected.jsobject': 'must be an object',
   'error.path.missing': 'is missing',
   'error.min': 'is too small',
   'error.max': 'is too large',
   'error.minLength': 'is too short',
   'error.maxLength': 'is too long',
-  'error.unknown.enum.literal': 'is none of the words that are known',
+  'error.unknown.enum.literal': 'is not one of the allowed values',
 };
 
 interface Detail {
@@ -76,14 +76,14 @@ export function wordsOf(body: string, status: number): string {
     const details = told.details ? ` (${JSON.stringify(told.details)})` : '';
     return (told.message ?? told.error ?? body) + details;
   } catch {
-    return body.trim().slice(0, 1000) || `the answer was ${status}`;
+    return body.trim().slice(0, 1000) || `HTTP status ${status}`;
   }
 }
 
 export async function open(path: string, options: Options = {}): Promise<Response> {
   const response = await request(path, options);
   if (response.type === 'opaqueredirect') {
-    throw new Refused(307, 'another master leads');
+    throw new Refused(307, 'another master is the leader');
   }
   if (!response.ok) {
     throw new Refused(response.status, wordsOf(await response.text(), response.status));
@@ -98,7 +98,7 @@ async function patiently<T>(work: (signal: AbortSignal) => Promise<T>): Promise<
     return await work(abort.signal);
   } catch (error) {
     if (abort.signal.aborted) {
-      throw new Error(`no answer within ${patience_ms / 1000} s`);
+      throw new Error(`no response within ${patience_ms / 1000} s`);
     }
     throw error;
   } finally {
@@ -128,7 +128,7 @@ export function put(method: string, path: string, body: string): Promise<string>
 // An error as the end of a sentence.
 export function inWords(error: unknown): string {
   if (error instanceof TypeError) {
-    return 'the master does not answer';
+    return 'the master does not respond';
   }
   return error instanceof Error ? error.message : String(error);
 }

@@ -54,7 +54,7 @@ export function busiest(calls: Call[]): string {
 
 export const isApp = (id: string) => id.startsWith('/');
 
-export const peerSaid = (id: string) => (isApp(id) ? id.slice(1) : id === 'outside' ? 'the world' : 'others');
+export const peerSaid = (id: string) => (isApp(id) ? id.slice(1) : id === 'outside' ? 'external' : 'others');
 
 // "shop/cart, the world, 3 more"
 export function fewSaid(peers: Peer[]): string {

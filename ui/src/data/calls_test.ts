@@ -32,8 +32,8 @@ test('a pair stands once with both its kinds, the busiest first', () => {
       ['', 1, 1],
     ],
   );
-  assert.equal(fewSaid(callers), 'cart, the world, others');
-  assert.equal(fewSaid([...callers, ...callers]), 'cart, the world, 4 more');
+  assert.equal(fewSaid(callers), 'cart, external, others');
+  assert.equal(fewSaid([...callers, ...callers]), 'cart, external, 4 more');
   assert.equal(fewSaid(peersOf(calls, 'from').get('/web') ?? []), 'db');
   assert.equal(peersOf(calls, 'from').get('/db'), undefined);
 });

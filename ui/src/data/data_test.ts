@@ -110,7 +110,7 @@ test('refusals are told in their own words', () => {
   const details = [{ path: '/web/cpus', errors: ['error.min'] }, { path: '/web/cmd', errors: ['is empty'] }];
   assert.equal(wordsOf(JSON.stringify({ message: 'Invalid JSON', details }), 422), 'cpus is too small, is empty');
   assert.equal(wordsOf('No leader elected\n', 503), 'No leader elected');
-  assert.equal(wordsOf('', 500), 'the answer was 500');
+  assert.equal(wordsOf('', 500), 'HTTP status 500');
 });
 
 test('a master without a stream is understood', () => {

@@ -17,7 +17,7 @@ export interface Measure {
   worse: boolean;
 }
 
-const unknown: Value = { said: 'not known', at: null };
+const unknown: Value = { said: 'unknown', at: null };
 
 // Of no calls no share has failed, and none has not.
 const failedPercent = (of: Answered) => (of.count > 0 ? (100 * of.failed) / of.count : null);
@@ -47,15 +47,15 @@ function time({ former: { mean_ms: before }, new: { mean_ms: after } }: Answers)
   const worse = times >= slower_min;
   const faster = times <= 1 / slower_min ? `${amount(1 / times)} times as fast` : 'as before';
   const verdict = times === 0 ? '' : worse ? `${amount(times)} times as slow` : faster;
-  return { what: 'Mean time', former, new: fresh, limit: null, verdict, worse };
+  return { what: 'Mean latency', former, new: fresh, limit: null, verdict, worse };
 }
 
 function calls(answers: Answers): Measure {
   const counted = (of: Answered) => ({ said: of.count.toLocaleString('en'), at: null });
   const [former, fresh] = [answers.former, answers.new].map(counted);
   const needed = answers.count_min.toLocaleString('en');
-  const verdict = answers.count_min === 0 ? '' : lacksCalls(answers) ? `it needs ${needed}` : `${needed} are enough`;
-  return { what: 'Calls', former, new: fresh, limit: null, verdict, worse: false };
+  const verdict = answers.count_min === 0 ? '' : lacksCalls(answers) ? `${needed} required` : `${needed} are enough`;
+  return { what: 'Requests', former, new: fresh, limit: null, verdict, worse: false };
 }
 
 export const lacksCalls = (answers: Answers) => answers.new.count < answers.count_min;

@@ -22,8 +22,8 @@ test('what is beyond the limit stays on the scale', () => {
 
 test('without calls nothing is drawn as good', () => {
   const [calls, failed, ...more] = measures(of(0, 0), of(0, 0), 1000);
-  assert.equal(calls.verdict, 'it needs 1,000');
-  assert.deepEqual(failed.new, { said: 'not known', at: null });
+  assert.equal(calls.verdict, '1,000 required');
+  assert.deepEqual(failed.new, { said: 'unknown', at: null });
   assert.equal(failed.verdict, 'the limit is 5 %');
   assert.deepEqual(more, []);
 });

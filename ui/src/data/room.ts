@@ -63,33 +63,33 @@ export function roomSaid(more: number, rooms: Rooms): string {
     return '';
   }
   if (rooms.count === 0) {
-    return 'No agent has room for one now: it would wait.';
+    return 'No agent has capacity for one now: it would be pending.';
   }
   if (rooms.count < more) {
-    return `Room for ${rooms.count.toLocaleString('en')} more only: ${(more - rooms.count).toLocaleString('en')} would wait.`;
+    return `Capacity for only ${rooms.count.toLocaleString('en')} more: ${(more - rooms.count).toLocaleString('en')} would be pending.`;
   }
   const others = rooms.agents.length - named_max;
   const names = rooms.agents.slice(0, others > 0 ? named_max : undefined);
   const said = others > 0 ? [...names, `${others} more`] : names;
   const last = said.pop();
-  return `There is room on ${said.length > 0 ? `${said.join(', ')} and ${last}` : last}.`;
+  return `There is capacity on ${said.length > 0 ? `${said.join(', ')} and ${last}` : last}.`;
 }
 
 // What comes of tasks whose agent is drained: those of one app look for the same room elsewhere.
 export function leavingSaid(tasks: Task[], others: Agent[]): string[] {
   if (tasks.length === 0) {
-    return ['Nothing runs there.'];
+    return ['No tasks are running there.'];
   }
   const kinds = new Map<string, Task[]>();
   for (const task of tasks) {
     const kind = appOf(task.name) || task.name;
     kinds.set(kind, [...(kinds.get(kind) ?? []), task]);
   }
-  const moves = `${plural(tasks.length, 'task')} ${tasks.length === 1 ? 'ends' : 'end'} there and ${tasks.length === 1 ? 'starts' : 'start'} elsewhere.`;
+  const moves = `${plural(tasks.length, 'task')} ${tasks.length === 1 ? 'stops' : 'stop'} there and ${tasks.length === 1 ? 'starts' : 'start'} elsewhere.`;
   const stranded = [...kinds].flatMap(([kind, alike]) => {
     const { cpus, mem, ports } = alike[0];
     const { count } = roomsFor({ cpus, mem, ports: ports.length }, others);
-    return count >= alike.length ? [] : [`No other agent has room for ${alike.length - count} of ${kind} now: it would wait.`];
+    return count >= alike.length ? [] : [`No other agent has capacity for ${alike.length - count} of ${kind} now: it would be pending.`];
   });
   return [moves, ...stranded];
 }

@@ -25,23 +25,23 @@ test('room is counted by what is scarcest on each agent', () => {
 
 test('what there is room for is said in a sentence', () => {
   assert.equal(roomSaid(0, { count: 0, agents: [] }), '');
-  assert.equal(roomSaid(2, { count: 5, agents: ['a1', 'a2'] }), 'There is room on a1 and a2.');
-  assert.equal(roomSaid(1, { count: 1, agents: ['a1'] }), 'There is room on a1.');
+  assert.equal(roomSaid(2, { count: 5, agents: ['a1', 'a2'] }), 'There is capacity on a1 and a2.');
+  assert.equal(roomSaid(1, { count: 1, agents: ['a1'] }), 'There is capacity on a1.');
   assert.match(roomSaid(2, { count: 9, agents: ['a1', 'a2', 'a3', 'a4', 'a5', 'a6'] }), /a4 and 2 more/);
-  assert.equal(roomSaid(999_997, { count: 15, agents: ['a1'] }), 'Room for 15 more only: 999,982 would wait.');
-  assert.match(roomSaid(1, { count: 0, agents: [] }), /No agent has room/);
+  assert.equal(roomSaid(999_997, { count: 15, agents: ['a1'] }), 'Capacity for only 15 more: 999,982 would be pending.');
+  assert.match(roomSaid(1, { count: 0, agents: [] }), /No agent has capacity/);
 });
 
 test('what an agent has is told where it goes', () => {
   const task = (name: string, cpus: number) => ({ name, cpus, mem: 10, ports: [] }) as unknown as Task;
   const others = [agent('a1', 2, 0)];
-  assert.deepEqual(leavingSaid([], others), ['Nothing runs there.']);
+  assert.deepEqual(leavingSaid([], others), ['No tasks are running there.']);
   assert.deepEqual(leavingSaid([task('web.1', 1), task('web.2', 1)], others), [
-    '2 tasks end there and start elsewhere.',
+    '2 tasks stop there and start elsewhere.',
   ]);
   assert.deepEqual(leavingSaid([task('web.1', 1.5), task('web.2', 1.5), task('db.1', 3)], others), [
-    '3 tasks end there and start elsewhere.',
-    'No other agent has room for 1 of web now: it would wait.',
-    'No other agent has room for 1 of db now: it would wait.',
+    '3 tasks stop there and start elsewhere.',
+    'No other agent has capacity for 1 of web now: it would be pending.',
+    'No other agent has capacity for 1 of db now: it would be pending.',
   ]);
 });

@@ -114,7 +114,18 @@ export interface PastRun {
   name?: string;
 }
 
+export interface AppStatus {
+  // Healthy, Progressing, Pending, Degraded, Failed or Stopped
+  state: string;
+  reason: string;
+  message: string;
+  since_at_ms: number;
+}
+
 export interface App {
+  // App schedulers of 0.4.0 and earlier report neither.
+  status?: AppStatus;
+  last_deployment?: { state: string; reason: string; message: string } | null;
   name: string;
   command: string;
   argv: string[];
@@ -165,6 +176,8 @@ export interface Instance {
   runs?: PastRun[];
   health?: { healthy: boolean; text: string; at_ms: number } | null;
   old?: boolean;
+  // The result of the last health check, if it failed.
+  probe?: string;
 }
 
 export interface Note {
@@ -188,6 +201,11 @@ export interface Version {
   runs: boolean;
   // How it fared while it was the app's, as far as the scheduler that leads has seen it.
   fared?: { since_at_ms: number; until_at_ms: number; ran: boolean; failures: number } | null;
+  // 'stable', 'failed', or '' while that is not known.
+  mark?: string;
+  mark_message?: string;
+  // The last stable version before the current one.
+  rollback_target?: boolean;
   changes: { field: string; from: string; to: string }[];
 }
 

@@ -1,5 +1,5 @@
 // What the page knows: rows by key, as the masters told them last. Pure but for the clock that it is given.
-import { Change, Facts, Happening, Me, TableName, Tables, Task, Used } from './shapes';
+import { Change, Facts, Happening, Job, Me, TableName, Tables, Task, Used } from './shapes';
 
 export type Rows = { [T in TableName]: Map<string, Tables[T]> };
 
@@ -154,4 +154,11 @@ export function hasQuorum(facts: Facts): boolean {
 // "web.1" and "team/web.1" are of "web" and "team/web"; '' if it has no number.
 export function appOf(instance: string): string {
   return /\.\d+$/.test(instance) ? instance.replace(/\.\d+$/, '') : '';
+}
+
+// The job that a task is a run of; '' if there is none.
+export function jobOfTask(jobs: Iterable<Job>, task: string): string {
+  const has = (job: Job) =>
+    [...job.runs, ...job.failed, ...job.succeeded].some((run) => run.tasks.some((one) => one.id === task));
+  return [...jobs].find(has)?.job.id ?? '';
 }

@@ -34,16 +34,19 @@ export interface Trial {
 
 // In a list of apps, where no more than the reason is known.
 export function trialWord(app: Pick<App, 'why'>): string {
-  return { canary: 'on trial', held: 'held' }[app.why?.kind ?? ''] ?? '';
+  return { canary: 'canary', held: 'paused' }[app.why?.kind ?? ''] ?? '';
 }
 
 // Why the app is again what it was before its last trial; '' if that is not its last change.
-export function wentBack({ notes, versions }: Pick<WholeApp, 'notes' | 'versions'>): string {
-  const last = versions?.[0];
-  const note = notes.find((one) => one.kind === 'went_back' && one.at_ms >= (last?.at_ms ?? 0));
-  // Notes end with their scheduler; who made a version is stored.
-  const why = note?.text.replace(/: the former one is wanted again$/, '') ?? 'the new version failed its trial';
-  return last?.by === 'synod' ? `it went back by itself, because ${why}` : '';
+export function wentBack(app: Pick<WholeApp, 'notes' | 'versions' | 'last_deployment'>): string {
+  const last = app.versions?.[0];
+  if (last?.by !== 'synod') {
+    return '';
+  }
+  // The cause is shown with the last deployment where the scheduler reports that; else it is in a note.
+  const note = app.notes.find((one) => one.kind === 'went_back' && one.at_ms >= last.at_ms);
+  const cause = app.last_deployment?.state === 'rolled_back' ? '' : note?.text;
+  return `it was rolled back automatically${cause ? `, because ${cause}` : ''}`;
 }
 
 // "v41" and "v42"
@@ -52,7 +55,7 @@ export function versionsSaid(app: WholeApp, rollout: Rollout): { from: string; t
     const number = app.versions?.find((one) => one.version === version)?.number;
     return number === undefined ? other : `v${number}`;
   };
-  return { from: named(rollout.from, 'the former version'), to: named(rollout.to, 'the new version') };
+  return { from: named(rollout.from, 'the previous version'), to: named(rollout.to, 'the new version') };
 }
 
 // `told` is null as long as nobody has said what the definition is.
@@ -70,48 +73,48 @@ export function trialOf(app: WholeApp, told: Canary | null, now: number): Trial 
   const at = shares.indexOf(canary.weight);
 
   const last = canary.step >= canary.of;
-  const more = last ? 'all calls' : definition ? `${shares[at + 1]} %` : 'a larger share';
+  const more = last ? 'all requests' : definition ? `${shares[at + 1]} %` : 'a larger share';
   const follows = last ? `it replaces ${from}` : `it gets ${more}`;
-  const then = definition?.hold ? 'it waits for you' : follows;
+  const then = definition?.hold ? 'it waits for promotion' : follows;
   const waits = rollout.held && canary.passed;
   const until = canary.until_ms;
 
   const progress = () => {
     if (waits) {
-      return `it has served well and waits for you${until > 0 && until <= now ? ` since ${moment(until, now)}` : ''}`;
+      return `it has passed and is waiting for promotion${until > 0 && until <= now ? ` since ${moment(until, now)}` : ''}`;
     }
     if (rollout.held) {
-      return 'it is held, and keeps this share until you let it go on';
+      return 'it is paused, and keeps this share until you resume it';
     }
     if (until === 0) {
       const long = definition?.seconds === undefined ? '' : ` for ${age(definition.seconds * 1000)}`;
-      return `it starts; when it has served well${long}, ${then}`;
+      return `it is starting; once it has been healthy${long}, ${then}`;
     }
-    const proves = `it has to prove itself until ${moment(until, now)}, for ${age(until - now + 999)} more`;
+    const proves = `it is evaluated until ${moment(until, now)}, for ${age(until - now + 999)} more`;
     const answers = canary.answers;
     if (answers && lacksCalls(answers) && !canary.passed) {
       const had = answers.new.count.toLocaleString('en');
-      const calls = `it waits for ${plural(answers.count_min, 'call')} and has had ${had}`;
+      const calls = `it waits for ${plural(answers.count_min, 'request')} and has received ${had}`;
       return `${until > now ? `${proves}, and ` : ''}${calls}; then ${then}`;
     }
-    return until > now ? `${proves}; then ${then}` : `it has served well; now ${then}`;
+    return until > now ? `${proves}; then ${then}` : `it has passed; now ${then}`;
   };
   return {
-    heading: `${to} has ${canary.weight} % of the calls`,
+    heading: `${to} has ${canary.weight} % of requests`,
     steps: shares.map((share, i) => ({ share, when: i < at ? 'before' : i === at ? 'now' : 'next' })),
     held: rollout.held,
     text: `Step ${canary.step} of ${canary.of}: ${progress()}.`,
     goOn: {
-      label: waits ? `Go on to ${more}` : 'Go on',
+      label: waits ? `Promote to ${more}` : 'Resume',
       text: !waits
-        ? `${to} goes on proving itself with ${canary.weight} % of the calls.`
+        ? `${to} is evaluated further with ${canary.weight} % of requests.`
         : last
           ? `${to} replaces ${from}, instance by instance.`
-          : `${to} gets ${more} of the calls; all of ${from} runs on.`,
+          : `${to} gets ${more} of requests; ${from} keeps running in full.`,
     },
     back: {
-      label: `Go back to ${from}`,
-      text: `All calls go to ${from}, which still runs, and ${to} ends. If ${to} fails, that happens by itself.`,
+      label: `Roll back to ${from}`,
+      text: `All requests go to ${from}, which is still running, and ${to} is stopped. This happens automatically if ${to} fails.`,
     },
   };
 }

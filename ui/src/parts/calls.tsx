@@ -57,7 +57,7 @@ function Side({ label, peers, none, toward }: { label: string; peers: Peer[]; no
                 {peerSaid(peer.id)}
               </a>
             ) : (
-              <span title={peer.id ? 'Through the ingress' : 'No apps, or apps that you may not see'}>
+              <span title={peer.id ? 'Through the ingress' : 'Not apps, or apps that you have no permission to see'}>
                 {peerSaid(peer.id)}
               </span>
             )}
@@ -91,10 +91,10 @@ interface Props {
 
 export function WhoCallsWhom({ callers, called, none, note, children }: Props) {
   return (
-    <section class="loom" aria-label="Who calls whom">
+    <section class="loom" aria-label="Traffic">
       <div class="me">{children}</div>
-      <Side label="Called by" peers={callers} none={none} toward />
-      <Side label="Calls" peers={called} none={none} toward={false} />
+      <Side label="Inbound" peers={callers} none={none} toward />
+      <Side label="Outbound" peers={called} none={none} toward={false} />
       <p class="soft">{note}</p>
     </section>
   );

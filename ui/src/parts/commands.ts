@@ -151,7 +151,7 @@ export class Shell {
           }
         }
       }
-      this.end('The shell has ended');
+      this.end('The shell has exited');
     } catch (error) {
       if (!this.abort.signal.aborted) {
         this.end(inWords(error));

@@ -63,17 +63,17 @@ function Follows({ preview }: { preview: string | Preview }) {
   }
   return (
     <div class="follows" role="status">
-      <h3>What will differ</h3>
-      <ul aria-label="What will differ">
-        {preview.differs.length === 0 && <li>Nothing.</li>}
+      <h3>Changes</h3>
+      <ul aria-label="Changes">
+        {preview.differs.length === 0 && <li>None.</li>}
         {preview.differs.map(({ field, before, after }) => (
           <li>
             <span class="mono">{field}</span> {before && <del>{before}</del>} {after && <ins>{after}</ins>}
           </li>
         ))}
       </ul>
-      <h3>What follows</h3>
-      <ul aria-label="What follows">
+      <h3>Effects</h3>
+      <ul aria-label="Effects">
         {preview.follows.map((sentence) => (
           <li>{sentence}</li>
         ))}
@@ -139,7 +139,7 @@ export function Dialog({ question }: { question: Question }) {
             {question.go}
           </button>
           <button ref={leave} type="button" onClick={() => dialog.current?.close()}>
-            Leave it
+            Cancel
           </button>
           {other && (
             <button type="button" class="link" onClick={() => desk.ask(other.question())}>

@@ -128,7 +128,7 @@ function Variables({ now, draft, set }: Props) {
           >
             Remove
           </button>
-          {row.name in had && <small class="trouble">There is one of this name above.</small>}
+          {row.name in had && <small class="trouble">Duplicate name.</small>}
         </div>
       ))}
       <button type="button" onClick={() => change([...fresh, { name: '', value: '' }])}>
@@ -189,7 +189,7 @@ export function FieldsOf({ now, draft, set }: Props) {
           id="f-image"
           type="text"
           class={`mono ${changed('container', 'docker', 'image') ? 'changed' : ''}`}
-          placeholder="none: the programs of the machine"
+          placeholder="none: run on the host"
           value={text('container', 'docker', 'image')}
           onInput={(event) => set(withImage(draft, event.currentTarget.value))}
         />
@@ -197,8 +197,8 @@ export function FieldsOf({ now, draft, set }: Props) {
       <Row id="f-instances" label="Instances">
         {number('instances', { id: 'f-instances' })}
       </Row>
-      <Row label="Each">
-        {number('cpus', { label: 'Cpus of each', step: 0.01 })} cpus {number('mem', { label: 'Memory of each' })} MiB
+      <Row label="Per instance">
+        {number('cpus', { label: 'CPUs per instance', step: 0.01 })} CPUs {number('mem', { label: 'Memory per instance' })} MiB
       </Row>
       {!isBridged && (
         <Row id="f-ports" label="Ports">
@@ -210,7 +210,7 @@ export function FieldsOf({ now, draft, set }: Props) {
           />
         </Row>
       )}
-      <Row label="Variables">
+      <Row label="Environment">
         <Variables now={now} draft={draft} set={set} />
       </Row>
     </div>

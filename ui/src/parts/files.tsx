@@ -41,7 +41,7 @@ function Contents({ source, entry, close }: { source: Source; entry: Entry; clos
           href={atAgent(source, '/files/download', { path: entry.path })}
           download={nameOf(entry.path)}
         >
-          Save it
+          Download
         </a>
       </div>
       {file.value ? (
@@ -67,7 +67,7 @@ export function Files({ source }: { source: Source }) {
   const list = useAsked<Entry[]>(root && atAgent(source, '/files/browse', { path: root + folder }), 0, 5000);
   if (!list.value) {
     const unknown =
-      agent.value && !root ? 'the agent has removed the task’s folder, or tells only of tasks that run' : '';
+      agent.value && !root ? 'the agent has removed the task’s sandbox, or serves only those of running tasks' : '';
     return <Waiting what="the files" trouble={unknown || agent.trouble || list.trouble} />;
   }
   if (file) {
@@ -85,14 +85,14 @@ export function Files({ source }: { source: Source }) {
         </div>
       )}
       {list.value.length === 0 ? (
-        <p class="nothing">Nothing is in here.</p>
+        <p class="nothing">This directory is empty.</p>
       ) : (
         <Table
           label="Files"
           columns={[
             { head: 'Name' },
             { head: 'Size', width: '100px', num: true },
-            { head: 'Changed', width: '160px', num: true, hide: true },
+            { head: 'Modified', width: '160px', num: true, hide: true },
           ]}
           rows={plain(list.value, (entry) => entry.path)}
           stamp={() => ''}

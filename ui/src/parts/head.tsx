@@ -21,8 +21,8 @@ function textOf(event: Happening, store: Store): { text: string; rung?: string }
     if (!mine) {
       return { text: event.text.replace(/, epoch.*/, ''), rung: 'elected' };
     }
-    const fell = `${failover.from_name} ${failover.cause === 'died' ? 'ended' : 'fell silent'}`;
-    return { text: `${fell}: ${leader} leads after ${span(failover.elected_ms)}`, rung: `elected ${leader}` };
+    const fell = `${failover.from_name} ${failover.cause === 'died' ? 'crashed' : 'became unresponsive'}`;
+    return { text: `${fell}: ${leader} elected after ${span(failover.elected_ms)}`, rung: `elected ${leader}` };
   }
   return { text: event.text };
 }
@@ -45,7 +45,7 @@ export function marksOf(store: Store, from: number): Mark[] {
       lane: 'bottom',
       kind: 'from',
       text: app.name,
-      title: `${app.name} is changing since then`,
+      title: `${app.name} has been deploying since then`,
       href: to.deployment(app.name),
     }));
   return [...happened, ...changes];
@@ -55,9 +55,9 @@ const tabs: [Tab, string, string][] = [
   ['overview', 'Overview', to.overview],
   ['jobs', 'Jobs', to.jobs],
   ['agents', 'Agents', to.agents],
-  ['addresses', 'Addresses', to.addresses],
+  ['addresses', 'Services', to.addresses],
   ['coordination', 'Coordination', to.znode('/')],
-  ['history', 'History', to.history()],
+  ['history', 'Events', to.history()],
 ];
 
 function Halves({ store }: { store: Store }) {
@@ -74,7 +74,7 @@ function Halves({ store }: { store: Store }) {
           ''
         ) : hasQuorum(store.facts) ? (
           <Fragment>
-            <span class="hide">{first && `${first} leads, `}</span>
+            <span class="hide">{first && `leader ${first}, `}</span>
             {quorum.alive} of {quorum.of}
           </Fragment>
         ) : (
@@ -84,10 +84,10 @@ function Halves({ store }: { store: Store }) {
       <a class="half r" href={to.agents}>
         <b>Resources</b>{' '}
         {store.line === 'changing' ? (
-          'a new leader is awaited'
+          'electing a leader'
         ) : (
           <Fragment>
-            <span class="hide">{leader?.name && `${leader.name} leads, `}</span>
+            <span class="hide">{leader?.name && `leader ${leader.name}, `}</span>
             {there} of {plural(agents.length, 'agent')}
           </Fragment>
         )}
@@ -124,11 +124,11 @@ export function Head({ store, tab, text, find }: Props) {
           ))}
         </nav>
         <label class="find">
-          <span class="vh">Find</span>
+          <span class="vh">Search</span>
           <input
             id="find"
             type="search"
-            placeholder="Find an app, task, agent, znode"
+            placeholder="Search apps, tasks, agents, znodes"
             value={text}
             onInput={(event) => find(event.currentTarget.value)}
           />
@@ -136,14 +136,14 @@ export function Head({ store, tab, text, find }: Props) {
         </label>
         {areOn(store.me) && store.me?.who?.name && (
           <a class="you cut" href={to.you}>
-            <span class="soft">you are</span> <b>{store.me.who.name}</b>
+            <span class="soft">signed in as</span> <b>{store.me.who.name}</b>
           </a>
         )}
       </div>
       <div class="seam">
         <Halves store={store} />
         <Lanes
-          label="The last 30 minutes: what happened in each half, and which half helped"
+          label="Events of the last 30 minutes in the coordination service and the resource manager"
           from_ms={now - half_hour_ms}
           to_ms={now}
           marks={marksOf(store, now - half_hour_ms)}
@@ -161,31 +161,31 @@ export function stateSaid(store: Store, clockNow: number): string {
     return '';
   }
   const { quorum } = store.facts;
-  const seen = store.heardAt ? ` What you see is from ${clock(store.heardAt)}.` : '';
+  const seen = store.heardAt ? ` Showing data from ${clock(store.heardAt)}.` : '';
   const lasts = age(clockNow - store.lineSince);
   if (store.line === 'loading') {
-    return clockNow - store.lineSince > 300 ? `Asking ${location.host} …` : '';
+    return clockNow - store.lineSince > 300 ? `Connecting to ${location.host} …` : '';
   }
   // A master that is started again at once costs a dotted lane, and no word.
   if (clockNow - store.lineSince < 1000 && store.line !== 'live') {
     return '';
   }
   if (store.line === 'changing') {
-    return `No master leads since ${lasts} (${store.trouble}). Tasks run on; actions wait for the new leader.${seen}`;
+    return `No leading master for ${lasts} (${store.trouble}). Tasks keep running; actions wait for the new leader.${seen}`;
   }
   if (store.line === 'silent') {
-    return `${location.host} does not answer since ${lasts}. Tasks run on.${seen} It is asked again every second.`;
+    return `${location.host} has not responded for ${lasts}. Tasks keep running.${seen} Retrying every second.`;
   }
   if (quorum && !hasQuorum(store.facts)) {
     const missing = [...store.rows.coordinators.values()]
       .filter((server) => server.state === 'unreachable')
       .map((server) => server.name);
     const cause = missing.length
-      ? `${missing.join(' and ')} ${missing.length === 1 ? 'does' : 'do'} not answer`
-      : `only ${quorum.alive} of ${quorum.of} answer`;
-    return `No quorum, because ${cause}. All tasks run on; nothing can be changed until it is back.`;
+      ? `${missing.join(' and ')} ${missing.length === 1 ? 'does' : 'do'} not respond`
+      : `only ${quorum.alive} of ${quorum.of} respond`;
+    return `No quorum, because ${cause}. Tasks keep running; nothing can be changed until it is back.`;
   }
-  return store.me && !Object.values(store.me.may).some(Boolean) ? `You may look, not change: ${store.me.why_not}.` : '';
+  return store.me && !Object.values(store.me.may).some(Boolean) ? `Read-only: ${store.me.why_not}.` : '';
 }
 
 // Other masters have a page of their own: this one asks nobody but the master that served it.
@@ -194,7 +194,7 @@ export function Elsewhere({ store }: { store: Store }) {
   return store.line !== 'silent' || others.length === 0 ? null : (
     <Fragment>
       {' '}
-      Look at the same at{' '}
+      Open this page at{' '}
       {others.map((master, at) => (
         <Fragment>
           {at > 0 ? ', ' : ''}

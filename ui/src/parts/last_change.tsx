@@ -33,9 +33,9 @@ export function doneSaid(version: Version): string {
       ? `${by} stopped it`
       : change.from === '0'
         ? `${by} started ${plural(Number(change.to), 'instance')}`
-        : `${by} wanted ${change.to} instead of ${change.from}`;
+        : `${by} scaled it from ${change.from} to ${change.to}`;
   }
-  return `${by} changed it to v${version.number}: ${changesSaid(version)}`;
+  return `${by} updated it to v${version.number}: ${changesSaid(version)}`;
 }
 
 function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
@@ -44,18 +44,19 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
   if (app.rollout?.canary) {
     return null;
   }
-  // One that never ran is no way back.
-  const before = versions.slice(1).find((version) => version.fared?.ran !== false);
+  // Where the scheduler marks no versions, one that never ran is no way back.
+  const marked = last.mark !== undefined;
+  const before = versions.slice(1).find((version) => (marked ? version.rollback_target : version.fared?.ran !== false));
   const change = scaled(last);
   if (change && onlyScales(last)) {
     const from = Number(change.from);
-    const label = app.instances === 0 ? `Start ${plural(from, 'instance')}` : `Go back to ${plural(from, 'instance')}`;
+    const label = app.instances === 0 ? `Start ${plural(from, 'instance')}` : `Scale back to ${plural(from, 'instance')}`;
     return from === 0 ? null : (
       <Act
         label={label}
         right="change_apps"
         at={placeOfApp(app.name)}
-        text={`${plural(from, 'instance')} wanted again, as before ${fully(last.at_ms)}`}
+        text={`Scales to ${plural(from, 'instance')}, as before ${fully(last.at_ms)}`}
         now={() => setInstances(app.name, app.instances, from)}
       />
     );
@@ -65,22 +66,22 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
     const { deployment, held } = app.rollout;
     return (
       <Act
-        label={held ? 'Go on' : 'Hold that'}
+        label={held ? 'Resume' : 'Pause'}
         right="change_apps"
         at={placeOfApp(app.name)}
-        text={held ? 'The rest is replaced, too' : 'Nothing more is replaced until it goes on'}
+        text={held ? 'Replaces the remaining instances' : 'No more instances are replaced until you resume'}
         now={() => hold(deployment, !held)}
       />
     );
   }
   // Nobody who is well again wants back to what failed; the versions below have that way, too.
-  const failed = last.by === 'synod' || ((before?.fared?.failures ?? 0) > 0 && !app.why);
+  const failed = last.by === 'synod' || (!marked && (before?.fared?.failures ?? 0) > 0 && !app.why);
   return last.changes.length === 0 || !before || failed ? null : (
     <Act
-      label={`Go back to v${before.number}`}
+      label={`Roll back to v${before.number}`}
       right="change_apps"
       at={placeOfApp(app.name)}
-      text={`It becomes what it was before ${fully(last.at_ms)}`}
+      text={`Restores the definition of ${fully(before.at_ms)}`}
       now={() => rollBack(app.name, before.version, `v${before.number}`)}
     />
   );
@@ -94,7 +95,7 @@ export function LastChange({ app, now }: { app: WholeApp; now: number }) {
   // A restart changes nothing that could be taken back: what did stands beside it.
   const at = versions.findIndex((version) => version.changes.length > 0 || version.first);
   const [last, real] = [versions[0], versions[Math.max(0, at)]];
-  const kept = app.instances === 0 ? ` Its definition and ${plural(versions.length, 'version')} stay.` : '';
+  const kept = app.instances === 0 ? ` Its definition and ${plural(versions.length, 'version')} are kept.` : '';
   return (
     <div class="last" role="group" aria-label="Last change">
       <span>

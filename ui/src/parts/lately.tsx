@@ -39,8 +39,8 @@ export function Lately({ events, now }: { events: Happening[]; now: number }) {
   const last = lateOf(events, now);
   return (
     <section>
-      <h2>Lately</h2>
-      {last.length === 0 && <p class="soft">Nothing yet.</p>}
+      <h2>Recent events</h2>
+      {last.length === 0 && <p class="soft">No events yet.</p>}
       <ol class="log">
         {last.map((event) => (
           <li key={event.number}>
@@ -51,7 +51,7 @@ export function Lately({ events, now }: { events: Happening[]; now: number }) {
       </ol>
       <p>
         <a class="link" href={to.history()}>
-          All that happened
+          All events
         </a>
       </p>
     </section>

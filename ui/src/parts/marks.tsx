@@ -64,7 +64,7 @@ const shapes: [string, string][] = [
 export function Instances({ counts, text }: { counts: Record<string, number>; text?: string }) {
   const there = shapes.filter(([name]) => counts[name] > 0);
   const all = there.reduce((sum, [name]) => sum + counts[name], 0);
-  const word = (name: string) => (name === 'recovering' ? 'runs after failures' : name);
+  const word = (name: string) => (name === 'recovering' ? 'running after failures' : name);
   const said = there.map(([name]) => `${counts[name]} ${word(name)}`).join(', ') || 'none';
   return (
     <Fragment>
@@ -93,13 +93,13 @@ const percent = (part: number, whole: number) => Math.round((100 * part) / (whol
 // Promised above, used below.
 export function Bar({ promised, used, total }: { promised: number; used: number; total: number }) {
   const [a, u] = [percent(promised, total), percent(used, total)];
-  const said = `${a} % promised, ${u} % used`;
+  const said = `${a} % allocated, ${u} % used`;
   return <span class="bar" role="img" aria-label={said} title={said} style={{ '--a': `${a}%`, '--u': `${u}%` }} />;
 }
 
 // What one holds, and the mark of what is fair.
 export function Share({ share, fair }: { share: number; fair?: number }) {
-  const said = `holds ${Math.round(share)} %${fair === undefined ? '' : `, ${Math.round(fair)} % would be fair`}`;
+  const said = `share ${Math.round(share)} %${fair === undefined ? '' : `, fair share ${Math.round(fair)} %`}`;
   const style = { '--a': `${share}%`, '--u': `${fair ?? 0}%` };
   return (
     <span class={`fair ${fair === undefined ? 'none' : ''}`} role="img" aria-label={said} title={said} style={style} />
@@ -169,7 +169,7 @@ export function Way({ label, right, at, text, href }: Action & { href: string })
 export function Hand({ children }: { children: string }) {
   return (
     <section class="hand">
-      <h2>By hand</h2>
+      <h2>CLI equivalent</h2>
       <code>{children}</code>
     </section>
   );
@@ -179,7 +179,7 @@ export function Hand({ children }: { children: string }) {
 export function Crumb({ name, itself }: { name: string; itself?: boolean }) {
   const folder = name.includes('/') ? name.slice(0, name.lastIndexOf('/')) : '';
   return (
-    <nav class="crumb" aria-label="Where this is">
+    <nav class="crumb" aria-label="Breadcrumb">
       <a href={to.overview}>Apps</a> /{' '}
       {folder && (
         <Fragment>
@@ -198,7 +198,7 @@ export function Crumb({ name, itself }: { name: string; itself?: boolean }) {
 export function Waiting({ trouble, what }: { trouble: string; what: string }) {
   return (
     <p class="nothing" role="status">
-      {trouble ? `${what}: ${trouble}` : `Asking for ${what} …`}
+      {trouble ? `${what}: ${trouble}` : `Loading ${what} …`}
     </p>
   );
 }

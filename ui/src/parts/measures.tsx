@@ -27,21 +27,21 @@ export function Measures({ app }: { app: WholeApp }) {
   if (!answers) {
     return (
       <section class="measures">
-        <h2>Old and new, side by side</h2>
-        <p class="soft">Nobody has counted calls, so {to} is judged by health and time alone.</p>
+        <h2>Canary analysis</h2>
+        <p class="soft">No request metrics are available, so {to} is judged by health and time alone.</p>
       </section>
     );
   }
   return (
     <section class="measures">
       <h2>
-        Old and new, side by side{' '}
+        Canary analysis{' '}
         <small>
           hollow is {from}, full is {to}, dashed is the limit
         </small>
       </h2>
       <div class="sheet">
-        <table aria-label="Old and new, side by side">
+        <table aria-label="Canary analysis">
           <thead>
             <tr>
               <th scope="col">In this step</th>
@@ -72,9 +72,8 @@ export function Measures({ app }: { app: WholeApp }) {
         </table>
       </div>
       <p class="soft">
-        The change goes back by itself when the share of failed calls of {to} is surely more than{' '}
-        {plural(answers.failed_percent_max, 'percentage point')} above that of {from}. A few calls are not enough to be
-        sure.
+        The deployment rolls back automatically when the error rate of {to} is significantly more than{' '}
+        {plural(answers.failed_percent_max, 'percentage point')} above that of {from}. A few requests are not enough to decide.
       </p>
     </section>
   );

@@ -66,8 +66,8 @@ export function Output({ source, others, before, label }: Props) {
       <div class="bar-of">
         <input
           type="search"
-          aria-label="Search the output"
-          placeholder="Search the output"
+          aria-label="Search the logs"
+          placeholder="Search the logs"
           value={wanted.text}
           onInput={(event) => want({ text: event.currentTarget.value })}
         />
@@ -77,7 +77,7 @@ export function Output({ source, others, before, label }: Props) {
         {all.length > 1 && (
           <label>
             <input type="checkbox" checked={together} onChange={() => setTogether(!together)} /> all {all.length}{' '}
-            instances in one
+            instances merged
           </label>
         )}
         <span class="soft" role="status">
@@ -86,21 +86,21 @@ export function Output({ source, others, before, label }: Props) {
               {plural(unseen, 'new line')}
             </button>
           ) : (
-            [found, heard.state || 'asking …'].join(', ')
+            [found, (heard.state === 'follows' ? 'following' : heard.state) || 'loading …'].join(', ')
           )}
         </span>
       </div>
       {(heard.earlier || life) && (
         <p class="more">
           <button type="button" class="link" onClick={back}>
-            Earlier: {heard.earlier ? 'what it printed before this' : life?.said}
+            Earlier: {heard.earlier ? 'earlier logs' : life?.said}
           </button>
         </p>
       )}
       <pre ref={pre} tabIndex={0} aria-label={label} onScroll={(event) => atEnd(event.currentTarget) && setUnseen(0)} />
       {heard.shown === 0 && ['follows', 'ended'].includes(heard.state) && (
         <p class="nothing">
-          {narrowed ? 'No line is like that.' : heard.state === 'ended' ? 'It printed nothing.' : 'Nothing yet.'}
+          {narrowed ? 'No matching lines.' : heard.state === 'ended' ? 'No logs.' : 'No logs yet.'}
         </p>
       )}
     </div>

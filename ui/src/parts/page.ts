@@ -93,7 +93,7 @@ export const needs: Record<Right, Granted> = {
 
 // Why the caller may not do it; '' if he may. `at`: the place of the app or job, if it is about one.
 export function mayNot(right: Right, at = ''): string {
-  const anywhere = store.me && !store.me.may[right] ? store.me.why_not || 'You may look, not change' : '';
+  const anywhere = store.me && !store.me.may[right] ? store.me.why_not || 'You have read-only access' : '';
   return (at && lacks(store.me, needs[right], at)) || anywhere;
 }
 
@@ -101,10 +101,10 @@ export function mayNot(right: Right, at = ''): string {
 export function whyNot(right: Right, at = ''): string {
   // Another site could lay its own buttons over ours.
   if (window.top !== window.self) {
-    return 'Nothing can be done from within another page';
+    return 'Actions are disabled inside another page';
   }
   if (store.line === 'changing' || store.line === 'silent') {
-    return 'Actions wait until a master leads again';
+    return 'Actions are unavailable until a master is elected';
   }
   if (!hasQuorum(store.facts)) {
     return 'Nothing can be changed until coordination has a quorum again';

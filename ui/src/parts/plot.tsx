@@ -42,7 +42,7 @@ export function Plot({ title, limit, said, lines, value, height, words }: Props)
     return (
       <section>
         {head}
-        <small>Its line begins with the next figures.</small>
+        <small>No data yet.</small>
       </section>
     );
   }
@@ -52,7 +52,7 @@ export function Plot({ title, limit, said, lines, value, height, words }: Props)
   const to = all.reduce((max, sample) => Math.max(max, sample.at_ms), 0);
   const frame = { from, to, top: Math.max(limit, most), height };
   const last = Math.max(...drawn.map((samples) => value(samples[samples.length - 1])));
-  const figures = `${words(last)}, at most ${words(most)}`;
+  const figures = `${words(last)}, peak ${words(most)}`;
   return (
     <section>
       {head}

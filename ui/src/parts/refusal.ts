@@ -21,7 +21,7 @@ async function whoMay(right: Right, place: string): Promise<string> {
   }
   const told = await ask<{ who: string[] }>(whoMayPath(needs[right], place)).catch(() => null);
   const names = namesSaid(told?.who ?? []);
-  return names && `${names} may, because they have the right to ${needs[right]} ${place}. `;
+  return names && `${names} can, with permission to ${needs[right]} ${place}. `;
 }
 
 export async function refuse(label: string, right: Right, at = ''): Promise<void> {
@@ -35,9 +35,9 @@ export async function refuse(label: string, right: Right, at = ''): Promise<void
   }
   const line = `Please press “${label}” for me${at && `, at ${at}`}: ${location.href}`;
   desk.ask({
-    title: `You may not press “${label}”`,
+    title: `Permission denied for “${label}”`,
     text: `${await whoMay(right, needs[right] === 'own' ? '/' : at)}${stop(why)}`,
-    go: 'Copy a line to ask them',
+    go: 'Copy a request for them',
     run: () => copied(line),
   });
 }

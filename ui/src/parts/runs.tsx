@@ -22,7 +22,7 @@ const livedOf = (run: Run, now: number) =>
 export function runSaid(run: Run, now: number): string {
   const lived = livedOf(run, now);
   if (!run.ended_at_ms) {
-    return `Run ${run.number} runs since ${age(lived)}`;
+    return `Run ${run.number} has been running for ${age(lived)}`;
   }
   const after = run.started_at_ms ? ` after ${span(lived)}` : ' before it ran';
   return `Run ${run.number} ${run.failed ? 'failed' : 'ended'} at ${clock(run.ended_at_ms)}${after}${run.how && `, ${run.how}`}`;
@@ -96,16 +96,16 @@ export function RunPanel({ runs, picked, pick, now, framework }: Omit<Marks, 'na
     <figure class="words">
       <figcaption>
         <b>{runSaid(run, now)}</b>
-        {way('Run before', runs[at - 1])}
-        {way('Run after', runs[at + 1])}
+        {way('Previous run', runs[at - 1])}
+        {way('Next run', runs[at + 1])}
         <a class="link" href={to.task(framework, run.task_id)}>
-          All of it
+          Full log
         </a>
       </figcaption>
       {run.last_lines.length > 0 ? (
         <Lines lines={run.last_lines} />
       ) : (
-        <small>{run.ended_at_ms ? 'What it said last was not kept with its end.' : 'It runs.'}</small>
+        <small>{run.ended_at_ms ? 'Its last log lines were not recorded.' : 'Running.'}</small>
       )}
     </figure>
   );
@@ -117,14 +117,14 @@ export function LastWords({ app, words, framework }: { app: string; words: Run; 
     <figure class="words">
       <figcaption>
         <small>
-          Last words of {words.name ?? app}, run {words.number}
+          Last log lines of {words.name ?? app}, run {words.number}
         </small>
         <a class="link" href={to.task(framework, words.task_id)}>
-          All of it
+          Full log
         </a>
         {words.number > 1 && (
           <a class="link" href={to.app(app)}>
-            {words.number === 2 ? 'The one before' : `The ${words.number - 1} before`}
+            {words.number === 2 ? 'Previous run' : `${words.number - 1} previous runs`}
           </a>
         )}
       </figcaption>

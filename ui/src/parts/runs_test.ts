@@ -39,7 +39,7 @@ test('a run that lived longer is drawn higher, within its row', () => {
 
 test('a run says how it went', () => {
   assert.match(runSaid(run, 0), /^Run 3 failed at .* after 80 s, exit status 1$/);
-  assert.equal(runSaid({ ...run, ended_at_ms: 0 }, 14_000), 'Run 3 runs since 4 s');
+  assert.equal(runSaid({ ...run, ended_at_ms: 0 }, 14_000), 'Run 3 has been running for 4 s');
   assert.match(runSaid({ ...run, started_at_ms: 0, how: '' }, 0), / before it ran$/);
 });
 
@@ -52,9 +52,9 @@ test('the last change is told in words, and how many a stopped app had', () => {
   const scale = (from: string, to: string) => version([{ field: 'instances', from, to }], { kind: 'scale' });
   assert.equal(doneSaid(scale('3', '0')), 'ci stopped it');
   assert.equal(doneSaid(scale('0', '3')), 'ci started 3 instances');
-  assert.equal(doneSaid(scale('1', '2')), 'ci wanted 2 instead of 1');
+  assert.equal(doneSaid(scale('1', '2')), 'ci scaled it from 1 to 2');
   assert.equal(doneSaid(version([])), 'ci restarted it');
-  assert.equal(doneSaid(version([{ field: 'env.A', from: '1', to: '2' }])), 'ci changed it to v14: env.A 1 → 2');
+  assert.equal(doneSaid(version([{ field: 'env.A', from: '1', to: '2' }])), 'ci updated it to v14: env.A 1 → 2');
   assert.equal(doneSaid(version([], { first: true, by: undefined })), 'somebody started it');
   assert.equal(stoppedAt({ instances: 0, versions: [scale('3', '0')] }), 3);
   assert.equal(stoppedAt({ instances: 2, versions: [scale('3', '2')] }), 0);

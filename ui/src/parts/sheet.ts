@@ -160,7 +160,7 @@ export class Sheet {
       // Sandboxes go after a while.
       const there = readers.filter((reader) => reader.state === 'ended' || reader.state === 'follows');
       this.readers.push(...there);
-      const gone = there.length < readers.length ? '; its output is gone' : '';
+      const gone = there.length < readers.length ? '; its logs were removed' : '';
       this.lines.note(before.ended + gone, before.ended_at_ms);
     });
 

@@ -25,7 +25,7 @@ export function TerminalIn({ source, name, app, runs }: Props) {
   )?.container_id;
   const not = (app && lacks(store.me, 'enter', placeOfApp(app))) || whyNot('read_output');
   if (!runs || not) {
-    return <p class="nothing">{not || `No terminal, because ${name} does not run.`}</p>;
+    return <p class="nothing">{not || `No terminal: ${name} is not running.`}</p>;
   }
   if (!container) {
     return <Waiting what="the container" trouble={agent.value ? 'the agent does not know it' : agent.trouble} />;
@@ -35,7 +35,7 @@ export function TerminalIn({ source, name, app, runs }: Props) {
     <div>
       <iframe class="terminal" title={`Terminal of ${name}`} src={`/terminal#${where}`} />
       <p class="hand pad">
-        F6 leaves it. From your own machine: <code>synod exec -it {name} -- sh</code>
+        Press F6 to leave the terminal. From your own machine: <code>synod exec -it {name} -- sh</code>
       </p>
     </div>
   );

@@ -31,13 +31,13 @@ export function TrialPanel({ app, now, children }: { app: WholeApp; now: number;
     return null;
   }
   const { back, held } = trial;
-  const other = held ? trial.goOn : { label: 'Hold', text: 'It keeps this share until you let it go on.' };
+  const other = held ? trial.goOn : { label: 'Pause', text: 'It keeps this share until you resume it.' };
   return (
-    <section class="trial" aria-label="Trial">
+    <section class="trial" aria-label="Canary">
       <p>
         <b>{together(trial.heading)}.</b> {together(trial.text)} {children}
       </p>
-      <ol aria-label="Share of the calls">
+      <ol aria-label="Share of requests">
         {near(trial.steps).map((step) => (
           <li class={step.when} aria-current={step.when === 'now' ? 'step' : undefined}>
             <i style={{ '--share': `${step.share}%` }} />

@@ -4,7 +4,7 @@ import { goingBack, rollBack } from '../actions';
 import { placeOfApp } from '../data/rights';
 import { Version, WholeApp } from '../data/shapes';
 import { fieldSaid } from '../plan';
-import { age, fully, plural, when } from '../words';
+import { age, capital, fully, plural, when } from '../words';
 import { onlyScales } from './last_change';
 import { Act } from './marks';
 import { whoSaid } from './page';
@@ -33,15 +33,23 @@ export function faredSaid(version: Version, now: number): string {
       : '';
 }
 
+// The scheduler's mark; those of 0.4.0 and earlier only count failures.
+export function statusOf(version: Version, now: number): string {
+  return version.mark === undefined ? faredSaid(version, now) : capital(version.mark);
+}
+
+const hasFailed = (version: Version): boolean =>
+  version.mark === undefined ? (version.fared?.failures ?? 0) > 0 : version.mark === 'failed';
+
 const Changes = ({ version }: { version: Version }) => (
   <Fragment>
     {version.changes.map(({ field, from, to: now }, at) => (
       <Fragment>
         {at > 0 && ', '}
-        {fieldSaid(field)} {from && <del>{from}</del>} {now ? <ins>{now}</ins> : 'gone'}
+        {fieldSaid(field)} {from && <del>{from}</del>} {now ? <ins>{now}</ins> : 'removed'}
       </Fragment>
     ))}
-    {version.changes.length === 0 && (version.first ? 'its first' : 'restarted')}
+    {version.changes.length === 0 && (version.first ? 'initial version' : 'restarted')}
   </Fragment>
 );
 
@@ -49,26 +57,27 @@ const Changes = ({ version }: { version: Version }) => (
 function WayTo({ app, version }: { app: WholeApp; version: Version }) {
   const current = app.versions?.find((one) => one.runs);
   if (version.runs) {
-    return <span class="soft">{app.instances === 0 ? 'stopped' : app.changing ? 'wanted now' : 'runs now'}</span>;
+    return <span class="soft">{app.instances === 0 ? 'stopped' : app.changing ? 'desired' : 'current'}</span>;
   }
-  if (version.fared?.ran === false || version.number === current?.number || onlyScales(version)) {
+  const neverRan = version.mark !== 'stable' && version.fared?.ran === false;
+  if (neverRan || version.number === current?.number || onlyScales(version)) {
     return <span class="soft">-</span>;
   }
-  const [name, failures] = [`v${version.number}`, version.fared?.failures ?? 0];
-  const text = `${app.name} becomes what it was since ${fully(version.at_ms)}`;
-  return failures > 0 ? (
+  const name = `v${version.number}`;
+  const text = `Rolls ${app.name} back to its definition of ${fully(version.at_ms)}`;
+  return hasFailed(version) ? (
     <Act
       small
-      label="Go back"
+      label="Roll back"
       right="change_apps"
       at={placeOfApp(app.name)}
       text={text}
-      question={() => goingBack(app.name, version, failures)}
+      question={() => goingBack(app.name, version)}
     />
   ) : (
     <Act
       small
-      label="Go back"
+      label="Roll back"
       right="change_apps"
       at={placeOfApp(app.name)}
       text={text}
@@ -81,11 +90,11 @@ export function Versions({ app, now }: { app: WholeApp; now: number }) {
   const versions = app.versions ?? [];
   const columns: Column<Version>[] = [
     { head: 'Version', width: '72px' },
-    { head: 'What changed' },
+    { head: 'Changes' },
     { head: 'By', width: '130px', hide: true },
     { head: 'When', width: '76px', hide: true },
-    { head: 'How it fared', width: '150px', hide: true },
-    { head: 'Go back', width: '96px', num: true },
+    { head: 'Status', width: '150px', hide: true },
+    { head: 'Roll back', width: '96px', num: true },
   ];
   return versions.length === 0 ? null : (
     <section>
@@ -95,7 +104,7 @@ export function Versions({ app, now }: { app: WholeApp; now: number }) {
         class="keys"
         columns={columns}
         rows={plain(versions, (v) => v.version)}
-        stamp={(v) => `${new Date(now).toDateString()} ${faredSaid(v, now)}`}
+        stamp={(v) => `${new Date(now).toDateString()} ${statusOf(v, now)}`}
         cells={(v) => [
           v.runs ? <b>v{v.number}</b> : `v${v.number}`,
           <span>
@@ -104,12 +113,14 @@ export function Versions({ app, now }: { app: WholeApp; now: number }) {
               {' '}
               {v.by ? `${whoSaid(v.by)}, ` : ''}
               {when(v.at_ms, now)}
-              {faredSaid(v, now) && `, ${faredSaid(v, now)}`}
+              {statusOf(v, now) && `, ${statusOf(v, now)}`}
             </small>
           </span>,
           <span class="soft">{v.by ? whoSaid(v.by) : '-'}</span>,
           <time title={fully(v.at_ms)}>{when(v.at_ms, now)}</time>,
-          <span class={v.runs && v.fared?.failures ? 'trouble' : 'soft'}>{faredSaid(v, now)}</span>,
+          <span class={hasFailed(v) ? 'trouble' : 'soft'} title={v.mark_message}>
+            {statusOf(v, now)}
+          </span>,
           <WayTo app={app} version={v} />,
         ]}
       />

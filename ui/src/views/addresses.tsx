@@ -134,19 +134,19 @@ function Middle({ app }: { app: Addressed }) {
         </a>
       </h2>
       <dl>
-        <dt>inside</dt>
+        <dt>internal</dt>
         <dd>
           <Address text={typed(app)} />
         </dd>
         {outside(app).length > 0 && (
           <Fragment>
-            <dt>outside</dt>
+            <dt>external</dt>
             <dd>
               <Outside app={app} />
             </dd>
           </Fragment>
         )}
-        <dt>answers</dt>
+        <dt>ready</dt>
         <dd>
           <Answers app={app} />
         </dd>
@@ -158,24 +158,24 @@ function Middle({ app }: { app: Addressed }) {
 function noteOf(asked: Asked<Calls>, counted: Calls | null): string {
   if (counted) {
     return (
-      `These are the calls of the last ${age(counted.seconds * 1000)} that went to an app’s own address, through ` +
-      'the ingress, or by the balancing of gRPC or Envoy. Calls that go straight to an instance are not counted.'
+      `Requests of the last ${age(counted.seconds * 1000)} through an app’s virtual IP, ` +
+      'the ingress, or xDS load balancing (gRPC, Envoy). Requests sent directly to an instance are not counted.'
     );
   }
   if (!asked.trouble) {
-    return 'Asking for the calls …';
+    return 'Loading traffic metrics …';
   }
-  const why = asked.status === 404 ? 'this release of the servers does not count calls' : asked.trouble;
-  return stop(`Who calls whom is not known, because ${why}`);
+  const why = asked.status === 404 ? 'this release of the servers has no traffic metrics' : asked.trouble;
+  return stop(`Traffic metrics are unavailable, because ${why}`);
 }
 
 function headingOf(apps: Addressed[]): string {
   const answer = apps.filter((app) => !whyNobody(app)).length;
-  const all = answer === 1 ? 'it answers' : 'all answer';
+  const all = answer === 1 ? 'it is ready' : 'all are ready';
   const some = answer === apps.length ? all : `${inLetters(answer)} ${answer === 1 ? 'answers' : 'answer'}`;
   return apps.length === 0
-    ? 'No app has a name yet'
-    : `${capital(inLetters(apps.length))} ${apps.length === 1 ? 'app' : 'apps'} can be found, ${some}`;
+    ? 'No services yet'
+    : `${capital(inLetters(apps.length))} ${apps.length === 1 ? 'app' : 'apps'} in service discovery, ${some}`;
 }
 
 export function Addresses({ store, picked }: { store: Store; picked: string }) {
@@ -196,19 +196,19 @@ export function Addresses({ store, picked }: { store: Store; picked: string }) {
   if (!apps) {
     return (
       <Fragment>
-        <h1>Addresses</h1>
-        <Waiting what="the addresses" trouble={trouble} />
+        <h1>Services</h1>
+        <Waiting what="services" trouble={trouble} />
       </Fragment>
     );
   }
   const middle = middleOf();
   const callers = peersOf(counted?.calls ?? [], 'to');
-  const none = counted ? 'nobody that is known' : 'not known';
+  const none = counted ? 'no known callers' : 'unknown';
   const callersSaid = (app: Addressed) => fewSaid(callers.get(app.app) ?? []);
   const columns: Column<Addressed>[] = [
     { head: 'App', value: appOf, width: '24%' },
     { head: 'Address', value: nameOf },
-    { head: 'Answers', value: (app) => serving(app).length, width: '150px' },
+    { head: 'Ready', value: (app) => serving(app).length, width: '150px' },
     ...(whole ? [{ head: 'Called by', width: '24%', hide: true }] : []),
   ];
   const rows = apps.map(
@@ -220,15 +220,15 @@ export function Addresses({ store, picked }: { store: Store; picked: string }) {
         <div>
           <h1>{headingOf(apps)}</h1>
           <div class="soft">
-            A name leads to the healthy instances of its app, from every task.{' '}
+            In every task, a service name resolves to the healthy instances of its app.{' '}
             {apps.length === 0 && (
               <Fragment>
-                Type <code>synod run --name web --port 8080 -- COMMAND</code>.
+                Run <code>synod run --name web --port 8080 -- COMMAND</code>.
               </Fragment>
             )}
           </div>
-          {trouble && <p class="trouble">{stop(`These addresses may be old, because ${trouble}`)}</p>}
-          {picked && !middle && <p>No app that you can see is called {picked}.</p>}
+          {trouble && <p class="trouble">{stop(`These addresses may be stale, because ${trouble}`)}</p>}
+          {picked && !middle && <p>No app that you can see is named {picked}.</p>}
         </div>
       </div>
       {middle && (
@@ -244,11 +244,11 @@ export function Addresses({ store, picked }: { store: Store; picked: string }) {
       )}
       {apps.length > 0 && (
         <Table
-          label="Addresses"
+          label="Services"
           class="addresses"
           columns={columns}
           rows={rows}
-          groups={['Nobody answers', 'Answers']}
+          groups={['No ready instances', 'Ready']}
           current={middle?.app}
           stamp={(app) => `${whole} ${callersSaid(app) || none} ${store.rows.apps.get(appOf(app))?.why?.text ?? ''}`}
           cells={(app) => [

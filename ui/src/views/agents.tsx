@@ -32,9 +32,9 @@ function Actions({ agent, store, small }: { agent: Agent; store: Store; small?: 
     return (
       <Act
         small={small}
-        label="End drain"
+        label="Uncordon"
         right="change_cluster"
-        text={`${agent.name} takes work again; what moved away stays away`}
+        text={`${agent.name} accepts tasks again; tasks that moved do not move back`}
         now={() => endDrain(agent)}
       />
     );
@@ -43,9 +43,9 @@ function Actions({ agent, store, small }: { agent: Agent; store: Store; small?: 
     return (
       <Act
         small={small}
-        label="Forget"
+        label="Remove"
         right="change_cluster"
-        text={`${agent.name} may only come back as a new agent`}
+        text={`${agent.name} can rejoin only as a new agent`}
         question={() => forgetting(agent)}
       />
     );
@@ -55,7 +55,7 @@ function Actions({ agent, store, small }: { agent: Agent; store: Store; small?: 
       small={small}
       label="Drain"
       right="change_cluster"
-      text={`Its tasks move to other agents, and ${agent.name} takes no more work`}
+      text={`Its tasks move to other agents, and ${agent.name} accepts no new tasks`}
       question={() => {
         const tasks = [...store.rows.tasks.values()].filter((task) => task.agent_id === agent.id && lives(task));
         const others = [...store.rows.agents.values()].filter((other) => other !== agent);
@@ -84,7 +84,7 @@ function List({ store, agents }: { store: Store; agents: Agent[] }) {
   const columns: Column<Agent>[] = [
     { head: 'Agent', value: (a) => a.name, width: '120px' },
     { head: 'Tasks', value: (a) => sumOf(of(a)) },
-    { head: 'Cpus', value: (a) => a.allocated.cpus / (a.total.cpus || 1), width: '26%' },
+    { head: 'CPUs', value: (a) => a.allocated.cpus / (a.total.cpus || 1), width: '26%' },
     { head: 'Memory', value: (a) => a.allocated.mem / (a.total.mem || 1), width: '26%', hide: true },
     { head: 'Action', width: '100px', hide: true, num: true },
   ];
@@ -132,7 +132,7 @@ function Frameworks({ frameworks, now }: { frameworks: Framework[]; now: number 
   return (
     <section>
       <h2>
-        Frameworks <small>the bar is what each holds, the mark its fair share</small>
+        Frameworks <small>the bar is the current share, the mark the fair share</small>
       </h2>
       <Table
         label="Frameworks"
@@ -172,17 +172,17 @@ export function Agents({ store }: { store: Store }) {
             {agents.length === 0
               ? 'No agent has registered'
               : working.length === agents.length
-                ? `${capital(inLetters(agents.length))} ${agents.length === 1 ? 'agent takes' : 'agents take'} work`
-                : `${working.length} of ${agents.length} agents take work`}
+                ? `${capital(inLetters(agents.length))} ${agents.length === 1 ? 'agent is' : 'agents are'} ready`
+                : `${working.length} of ${agents.length} agents are ready`}
           </h1>
           <div class="soft">
             {others.map((agent) => `${agent.name} ${wordOf(agent)}. `)}
             {agents.length > 0 &&
-              `${sum(free)} of ${sum(agents.map((a) => a.total.cpus))} cpus are free, ` +
+              `${sum(free)} of ${sum(agents.map((a) => a.total.cpus))} CPUs are free, ` +
                 `${sum([Math.max(0, ...free)])} at most on one agent.`}
             {agents.length === 0 && (
               <Fragment>
-                Type <code>synod join HOST</code> on a machine that shall run tasks.
+                Run <code>synod join HOST</code> on a machine to add it as an agent.
               </Fragment>
             )}
           </div>
@@ -205,7 +205,7 @@ export function Tasks({ store, tasks }: { store: Store; tasks: [string, Task][] 
   const columns: Column<Task>[] = [
     { head: 'Task', value: (t) => t.name },
     { head: 'State', value: (t) => t.state, width: '130px', hide: true },
-    { head: 'Cpus', value: (t) => used(keyOf(t))?.[0] ?? 0, width: '110px', hide: true },
+    { head: 'CPUs', value: (t) => used(keyOf(t))?.[0] ?? 0, width: '110px', hide: true },
     { head: 'Memory', value: (t) => used(keyOf(t))?.[1] ?? 0, width: '140px' },
     { head: 'Since', value: (t) => t.started_at_ms, width: '76px', hide: true, num: true },
   ];
@@ -247,7 +247,7 @@ export function AgentView({ store, id }: { store: Store; id: string }) {
   const tasks = [...store.rows.tasks].filter(([, task]) => task.agent_id === agent.id && lives(task));
   return (
     <Fragment>
-      <nav class="crumb" aria-label="Where this is">
+      <nav class="crumb" aria-label="Breadcrumb">
         <a href={to.agents}>Agents</a> /
       </nav>
       <div class="title">
@@ -267,15 +267,15 @@ export function AgentView({ store, id }: { store: Store; id: string }) {
       </div>
       <div class="cols">
         <div class="stack">
-          {tasks.length > 0 ? <Tasks store={store} tasks={tasks} /> : <p class="nothing sheet">Nothing runs here.</p>}
+          {tasks.length > 0 ? <Tasks store={store} tasks={tasks} /> : <p class="nothing sheet">No tasks are running here.</p>}
         </div>
         <div>
           <section>
             <h2>
-              Room <small>promised above, used below</small>
+              Capacity <small>allocated above, used below</small>
             </h2>
             <dl>
-              <dt>Cpus</dt>
+              <dt>CPUs</dt>
               <dd>
                 <Bar promised={agent.allocated.cpus} used={agent.used.cpus} total={agent.total.cpus} />{' '}
                 {amount(agent.allocated.cpus)} of {amount(agent.total.cpus)}
@@ -294,7 +294,7 @@ export function AgentView({ store, id }: { store: Store; id: string }) {
             </dl>
           </section>
           <section>
-            <h2>What it is</h2>
+            <h2>Details</h2>
             <dl>
               <dt>Address</dt>
               <dd>{agent.address}</dd>

@@ -15,6 +15,7 @@ import { More } from '../parts/menu';
 import { useAsked, whoSaid } from '../parts/page';
 import { Plot } from '../parts/plot';
 import { Run, RunMarks, RunPanel, withoutLastLine } from '../parts/runs';
+import { DeploymentOutcome, StatusLine } from '../parts/status';
 import { Column, Table } from '../parts/table';
 import { TrialPanel } from '../parts/trial';
 import { Versions } from '../parts/versions';
@@ -117,8 +118,9 @@ function InstancesOf({ app, store }: { app: WholeApp; store: Store }) {
         const runs = runsOf(t);
         const run = runs.find((one) => one.number === pickOf(t));
         const text = withoutLastLine(t.why?.text ?? '', run?.last_lines ?? []);
-        return t.why || run ? (
+        return t.why || run || t.probe ? (
           <Fragment>
+            {t.probe && !text.includes(t.probe) && <p class="why bad">Health check failing: {t.probe}</p>}
             {t.why && !(run && t.recovers) && <Because why={{ ...t.why, text }} now={now} />}
             {run && (
               <RunPanel
@@ -145,7 +147,7 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
   const command = app.command || app.argv.join(' ');
   return (
     <section>
-      <h2>Wanted</h2>
+      <h2>Specification</h2>
       <dl>
         {container?.docker?.image && (
           <Fragment>
@@ -155,22 +157,22 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
         )}
         {command && (
           <Fragment>
-            <dt>Runs</dt>
+            <dt>Command</dt>
             <dd>
               <code>{command}</code>
             </dd>
           </Fragment>
         )}
-        <dt>Each</dt>
+        <dt>Resources</dt>
         <dd>
-          {amount(app.cpus)} cpus, {mebibytes(app.mem)}
+          {amount(app.cpus)} CPUs, {mebibytes(app.mem)}
           {app.ports > 0 && `, ${plural(app.ports, 'port')}`}
         </dd>
         {calledAt(app.name, more) && (
           <Fragment>
-            <dt>Called at</dt>
+            <dt>Service address</dt>
             <dd>
-              <a class="link mono" href={to.address(app.name)} title="Who calls it, and whom it calls">
+              <a class="link mono" href={to.address(app.name)} title="Inbound and outbound traffic">
                 {calledAt(app.name, more)}
               </a>
             </dd>
@@ -178,19 +180,19 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
         )}
         {checks.length > 0 && (
           <Fragment>
-            <dt>Healthy if</dt>
+            <dt>Health check</dt>
             <dd>{checks.map((c) => `${c.protocol ?? ''} ${c.path ?? c.command?.value ?? ''}`.trim()).join(', ')}</dd>
           </Fragment>
         )}
         {constraints.length > 0 && (
           <Fragment>
-            <dt>Where</dt>
+            <dt>Constraints</dt>
             <dd>{constraints.map((c) => c.join(' ')).join(', ')}</dd>
           </Fragment>
         )}
         {app.waits_for.length > 0 && (
           <Fragment>
-            <dt>After</dt>
+            <dt>Depends on</dt>
             <dd>
               {app.waits_for.map((name) => (
                 <a class="link" href={to.app(name)}>
@@ -220,25 +222,25 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
     <div class="acts">
       {tries && (
         <Act
-          label="Try now"
+          label="Retry now"
           right="change_apps"
           at={placeOfApp(app.name)}
-          text="Starts now instead of later"
+          text="Skips the restart backoff"
           now={() => tryNow(app.name)}
         />
       )}
       <Way
-        label="Change"
+        label="Edit"
         right="change_apps"
         at={placeOfApp(app.name)}
-        text="Its fields or all of it as text, with what follows"
+        text="Edit its fields or its JSON, with a preview of the effects"
         href={to.change(app.name)}
       />
       <Act
         label="Scale"
         right="change_apps"
         at={placeOfApp(app.name)}
-        text={`From ${plural(app.instances, 'instance')} to another number`}
+        text={`Change the number of instances (now ${app.instances})`}
         question={() => scaling(app, store.rows.agents.values())}
       />
       {app.instances > 0 ? (
@@ -247,14 +249,14 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
             label="Restart"
             right="change_apps"
             at={placeOfApp(app.name)}
-            text="Each instance is replaced by a new one that has proven itself"
+            text="Rolling restart: each instance stops when its replacement is ready"
             now={() => restart(app)}
           />
           <Act
             label="Stop"
             right="change_apps"
             at={placeOfApp(app.name)}
-            text="All its instances end; its definition and its versions stay"
+            text="Stops all instances; keeps the definition and its versions"
             now={() => setInstances(app.name, app.instances, 0)}
           />
         </Fragment>
@@ -265,7 +267,7 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
             label="Start 1 instance"
             right="change_apps"
             at={placeOfApp(app.name)}
-            text="Nobody knows how many there were before it was stopped"
+            text="The number of instances before it was stopped is unknown"
             now={() => setInstances(app.name, 0, 1)}
           />
         )
@@ -275,7 +277,7 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
           label="Delete"
           right="change_apps"
           at={placeOfApp(app.name)}
-          text="The app goes with all its versions"
+          text="Deletes the app and all its versions"
           question={() => deleting(app, app.versions?.length ?? 1, users, keeps)}
         />
       </More>
@@ -287,14 +289,14 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
 function headingOf(app: WholeApp): string {
   const by = app.versions?.[0]?.by;
   const said = running(app);
-  return said === 'stopped' ? `stopped${by ? ` by ${whoSaid(by)}` : ''}` : said === 'finished' ? said : said.replace(/^(\d+( of \d+)?)/, '$1 run');
+  return said === 'stopped' ? `stopped${by ? ` by ${whoSaid(by)}` : ''}` : said === 'finished' ? said : said.replace(/^(\d+( of \d+)?)/, '$1 running');
 }
 
 // What the picture of the last hour shows, in words.
 function hourSaid(app: WholeApp, marks: Mark[]): string {
   const missing = marks.filter((mark) => mark.kind === 'miss').length;
-  const gaps = missing === 0 ? 'none was missing' : `too few ran ${missing === 1 ? 'once' : `${missing} times`}`;
-  return `${app.running} of ${plural(app.instances, 'instance')} run, ${gaps}`;
+  const gaps = missing === 0 ? 'never below the desired count' : `below the desired count ${missing === 1 ? 'once' : `${missing} times`}`;
+  return `${app.running} of ${plural(app.instances, 'instance')} running, ${gaps}`;
 }
 
 const usersOf = (name: string, store: Store): string[] =>
@@ -334,6 +336,7 @@ export function AppView({ store, name }: { store: Store; name: string }) {
           <h1>
             {lastOf(name)} <span class="soft">{headingOf(app)}</span>
           </h1>
+          {app.status && <StatusLine status={app.status} now={now} />}
           {why && !(app.rollout?.canary && why.level === 'waits') && (
             <Because why={{ ...why, text: withoutLastLine(why.text, app.last_words?.last_lines ?? []) }} now={now}>
               {app.changing && (
@@ -343,9 +346,10 @@ export function AppView({ store, name }: { store: Store; name: string }) {
               )}
             </Because>
           )}
-          {!why && need(app) === 2 && app.instances > 0 && (
-            <p class="soft">As wanted{app.since_at_ms ? ` since ${when(app.since_at_ms, now)}` : ''}.</p>
+          {!app.status && !why && need(app) === 2 && app.instances > 0 && (
+            <p class="soft">Healthy{app.since_at_ms ? ` since ${when(app.since_at_ms, now)}` : ''}.</p>
           )}
+          <DeploymentOutcome app={app} />
           <LastChange app={app} now={now} />
         </div>
         <Actions app={app} store={store} users={usersOf(name, store)} keeps={keepsData(more.value?.app ?? null)} />
@@ -358,7 +362,7 @@ export function AppView({ store, name }: { store: Store; name: string }) {
       <div class="seam app">
         <div class="halves">
           <span class="half">
-            <b>Wanted</b> {app.instances}
+            <b>Desired</b> {app.instances}
           </span>
           <span class="half r">
             <b>Running</b> {app.running}
@@ -381,7 +385,7 @@ export function AppView({ store, name }: { store: Store; name: string }) {
         <div>
           {app.tasks.length <= compared_max && (
             <Plot
-              title={app.tasks.length === 1 ? 'Memory' : 'Memory of each'}
+              title={app.tasks.length === 1 ? 'Memory' : 'Memory per instance'}
               said={`limit ${mebibytes(app.mem)}`}
               limit={app.mem}
               lines={app.tasks.map((task) => store.samples.get(`${framework}/${task.task_id}`) ?? [])}

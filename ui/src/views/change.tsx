@@ -56,7 +56,7 @@ function Text({ draft, set }: { draft: Definition; set: (draft: Definition) => v
         onInput={(event) => type(event.currentTarget.value)}
       />
       <p class={wrong ? 'trouble' : 'soft'} role="status">
-        {wrong || 'What is not here any more will be gone. The difference beside it says so.'}
+        {wrong || 'Fields that you remove are reset to their defaults, as the preview shows.'}
       </p>
     </div>
   );
@@ -66,14 +66,14 @@ function Differs({ outcome, isNew }: { outcome: Outcome | null; isNew: boolean }
   const differs = outcome?.differs ?? [];
   return (
     <section>
-      <h2>{isNew ? 'What will run' : 'What will differ'}</h2>
-      <ul class="differs sheet" aria-label={isNew ? 'What will run' : 'What will differ'}>
-        {differs.length === 0 && <li>{outcome ? 'Nothing.' : 'Being asked for …'}</li>}
+      <h2>{isNew ? 'Preview' : 'Changes'}</h2>
+      <ul class="differs sheet" aria-label={isNew ? 'Preview' : 'Changes'}>
+        {differs.length === 0 && <li>{outcome ? 'None.' : 'Loading …'}</li>}
         {differs.map(({ field, before, after }) => (
           <li>
             <span>{field}</span>
             <span>
-              {before && <del>{before}</del>} {after ? <ins>{after}</ins> : 'gone'}
+              {before && <del>{before}</del>} {after ? <ins>{after}</ins> : 'removed'}
             </span>
           </li>
         ))}
@@ -97,11 +97,11 @@ function Comes({ isNew, outcome, leave, at, go, children }: Side) {
   const not = whyNot('change_apps', at);
   const press = () => {
     if (not) {
-      void refuse(isNew ? 'New app' : 'Change', 'change_apps', at);
+      void refuse(isNew ? 'New app' : 'Edit', 'change_apps', at);
       return;
     }
     if (!outcome?.go) {
-      desk.say({ text: 'Nothing would change', bad: true });
+      desk.say({ text: 'No changes', bad: true });
       return;
     }
     setState({ busy: true, trouble: '' });
@@ -111,12 +111,12 @@ function Comes({ isNew, outcome, leave, at, go, children }: Side) {
     );
   };
   return (
-    <section class="stack" aria-label="What it comes to">
+    <section class="stack" aria-label="Plan">
       {children}
       <Differs outcome={outcome} isNew={isNew} />
       <section>
-        <h2>What follows</h2>
-        <ul class="follows" aria-label="What follows" aria-live="polite">
+        <h2>Effects</h2>
+        <ul class="follows" aria-label="Effects" aria-live="polite">
           {outcome?.follows.map((sentence) => <li>{sentence}</li>)}
         </ul>
       </section>
@@ -134,10 +134,10 @@ function Comes({ isNew, outcome, leave, at, go, children }: Side) {
           disabled={state.busy}
           onClick={press}
         >
-          {outcome?.go || (isNew ? 'Start it' : 'Nothing to change')}
+          {outcome?.go || (isNew ? 'Create app' : 'No changes')}
         </button>
         <a class="button" href={leave}>
-          Leave it
+          Cancel
         </a>
       </div>
     </section>
@@ -147,17 +147,17 @@ function Comes({ isNew, outcome, leave, at, go, children }: Side) {
 const onlyPath = (path: string[]) => path[path.length - 1];
 
 function Quicker({ by, merge, take }: { by: string; merge: Merged; take: (path: string[], value: unknown) => void }) {
-  const text = (value: unknown) => (value === undefined ? 'gone' : typeof value === 'string' ? value : JSON.stringify(value));
+  const text = (value: unknown) => (value === undefined ? 'removed' : typeof value === 'string' ? value : JSON.stringify(value));
   return (
     <div class="quicker" role="status">
       <p>
-        {by} changed it meanwhile: {merge.quicker.join(', ')}. Yours is put on top of it.
+        {by} changed it meanwhile: {merge.quicker.join(', ')}. Your edits are applied on top.
       </p>
       {merge.both.map(({ path, mine, theirs }) => (
         <p>
           You both changed {onlyPath(path)}: yours is <ins>{text(mine)}</ins>, theirs <del>{text(theirs)}</del>{' '}
           <button type="button" class="link" onClick={() => take(path, theirs)}>
-            Take theirs
+            Use theirs
           </button>
         </p>
       ))}
@@ -208,10 +208,10 @@ interface Sheet {
 
 const Editor = ({ now, draft, set }: Sheet) => (
   <Tabs
-    label="How to say it"
+    label="Editor"
     panels={[
-      ['Fields', () => <FieldsOf now={now} draft={draft} set={set} />],
-      ['All of it as text', () => <Text draft={draft} set={set} />],
+      ['Form', () => <FieldsOf now={now} draft={draft} set={set} />],
+      ['JSON', () => <Text draft={draft} set={set} />],
     ]}
   />
 );
@@ -233,7 +233,7 @@ export function Change({ store, name }: { store: Store; name: string }) {
       <Crumb name={name} itself />
       <div class="title">
         <h1>
-          Change {lastOf(name)} {row && <span class="soft">v{row.version}{by}</span>}
+          Edit {lastOf(name)} {row && <span class="soft">v{row.version}{by}</span>}
         </h1>
       </div>
       {!base ? (
@@ -262,7 +262,7 @@ export function NewApp({ store }: { store: Store }) {
       <div class="title">
         <div>
           <h1>New app</h1>
-          <p class="soft">A command that shall run, and go on running. It finds its ports in $PORT0, $PORT1, …</p>
+          <p class="soft">A long-running command or container. Its ports are in $PORT0, $PORT1, …</p>
         </div>
       </div>
       <div class="cols even">

@@ -19,12 +19,12 @@ export function behind(server: Coordinator, most: string): number | null {
 }
 
 const says: Record<string, string> = {
-  leader: 'leads',
-  follower: 'follows',
-  observer: 'observes',
-  standalone: 'is alone',
-  electing: 'looks for a leader',
-  unreachable: 'does not answer',
+  leader: 'leader',
+  follower: 'follower',
+  observer: 'observer',
+  standalone: 'standalone',
+  electing: 'looking for a leader',
+  unreachable: 'unreachable',
 };
 
 function Servers({ servers }: { servers: Coordinator[] }) {
@@ -34,7 +34,7 @@ function Servers({ servers }: { servers: Coordinator[] }) {
     return ['leader', 'standalone'].includes(server.state)
       ? '-'
       : server.state === 'unreachable' || writes === null
-        ? 'not known'
+        ? 'unknown'
         : plural(writes, 'write');
   };
   return (
@@ -46,8 +46,8 @@ function Servers({ servers }: { servers: Coordinator[] }) {
       columns={[
         { head: 'Server', width: '110px' },
         { head: 'State' },
-        { head: 'Behind', width: '20%' },
-        { head: 'Flush, p99', width: '18%', hide: true },
+        { head: 'Lag', width: '20%' },
+        { head: 'fsync p99', width: '18%', hide: true },
         { head: 'Connections', width: '18%', hide: true },
       ]}
       cells={(server) => [
@@ -89,7 +89,7 @@ function Recipe({ node }: { node: Znode }) {
       </p>
       {recipe.holder && (
         <section>
-          <h2>Who waits</h2>
+          <h2>Waiters</h2>
           <ol class="life queue">
             {line.slice(0, 8).map((child, at) => (
               <li class={at > 0 ? 'w' : ''}>
@@ -132,17 +132,17 @@ function Detail({ path, stamp, now }: { path: string; stamp: unknown; now: numbe
           <Act
             label="Edit"
             right="change_znodes"
-            text={`Its data, if it is still version ${node.stat.version}`}
+            text={`Edits its data, if it is still at version ${node.stat.version}`}
             question={() => {
               if (node.encoding !== 'text' || node.cut) {
-                throw new Error('its data is no text, or too long to be edited here');
+                throw new Error('its data is binary, or too large to edit here');
               }
               return editing(node);
             }}
           />
-          <Act label="New below it" right="change_znodes" text="A new znode" question={() => creatingBelow(node)} />
+          <Act label="New child" right="change_znodes" text="Creates a child znode" question={() => creatingBelow(node)} />
           {path !== '/' && (
-            <Act label="Delete" right="change_znodes" text="The znode goes" question={() => deleting(node)} />
+            <Act label="Delete" right="change_znodes" text="Deletes the znode" question={() => deleting(node)} />
           )}
         </div>
       </div>
@@ -152,7 +152,7 @@ function Detail({ path, stamp, now }: { path: string; stamp: unknown; now: numbe
           Data{' '}
           <small>
             {bytes(node.stat.size)}
-            {node.encoding === 'base64' && node.stat.size > 0 ? ', no text: as base64' : ''}
+            {node.encoding === 'base64' && node.stat.size > 0 ? ', binary, shown as base64' : ''}
             {node.cut ? ', the first 64 KiB' : ''}
           </small>
         </h2>
@@ -165,20 +165,20 @@ function Detail({ path, stamp, now }: { path: string; stamp: unknown; now: numbe
         )}
       </div>
       <dl>
-        <dt>Changed</dt>
+        <dt>Modified</dt>
         <dd title={fully(node.stat.changed_at_ms)}>
           {node.stat.changed_at_ms ? when(node.stat.changed_at_ms, now) : 'never'}, version {node.stat.version}, zxid{' '}
           {node.stat.zxid}
         </dd>
         {node.stat.owner !== '0x0' && (
           <Fragment>
-            <dt>Lives with</dt>
+            <dt>Ephemeral owner</dt>
             <dd>{whoIs(node.stat)}</dd>
           </Fragment>
         )}
         <dt>Children</dt>
         <dd>{node.stat.children}</dd>
-        <dt>Who may</dt>
+        <dt>ACL</dt>
         <dd>
           {node.acl
             .map((entry) => `${entry.scheme === 'world' ? 'everybody' : `${entry.scheme}:${entry.id}`} ${entry.may}`)
@@ -206,14 +206,13 @@ export function Coordination({ store, path }: { store: Store; path: string }) {
             {!quorum
               ? 'Coordination'
               : hasQuorum(store.facts)
-                ? `${quorum.alive} of ${quorum.of} answer${leader ? `, ${leader.name} leads` : ''}`
-                : `No quorum: ${quorum.alive} of ${quorum.of} answer`}
+                ? `${quorum.alive} of ${quorum.of} are up${leader ? `, ${leader.name} is the leader` : ''}`
+                : `No quorum: ${quorum.alive} of ${quorum.of} are up`}
           </h1>
           {quorum && (
             <div class="soft">
               {flush}
-              {plural(quorum.znodes, 'znode')}, {plural(quorum.sessions, 'session')}. It keeps the masters’ seats and
-              their registry.
+              {plural(quorum.znodes, 'znode')}, {plural(quorum.sessions, 'session')}. It holds the masters’ election and the cluster state.
             </div>
           )}
         </div>

@@ -9,6 +9,7 @@ import { Act, Because, Hand, Waiting } from '../parts/marks';
 import { Measures } from '../parts/measures';
 import { Output } from '../parts/output';
 import { useAsked } from '../parts/page';
+import { DeploymentOutcome, StatusLine } from '../parts/status';
 import { TrialPanel } from '../parts/trial';
 import { to } from '../route';
 import { age, fully, plural, when } from '../words';
@@ -33,7 +34,7 @@ function Box({ side, none, app, framework }: BoxProps) {
   const health = task?.health?.healthy === false ? task.health.text : '';
   // The one that is tried out serves its share, though it replaces nobody yet.
   const state = app.rollout?.canary ? (task?.state ?? side.state) : side.state;
-  const said = state === 'healthy' ? 'serves' : health || state;
+  const said = state === 'healthy' ? 'ready' : health || state;
   return (
     <div class={`inst ${task?.old ? 'old' : state}`} title={task?.why?.text ?? said}>
       {side.task_id ? <a href={to.task(framework, side.task_id)}>{said}</a> : said}
@@ -56,7 +57,7 @@ function Pairs({ app, rollout, framework }: { app: WholeApp; rollout: Rollout; f
             <b>Old</b>
           </div>
           {pairs.map((pair) => (
-            <Box side={pair.old} none={rollout.from ? 'ended' : '-'} app={app} framework={framework} />
+            <Box side={pair.old} none={rollout.from ? 'stopped' : '-'} app={app} framework={framework} />
           ))}
           <div class="tie none" />
           {pairs.map((pair) => (
@@ -84,8 +85,8 @@ function Changes({ app, rollout }: { app: WholeApp; rollout: Rollout }) {
   const version = versionOf(app, rollout);
   return (
     <section>
-      <h2>What changes</h2>
-      <p>{version ? changesSaid(version) || 'Nothing: the same again, in new processes' : 'Not told'}</p>
+      <h2>Changes</h2>
+      <p>{version ? changesSaid(version) || 'None: this is a restart' : 'Not available'}</p>
     </section>
   );
 }
@@ -97,7 +98,7 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
   const app = asked.value?.apps.find((one) => one.name === name);
   const framework = servicesId(store);
   const crumb = (
-    <nav class="crumb" aria-label="Where this is">
+    <nav class="crumb" aria-label="Breadcrumb">
       <a href={to.overview}>Apps</a> / <a href={to.app(name)}>{name}</a> /
     </nav>
   );
@@ -106,7 +107,7 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
       <Fragment>
         {crumb}
         <h1>{name}</h1>
-        <Waiting what="the change" trouble={asked.value ? `there is no app ${name}` : asked.trouble} />
+        <Waiting what="the deployment" trouble={asked.value ? `there is no app ${name}` : asked.trouble} />
       </Fragment>
     );
   }
@@ -116,14 +117,15 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
       <Fragment>
         {crumb}
         <h1>
-          {name} <span class="soft">no change is under way</span>
+          {name} <span class="soft">no deployment in progress</span>
         </h1>
         <p>
-          {app.running} of {plural(app.instances, 'instance')} run.{' '}
+          {app.running} of {plural(app.instances, 'instance')} running.{' '}
           <a class="link" href={to.app(name)}>
-            Look at {name}
+            Go to {name}
           </a>
         </p>
+        <DeploymentOutcome app={app} />
         <LastChange app={app} now={now} />
       </Fragment>
     );
@@ -138,15 +140,17 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
       <div class="title">
         <div>
           <h1>
-            {name} {rollout.canary ? 'tries out a new version' : 'changes'}{' '}
+            {name} {rollout.canary ? 'canary deployment' : 'rolling update'}{' '}
             <span class="soft">
-              {!rollout.canary && `${rollout.done} of ${rollout.of} replaced, ${rollout.serving} serve`}
+              {!rollout.canary && `${rollout.done} of ${rollout.of} replaced, ${rollout.serving} serving`}
             </span>
           </h1>
+          {app.status && <StatusLine status={app.status} now={now} />}
+          <DeploymentOutcome app={app} />
           {why && !(rollout.canary && why.level === 'waits') && <Because why={why} now={now} />}
           {rollout.waits_for.length > 0 && (
             <p class="soft">
-              It waits for{' '}
+              Waiting for{' '}
               {rollout.waits_for.map((other) => (
                 <a class="link" href={to.app(other)}>
                   {other}{' '}
@@ -158,21 +162,21 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
         {!rollout.canary && (
           <div class="acts">
             <Act
-              label={rollout.held ? 'Go on' : 'Hold'}
+              label={rollout.held ? 'Resume' : 'Pause'}
               right="change_apps"
               at={placeOfApp(app.name)}
               text={
                 rollout.held
-                  ? 'The remaining instances are replaced'
-                  : `No further instance is replaced until you go on; ${rollout.serving} serve`
+                  ? 'Replaces the remaining instances'
+                  : `No more instances are replaced until you resume; ${rollout.serving} serving`
               }
               now={() => hold(rollout.deployment, !rollout.held)}
             />
             <Act
-              label="Go back"
+              label="Roll back"
               right="change_apps"
               at={placeOfApp(app.name)}
-              text={`${plural(rollout.done, 'new instance')} replaced by what ran before`}
+              text={`Replaces ${plural(rollout.done, 'new instance')} with the previous version`}
               now={() => goBack(name, rollout.deployment)}
             />
           </div>
@@ -184,23 +188,23 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
       <div class="cols" style={{ marginTop: '28px' }}>
         <section class="sheet">
           <div class="tabs">
-            <b class="head">{waits ? `Output of ${waits.name}` : 'Output'}</b>
+            <b class="head">{waits ? `Logs of ${waits.name}` : 'Logs'}</b>
           </div>
           {waits ? (
             <Output
               source={{ agent: waits.agent_id, framework, task: waits.task_id }}
-              label={`Output of ${waits.name}`}
+              label={`Logs of ${waits.name}`}
             />
           ) : (
-            <p class="nothing">No new instance is on its way at the moment.</p>
+            <p class="nothing">No new instance is starting.</p>
           )}
         </section>
         <div>
           <Changes app={app} rollout={rollout} />
           <section>
-            <h2>How</h2>
+            <h2>Strategy</h2>
             <dl>
-              <dt>Began</dt>
+              <dt>Started</dt>
               <dd title={fully(rollout.since_at_ms)}>
                 {when(rollout.since_at_ms, now)}, {age(now - rollout.since_at_ms)} ago
               </dd>
@@ -212,10 +216,10 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
               )}
               <dt>At least</dt>
               <dd>
-                {rollout.serving_min} of {app.instances} serve
+                {rollout.serving_min} of {app.instances} serving
               </dd>
               <dt>At most</dt>
-              <dd>{rollout.extra_max} more than wanted</dd>
+              <dd>{rollout.extra_max} above the desired count</dd>
             </dl>
           </section>
           <Hand>{`synod explain ${name}`}</Hand>

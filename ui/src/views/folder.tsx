@@ -26,7 +26,7 @@ function Quota({ place }: { place: string }) {
   return limits.length === 0 ? null : (
     <section class="quota" aria-label="Quota">
       <h2>
-        Quota of {place.slice(1)} <small>what is wanted, of what may be</small>
+        Quota of {place.slice(1)} <small>requested, of the limit</small>
       </h2>
       <dl>
         {limits.map(([what, limit]) => {
@@ -34,7 +34,7 @@ function Quota({ place }: { place: string }) {
           const inMebibytes = what === 'mem' || what === 'disk';
           return (
             <Fragment>
-              <dt>{what === 'mem' ? 'Memory' : capital(what)}</dt>
+              <dt>{{ mem: 'Memory', cpus: 'CPUs', gpus: 'GPUs' }[what] ?? capital(what)}</dt>
               {wanted === undefined ? (
                 <dd>at most {amount(limit)}</dd>
               ) : (
@@ -62,9 +62,9 @@ function WhoMay({ place }: { place: string }) {
   // Who sees only a part of the folder is told nothing of it.
   const said = who ? byGreatest(who) : [];
   return said.length === 0 ? null : (
-    <section aria-label="Who may what">
+    <section aria-label="Permissions">
       <h2>
-        Who may what <small>in all of {place}</small>
+        Permissions <small>in all of {place}</small>
       </h2>
       <dl>
         {said.map(([right, names]) => (
@@ -85,15 +85,15 @@ function setting(place: string, secret: string, done: () => void): Question {
   return {
     title: secret ? `Replace ${secret}` : 'New secret',
     text: secret
-      ? 'Files of running tasks get the new value within a minute, and variables at the next start.'
-      : 'Nobody can read the value back, so keep your own copy. A secret that has this name already is replaced.',
-    go: secret ? 'Replace it' : 'Set it',
+      ? 'Files of running tasks get the new value within a minute, and environment variables at the next restart.'
+      : 'The value cannot be read back, so keep your own copy. An existing secret with this name is replaced.',
+    go: secret ? 'Replace' : 'Save',
     fields: secret ? [value] : [name, value],
     run: async (values) => {
       const whole = secret || `${place}/${values.name.trim()}`;
       await put('PUT', `/synod/v1/secrets${pathOf(whole)}`, values.value);
       done();
-      return { text: `${whole} has its ${secret ? 'new ' : ''}value` };
+      return { text: `${whole} is ${secret ? 'updated' : 'created'}` };
     },
   };
 }
@@ -107,14 +107,14 @@ function Secrets({ place, now }: { place: string; now: number }) {
       label={label}
       right="change_apps"
       at={secret || place}
-      text={`You type a value for ${secret || 'a new name'}`}
+      text={`Enter a value for ${secret || 'a new secret'}`}
       question={() => setting(place, secret, asked.again)}
     />
   );
   return !secrets ? null : (
     <section class="secrets" aria-label="Secrets">
       <h2>
-        Secrets <small>nobody can read their values</small>
+        Secrets <small>values cannot be read back</small>
       </h2>
       <ul>
         {secrets.map(({ secret, at, by }) => (

@@ -24,7 +24,7 @@ export function search(store: Store, text: string): [string, Hit[]][] {
       key: app.name,
       name: app.name,
       href: to.app(app.name),
-      said: `${app.running} of ${app.instances} run`,
+      said: `${app.running} of ${app.instances} running`,
     }));
   const tasks = [...store.rows.tasks.values()]
     .filter((task) => has(task.name, task.id))
@@ -42,7 +42,7 @@ export function search(store: Store, text: string): [string, Hit[]][] {
     .filter((id) => has(id))
     .map((id) => ({ key: id, name: id, href: to.job(id), said: '' }));
   const znodes = word.startsWith('/')
-    ? [{ key: text, name: text.trim(), href: to.znode(text.trim()), said: 'look whether it is there' }]
+    ? [{ key: text, name: text.trim(), href: to.znode(text.trim()), said: 'open this path' }]
     : [];
   const all: [string, Hit[]][] = [
     ['Apps', apps],
@@ -63,7 +63,7 @@ export function Found({ store, text }: { store: Store; text: string }) {
     <Fragment>
       <h1>
         {found.length === 0
-          ? `Nothing is called “${text}”`
+          ? `No matches for “${text}”`
           : `${plural(
               found.reduce((sum, [, hits]) => sum + hits.length, 0),
               'match',
@@ -95,7 +95,7 @@ export function Found({ store, text }: { store: Store; text: string }) {
         ))}
         <p>
           <a class="link" href={to.history(text)}>
-            Look for it in the history
+            Search the events
           </a>
         </p>
       </div>

@@ -63,14 +63,14 @@ export function History({ store, text, half }: { store: Store; text: string; hal
     <Fragment>
       <div class="title">
         <div>
-          <h1>What happened</h1>
-          <div class="soft">Each line says what followed from it.</div>
+          <h1>Events</h1>
+          <div class="soft">Each event is shown with its consequence.</div>
         </div>
         <form class="acts" role="search" onSubmit={(event) => event.preventDefault()}>
           <input
             type="search"
-            aria-label="Look for"
-            placeholder="Look for"
+            aria-label="Search"
+            placeholder="Search"
             value={text}
             onInput={(event) =>
               history.replaceState(null, '', to.history(event.currentTarget.value, half)) ??
@@ -87,16 +87,16 @@ export function History({ store, text, half }: { store: Store; text: string; hal
       {events.length === 0 ? (
         <p class="nothing sheet">
           {first.value || known.length
-            ? 'Nothing like that is remembered.'
-            : first.trouble || 'Nothing is remembered yet.'}
+            ? 'No matching events.'
+            : first.trouble || 'No events yet.'}
         </p>
       ) : (
         <Table
-          label="What happened"
+          label="Events"
           class="keys times"
           rows={plain(events, (event) => String(event.number))}
           stamp={() => ''}
-          columns={[{ head: 'When', width: '120px' }, { head: 'Half', width: '120px', hide: true }, { head: 'What' }]}
+          columns={[{ head: 'Time', width: '120px' }, { head: 'Component', width: '120px', hide: true }, { head: 'Event' }]}
           cells={(event) => [
             <time title={fully(event.at_ms)}>{moment(event.at_ms, now)}</time>,
             <span class={`soft ${event.half ?? ''}`}>{event.half ?? ''}</span>,
@@ -110,7 +110,7 @@ export function History({ store, text, half }: { store: Store; text: string; hal
       {next > 0 && (
         <p class="more">
           <button type="button" class="link" onClick={more}>
-            Further back
+            Older events
           </button>{' '}
           {mine.trouble}
         </p>

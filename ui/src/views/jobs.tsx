@@ -25,13 +25,13 @@ export function pastRuns(job: Job): Run[] {
 export function nextSaid(job: Job, now: number): string {
   const run = job.runs[0];
   if (run) {
-    return `runs, ${age(now - run.created_ms)}`;
+    return `running, ${age(now - run.created_ms)}`;
   }
   if (isPaused(job)) {
     return 'paused';
   }
   if (job.next_ms === 0) {
-    return 'when asked';
+    return 'on demand';
   }
   return job.next_ms - now < 24 * hour_ms ? `in ${age(job.next_ms - now)}` : when(job.next_ms, now);
 }
@@ -46,7 +46,7 @@ export function pausedSaid(job: Job, now: number): string {
 const scheduleOf = (job: Job, withZone = false) =>
   (job.job.schedules ?? [])
     .map((one) => one.cron + (withZone ? ` ${one.timezone ?? 'UTC'}` : '') + (one.enabled === false ? ', off' : ''))
-    .join(', ') || 'when asked';
+    .join(', ') || 'on demand';
 
 function Day({ job, now }: { job: Job; now: number }) {
   const midnight = new Date(now).setHours(0, 0, 0, 0);
@@ -93,7 +93,7 @@ function reasonOf(job: Job, now: number) {
       <b>because</b> its run of {when(last.created_ms, now)} failed{last.why && `: ${stop(last.why)}`}{' '}
       {task && (
         <a class="link" href={to.task('', task.id)}>
-          Output
+          Logs
         </a>
       )}
     </p>
@@ -105,10 +105,10 @@ function Action({ job, now, small }: { job: Job; now: number; small?: boolean })
   return run ? (
     <Act
       small={small}
-      label="End run"
+      label="Stop run"
       right="change_apps"
       at={placeOfJob(job.job.id)}
-      text={`The run that began ${age(now - run.created_ms)} ago ends`}
+      text={`Stops the run that started ${age(now - run.created_ms)} ago`}
       question={() => endingRun(job, run.id, age(now - run.created_ms))}
     />
   ) : (
@@ -117,7 +117,7 @@ function Action({ job, now, small }: { job: Job; now: number; small?: boolean })
       label="Run now"
       right="change_apps"
       at={placeOfJob(job.job.id)}
-      text="Runs once more; its schedule stays"
+      text="Starts a run now; the schedule is not affected"
       now={() => runJob(job)}
     />
   );
@@ -136,10 +136,10 @@ export function Jobs({ store }: { store: Store }) {
   const next = jobs.filter((job) => job.next_ms > now).sort((a, b) => a.next_ms - b.next_ms)[0];
   const columns: Column<Job>[] = [
     { head: 'Job', value: (job) => job.job.id, width: '17%' },
-    { head: 'When', value: (job) => scheduleOf(job), width: '120px', hide: true },
+    { head: 'Schedule', value: (job) => scheduleOf(job), width: '120px', hide: true },
     { head: 'Today', hide: true },
     { head: 'Last runs', width: '168px' },
-    { head: 'Takes', value: tookOf, width: '64px', hide: true },
+    { head: 'Duration', value: tookOf, width: '64px', hide: true },
     { head: 'Next', value: (job) => job.next_ms || Infinity, width: '120px' },
     { head: 'Action', width: '88px', hide: true, num: true },
   ];
@@ -161,9 +161,9 @@ export function Jobs({ store }: { store: Store }) {
                 : `${plural(jobs.length, 'job')}, none failed last time`}
           </h1>
           <div class="soft">
-            {running > 0 && `${capital(inLetters(running))} ${running === 1 ? 'runs' : 'run'} now. `}
+            {running > 0 && `${capital(inLetters(running))} ${running === 1 ? 'is' : 'are'} running. `}
             {next && `Next: ${next.job.id} in ${age(next.next_ms - now)}.`}
-            {jobs.length === 0 && 'A job is a command that runs by a schedule, or when asked.'}
+            {jobs.length === 0 && 'A job is a command that runs on a cron schedule or on demand.'}
           </div>
         </div>
         <div class="acts">
@@ -211,7 +211,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
       <Fragment>
         <h1>{id}</h1>
         <p class="nothing">
-          There is no job of this name.{' '}
+          There is no job with this name.{' '}
           <a class="link" href={to.jobs}>
             All jobs
           </a>
@@ -223,7 +223,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
   const run = job.job.run ?? {};
   return (
     <Fragment>
-      <nav class="crumb" aria-label="Where this is">
+      <nav class="crumb" aria-label="Breadcrumb">
         <a href={to.jobs}>Jobs</a> /
       </nav>
       <div class="title">
@@ -242,18 +242,18 @@ export function JobView({ store, id }: { store: Store; id: string }) {
           <Action job={job} now={now} />
           {(job.job.schedules ?? []).length > 0 && (
             <Act
-              label={isPaused(job) ? 'Go on' : 'Pause'}
+              label={isPaused(job) ? 'Resume' : 'Pause'}
               right="change_apps"
               at={placeOfJob(job.job.id)}
-              text={isPaused(job) ? 'It runs by its timetable again' : 'Its timetable rests; nothing is lost'}
+              text={isPaused(job) ? 'Resumes its schedule' : 'Suspends its schedule'}
               {...(isPaused(job) ? { now: () => pauseJob(job, false) } : { question: () => pausing(job) })}
             />
           )}
           <Act
-            label="Change"
+            label="Edit"
             right="change_apps"
             at={placeOfJob(job.job.id)}
-            text="Its definition, as text"
+            text="Edit its definition as JSON"
             question={() => changingJob(job)}
           />
           <More>
@@ -261,7 +261,7 @@ export function JobView({ store, id }: { store: Store; id: string }) {
               label="Delete"
               right="change_apps"
               at={placeOfJob(job.job.id)}
-              text="The job goes with its timetable"
+              text="Deletes the job and its schedule"
               question={() => deletingJob(job)}
             />
           </More>
@@ -277,26 +277,26 @@ export function JobView({ store, id }: { store: Store; id: string }) {
             rows={plain(runs, (one) => one.id)}
             stamp={(one) => (one.finished_ms ? '' : age(now - one.created_ms))}
             columns={[
-              { head: 'Began', width: '130px' },
-              { head: 'Ended' },
-              { head: 'Took', width: '100px', hide: true },
-              { head: 'Output', width: '80px', num: true },
+              { head: 'Started', width: '130px' },
+              { head: 'Finished' },
+              { head: 'Duration', width: '100px', hide: true },
+              { head: 'Logs', width: '80px', num: true },
             ]}
             cells={(one) => {
               const task = one.tasks[one.tasks.length - 1];
               return [
                 <time title={fully(one.created_ms)}>{moment(one.created_ms, now)}</time>,
                 one.finished_ms === 0 ? (
-                  'runs'
+                  'running'
                 ) : one.succeeded ? (
-                  'well'
+                  'succeeded'
                 ) : (
                   <span class="trouble">{one.why || 'failed'}</span>
                 ),
                 span((one.finished_ms || now) - one.created_ms),
                 task ? (
                   <a class="link" href={to.task('', task.id)}>
-                    Output
+                    Logs
                   </a>
                 ) : (
                   '-'
@@ -307,29 +307,29 @@ export function JobView({ store, id }: { store: Store; id: string }) {
         )}
         <div>
           <section>
-            <h2>Wanted</h2>
+            <h2>Specification</h2>
             <dl>
               {run.cmd && (
                 <Fragment>
-                  <dt>Runs</dt>
+                  <dt>Command</dt>
                   <dd>
                     <code>{run.cmd}</code>
                   </dd>
                 </Fragment>
               )}
-              <dt>When</dt>
+              <dt>Schedule</dt>
               <dd>{scheduleOf(job, true)}</dd>
-              <dt>With</dt>
+              <dt>Resources</dt>
               <dd>
-                {amount(run.cpus ?? 0)} cpus, {mebibytes(run.mem ?? 0)}
+                {amount(run.cpus ?? 0)} CPUs, {mebibytes(run.mem ?? 0)}
               </dd>
-              <dt>So far</dt>
+              <dt>History</dt>
               <dd>
                 {job.successes} succeeded, {job.failures} failed
               </dd>
               {job.skipped_ms > 0 && (
                 <Fragment>
-                  <dt>Left out</dt>
+                  <dt>Skipped</dt>
                   <dd>
                     {fully(job.skipped_ms)}: {job.skipped_why}
                   </dd>

@@ -8,6 +8,7 @@ import { Bar, Because, countsOf, Hand, Instances, Name, Share, Way } from '../pa
 import { Lately } from '../parts/lately';
 import { Ranked } from '../parts/order';
 import { LastWords, withoutLastLine } from '../parts/runs';
+import { severityOf, State } from '../parts/status';
 import { Column, plain, Table } from '../parts/table';
 import { to } from '../route';
 import { amount, capital, fully, inLetters, mebibytes, partOf, plural, since } from '../words';
@@ -18,9 +19,12 @@ export const hasFailed = (job: Job) => job.failures > 0 && !job.last_succeeded;
 
 type Used = Map<string, [number, number]>;
 
-export const groups = ['Not as wanted', 'Changing', 'As wanted'];
+export const groups = ['Degraded or failed', 'Progressing or pending', 'Healthy or stopped'];
 
 export function need(app: App): 0 | 1 | 2 {
+  if (app.status) {
+    return severityOf(app.status);
+  }
   if (app.why) {
     return app.why.level === 'bad' ? 0 : 1;
   }
@@ -74,14 +78,18 @@ export function usedByApp(
 
 export function sentence(apps: App[]): string {
   const [bad, changing] = [0, 1].map((group) => apps.filter((app) => need(app) === group).length);
+  const stopped = apps.filter((app) => app.status?.state === 'Stopped').length;
+  if (bad + changing === 0 && stopped > 0) {
+    return stopped === apps.length ? 'All apps are stopped' : 'All running apps are healthy';
+  }
   if (bad + changing === 0) {
-    return apps.length === 1 ? 'The app is as wanted' : `All ${inLetters(apps.length)} apps are as wanted`;
+    return apps.length === 1 ? 'The app is healthy' : `All ${inLetters(apps.length)} apps are healthy`;
   }
   const are = (count: number) => (count === 1 ? 'is' : 'are');
   const appsAre = (count: number) => `${inLetters(count)} ${count === 1 ? 'app' : 'apps'} ${are(count)}`;
   const said = [
-    bad > 0 ? `${appsAre(bad)} not as wanted` : '',
-    changing > 0 ? `${bad > 0 ? `${inLetters(changing)} ${are(changing)}` : appsAre(changing)} changing` : '',
+    bad > 0 ? `${appsAre(bad)} unhealthy` : '',
+    changing > 0 ? `${bad > 0 ? `${inLetters(changing)} ${are(changing)}` : appsAre(changing)} progressing` : '',
   ].filter(Boolean);
   return capital(said.join(', '));
 }
@@ -110,11 +118,11 @@ export function foldersOf(apps: App[]): Folder[] {
     const changing = needs.filter((one) => one === 1).length;
     const stopped = inside.filter((app) => app.instances === 0 && need(app) === 2).length;
     const said = [
-      bad && `${bad} not as wanted`,
-      changing && `${changing} ${changing === 1 ? 'changes' : 'change'}`,
+      bad && `${bad} unhealthy`,
+      changing && `${changing} progressing`,
       stopped && `${stopped} stopped`,
     ].filter(Boolean);
-    return { name, apps: inside, said: said.join(', ') || 'as wanted', worst: bad ? 0 : changing ? 1 : 2 };
+    return { name, apps: inside, said: said.join(', ') || 'healthy', worst: bad ? 0 : changing ? 1 : 2 };
   });
   return folders.sort((a, b) => a.worst - b.worst || a.name.localeCompare(b.name));
 }
@@ -136,9 +144,9 @@ function Folders({ apps, chosen }: { apps: App[]; chosen: string }) {
     </a>
   );
   return (
-    <nav class="folders" aria-label="Folders">
-      {entry('', 'All', apps.length, bad ? `${bad} not as wanted` : 'as wanted', bad ? 0 : 2)}
-      {seen.map((one) => entry(one.name, one.name === '/' ? 'no folder' : one.name, one.apps.length, one.said, one.worst))}
+    <nav class="folders" aria-label="Namespaces">
+      {entry('', 'All', apps.length, bad ? `${bad} unhealthy` : 'healthy', bad ? 0 : 2)}
+      {seen.map((one) => entry(one.name, one.name === '/' ? 'no namespace' : one.name, one.apps.length, one.said, one.worst))}
       {seen.length < folders.length && (
         <button type="button" class="link" onClick={() => setWhole(true)}>
           {folders.length - seen.length} more
@@ -164,14 +172,14 @@ function Besides({ store }: { store: Store }) {
     ),
     troubled.length > 1 && (
       <a class="link" href={to.agents}>
-        {inLetters(troubled.length)} agents need a look
+        {inLetters(troubled.length)} agents need attention
       </a>
     ),
   ].filter(Boolean);
   return parts.length === 0 ? null : (
     <Fragment>
       {' '}
-      Besides:{' '}
+      Also:{' '}
       {parts.map((part, at) => (
         <Fragment>
           {at > 0 ? ', ' : ''}
@@ -189,12 +197,12 @@ export function isTroubled(agent: Agent): boolean {
 
 export function wordOf(agent: Agent): string {
   const words: Record<string, string> = {
-    active: 'takes work',
-    unreachable: 'is silent',
-    disconnected: 'is away',
-    recovering: 'comes back',
-    draining: 'drains',
-    deactivated: 'takes no new work',
+    active: 'is ready',
+    unreachable: 'is unreachable',
+    disconnected: 'is disconnected',
+    recovering: 'is recovering',
+    draining: 'is draining',
+    deactivated: 'is cordoned',
   };
   return words[agent.state] ?? agent.state;
 }
@@ -205,9 +213,10 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
   const of = (app: App) => used.get(app.name) ?? [0, 0];
   const columns: Column<App>[] = [
     { head: 'App', value: (app) => app.name },
+    { head: 'Status', value: (app) => app.status?.state ?? '', width: '104px', hide: true },
     { head: 'Instances', value: (app) => app.instances, width: '210px' },
     { head: 'Version', value: (app) => app.version, width: '72px', hide: true },
-    { head: 'Cpus', value: (app) => of(app)[0], width: '104px', hide: true },
+    { head: 'CPUs', value: (app) => of(app)[0], width: '104px', hide: true },
     { head: 'Memory', value: (app) => of(app)[1], width: '136px', hide: true },
     { head: 'Since', value: (app) => app.since_at_ms ?? 0, width: '72px', hide: true, num: true },
   ];
@@ -251,6 +260,7 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
       }
       cells={(app) => [
         <Name href={app.changing && app.deployment ? to.deployment(app.name) : to.app(app.name)}>{app.name}</Name>,
+        <State status={app.status} />,
         <Instances counts={countsOf(app)} text={running(app)} />,
         <span title={fully(app.configured_at_ms ?? 0)}>v{app.version}</span>,
         `${amount(of(app)[0])} of ${amount(Math.round(app.cpus * app.instances * 100) / 100)}`,
@@ -299,10 +309,10 @@ export function Room({ agents }: { agents: Agent[] }) {
   return (
     <section>
       <h2>
-        Room <small>promised above, used below</small>
+        Capacity <small>allocated above, used below</small>
       </h2>
       <dl>
-        <dt>Cpus</dt>
+        <dt>CPUs</dt>
         <dd>
           <Bar {...cpus} /> {amount(cpus.promised)} of {amount(cpus.total)}
         </dd>
@@ -321,10 +331,9 @@ function Nothing({ agents }: { agents: Agent[] }) {
   const sum = (name: 'cpus' | 'mem') => agents.reduce((all, agent) => all + agent.total[name], 0);
   return (
     <Fragment>
-      <h1>Nothing is wanted yet</h1>
+      <h1>No apps yet</h1>
       <p class="soft">
-        {plural(agents.length, 'agent')}: {amount(sum('cpus'))} cpus, {mebibytes(sum('mem'))}. Type this, or press New
-        app:
+        {plural(agents.length, 'agent')}: {amount(sum('cpus'))} CPUs, {mebibytes(sum('mem'))}. Run this, or press New app:
       </p>
       <p>
         <code>synod run --name web --instances 2 --ports 1 -- 'exec python3 -m http.server $PORT0'</code>
@@ -357,14 +366,14 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
     <Fragment>
       <div class="title">
         <div>
-          <h1>{apps.length ? sentence(apps) : 'No apps of Synod’s own scheduler'}</h1>
+          <h1>{apps.length ? sentence(apps) : 'No apps'}</h1>
           {trouble && (
             <p class="why bad">
               <b>because</b> {trouble}
             </p>
           )}
           <div class="soft">
-            {running} of {instances} instances run.
+            {running} of {instances} instances running.
             <Besides store={store} />
           </div>
         </div>

@@ -77,7 +77,7 @@ export function knownSince(app: Past, from: number, now: number): number {
 export function changesSaid(version: Version): string {
   return version.changes
     .map(({ field, from, to: now }) =>
-      from === '' ? `${field}: ${now}` : now === '' ? `${field} gone` : `${field} ${from} → ${now}`,
+      from === '' ? `${field}: ${now}` : now === '' ? `${field} removed` : `${field} ${from} → ${now}`,
     )
     .join(', ');
 }
@@ -133,7 +133,7 @@ export function marksOf(app: Past, from: number, now: number): Mark[] {
     until_ms: since,
     lane: 'bottom',
     kind: 'unknown',
-    text: `not known before ${clock(since).slice(0, 5)}`,
+    text: `no data before ${clock(since).slice(0, 5)}`,
     href,
   };
   return [...changes, ...missing, ...(since > from + 60_000 ? [before] : [])];

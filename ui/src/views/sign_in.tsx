@@ -31,8 +31,7 @@ export function OwnTerminal({ store, code }: { store: Store; code: string }) {
     <div class="sign-in">
       <h1>Is this your terminal?</h1>
       <p>
-        It shows <strong>{code}</strong>. Who sits there may do all that {name || 'you'} may do, for twelve hours at
-        most. If you have not typed <code>synod login --page</code> just now, leave this page.
+        It shows <strong>{code}</strong>. Whoever uses it can do everything that {name || 'you'} can, for up to twelve hours. If you did not run <code>synod login --page</code> just now, leave this page.
       </p>
       <p role="status">{done}</p>
       {!done && (
@@ -68,7 +67,7 @@ export function SignIn({ store }: { store: Store }) {
       {store.me?.provider && (
         <p>
           <a class="go" href="/synod/v1/login" onClick={keepPlace}>
-            Sign in with your company&rsquo;s account
+            Sign in with single sign-on (OIDC)
           </a>
         </p>
       )}
@@ -81,7 +80,7 @@ export function SignIn({ store }: { store: Store }) {
         <input name="password" type="password" autocomplete="current-password" required />
       </label>
       <p class="soft">
-        <code>synod token new NAME</code> makes a token. You stay signed in for twelve hours.
+        <code>synod token new NAME</code> creates a token. You stay signed in for twelve hours.
       </p>
       <p role="alert">{trouble}</p>
       <button class="go" disabled={busy}>

@@ -3,7 +3,7 @@ import { Fragment, h } from 'preact';
 import { ending, tryNow } from '../actions';
 import { placeOfApp } from '../data/rights';
 import { Task, WholeApp, WholeTask } from '../data/shapes';
-import { appOf, lives, Sample, Store } from '../data/store';
+import { appOf, jobOfTask, lives, Sample, Store } from '../data/store';
 import { Files } from '../parts/files';
 import { Act, Because, Hand, Waiting } from '../parts/marks';
 import { Output } from '../parts/output';
@@ -29,7 +29,7 @@ function Life({ task, now }: { task: WholeTask; now: number }) {
   const spanOf = (at: number) => (life[at + 1]?.at_ms ?? (lives(task) ? now : life[at].at_ms)) - life[at].at_ms;
   const longest = Math.max(1, ...life.map((_, at) => spanOf(at)));
   return (
-    <ol class="life" aria-label="Its life">
+    <ol class="life" aria-label="Timeline">
       {life.map((step, at) => {
         const last = at === life.length - 1;
         const bad = ended.has(step.state);
@@ -73,9 +73,9 @@ function Usage({ task, samples }: { task: Task; samples: Sample[] }) {
         height={90}
       />
       <Plot
-        title="Cpus"
+        title="CPUs"
         limit={task.cpus}
-        said={`promised ${amount(task.cpus)}`}
+        said={`allocated ${amount(task.cpus)}`}
         lines={[samples]}
         value={(s) => s.cpus}
         words={amount}
@@ -100,7 +100,7 @@ function find(store: Store, framework: string, id: string): [string, Task] | und
 function Facts({ task }: { task: Task }) {
   return (
     <section>
-      <h2>Where</h2>
+      <h2>Placement</h2>
       <dl>
         <dt>Agent</dt>
         <dd>
@@ -145,8 +145,8 @@ function RunOf({ app, task, framework, now }: { app: WholeApp; task: string; fra
   return (
     <p class="last">
       <span>{runSaid(runs[at], now)}.</span>
-      {way('The run before', -1)}
-      {way('The run after', 1)}
+      {way('Previous run', -1)}
+      {way('Next run', 1)}
     </p>
   );
 }
@@ -194,7 +194,10 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
       </Fragment>
     );
   }
-  const app = task.framework_id === servicesId(store) ? appOf(task.name) : '';
+  const isOurs = task.framework_id === servicesId(store);
+  const job = isOurs ? jobOfTask(store.rows.jobs.values(), task.id) : '';
+  // The name of a job's task can look like that of an instance.
+  const app = isOurs && !job && store.rows.apps.has(appOf(task.name)) ? appOf(task.name) : '';
   const source = {
     agent: task.agent_id,
     framework: task.framework_id,
@@ -205,10 +208,14 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
   const runs = task.state === 'TASK_RUNNING';
   return (
     <Fragment>
-      <nav class="crumb" aria-label="Where this is">
+      <nav class="crumb" aria-label="Breadcrumb">
         {app ? (
           <Fragment>
             <a href={to.overview}>Apps</a> / <a href={to.app(app)}>{app}</a> /
+          </Fragment>
+        ) : job ? (
+          <Fragment>
+            <a href={to.jobs}>Jobs</a> / <a href={to.job(job)}>{job}</a> /
           </Fragment>
         ) : (
           <a href={to.agents}>{task.framework}</a>
@@ -223,7 +230,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
             <Because why={task.why} now={now}>
               {task.last_line && (
                 <Fragment>
-                  Last line: <code>{task.last_line}</code>
+                  Last log line: <code>{task.last_line}</code>
                 </Fragment>
               )}
             </Because>
@@ -239,19 +246,19 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
         <div class="acts">
           {app && !lives(task) && (
             <Act
-              label="Try now"
+              label="Retry now"
               right="change_apps"
               at={placeOfApp(app)}
-              text={`${app} is started now instead of later`}
+              text={`Skips the restart backoff of ${app}`}
               now={() => tryNow(app)}
             />
           )}
           {lives(task) && (
             <Act
-              label="End it"
+              label="Kill"
               right={app ? 'change_apps' : 'change_cluster'}
               at={app ? placeOfApp(app) : ''}
-              text="Its process ends"
+              text="Stops its process"
               question={() => ending(task, app)}
             />
           )}
@@ -265,13 +272,13 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
           label={`Inside ${task.name}`}
           panels={[
             [
-              'Output',
+              'Logs',
               () => (
                 <Output
                   source={source}
                   others={beside(whole, source)}
                   before={livesBefore(whole, source)}
-                  label={`Output of ${task.name}`}
+                  label={`Logs of ${task.name}`}
                 />
               ),
             ],

@@ -10,10 +10,10 @@ import { signOut } from './sign_in';
 
 const opens: Record<Granted, string> = {
   see: 'see names and states',
-  read: 'read definitions and output',
+  read: 'read definitions and logs',
   change: 'change apps, jobs and secrets',
   enter: 'change, and open a terminal',
-  own: 'do everything, and grant rights',
+  own: 'do everything, and grant permissions',
 };
 
 function Others({ place, has }: { place: string; has: Granted }) {
@@ -28,11 +28,11 @@ export function You({ store }: { store: Store }) {
   if (!who || !areOn(store.me)) {
     return (
       <Fragment>
-        <h1>You</h1>
+        <h1>Account</h1>
         {store.me ? (
-          <p>Rights are not on, so this cluster asks nobody who they are.</p>
+          <p>Access control is off, so no login is required.</p>
         ) : (
-          <Waiting what="who you are" trouble="" />
+          <Waiting what="your account" trouble="" />
         )}
       </Fragment>
     );
@@ -44,7 +44,7 @@ export function You({ store }: { store: Store }) {
         <div>
           <h1>You are {who.name || 'not signed in'}</h1>
           <div class="soft">
-            {who.proof && (signedIn ? 'You have signed in on this page. ' : `Your proof is: ${who.proof}. `)}
+            {who.proof && (signedIn ? 'You signed in through the web console. ' : `Authenticated by: ${who.proof}. `)}
             {who.groups.length > 0 && `You are in ${namesSaid(who.groups.map((group) => `@${group}`))}.`}
           </div>
         </div>
@@ -56,12 +56,12 @@ export function You({ store }: { store: Store }) {
       </div>
       <section>
         <h2>
-          What you may <small>a right counts for its place and for all below it</small>
+          Your permissions <small>a permission applies to its path and everything below it</small>
         </h2>
         <Table
-          label="What you may"
+          label="Your permissions"
           class="keys"
-          columns={[{ head: 'Where', width: '24%' }, { head: 'You may' }, { head: 'Others', hide: true }]}
+          columns={[{ head: 'Path', width: '24%' }, { head: 'Permission' }, { head: 'Others', hide: true }]}
           rows={plain(who.places ?? [], (one) => one.place)}
           stamp={() => ''}
           cells={({ place, right }) => [
@@ -70,7 +70,7 @@ export function You({ store }: { store: Store }) {
             <Others place={place} has={right} />,
           ]}
         />
-        <p class="soft">A dashed button is one that you may not press. If you press it, it says who may.</p>
+        <p class="soft">A dashed button needs a permission that you lack. Press it to see who has that permission.</p>
       </section>
       <Hand>synod whoami</Hand>
     </div>

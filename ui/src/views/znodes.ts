@@ -52,7 +52,7 @@ export function wayTo(path: string): string[] {
 export function editing(node: Znode): Question {
   return {
     title: `Edit ${node.path}`,
-    text: `Only if it is still version ${node.stat.version}; else you are told that somebody else changed it.`,
+    text: `Saved only if the znode is still at version ${node.stat.version}.`,
     go: 'Save',
     fields: [
       {
@@ -73,8 +73,8 @@ export function editing(node: Znode): Question {
 export function creatingBelow(node: Znode): Question {
   return {
     title: `New znode below ${node.path}`,
-    text: 'Everybody may read and change it.',
-    go: 'Create it',
+    text: 'Its ACL lets everyone read and write it.',
+    go: 'Create',
     fields: [
       { name: 'name', label: 'Name', kind: 'text', value: '' },
       { name: 'data', label: 'Data', kind: 'area', value: '' },
@@ -83,19 +83,19 @@ export function creatingBelow(node: Znode): Question {
       const path = join(node.path, name);
       await put('POST', pathOfZnode(path), data);
       location.hash = to.znode(path);
-      return { text: `${path} is there` };
+      return { text: `Created ${path}` };
     },
   };
 }
 
 export function deleting(node: Znode): Question {
-  const held = node.stat.owner !== '0x0' ? ` Its session ${node.stat.owner} loses what it stands for at once.` : '';
+  const held = node.stat.owner !== '0x0' ? ` Its session ${node.stat.owner} immediately loses the lock or registration that it represents.` : '';
   return {
     title: `Delete ${node.path}`,
     text:
       node.stat.children > 0
-        ? `It has ${plural(node.stat.children, 'child', 'children')}, which have to go first.`
-        : `The znode and its ${bytes(node.stat.size)} go.${held}`,
+        ? `It has ${plural(node.stat.children, 'child', 'children')}, which must be deleted first.`
+        : `The znode and its ${bytes(node.stat.size)} will be deleted.${held}`,
     go: `Delete ${node.path.split('/').pop() ?? ''}`,
     danger: true,
     run: async (): Promise<Done> => {

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { App, Job, Version } from '../data/shapes';
+import { jobOfTask } from '../data/store';
+import { need } from '../views/overview';
+import { statusOf } from './versions';
+
+const app = (state: string) => ({ running: 2, instances: 2, why: null, status: { state } }) as App;
+
+test('the scheduler decides whether an app is healthy, whatever is running right now', () => {
+  const states = ['Failed', 'Degraded', 'Pending', 'Progressing', 'FromALaterRelease', 'Healthy', 'Stopped'];
+  assert.deepEqual(states.map(app).map(need), [0, 0, 1, 1, 1, 2, 2]);
+});
+
+test('a version that is marked failed is not shown as having no failure', () => {
+  const fared = { since_at_ms: 0, until_at_ms: 5000, ran: true, failures: 0 };
+  assert.equal(statusOf({ at_ms: 0, fared, mark: 'failed' } as Version, 9000), 'Failed');
+  assert.equal(statusOf({ at_ms: 0, fared } as Version, 9000), '5 s, no failure');
+});
+
+test('the task of a failed run belongs to its job', () => {
+  const job = { job: { id: 'tax' }, runs: [], succeeded: [], failed: [{ tasks: [{ id: 't1' }] }] } as unknown as Job;
+  assert.equal(jobOfTask([job], 't1'), 'tax');
+  assert.equal(jobOfTask([job], 't2'), '');
+});
