@@ -85,14 +85,15 @@ std::vector<std::string> row_of(const Json& line) {
 int audit_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> words;
-  Flags flags("audit", "who did what, and who was refused, at a place and below it");
+  Flags flags("audit",
+              "show the audit log: who did what, and who was denied, at a path and below it");
   add_target_flags(flags, &options);
-  flags.rest("PLACE", &words, "such as /shop; all if there is none");
+  flags.rest("PATH", &words, "such as /shop (default: all paths)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (words.size() > 1) {
-    return fail("audit", Error{ErrorCode::invalid_argument, "one place at a time"},
+    return fail("audit", Error{ErrorCode::invalid_argument, "give one path at a time"},
                 "synod audit /shop");
   }
   const std::string place = access::place_of_app(words.empty() ? "/" : words.front());

@@ -43,14 +43,15 @@ Result<std::string> read_token(Session& session, const std::string& path) {
   const auto is_space = [](unsigned char c) { return std::isspace(c) != 0; };
   std::erase_if(token, is_space);
   if (token.empty()) {
-    return Error{ErrorCode::invalid_argument,
-                 "there was no token; without one you log in by the page: synod login --page"};
+    return Error{
+        ErrorCode::invalid_argument,
+        "no token was given; to log in through the web console instead: synod login --page"};
   }
   if (!access::looks_like_token(token)) {
-    return Error{ErrorCode::invalid_argument, "this is no token: each begins with synod_"};
+    return Error{ErrorCode::invalid_argument, "this is not a token: tokens begin with synod_"};
   }
   if (!access::is_whole_token(token)) {
-    return Error{ErrorCode::invalid_argument, "this token was not copied whole"};
+    return Error{ErrorCode::invalid_argument, "this token is incomplete or mistyped"};
   }
   return token;
 }
@@ -62,7 +63,9 @@ Result<std::string> log_in_by_page(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const Json begun, ask_rights(session, target, "POST", path, Json::object({})));
   SYNOD_TRY_ASSIGN(const Json me, ask_rights(session, target, "GET", me_path));
   const std::string code(begun["code"].as_string());
-  std::fprintf(stderr, " open  %s%s/#/terminal/%s\n and say there that %s is your terminal\n",
+  std::fprintf(stderr,
+               " open  %s%s/#/terminal/%s\n"
+               " and confirm there that %s is your terminal\n",
                http::scheme_of(session.tls()),
                std::string(me["leader"]["address"].as_string()).c_str(), code.c_str(),
                code.c_str());
@@ -77,7 +80,7 @@ Result<std::string> log_in_by_page(Session& session, const Target& target) {
       return Error{ErrorCode::closed, "interrupted"};
     }
   }
-  return Error{ErrorCode::timed_out, "nobody said so within ten minutes"};
+  return Error{ErrorCode::timed_out, "the login was not confirmed within ten minutes"};
 }
 
 std::string in_one_line(const Json& list) {
@@ -91,14 +94,14 @@ std::string in_one_line(const Json& list) {
 void print_who(const Json& who) {
   const std::string_view state = who["rights"].as_string();
   if (who["name"].as_string().empty() && (state.empty() || state == "open")) {
-    std::printf(" rights are open: nobody is asked who they are\n");
+    std::printf(" access control is off: no login is required\n");
     return;
   }
   const std::string groups = in_one_line(who["groups"]);
   const std::string proof(who["proof"].as_string());
   const std::string name(who["name"].as_string());
   const std::int64_t until = who["until"].as_int();
-  std::printf(" %s%s%s%s\n", name.empty() ? "nobody known" : name.c_str(),
+  std::printf(" %s%s%s%s\n", name.empty() ? "anonymous" : name.c_str(),
               groups.empty() ? "" : ("   groups: " + groups).c_str(),
               proof.empty() ? "" : ("   by " + proof).c_str(),
               until == 0 ? "" : (", until " + moment_in_words(until)).c_str());
@@ -111,7 +114,7 @@ void print_who(const Json& who) {
   if (name.empty()) {
     std::printf(" %s\n", as_typed("with a token: synod login").c_str());
   } else if (rows.empty()) {
-    std::printf(" nobody has granted anything to %s\n", name.c_str());
+    std::printf(" no permissions are granted to %s\n", name.c_str());
   }
 }
 
@@ -134,7 +137,7 @@ Result<Json> ask_who(Session& session, const Target& target) {
   SYNOD_TRY_ASSIGN(const Json me, ask_rights(session, target, "GET", me_path));
   const Json* told = me.find("who");
   if (told == nullptr) {
-    return Error{ErrorCode::unsupported, "the masters are of a release without log-ins"};
+    return Error{ErrorCode::unsupported, "the masters run a release that does not support login"};
   }
   Json who = *told;
   constexpr std::string_view by_token = "token ";
@@ -157,9 +160,8 @@ int login_main(const std::vector<std::string>& arguments) {
   std::string token_file;
   bool by_page = false;
   Flags flags("login",
-              "show who you are at this cluster, from now on: asks for a token, or reads it from "
-              "standard input");
-  flags.toggle("page", &by_page, "without a token: by who you are on the page");
+              "log in to this cluster: prompts for a token, or reads it from standard input");
+  flags.toggle("page", &by_page, "log in through the web console instead of with a token");
   add_target_flags(flags, &options);
   flags.text("token-file", &token_file, "a file with the token, such as a mounted secret");
   if (const auto exit = flags.parse(arguments)) {
@@ -184,12 +186,12 @@ int login_main(const std::vector<std::string>& arguments) {
     return fail("login", who.error());
   }
   if (session.hid_proof()) {
-    return fail("login", Error{ErrorCode::permission_denied, "nothing was kept"});
+    return fail("login", Error{ErrorCode::permission_denied, "nothing was saved"});
   }
   if ((*who)["name"].as_string().empty() && (*who)["rights"].as_string() == "on") {
     return fail("login", Error{ErrorCode::permission_denied,
-                               "the cluster does not know who shows this: it has ended, or was "
-                               "made elsewhere. Nothing was kept"});
+                               "the cluster does not accept this token: it has expired, was "
+                               "revoked, or belongs to another cluster. Nothing was saved"});
   }
   if (const Status kept = keep_proof(all_servers(session, *target), *token); !kept.ok()) {
     return fail("login", kept.error());
@@ -200,16 +202,16 @@ int login_main(const std::vector<std::string>& arguments) {
     print_who(*who);
   }
   if (is_overruled) {
-    std::fputs("SYNOD_TOKEN is set, and counts more than this log-in\n", stderr);
+    std::fputs("SYNOD_TOKEN is set and takes precedence over this login\n", stderr);
   }
   return exit_success;
 }
 
 int logout_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  Flags flags("logout",
-              "forget what `synod login` kept for this cluster; a token stays good, a login by the "
-              "page is revoked");
+  Flags flags(
+      "logout",
+      "remove the saved login for this cluster; a token stays valid, a console login is revoked");
   add_target_flags(flags, &options);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -227,22 +229,22 @@ int logout_main(const std::vector<std::string>& arguments) {
   if (!kept.token.empty() && !access::looks_like_token(kept.token)) {
     session.show(std::move(kept));
     if (const auto ended = ask_rights(session, *target, "DELETE", "/synod/v1/login"); !ended.ok()) {
-      return fail("logout", with_context("the login is forgotten here, but was not revoked "
-                                         "(signing out of the page does that)",
+      return fail("logout", with_context("the saved login was removed, but not revoked (signing "
+                                         "out of the web console does that)",
                                          ended.error()));
     }
   }
   if (options.output == "json") {
     print_json(Json::object({{"logged_out", *forgotten}}));
   } else {
-    std::printf(" %s\n", *forgotten ? "logged out" : "nobody was logged in here");
+    std::printf(" %s\n", *forgotten ? "logged out" : "not logged in");
   }
   return exit_success;
 }
 
 int whoami_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  Flags flags("whoami", "whom the cluster takes you for, and what you may do where");
+  Flags flags("whoami", "show your identity and permissions");
   add_target_flags(flags, &options);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

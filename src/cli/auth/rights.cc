@@ -38,16 +38,17 @@ struct RightsFlags {
 };
 
 constexpr VerbForm rights_forms[] = {
-    {"grant", 3, "synod rights grant WHO RIGHT PLACE, as: synod rights grant @shop change /shop"},
-    {"revoke", 2, "synod rights revoke WHO PLACE"},
-    {"who", 2, "synod rights who RIGHT PLACE"},
-    {"may", 3, "synod rights may WHO RIGHT PLACE"},
-    {"on", 0, "synod rights on [--admin NAME]"},
-    {"open", 0, "synod rights open [--local=owner|everyone|GROUP]"},
-    {"provider", 1, "synod rights provider FILE, or none"},
-    {"rehearse", 0, "synod rights rehearse"},
-    {"rehearsed", 0, "synod rights rehearsed"},
-    {"limit", 2, "synod rights limit PLACE NAME=VALUE..."},
+    {"grant", 3,
+     "synod acl grant WHO PERMISSION PATH, such as: synod acl grant @shop change /shop"},
+    {"revoke", 2, "synod acl revoke WHO PATH"},
+    {"who", 2, "synod acl who PERMISSION PATH"},
+    {"may", 3, "synod acl may WHO PERMISSION PATH"},
+    {"on", 0, "synod acl on [--admin NAME]"},
+    {"open", 0, "synod acl open [--local=owner|everyone|GROUP]"},
+    {"provider", 1, "synod acl provider FILE, or none"},
+    {"rehearse", 0, "synod acl rehearse"},
+    {"rehearsed", 0, "synod acl rehearsed"},
+    {"limit", 2, "synod acl limit PATH NAME=VALUE..."},
 };
 
 std::string text_in(const Json& json, const char* member) {
@@ -127,9 +128,9 @@ int RightsCommand::list() {
     return *code;
   }
   const std::string state = text_in(*answer, "state");
-  std::printf(" rights are %s%s\n", state_in_words(state).c_str(),
-              state == "open"       ? ": grants do not count yet"
-              : state == "rehearse" ? ": all is judged, and nothing refused"
+  std::printf(" access control is %s%s\n", state_in_words(state).c_str(),
+              state == "open"       ? ": grants are not enforced yet"
+              : state == "rehearse" ? ": requests are checked and recorded, but none is denied"
                                     : "");
   std::vector<Json> grants = (*answer)["grants"].items();
   if (state != "on" && target_.tls.empty()) {
@@ -149,8 +150,10 @@ int RightsCommand::list() {
   std::fputs(table(rows).c_str(), stdout);
   print_limits(*answer);
   if (rows.empty() && state != "open") {
-    std::printf(" %s\n",
-                as_typed("grants are shown to who owns their place; yours: synod whoami").c_str());
+    std::printf(
+        " %s\n",
+        as_typed("grants are visible to the owners of their path; to see yours: synod whoami")
+            .c_str());
   }
   return exit_success;
 }
@@ -171,8 +174,8 @@ void RightsCommand::tell_of_nobody(const std::string& who) {
   });
   if (answer.ok() && !names.empty() && !is_known) {
     std::printf(" (%s: synod user list)\n", is_group
-                                                ? ("nobody is in " + who + " so far").c_str()
-                                                : ("nobody is called " + who + " so far").c_str());
+                                                ? ("no user is in " + who + " yet").c_str()
+                                                : ("there is no user " + who + " yet").c_str());
   }
 }
 
@@ -199,7 +202,7 @@ int RightsCommand::change(const std::string& verb) {
                 place.c_str(), terms.empty() ? "" : (", " + terms).c_str());
     tell_of_nobody(flags_.words[1]);
   } else {
-    std::printf(" %s has no grant at %s any more\n", flags_.words[1].c_str(), place.c_str());
+    std::printf(" %s no longer has a grant at %s\n", flags_.words[1].c_str(), place.c_str());
   }
   return exit_success;
 }
@@ -287,18 +290,24 @@ int RightsCommand::rehearsed() {
                                 moment_in_words(one["last"].as_int()))});
     const Json& grant = one["grant"];
     if (const std::string who = grantee_of(text_in(grant, "who")); !who.empty()) {
-      cures += fmt::format("   synod rights grant {} {} {}\n", who, text_in(grant, "right"),
+      cures += fmt::format("   synod acl grant {} {} {}\n", who, text_in(grant, "right"),
                            text_in(grant, "place"));
     }
   }
   print_beyond(session_, target_);
   if (rows.empty()) {
-    std::printf(" nobody would have been refused so far\n");
+    std::printf(" no request would have been denied so far\n");
     return exit_success;
   }
-  std::printf(" with rights on these would have been refused:\n%s", table(rows).c_str());
+  std::printf(
+      " with access control on, these would have been denied:\n"
+      "%s",
+      table(rows).c_str());
   if (!cures.empty()) {
-    std::printf(" what would let them go on:\n%s", as_typed(cures).c_str());
+    std::printf(
+        " grants that would allow them:\n"
+        "%s",
+        as_typed(cures).c_str());
   }
   return exit_success;
 }
@@ -316,11 +325,12 @@ int RightsCommand::set_provider() {
     return *code;
   }
   if (drops) {
-    std::printf(" nobody logs in by a provider any more\n");
+    std::printf(" single sign-on (OIDC) is off\n");
   } else {
-    std::printf(" people log in at %s. Its client needs this address to lead back to:\n %s%s\n",
-                text_in(*body, "issuer").c_str(), text_in(*body, "public_url").c_str(),
-                "/synod/v1/login");
+    std::printf(
+        " users log in at %s. Register this redirect URI with its client:\n"
+        " %s%s\n",
+        text_in(*body, "issuer").c_str(), text_in(*body, "public_url").c_str(), "/synod/v1/login");
   }
   return exit_success;
 }
@@ -331,7 +341,7 @@ int RightsCommand::set_state(const std::string& state) {
     const auto code = told(opened.ok() ? Result<Json>(Json::object({{"state", state}}))
                                        : Result<Json>(opened.error()));
     if (!code) {
-      std::printf(" rights are open, by the registry's own record\n");
+      std::printf(" access control is off, written directly to the cluster state\n");
     }
     return code.value_or(exit_success);
   }
@@ -347,15 +357,18 @@ int RightsCommand::set_state(const std::string& state) {
     return *code;
   }
   if (const std::string token = text_in(*answer, "token"); !token.empty()) {
-    tell_token(token, "rights are " + state_in_words(state) + ", and " + flags_.admin +
-                          " owns everything. With this token, told only this once: synod login");
+    tell_token(
+        token,
+        "access control is " + state_in_words(state) + ", and " + flags_.admin +
+            " is the administrator. This token is shown only once; use it with: synod login");
     if (const std::string link = text_in(*answer, "link"); !link.empty()) {
       std::fprintf(stderr,
-                   " the page logs you in by this link, once and within ten minutes:\n %s\n",
+                   " this link logs you in to the web console, once and within ten minutes:\n"
+                   " %s\n",
                    link.c_str());
     }
   } else {
-    std::printf(" rights are %s%s\n", state_in_words(state).c_str(),
+    std::printf(" access control is %s%s\n", state_in_words(state).c_str(),
                 flags_.local.empty()
                     ? ""
                     : (", and the cluster is " + open_to_in_words(flags_.local)).c_str());
@@ -371,7 +384,7 @@ std::optional<int> rights_usage_error(const RightsFlags& flags) {
   if (!flags.words.empty() && flags.words.front() == "limit") {
     const auto wish = limits_of_words(flags.words);
     return wish.ok() ? std::nullopt
-                     : std::optional(fail("rights", wish.error(), "synod rights --help"));
+                     : std::optional(fail("rights", wish.error(), "synod acl --help"));
   }
   if (!flags.words.empty()) {
     if (const auto code = check_verb("rights", flags.words, rights_forms)) {
@@ -380,29 +393,29 @@ std::optional<int> rights_usage_error(const RightsFlags& flags) {
   }
   const std::string verb = flags.words.empty() ? "" : flags.words.front();
   const auto refuse = [](const std::string& message) {
-    return fail("rights", Error{ErrorCode::invalid_argument, message}, "synod rights --help");
+    return fail("rights", Error{ErrorCode::invalid_argument, message}, "synod acl --help");
   };
   if (verb != "grant" && (!flags.lasts.empty() || !flags.why.empty())) {
-    return refuse("--for and --why go with grant");
+    return refuse("--for and --why apply only to grant");
   }
   const auto lasts = parse_duration(flags.lasts);
   if (!flags.lasts.empty() && (!lasts.ok() || *lasts <= Duration())) {
-    return refuse("--for is a time from now on, such as 2h, not \"" + flags.lasts + "\"");
+    return refuse("--for must be a duration such as 2h, not \"" + flags.lasts + "\"");
   }
   if (verb != "on" && !flags.admin.empty()) {
-    return refuse("--admin goes with on");
+    return refuse("--admin applies only to on");
   }
   if (verb != "open" && !flags.local.empty()) {
-    return refuse("--local goes with open");
+    return refuse("--local applies only to open");
   }
   if (verb != "open" && flags.from_registry) {
-    return refuse("--from-registry goes with open");
+    return refuse("--from-registry applies only to open");
   }
   const std::string right = verb == "who"                      ? flags.words[1]
                             : verb == "grant" || verb == "may" ? flags.words[2]
                                                                : "see";
   if (!access::right_of(right)) {
-    return refuse("\"" + right + "\" is no right: these are see, read, change, enter and own");
+    return refuse("\"" + right + "\" is not a permission: use see, read, change, enter or own");
   }
   return std::nullopt;
 }
@@ -411,21 +424,23 @@ std::optional<int> rights_usage_error(const RightsFlags& flags) {
 
 int rights_main(const std::vector<std::string>& arguments) {
   RightsFlags rights;
-  Flags flags("rights",
-              "who may do what, where: grant, revoke, who, may, on, open, rehearse, rehearsed");
+  Flags flags(
+      "rights",
+      "manage access control (RBAC): grant, revoke, who, may, on, open, rehearse, rehearsed");
   add_target_flags(flags, &rights.target);
-  flags.text("for", &rights.lasts, "grant: it ends after this time, such as 2h");
+  flags.text("for", &rights.lasts, "grant: expire after this duration, such as 2h");
   flags.text("why", &rights.why, "grant: a note for colleagues");
-  flags.text("admin", &rights.admin, "on: this name owns everything, and gets a token");
+  flags.text("admin", &rights.admin, "on: the administrator, who owns every path and gets a token");
   flags.text("local", &rights.local,
-             "open: who may do everything besides root and who runs the servers, of the users of "
-             "their machines: owner (nobody), everyone, or a Unix group");
+             "open: which local users have full access, besides root and the servers' user: owner "
+             "(none), everyone, or a Unix group");
   flags.toggle("from-registry", &rights.from_registry,
-               "open: by the registry itself, with its credentials, where no token is left");
+               "open: break-glass access; writes to the cluster state with its credentials, "
+               "without a token");
   flags.rest("VERB", &rights.words,
-             "grant WHO RIGHT PLACE, revoke WHO PLACE, who RIGHT PLACE, may WHO RIGHT PLACE, "
-             "limit PLACE run_as=USER root=yes host_paths=PATH:ro; provider FILE; "
-             "without a verb all grants are listed");
+             "grant WHO PERMISSION PATH, revoke WHO PATH, who PERMISSION PATH, may WHO PERMISSION "
+             "PATH, limit PATH run_as=USER root=yes host_paths=PATH:ro, provider FILE (OIDC), "
+             "rehearse (audit mode); without a verb, lists all grants");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

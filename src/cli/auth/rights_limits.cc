@@ -9,21 +9,20 @@
 #include "cli/client/services_client.h"
 #include "cli/config/commands.h"
 #include "platform/access/rights.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
 
 using Json = json::Value;
 
-constexpr char limit_form[] = "synod rights limit /shop run_as=shop-user host_paths=/srv/shop:ro";
+constexpr char limit_form[] = "synod acl limit /shop run_as=shop-user host_paths=/srv/shop:ro";
 
 // "a,b" as a list, "" as an empty one.
 Json list_of(const std::string& text) {
   Json list = Json::array();
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find(',', begin), text.size());
-    list.push(text.substr(begin, end - begin));
-    begin = end + 1;
+  for (const std::string_view item : text::fields(text, ",")) {
+    list.push(std::string(item));
   }
   return list;
 }
@@ -46,7 +45,8 @@ std::string in_words(const Json& value) {
 
 Result<Json> limits_of_words(const std::vector<std::string>& words) {
   if (words.size() < 3) {
-    return Error{ErrorCode::invalid_argument, "limit needs a folder, and what changes there"};
+    return Error{ErrorCode::invalid_argument,
+                 "limit needs a namespace and at least one NAME=VALUE"};
   }
   Json wish = Json::object({{"place", access::place_of_app(words[1])}});
   for (std::size_t i = 2; i < words.size(); ++i) {
@@ -58,15 +58,15 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
     if (equals == std::string::npos || (!is_answer && !is_list && name != "run_as")) {
       return Error{ErrorCode::invalid_argument,
                    "\"" + words[i] +
-                       "\" is no limit: these are run_as=USER, root=yes|no, "
-                       "privileged=yes|no, capabilities=NAME,... and host_paths=PATH[:ro],..."};
+                       "\" is not a limit: use run_as=USER, root=yes|no, privileged=yes|no, "
+                       "capabilities=NAME,... and host_paths=PATH[:ro],..."};
     }
     if (is_answer && value != "yes" && value != "no") {
-      return Error{ErrorCode::invalid_argument, name + " is yes or no, not \"" + value + "\""};
+      return Error{ErrorCode::invalid_argument, name + " must be yes or no, not \"" + value + "\""};
     }
     if (name == "run_as" && value.empty()) {
       return Error{ErrorCode::invalid_argument,
-                   "run_as names a user, or is \"own\": a number that nobody else has"};
+                   "run_as must be a user name, or \"own\" for a dedicated UID"};
     }
     wish.set(name, is_answer                          ? Json(value == "yes")
                    : !is_list                         ? Json(value)
@@ -96,7 +96,7 @@ int set_limits(Session& session, const Target& target, const std::vector<std::st
     print_json(one);
   } else {
     print_limits(Json::object({{"limits", Json::array().push(one)}}));
-    std::printf(" tasks that run keep what they were started with\n");
+    std::printf(" running tasks keep the settings they were started with\n");
   }
   return exit_success;
 }
@@ -113,7 +113,10 @@ void print_limits(const Json& answer) {
     rows.push_back({std::string(limits["place"].as_string()), text});
   }
   if (!rows.empty()) {
-    std::printf(" on their machines tasks have\n%s", table(rows).c_str());
+    std::printf(
+        " task privileges by namespace\n"
+        "%s",
+        table(rows).c_str());
   }
 }
 
@@ -125,7 +128,7 @@ void print_beyond(Session& session, const Target& target) {
       answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Json>(Error{});
   const auto& found = json.ok() ? (*json)["beyond"].items() : Json::Array();
   if (!found.empty()) {
-    std::printf(" with rights on these could not start again as they are:\n");
+    std::printf(" with access control on, these could not restart unchanged:\n");
   }
   for (const Json& one : found) {
     std::printf("   %s: %s\n", std::string(one["place"].as_string()).c_str(),
@@ -141,7 +144,7 @@ void print_root_notices(Session& session, const Target& target, const std::strin
   }
   const auto answer = ask_rights(session, target, "GET", "/synod/v1/notices");
   if (!answer.ok()) {
-    std::fprintf(stderr, " what still runs as root is not known (%s); synod status lists it\n",
+    std::fprintf(stderr, " cannot determine what still runs as root (%s); synod status lists it\n",
                  answer.error().message.c_str());
     return;
   }

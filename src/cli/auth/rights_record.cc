@@ -44,9 +44,8 @@ Result<zkclient::ConnectString> with_credentials(const Target& target, const std
     }
   }
   return Error{ErrorCode::permission_denied,
-               "the credentials of the masters' registry are not to be had here. As root on a "
-               "machine with a master this command finds them; anywhere else name them: "
-               "--zk 'zk://USER:PASSWORD@HOST:2181/mesos'"};
+               "the credentials for the cluster state were not found. Run this as root on a "
+               "machine with a master, or pass them: --zk 'zk://USER:PASSWORD@HOST:2181/mesos'"};
 }
 
 }  // namespace
@@ -75,8 +74,9 @@ Status open_rights_record(Session& session, const Target& target, const std::str
   connection.leave();
   return done.value_or(
       Error{ErrorCode::permission_denied,
-            fmt::format("nothing could be written below {}: are these the registry's credentials?",
-                        path)});
+            fmt::format(
+                "cannot write below {}: check that these are the credentials for the cluster state",
+                path)});
 }
 
 }  // namespace synod::cli

@@ -24,7 +24,7 @@ using Json = json::Value;
 
 constexpr char secrets_path[] = "/synod/v1/secrets";
 constexpr VerbForm secret_forms[] = {{"set", 1, "synod secret set /shop/db-password <FILE"},
-                                     {"back", 1, "synod secret back /shop/db-password"},
+                                     {"back", 1, "synod secret rollback /shop/db-password"},
                                      {"list", 0, "synod secret list"},
                                      {"remove", 1, "synod secret remove /shop/db-password"},
                                      {"rekey", 0, "synod secret rekey [--key FILE]"}};
@@ -90,7 +90,7 @@ std::string names_of(const std::set<std::string>& names) {
 Result<std::string> value_from_input(bool exact) {
   if (::isatty(STDIN_FILENO) != 0) {
     return Error{ErrorCode::invalid_argument,
-                 "the value is read from standard input, so that no list of commands keeps it"};
+                 "the value is read from standard input, to keep it out of the shell history"};
   }
   SYNOD_TRY_ASSIGN(std::string value, read_content("-"));
   const std::size_t size = exact ? value.size() : without_line_ending(value).size();
@@ -98,9 +98,9 @@ Result<std::string> value_from_input(bool exact) {
     std::fputs(" the value is not UTF-8 text, so its final newline byte is kept\n", stderr);
   }
   value.resize(size);
-  return value.empty() ? Result<std::string>(
-                             Error{ErrorCode::invalid_argument, "standard input held no value"})
-                       : Result<std::string>(std::move(value));
+  return value.empty()
+             ? Result<std::string>(Error{ErrorCode::invalid_argument, "standard input was empty"})
+             : Result<std::string>(std::move(value));
 }
 
 // In the place of a change that is under way: it may wait for a value that was wrong.
@@ -109,7 +109,7 @@ int restart_users(Session& session, const Target& target, const std::set<std::st
   for (const std::string& app : apps) {
     const auto done = ask_apps(session, target, "POST", "/v2/apps" + app + "/restart?force=true");
     if (done.ok()) {
-      std::printf(" %s starts anew, while it serves\n", app.c_str());
+      std::printf(" %s: rolling restart started\n", app.c_str());
     } else {
       code = fail("secret", with_context(app, done.error()));
     }
@@ -127,10 +127,12 @@ int tell_users(Session& session, const Target& target, const SecretFlags& flags,
     return users.ok() ? restart_users(session, target, apps) : fail("secret", users.error());
   }
   if (!apps.empty() && flags.target.output != "json") {
-    std::printf("%s\n", as_typed(" files of " + names_of(apps) +
-                                 " follow within a minute, variables when they start anew: "
-                                 "synod restart APP")
-                            .c_str());
+    std::printf(
+        "%s\n",
+        as_typed(
+            " secret files of " + names_of(apps) +
+            " are updated within a minute, environment variables on restart: synod restart APP")
+            .c_str());
   }
   return exit_success;
 }
@@ -168,7 +170,7 @@ int go_back(Session& session, const Target& target, const SecretFlags& flags) {
   if (flags.target.output == "json") {
     print_json(Json::object({{"secret", place}}));
   } else {
-    std::printf(" %s has the value before the last one again\n", place.c_str());
+    std::printf(" %s is rolled back to its previous value\n", place.c_str());
   }
   return tell_users(session, target, flags, place);
 }
@@ -220,7 +222,7 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
     if (const auto found = kind->find(place); found != kind->end()) {
       return fail(
           "secret",
-          Error{ErrorCode::busy, names_of(found->second) + " could not start without " + place},
+          Error{ErrorCode::busy, names_of(found->second) + " cannot start without " + place},
           "synod secret remove " + place + " --force");
     }
   }
@@ -231,7 +233,7 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
   if (flags.target.output == "json") {
     print_json(Json::object());
   } else {
-    std::printf(" %s is gone\n", place.c_str());
+    std::printf(" %s is removed\n", place.c_str());
   }
   return exit_success;
 }
@@ -240,14 +242,15 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
 
 int secret_main(const std::vector<std::string>& arguments) {
   SecretFlags given;
-  Flags flags("secret", "passwords and keys that apps and jobs are given");
+  Flags flags("secret", "manage secrets: passwords and keys for apps and jobs");
   add_target_flags(flags, &given.target);
   flags.toggle("restart", &given.restart,
-               "set, back: start the apps anew that use it, while they serve");
-  flags.toggle("exact", &given.exact, "set: keep the end of a single line");
-  flags.toggle("force", &given.force, "remove: though apps or jobs need it");
+               "set, rollback: do a rolling restart of the apps that use it");
+  flags.toggle("exact", &given.exact, "set: keep the trailing newline of a single line");
+  flags.toggle("force", &given.force, "remove: even if apps or jobs use it");
   flags.text("key", &given.key, "rekey: the file that the masters' --secrets_key names");
-  flags.rest("VERB", &given.words, "set PLACE, back PLACE, list, remove PLACE, rekey");
+  flags.rest("VERB", &given.words,
+             "set PATH, rollback PATH, list, remove PATH, rekey (key rotation)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -260,7 +263,7 @@ int secret_main(const std::vector<std::string>& arguments) {
     const bool fits = verb == of || (verb == "back" && std::string(flag) == "restart");
     if (flags.given().contains(flag) && !fits) {
       return fail("secret", Error{ErrorCode::invalid_argument,
-                                  "--" + std::string(flag) + " goes with " + of});
+                                  "--" + std::string(flag) + " applies only to " + of});
     }
   }
   Session session;

@@ -11,6 +11,7 @@
 #include "cli/config/certificates.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
@@ -30,20 +31,15 @@ int refuse(const Error& error) {
 
 // "zk1,10.0.0.1": one server's names and addresses, the first of which names its file.
 std::vector<std::string> hosts_of(const std::string& word) {
-  std::vector<std::string> hosts;
-  for (std::size_t at = 0; at <= word.size();) {
-    const std::size_t comma = std::min(word.find(',', at), word.size());
-    hosts.push_back(word.substr(at, comma - at));
-    at = comma + 1;
-  }
-  return hosts;
+  return text::to_strings(text::split(word, ','));
 }
 
 void print_what_to_do(const Certificates& certificates, const std::vector<std::string>& servers) {
   const std::string authority = certificates.path("authority.pem");
   const std::string own = certificates.path(servers.front() + ".pem");
   std::printf(
-      "\nzoo.cfg of %s; the others have files of their own:\n\n"
+      "\n"
+      "zoo.cfg of %s; the other servers have their own files:\n\n"
       "  secureClientPort=2281\n"
       "  ssl.keyStore.location=%s\n"
       "  ssl.trustStore.location=%s\n"
@@ -56,11 +52,12 @@ void print_what_to_do(const Certificates& certificates, const std::vector<std::s
     connect += (connect.empty() ? "" : ",") + server + ":2281";
   }
   std::printf(
-      "\nmasters, agents and schedulers of %s, which then speak HTTPS to each other:\n\n"
-      "  --zk 'zk://%s/mesos?tls=%s' --tls %s\n"
-      "\nyour own commands:\n\n"
+      "\n"
+      "masters, agents and schedulers of %s, which then speak HTTPS to each other:\n\n"
       "  --zk 'zk://%s/mesos?tls=%s' --tls %s\n\n"
-      "authority.key signs for whoever has it: keep it apart from the servers.\n",
+      "your own commands:\n\n"
+      "  --zk 'zk://%s/mesos?tls=%s' --tls %s\n\n"
+      "authority.key is the CA's private key: keep it off the servers.\n",
       servers.front().c_str(), connect.c_str(), own.c_str(), own.c_str(), connect.c_str(),
       certificates.path("client.pem").c_str(), certificates.path("client.pem").c_str());
 }
@@ -68,9 +65,9 @@ void print_what_to_do(const Certificates& certificates, const std::vector<std::s
 Status check_name(const std::string& name) {
   const bool fits = !name.empty() && name.front() != '.' && name.find('/') == std::string::npos &&
                     name != "authority";
-  return fits
-             ? Status()
-             : Status(Error{ErrorCode::invalid_argument, "\"" + name + "\" is no name for a file"});
+  return fits ? Status()
+              : Status(Error{ErrorCode::invalid_argument,
+                             "\"" + name + "\" is not a valid file name"});
 }
 
 void say(bool made, const std::string& path, const std::string& remark = "") {
@@ -117,19 +114,20 @@ Status make_all(const TlsFlags& flags) {
 
 int tls_main(const std::vector<std::string>& arguments) {
   TlsFlags tls;
-  Flags flags("tls", "certificates for a cluster that has no authority of its own");
+  Flags flags("tls", "create a CA and TLS certificates for servers and clients");
   flags.rest("WHAT", &tls.words,
-             "init HOST...: for servers, each with a comma between its names and addresses; client "
-             "NAME...: for clients, whose identity in ACLs is x509:CN=NAME");
-  flags.text("dir", &tls.directory, "where the files are, those of earlier runs too");
-  flags.number("days", &tls.days, "for which certificates are good");
+             "init HOST...: server certificates; separate one server's names and addresses with "
+             "commas. client NAME...: client certificates, whose ACL identity is x509:CN=NAME");
+  flags.text("dir", &tls.directory,
+             "directory of the CA and the certificates; an existing CA is reused");
+  flags.number("days", &tls.days, "validity of the certificates, in days");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   constexpr std::int64_t days_max = 36500;
   const std::string what = tls.words.empty() ? "" : tls.words.front();
   if ((what != "init" && what != "client") || tls.words.size() < 2) {
-    return refuse({ErrorCode::invalid_argument, "say init HOST... or client NAME..."});
+    return refuse({ErrorCode::invalid_argument, "expected init HOST... or client NAME..."});
   }
   if (tls.days < 1 || tls.days > days_max) {
     return refuse({ErrorCode::invalid_argument, fmt::format("--days: from 1 to {}", days_max)});

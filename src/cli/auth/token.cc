@@ -18,7 +18,7 @@ constexpr char tokens_path[] = "/synod/v1/tokens";
 constexpr VerbForm token_forms[] = {
     {"new", 1, "synod token new NAME [--for 90d] [--only 'see /shop']"},
     {"list", 0, "synod token list"},
-    {"end", 1, "synod token end ID, as `synod token list` shows it"}};
+    {"end", 1, "synod token revoke ID, as `synod token list` shows it"}};
 
 // "see /shop"
 Result<Json> narrowed_to(const std::string& text) {
@@ -26,8 +26,9 @@ Result<Json> narrowed_to(const std::string& text) {
   const std::string right = text.substr(0, space);
   const std::string place = space == std::string::npos ? "" : text.substr(space + 1);
   if (!access::right_of(right) || !place.starts_with('/')) {
-    return Error{ErrorCode::invalid_argument,
-                 "--only is a right and a place, such as 'see /shop', not \"" + text + "\""};
+    return Error{
+        ErrorCode::invalid_argument,
+        "--only must be a permission and a path, such as 'see /shop', not \"" + text + "\""};
   }
   return Json::object({{"right", right}, {"place", access::place_of_app(place)}});
 }
@@ -72,11 +73,12 @@ int token_main(const std::vector<std::string>& arguments) {
   std::string lasts = "90d";
   std::string only_text;
   std::vector<std::string> words;
-  Flags flags("token", "by which programs and people show whose they are: new, list, end");
+  Flags flags("token", "manage API tokens: new, list, revoke");
   add_target_flags(flags, &options);
-  flags.text("for", &lasts, "new: how long it counts");
-  flags.text("only", &only_text, "new: it may no more than this, such as 'see /shop'");
-  flags.rest("VERB", &words, "new NAME, list, end ID");
+  flags.text("for", &lasts, "new: how long the token is valid");
+  flags.text("only", &only_text,
+             "new: restrict the token to this permission and path, such as 'see /shop'");
+  flags.rest("VERB", &words, "new NAME, list, revoke ID");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -86,9 +88,9 @@ int token_main(const std::vector<std::string>& arguments) {
   const std::string& verb = words.front();
   const auto only = only_text.empty() ? Result<Json>(Json()) : narrowed_to(only_text);
   if (!only.ok() || (verb != "new" && (!only_text.empty() || flags.given().contains("for")))) {
-    return fail("token", only.ok()
-                             ? Error{ErrorCode::invalid_argument, "--for and --only go with new"}
-                             : only.error());
+    return fail("token",
+                only.ok() ? Error{ErrorCode::invalid_argument, "--for and --only apply only to new"}
+                          : only.error());
   }
   const auto life = parse_duration(lasts);
   if (!life.ok()) {
@@ -108,14 +110,14 @@ int token_main(const std::vector<std::string>& arguments) {
   } else if (verb == "list") {
     return list_tokens(*answer);
   } else if (verb == "end") {
-    std::printf(" %s counts no longer\n", words[1].c_str());
+    std::printf(" %s is revoked\n", words[1].c_str());
   } else {
     const std::string parent((*answer)["parent"].as_string());
     tell_token(
         std::string((*answer)["token"].as_string()),
-        "a token of " + words[1] + ", until " + moment_in_words((*answer)["until"].as_int()) +
+        "token for " + words[1] + ", valid until " + moment_in_words((*answer)["until"].as_int()) +
             ((*answer)["shortened"].as_bool() ? " (shortened to the life of its parent)" : "") +
-            "; it is told only this once" +
+            "; it is shown only once" +
             (parent.empty() ? "" : ", and is revoked with its parent, " + parent));
   }
   return exit_success;

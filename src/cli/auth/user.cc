@@ -7,6 +7,7 @@
 #include "cli/client/typed_secret.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/message.h"
 
 namespace synod::cli {
@@ -23,14 +24,8 @@ constexpr VerbForm user_forms[] = {
 // "shop,ops" -> ["shop", "ops"]. "@shop", as grants name it, is the same group.
 Json groups_of(const std::string& text) {
   Json groups = Json::array();
-  std::size_t at = 0;
-  while (at < text.size()) {
-    const std::size_t comma = std::min(text.find(',', at), text.size());
-    const std::string group = text.substr(at, comma - at);
-    if (!group.empty()) {
-      groups.push(group.substr(group.front() == '@' ? 1 : 0));
-    }
-    at = comma + 1;
+  for (const std::string_view group : text::fields(text, ",")) {
+    groups.push(std::string(group.substr(group.front() == '@' ? 1 : 0)));
   }
   return groups;
 }
@@ -60,19 +55,19 @@ Status add_passwords(Session& session, const Target& target, const std::string& 
     SYNOD_TRY_ASSIGN(const Json me, ask_rights(session, target, "GET", "/synod/v1/me"));
     if (me["who"]["name"].as_string() == name && me["who"]["needs_old_password"].as_bool()) {
       SYNOD_TRY_ASSIGN(const std::string old,
-                       typed_password(session, "current password of " + name, &unread));
+                       typed_password(session, "current password for " + name, &unread));
       body->set("old_password", old);
     }
   }
   SYNOD_TRY_ASSIGN(const std::string password,
-                   typed_password(session, "new password of " + name, &unread));
+                   typed_password(session, "new password for " + name, &unread));
   body->set("password", password);
   return {};
 }
 
 std::string outcome_of(const std::string& verb, const Json& groups, const std::string& subject) {
   if (verb != "add") {
-    return verb == "password" ? "has a new password" : "is gone";
+    return verb == "password" ? "has a new password" : "is removed";
   }
   if (!subject.empty()) {
     return "is linked to the provider's account " + subject;
@@ -107,12 +102,13 @@ int user_main(const std::vector<std::string>& arguments) {
   bool has_password = false;
   std::vector<std::string> words;
   Flags flags("user",
-              "names of people and programs, with their groups: add, password, remove, list");
+              "manage users, service accounts and their groups: add, password, remove, list");
   add_target_flags(flags, &options);
-  flags.text("groups", &groups, "add: by commas; these are all that the name has from now on");
+  flags.text("groups", &groups,
+             "add: comma-separated groups; they replace the user's current ones");
   flags.toggle("password", &has_password,
-               "add: with a password, asked for here, or the first line of standard input");
-  flags.text("subject", &subject, "add: link the name to the provider's account with this `sub`");
+               "add: set a password, from a prompt or the first line of standard input");
+  flags.text("subject", &subject, "add: link the user to the OIDC account with this `sub`");
   flags.rest("VERB", &words, "add NAME, password NAME, remove NAME, list");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -122,11 +118,11 @@ int user_main(const std::vector<std::string>& arguments) {
   }
   if ((!groups.empty() || !subject.empty()) && words.front() != "add") {
     const std::string flag = groups.empty() ? "--subject" : "--groups";
-    return fail("user", Error{ErrorCode::invalid_argument, flag + " goes with add"},
+    return fail("user", Error{ErrorCode::invalid_argument, flag + " applies only to add"},
                 "synod user add NAME --groups shop,ops");
   }
   if (has_password && words.front() != "add") {
-    return fail("user", Error{ErrorCode::invalid_argument, "--password goes with add"},
+    return fail("user", Error{ErrorCode::invalid_argument, "--password applies only to add"},
                 "synod user password NAME");
   }
   Session session;

@@ -67,8 +67,8 @@ Status check_same_log(ports::Disk& disk, const std::string& live, const std::str
   SYNOD_TRY_ASSIGN(const Bytes b, other->read_at(0, segment_begin_size_bytes));
   if (a != b) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("{} is of another log than {}: this server's disk was replaced since "
-                             "the last backup; begin a new directory",
+                 fmt::format("{} belongs to a different log than {}: this server's disk was "
+                             "replaced since the last backup; back up to a new directory",
                              kept, live)};
   }
   return {};
@@ -162,7 +162,7 @@ Result<std::optional<ArchiveManifest>> read_manifest(ports::Disk& disk,
   SYNOD_TRY(text.ok() ? Status() : Status(text.error()));
   SYNOD_TRY_ASSIGN(const Json json, json::parse(*text));
   if (json["format"].as_int() != archive_format) {
-    return Error{ErrorCode::unsupported, archive + manifest_name + " is of another format"};
+    return Error{ErrorCode::unsupported, archive + manifest_name + " has an unsupported format"};
   }
   ArchiveManifest manifest;
   manifest.cluster = ClusterId(number_of_hex16(json["cluster"].as_string()));

@@ -17,6 +17,7 @@
 #include "cli/data/archive.h"
 #include "cli/data/recover.h"
 #include "coordination/storage/snapshot_file.h"
+#include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::cli {
@@ -51,8 +52,9 @@ Result<std::optional<Zxid>> ask_applied(Session& session, const coordinator::Zoo
   const auto lines = lines_of_mntr(*answer);
   const auto line = lines.find("zk_last_zxid");
   if (line == lines.end()) {
-    return Error{ErrorCode::unsupported,
-                 "the server does not say how far it is: 4lw.commands.whitelist must allow mntr"};
+    return Error{
+        ErrorCode::unsupported,
+        "the server does not report its last zxid: 4lw.commands.whitelist must allow mntr"};
   }
   SYNOD_TRY_ASSIGN(const Zxid zxid, parse_zxid(line->second));
   return std::optional<Zxid>(zxid);
@@ -127,21 +129,20 @@ Result<int> back_up(Session& session, const std::string& config_path, const std:
   manifest.time = replayed.time;
   manifest.digest = replayed.state.digest();
   SYNOD_TRY(write_manifest(session.machine().disk(), archive, manifest));
-  std::printf("%s: through zxid %s (slot %llu), %llu znodes, replayed and sound%s\n",
+  std::printf("%s: through zxid %s (slot %llu), %llu znodes, replayed and verified%s\n",
               archive.c_str(), zxid_text(manifest.zxid).c_str(),
               static_cast<unsigned long long>(manifest.slot.value()),
               static_cast<unsigned long long>(replayed.state.counts().nodes),
-              applied.has_value() ? ""
-                                  : "; the server does not run: what it did not know to be "
-                                    "acknowledged is left out");
+              applied.has_value()
+                  ? ""
+                  : "; the server is not running: writes not known to be committed are omitted");
   if (copied.gap) {
-    std::fputs(
-        fmt::format("synod backup: a gap behind zxid {}: since then more was written than the "
-                    "server keeps for backups; moments of it cannot be restored. Back up more "
-                    "often, or raise synod.backupLog in {}\n",
-                    zxid_text(before->zxid), config_path)
-            .c_str(),
-        stderr);
+    std::fputs(fmt::format("synod backup: gap after zxid {}: more was written since then than the "
+                           "server retains for backups, so points in that range cannot be "
+                           "restored. Back up more often, or raise synod.backupLog in {}\n",
+                           zxid_text(before->zxid), config_path)
+                   .c_str(),
+               stderr);
   }
   return exit_success;
 }
@@ -157,13 +158,12 @@ struct RestoreFlags {
 
 // "2026-11-22T21:05:00Z".
 Result<WallTime> parse_time(const std::string& text) {
-  std::tm parts{};
-  const char* end = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts);
-  if (end == nullptr || *end != '\0') {
+  const auto time = text::parse_utc(text);
+  if (!time) {
     return Error{ErrorCode::invalid_argument, "--time: UTC, as in 2026-11-22T21:05:00Z"};
   }
   // All of that second.
-  return WallTime{static_cast<std::int64_t>(::timegm(&parts)) * 1000 + 999};
+  return WallTime{time->millis / 1000 * 1000 + 999};
 }
 
 Result<coordinator::ReplayLimit> limit_of(const RestoreFlags& flags,
@@ -197,7 +197,7 @@ std::string say_next_moment(ports::Disk& disk, const std::string& archive, Slot 
     limit.slot = slot;
     const auto next = coordinator::replay(disk, place, limit);
     if (next.ok() && next->slot == *slot) {
-      return "; it has everything from zxid " + zxid_text(next->state.last_zxid()) + " on";
+      return "; it is complete from zxid " + zxid_text(next->state.last_zxid()) + " on";
     }
   }
   return "";
@@ -207,36 +207,37 @@ std::string say_next_moment(ports::Disk& disk, const std::string& archive, Slot 
 Error missing_error(ports::Disk& disk, const std::string& archive,
                     const coordinator::Replayed& replayed) {
   if (replayed.missing_through == Slot()) {
-    return Error{ErrorCode::corrupt, fmt::format("the backup is damaged: slot {} cannot be read",
+    return Error{ErrorCode::corrupt, fmt::format("the backup is corrupt: slot {} cannot be read",
                                                  replayed.missing.value())};
   }
   return Error{
       ErrorCode::not_found,
-      fmt::format("the backup has a gap at that moment: more had been written since the backup "
-                  "before than the server kept (synod.backupLog). The last moment before it is "
-                  "zxid {}{}",
-                  zxid_text(replayed.state.last_zxid()),
-                  say_next_moment(disk, archive, replayed.missing_through))};
+      fmt::format(
+          "the backup has a gap at that point: more was written between two backups than the "
+          "server retained (synod.backupLog). The last restorable point before it is zxid {}{}",
+          zxid_text(replayed.state.last_zxid()),
+          say_next_moment(disk, archive, replayed.missing_through))};
 }
 
 Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
   ports::Disk& disk = machine.disk();
   SYNOD_TRY_ASSIGN(const auto manifest, read_manifest(disk, flags.from));
   if (!manifest.has_value()) {
-    return Error{ErrorCode::not_found, flags.from + " has no backup.json: it is no backup"};
+    return Error{ErrorCode::not_found, flags.from + " is not a backup: it has no backup.json"};
   }
   SYNOD_TRY_ASSIGN(const coordinator::ReplayLimit limit, limit_of(flags, *manifest));
   const coordinator::DataPlace to{flags.to + "/log", flags.to + "/snapshots"};
   for (const std::string& path : {to.log, to.snapshots}) {
     SYNOD_TRY_ASSIGN(const bool taken, disk.exists(path));
     if (taken) {
-      return Error{ErrorCode::already_exists, path + " exists: restore only makes new directories"};
+      return Error{ErrorCode::already_exists,
+                   path + " already exists: restore only creates new directories"};
     }
   }
   const bool whole = flags.zxid.empty() && flags.time.empty();
   auto found = coordinator::replay(disk, place_of_archive(flags.from), limit);
   if (!found.ok() && found.error().code == ErrorCode::not_found && !whole) {
-    return Error{ErrorCode::not_found, "the backup has nothing as old as that" +
+    return Error{ErrorCode::not_found, "the backup does not go back that far" +
                                            say_next_moment(disk, flags.from, Slot())};
   }
   SYNOD_TRY_ASSIGN(auto replayed, std::move(found));
@@ -244,7 +245,7 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
     return missing_error(disk, flags.from, replayed);
   }
   if (whole && replayed.state.digest() != manifest->digest) {
-    return Error{ErrorCode::corrupt, "the backup is damaged: the state has another digest"};
+    return Error{ErrorCode::corrupt, "the backup is corrupt: digest mismatch"};
   }
   if (limit.time && *limit.time > manifest->time) {
     std::fprintf(stderr,
@@ -269,7 +270,7 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
       ports::write_file_atomically(disk, flags.to + "/myid", fmt::format("{}\n", self.value())));
   std::printf(
       "%s is the dataDir of server %u: the state as of zxid %s (%s), %llu znodes. It is a new "
-      "cluster; all sessions have ended, and the next zxid is above %s.\n",
+      "cluster; all sessions are closed, and the next zxid is above %s.\n",
       flags.to.c_str(), self.value(), as_of.c_str(),
       time_text(whole ? manifest->time : replayed.time).c_str(),
       static_cast<unsigned long long>(replayed.state.counts().nodes),
@@ -290,15 +291,15 @@ int say_outcome(const char* command, const Result<int>& done) {
 int backup_main(const std::vector<std::string>& arguments) {
   std::string config;
   std::string to;
-  Flags flags("backup", "gather what a coordinator has on its disk, running or not");
-  flags.text("config", &config, "the zoo.cfg of the server, on whose machine this runs");
-  flags.text("to", &to, "a directory; given again it takes what is new since the last time");
-  flags.footer("Everything is read back and replayed before it counts as a backup.");
+  Flags flags("backup", "back up a coordinator's data, online or offline");
+  flags.text("config", &config, "the zoo.cfg of the server on this machine");
+  flags.text("to", &to, "the backup directory; later backups to it are incremental");
+  flags.footer("Every backup is verified by reading it back and replaying it.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (config.empty() || to.empty()) {
-    std::fputs("synod backup: --config=ZOO_CFG and --to=DIR\n", stderr);
+    std::fputs("synod backup: --config=ZOO_CFG and --to=DIR are required\n", stderr);
     return exit_usage;
   }
   Session session(LogLevel::error, machine::Others::nothing);
@@ -307,19 +308,21 @@ int backup_main(const std::vector<std::string>& arguments) {
 
 int restore_main(const std::vector<std::string>& arguments) {
   RestoreFlags options;
-  Flags flags("restore", "make the directories of a new ensemble from a backup");
-  flags.text("from", &options.from, "the directory of a backup");
-  flags.text("to", &options.to, "dataDir of the server, to be made");
-  flags.text("zxid", &options.zxid, "the state right after this zxid; else the newest");
-  flags.text("time", &options.time, "the state at the end of this second: 2026-11-22T21:05:00Z");
-  flags.number("id", &options.id, "the server's number; else that of the server backed up");
+  Flags flags("restore", "create the data directories of a new ensemble from a backup");
+  flags.text("from", &options.from, "the backup directory");
+  flags.text("to", &options.to, "the dataDir to create");
+  flags.text("zxid", &options.zxid, "restore the state just after this zxid (default: the latest)");
+  flags.text("time", &options.time,
+             "restore the state at the end of this second, such as 2026-11-22T21:05:00Z");
+  flags.number("id", &options.id, "the server ID (default: that of the backed-up server)");
   flags.text("members", &options.members,
-             "the new ensemble, as 1,2,3: the others get DIR.member-N; else this one alone");
+             "server IDs of the new ensemble, such as 1,2,3; the others get DIR.member-N (default: "
+             "this server only)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (options.from.empty() || options.to.empty()) {
-    std::fputs("synod restore: --from=DIR and --to=DIR\n", stderr);
+    std::fputs("synod restore: --from=DIR and --to=DIR are required\n", stderr);
     return exit_usage;
   }
   machine::Machine machine(

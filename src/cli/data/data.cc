@@ -146,9 +146,9 @@ std::string text_of(const storage::Ballot& ballot) {
 void say_in_words(const DataPlace& place, const DataFindings& f) {
   const storage::LogState& s = f.state;
   std::string out =
-      fmt::format("log {}: slots {}-{}, known as chosen through {}, promised {}, adopted {}\n",
-                  place.log, f.readable_first.value(), s.last.value(), s.chosen.value(),
-                  text_of(s.promised), text_of(s.adopted));
+      fmt::format("log {}: slots {}-{}, committed through {}, promised {}, adopted {}\n", place.log,
+                  f.readable_first.value(), s.last.value(), s.chosen.value(), text_of(s.promised),
+                  text_of(s.adopted));
   if (s.identity.has_value()) {
     out +=
         fmt::format("server {} of cluster {:016x}, incarnation {:016x}\n", s.identity->node.value(),
@@ -166,22 +166,23 @@ void say_in_words(const DataPlace& place, const DataFindings& f) {
   }
   if (!f.certain) {
     out +=
-        "doubtful: the end of the log may be lost; when the server starts it says so to the "
-        "others and votes once they have answered\n";
+        "doubtful: the end of the log may be lost; on start the server reports this to its peers "
+        "and votes only after they have answered\n";
   }
   if (f.in_use) {
-    out += "a coordinator is using this directory: what it writes just now may look torn\n";
+    out += "a coordinator is using this directory: a write in progress may look torn\n";
   }
   if (f.sound()) {
     out += "sound\n";
   } else if (f.log_lost()) {
     out +=
-        "damaged: the log is gone, and only snapshots are left. Start the server, and it takes its "
-        "state from the others; if all have lost their logs, or it is alone: synod data recover\n";
+        "damaged: the log is missing and only snapshots are left. Start the server to fetch the "
+        "state from its peers; if all have lost their logs, or it is standalone: synod data "
+        "recover\n";
   } else if (!f.unreadable.empty()) {
     out +=
-        "damaged: start the server, and it fetches what is missing from the others; alone, it "
-        "will refuse to serve\n";
+        "damaged: start the server to fetch the missing data from its peers; a standalone server "
+        "will not serve\n";
   } else {
     out +=
         "damaged: nothing is lost; the server repairs this when it starts, or now: synod data "
@@ -241,7 +242,7 @@ Result<int> repair(machine::Machine& machine, const DataPlace& place, bool json)
   if (!before.gaps.empty()) {
     SYNOD_TRY_ASSIGN(auto repairing, coordinator::LogRepair::begin(disk, place.log, *snapshots));
     if (repairing->needs().has_value()) {
-      return Error{ErrorCode::corrupt, "what is missing went bad just now"};
+      return Error{ErrorCode::corrupt, "more data became unreadable during the repair"};
     }
     SYNOD_TRY(repairing->finish(machine.main_lane().entropy().next()));
     std::fprintf(stderr, "the damaged segments are kept in %s.damaged-*\n", place.log.c_str());
@@ -285,7 +286,7 @@ Result<DataPlace> find_place(ports::Disk& disk, const std::string& dir, std::str
   if (!there && !snapshots_there && !recovers) {
     return Error{
         ErrorCode::not_found,
-        fmt::format("{} has no directory `log`: it is no dataLogDir of a coordinator", dir)};
+        fmt::format("{} is not a coordinator's dataLogDir: it has no directory `log`", dir)};
   }
   return place;
 }
@@ -298,21 +299,22 @@ int data_main(const std::vector<std::string>& arguments) {
   std::string output = "text";
   RecoverOptions recovery;
   std::vector<std::string> rest;
-  Flags flags("data", "what a coordinator keeps on its disk: verify, dump, repair or recover it");
-  flags.text("dir", &dir, "dataDir of zoo.cfg; dataLogDir if it is another one");
-  flags.text("snapshots", &snapshots, "dataDir, if --dir is another dataLogDir");
+  Flags flags("data", "verify, dump, repair or recover a coordinator's data directory");
+  flags.text("dir", &dir, "dataDir of zoo.cfg, or dataLogDir if that differs");
+  flags.text("snapshots", &snapshots, "dataDir, if --dir is a separate dataLogDir");
   flags.text("output", &output, "text or json");
-  flags.number("id", &recovery.id, "recover: the number of this server, if its log cannot tell");
-  flags.text("members", &recovery.members, "recover: the new ensemble, as 1,2,3; else this one");
-  flags.toggle("yes", &recovery.yes, "recover: do it, whatever may be lost");
+  flags.number("id", &recovery.id, "recover: this server's ID, if its log does not record it");
+  flags.text("members", &recovery.members,
+             "recover: server IDs of the new ensemble, such as 1,2,3 (default: this server only)");
+  flags.toggle("yes", &recovery.yes, "recover: proceed even though writes may be lost");
   flags.rest("what", &rest, "verify, dump, repair or recover");
   flags.footer(
-      "verify reads everything and changes nothing: exit code 0 is sound, 1 damaged\n"
-      "dump   prints every record of the log\n"
-      "repair makes a damaged log whole where the own snapshots cover what is lost; the damaged\n"
-      "       files are kept. What only other servers hold is fetched when the server starts\n"
-      "recover founds a new ensemble from this server alone, when a quorum of the old one is lost\n"
-      "       for good: tells what may be lost, and does it with --yes. The old files are kept");
+      "verify  reads everything and changes nothing; exits with 0 if intact, 1 if damaged\n"
+      "dump    prints every record of the log\n"
+      "repair  repairs a damaged log where local snapshots cover the loss, and keeps the damaged\n"
+      "        files. Data that only other servers hold is fetched when the server starts\n"
+      "recover creates a new ensemble from this server alone after a permanent loss of quorum.\n"
+      "        It reports what may be lost and proceeds only with --yes. The old files are kept");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -320,7 +322,8 @@ int data_main(const std::vector<std::string>& arguments) {
   const bool known = what == "verify" || what == "dump" || what == "repair" || what == "recover";
   if (!known || dir.empty() || (output != "text" && output != "json")) {
     std::fputs(
-        "synod data: verify, dump, repair or recover, and --dir=DIR: the dataDir of a zoo.cfg\n",
+        "synod data: give a verb (verify, dump, repair or recover) and --dir=DIR, the dataDir of a "
+        "zoo.cfg\n",
         stderr);
     return exit_usage;
   }

@@ -35,13 +35,13 @@ Result<coordinator::Replayed> read_stopped(ports::Disk& disk, const ExportFlags&
   if (!there) {
     return Error{ErrorCode::invalid_argument,
                  place.log +
-                     " is missing: --from takes the dataDir of a coordinator (with --logs "
-                     "its dataLogDir, if that is another one) or a backup"};
+                     " is missing: --from takes the dataDir of a coordinator (with --logs its "
+                     "dataLogDir, if that differs) or a backup"};
   }
   const auto lock = disk.lock(place.log);
   if (!lock.ok() && lock.error().code == ErrorCode::busy) {
     return Error{ErrorCode::busy, "a coordinator uses " + flags.from +
-                                      ": stop it, or export what `synod backup` takes of it"};
+                                      ": stop it, or export a backup made by `synod backup`"};
   }
   return coordinator::replay(disk, place, {});
 }
@@ -54,7 +54,7 @@ Result<coordinator::Replayed> read_backup(ports::Disk& disk, const ExportFlags& 
   SYNOD_TRY_ASSIGN(coordinator::Replayed replayed,
                    coordinator::replay(disk, place_of_archive(flags.from), limit));
   if (replayed.state.digest() != manifest.digest) {
-    return Error{ErrorCode::corrupt, "the backup is damaged: the state has another digest"};
+    return Error{ErrorCode::corrupt, "the backup is corrupt: digest mismatch"};
   }
   return replayed;
 }
@@ -82,13 +82,13 @@ void say_what_it_is(const ExportFlags& flags, const znode::State& state) {
   const auto kept = std::count_if(sessions.begin(), sessions.end(), goes_on);
   std::printf(
       "%s%s holds %llu znodes as of zxid %s. Copy it into the dataDir of every server of the "
-      "ensemble before any of them starts: one without it could lead, and the others would take "
-      "its empty tree.\n",
+      "ensemble before any of them starts: a server without it could become the leader and "
+      "replicate its empty tree.\n",
       flags.to.c_str(), versions, static_cast<unsigned long long>(state.counts().nodes),
       zxid_text(state.last_zxid()).c_str());
   std::printf(
-      "%lld of %zu sessions go on, those that ZooKeeper had begun; clients of the others are told "
-      "that theirs expired, and their ephemeral nodes go at the end of its timeout.\n",
+      "%lld of %zu sessions are preserved, those that ZooKeeper created; the others expire, and "
+      "their ephemeral nodes are deleted when they time out.\n",
       static_cast<long long>(kept), sessions.size());
   const auto& expiring = state.expiring();
   if (std::any_of(expiring.begin(), expiring.end(), [&state](const std::string& path) {
@@ -107,8 +107,9 @@ Result<int> export_data(const ExportFlags& flags) {
   const std::string directory = flags.to + versions;
   SYNOD_TRY_ASSIGN(const bool taken, disk.exists(directory));
   if (taken) {
-    return Error{ErrorCode::already_exists,
-                 directory + " exists: ZooKeeper would mix what is there with the new snapshot"};
+    return Error{
+        ErrorCode::already_exists,
+        directory + " already exists: ZooKeeper would mix its contents with the new snapshot"};
   }
   SYNOD_TRY_ASSIGN(const auto manifest, read_manifest(disk, flags.from));
   SYNOD_TRY_ASSIGN(const coordinator::Replayed replayed, manifest.has_value()
@@ -128,16 +129,16 @@ Result<int> export_data(const ExportFlags& flags) {
 
 int export_main(const std::vector<std::string>& arguments) {
   ExportFlags options;
-  Flags flags("export", "make an Apache ZooKeeper's dataDir of that of a coordinator");
-  flags.text("from", &options.from, "the dataDir of a coordinator that has stopped, or a backup");
-  flags.text("logs", &options.logs, "its dataLogDir, if that is another one");
-  flags.text("to", &options.to, "dataDir of the ZooKeeper, without a version-2");
+  Flags flags("export", "convert a coordinator's dataDir into one for Apache ZooKeeper");
+  flags.text("from", &options.from, "the dataDir of a stopped coordinator, or a backup");
+  flags.text("logs", &options.logs, "its dataLogDir, if that differs");
+  flags.text("to", &options.to, "ZooKeeper's dataDir; it must not contain version-2");
   flags.footer("ZooKeeper 3.8 to 3.10 load it.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (options.from.empty() || options.to.empty()) {
-    std::fputs("synod export: --from=DIR and --to=DIR\n", stderr);
+    std::fputs("synod export: --from=DIR and --to=DIR are required\n", stderr);
     return exit_usage;
   }
   const Result<int> done = export_data(options);

@@ -45,12 +45,12 @@ Result<int> import_data(machine::Machine& machine, const ImportFlags& flags) {
   SYNOD_TRY(make_directories(machine, directories, replayed,
                              found_members(machine, directories.members)));
   std::printf(
-      "%s is the dataDir of server %u: %llu znodes and %zu sessions as of zxid %s%s. zxids go on, "
-      "and so do sessions whose clients come in time.\n",
+      "%s is the dataDir of server %u: %llu znodes and %zu sessions as of zxid %s%s. zxids "
+      "continue, and clients that reconnect in time keep their sessions.\n",
       flags.to.c_str(), directories.self.value(),
       static_cast<unsigned long long>(replayed.state.counts().nodes),
       replayed.state.sessions().size(), zxid_text(replayed.state.last_zxid()).c_str(),
-      compared ? ", with the digest that ZooKeeper told" : "");
+      compared ? ", matching ZooKeeper's digest" : "");
   return exit_success;
 }
 
@@ -58,21 +58,22 @@ Result<int> import_data(machine::Machine& machine, const ImportFlags& flags) {
 
 int import_main(const std::vector<std::string>& arguments) {
   ImportFlags options;
-  Flags flags("import", "make a coordinator's dataDir of that of an Apache ZooKeeper");
-  flags.text("from", &options.from, "the dataDir of a ZooKeeper that has stopped");
-  flags.text("logs", &options.logs, "its dataLogDir, if that is another one");
-  flags.text("to", &options.to, "dataDir of the coordinator, to be made");
-  flags.number("id", &options.id, "the server's number; else as in myid");
+  Flags flags("import", "convert an Apache ZooKeeper dataDir into one for a coordinator");
+  flags.text("from", &options.from, "the dataDir of a stopped ZooKeeper");
+  flags.text("logs", &options.logs, "its dataLogDir, if that differs");
+  flags.text("to", &options.to, "the coordinator dataDir to create");
+  flags.number("id", &options.id, "the server ID (default: from myid)");
   flags.text("members", &options.members,
-             "the new ensemble, as 1,2,3: the others get DIR.member-N; else this one alone");
+             "server IDs of the new ensemble, such as 1,2,3; the others get DIR.member-N (default: "
+             "this server only)");
   flags.toggle("anyway", &options.anyway,
-               "take what the files hold, though a snapshot is missing or ZooKeeper's digest is "
-               "another one: what they lack is lost");
+               "import even if a snapshot is missing or the digest does not match; data that the "
+               "files lack is lost");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (options.from.empty() || options.to.empty()) {
-    std::fputs("synod import: --from=DIR and --to=DIR\n", stderr);
+    std::fputs("synod import: --from=DIR and --to=DIR are required\n", stderr);
     return exit_usage;
   }
   machine::Machine machine(
@@ -81,10 +82,11 @@ int import_main(const std::vector<std::string>& arguments) {
   if (!done.ok()) {
     const bool has_way_out = !options.anyway && (done.error().code == ErrorCode::corrupt ||
                                                  done.error().code == ErrorCode::not_found);
-    std::fputs(fmt::format("synod import: {}{}\n", done.error().message,
-                           has_way_out ? ". --anyway takes what is there, and loses the rest" : "")
-                   .c_str(),
-               stderr);
+    std::fputs(
+        fmt::format("synod import: {}{}\n", done.error().message,
+                    has_way_out ? ". --anyway imports what is readable and loses the rest" : "")
+            .c_str(),
+        stderr);
     return done.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }
   return *done;

@@ -47,7 +47,7 @@ std::string say(const mirror::Progress& now) {
       "{}zxid {}, {} behind, {} znodes, {} sessions, {} transactions since the start, {}",
       now.joined ? "" : "not connected; ", zxid_text(now.zxid), behind(now), now.nodes,
       now.sessions, now.transactions,
-      now.proven ? "the digest is ZooKeeper's" : "no digest of ZooKeeper's to compare yet");
+      now.proven ? "the digest matches ZooKeeper's" : "no ZooKeeper digest to compare yet");
 }
 
 class MirrorCommand {
@@ -116,21 +116,24 @@ Result<std::vector<ports::HostPort>> MirrorCommand::find_followers(const OldEnse
                    : 0;
   Modes modes = ask_modes(session_, ensemble.clients);
   if (modes.leader.empty() || std::cmp_not_equal(modes.followers.size() + 1, voters)) {
-    return Error{ErrorCode::unreachable,
-                 fmt::format("the ensemble has {} voters, and {} of them answer srvr at the known "
-                             "addresses of clients{}{}: name all servers by --zk, and let "
-                             "4lw.commands.whitelist allow srvr",
-                             voters, modes.followers.size() + (modes.leader.empty() ? 0 : 1),
-                             modes.others.empty() ? "" : "; ", modes.others)};
+    return Error{
+        ErrorCode::unreachable,
+        fmt::format(
+            "the ensemble has {} voters, and {} of them answer srvr at the known client "
+            "addresses{}{}: list all servers in --zk, and let 4lw.commands.whitelist allow srvr",
+            voters, modes.followers.size() + (modes.leader.empty() ? 0 : 1),
+            modes.others.empty() ? "" : "; ", modes.others)};
   }
   std::string names;
   for (const ports::HostPort& follower : modes.followers) {
     names += " " + to_string(follower);
   }
   std::printf(
-      "in step at zxid %s\nleader: %s\nfollowers:%s\n"
-      "Stop the followers now by SIGSTOP, all of them and not the leader. Should you think better "
-      "of it: SIGCONT, and all goes on.\n",
+      "in sync at zxid %s\n"
+      "leader: %s\n"
+      "followers:%s\n"
+      "Stop the followers now with SIGSTOP: all of them, but not the leader. To abort, send them "
+      "SIGCONT.\n",
       zxid_text(now().zxid).c_str(), modes.leader.c_str(), names.c_str());
   std::fflush(stdout);
   return std::move(modes.followers);
@@ -148,8 +151,8 @@ Status MirrorCommand::wait_for_silence(const std::vector<ports::HostPort>& follo
     SYNOD_TRY(look());
     if (!now().joined) {
       std::puts(
-          "The leader has given up before all was heard. Send SIGCONT to the followers, and stop "
-          "them again once clients are served.");
+          "The leader stepped down before all transactions were received. Send SIGCONT to the "
+          "followers, and stop them again once clients are served.");
       std::fflush(stdout);
       SYNOD_TRY(join());
     }
@@ -171,8 +174,8 @@ Status MirrorCommand::wait_for_the_end(const OldEnsemble& ensemble) {
   SYNOD_TRY_ASSIGN(const auto followers, find_followers(ensemble));
   SYNOD_TRY(wait_for_silence(followers));
   std::printf(
-      "final: zxid %s\nEnd all old servers now by SIGKILL, and never start them at these addresses "
-      "again.\n",
+      "final: zxid %s\n"
+      "Kill all old servers now with SIGKILL, and never start them at these addresses again.\n",
       zxid_text(now().zxid).c_str());
   std::fflush(stdout);
   return {};
@@ -189,11 +192,11 @@ Result<int> cut_over(Session& session, Mirroring& mirroring, const OldEnsemble& 
   SYNOD_TRY(session.machine().disk().remove_tree(directories.to + own_files));
   std::printf(
       "%s is the dataDir of server %u: %llu znodes and %zu sessions as of zxid %s%s. Start the "
-      "coordinators at the old addresses; clients that come in time keep their sessions.\n",
+      "coordinators at the old addresses; clients that reconnect in time keep their sessions.\n",
       directories.to.c_str(), directories.self.value(),
       static_cast<unsigned long long>(replayed.state.counts().nodes),
       replayed.state.sessions().size(), zxid_text(replayed.state.last_zxid()).c_str(),
-      proven ? ", with the digest that ZooKeeper told" : "");
+      proven ? ", matching ZooKeeper's digest" : "");
   return exit_success;
 }
 
@@ -221,25 +224,29 @@ Result<int> mirror_ensemble(Session& session, const MirrorFlags& flags) {
 
 int mirror_main(const std::vector<std::string>& arguments) {
   MirrorFlags options;
-  Flags flags("mirror", "keep in step with a live Apache ZooKeeper, and take its place");
-  flags.text("zk", &options.zk, "its servers, as clients know them: host:port,...");
+  Flags flags("mirror", "replicate a live Apache ZooKeeper ensemble, then cut over from it");
+  flags.text("zk", &options.zk, "its client addresses: host:port,...");
   flags.text("config", &options.config, "or the zoo.cfg of one of them; needed with sslQuorum");
-  flags.text("to", &options.to, "dataDir of the coordinator, to be made; the copy grows there");
+  flags.text("to", &options.to,
+             "the coordinator dataDir to create; it also holds the running copy");
   flags.toggle("cut-over", &options.cut_over,
-               "make the dataDir as soon as the old ensemble can write nothing more");
-  flags.number("id", &options.id, "the new server's number; else as in myid, or 1");
+               "create the dataDir as soon as the old ensemble can no longer commit writes");
+  flags.number("id", &options.id, "the new server's ID (default: from myid, or 1)");
   flags.text("members", &options.members,
-             "the new ensemble, as 1,2,3: the others get DIR.member-N; else this one alone");
+             "server IDs of the new ensemble, such as 1,2,3; the others get DIR.member-N (default: "
+             "this server only)");
   flags.toggle("own-only", &options.own_only,
-               "make this server's directory alone: each machine has a mirror and makes its own");
+               "create only this server's directory, when each machine runs its own mirror");
   flags.footer(
-      "Begun again it goes on where it was, with --cut-over too. The old ensemble takes it for an "
-      "observer.");
+      "A restarted mirror resumes where it stopped, also with --cut-over. The old ensemble sees it "
+      "as an observer.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if ((options.zk.empty() && options.config.empty()) || options.to.empty()) {
-    std::fputs("synod mirror: --zk=HOST:PORT,... or --config=ZOO_CFG, and --to=DIR\n", stderr);
+    std::fputs(
+        "synod mirror: --to=DIR and either --zk=HOST:PORT,... or --config=ZOO_CFG are required\n",
+        stderr);
     return exit_usage;
   }
   Session session(LogLevel::info, machine::Others::nothing);

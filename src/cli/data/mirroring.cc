@@ -26,7 +26,7 @@ Result<std::unique_ptr<Mirroring>> Mirroring::begin(Session& session, const std:
   auto lock = disk.lock(directory);
   if (!lock.ok()) {
     return lock.error().code == ErrorCode::busy
-               ? Error{ErrorCode::busy, "another synod mirror works in " + directory}
+               ? Error{ErrorCode::busy, "another synod mirror is running in " + directory}
                : lock.error();
   }
   std::unique_ptr<Mirroring> self(new Mirroring(session, std::move(lock).value()));

@@ -9,6 +9,7 @@
 #include "cli/data/recover.h"
 #include "platform/base/checksum.h"
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::cli {
@@ -42,18 +43,18 @@ Result<NodeId> own_id(ports::Disk& disk, std::int64_t given, const std::string& 
     return given >= 1 && given <= std::int64_t{id_max}
                ? Result<NodeId>(NodeId(static_cast<std::uint32_t>(given)))
                : Result<NodeId>(
-                     Error{ErrorCode::invalid_argument, "--id=N: the server's number, 1 to 255"});
+                     Error{ErrorCode::invalid_argument, "--id=N: the server ID, 1 to 255"});
   }
   const auto text = ports::read_file(disk, directory + "/myid", limits::my_id_size);
   std::uint32_t id = 1;  // of a server that is alone
   if (text.ok()) {
-    const std::size_t begin = std::min(text->find_first_not_of(" \t\r\n"), text->size());
+    const std::string_view digits = text::trim(*text);
     id = 0;  // what is no number is refused below
-    std::from_chars(text->data() + begin, text->data() + text->size(), id);
+    std::from_chars(digits.data(), digits.data() + digits.size(), id);
   }
   return id >= 1 && id <= id_max ? Result<NodeId>(NodeId(id))
                                  : Result<NodeId>(Error{ErrorCode::invalid_argument,
-                                                        "--id=N: the server's number, 1 to 255"});
+                                                        "--id=N: the server ID, 1 to 255"});
 }
 
 Status check_free(ports::Disk& disk, const NewDirectories& directories) {
@@ -63,7 +64,8 @@ Status check_free(ports::Disk& disk, const NewDirectories& directories) {
   for (const std::string& path : paths) {
     SYNOD_TRY_ASSIGN(const bool taken, disk.exists(path));
     if (taken) {
-      return Error{ErrorCode::already_exists, path + " exists: only new directories are made"};
+      return Error{ErrorCode::already_exists,
+                   path + " already exists: only new directories are created"};
     }
   }
   return {};

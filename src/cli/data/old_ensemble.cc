@@ -15,7 +15,7 @@ constexpr Duration answer_timeout = Duration::seconds(5);
 constexpr Duration ask_interval = Duration::millis(200);
 constexpr char config_path[] = "/zookeeper/config";
 constexpr char no_observers[] =
-    " is that of a ZooKeeper that is alone, which nobody can listen to: stop it, then synod import";
+    " belongs to a standalone ZooKeeper, which cannot be mirrored: stop it, then run synod import";
 
 bool is_wildcard(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
@@ -78,17 +78,16 @@ Result<OldEnsemble> ensemble_of_servers(Session& session, const std::string& zk)
   }
   std::optional<Result<std::string>> text;
   connection.client().get_data(config_path, nullptr, [&](const auto& answer) {
-    text = answer.ok()
-               ? Result<std::string>(answer->data)
-               : Result<std::string>(
-                     Error{ErrorCode::not_found, std::string(config_path) +
-                                                     " cannot be read; "
-                                                     "name a zoo.cfg of the ensemble by --config"});
+    text = answer.ok() ? Result<std::string>(answer->data)
+                       : Result<std::string>(Error{
+                             ErrorCode::not_found,
+                             std::string(config_path) +
+                                 " cannot be read; pass a zoo.cfg of the ensemble with --config"});
   });
   connection.turn_until([&] { return text.has_value(); }, answer_timeout);
   connection.leave();
   if (!text.has_value()) {
-    return Error{ErrorCode::unreachable, zk + " does not answer"};
+    return Error{ErrorCode::unreachable, zk + " does not respond"};
   }
   SYNOD_TRY(*text);
   SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, coordinator::parse_members(**text));

@@ -1,6 +1,5 @@
 #include "cli/data/recover.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 
 #include "cli/config/commands.h"
 #include "coordination/coordinator/journal/owner.h"
+#include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::cli {
@@ -97,13 +97,13 @@ void say_plan(const coordinator::Replayed& r, const std::vector<NodeId>& members
   }
   const znode::Counts counts = r.state.counts();
   std::string out = fmt::format(
-      "This directory is that of server {} of cluster {:016x}: {} znodes and {} sessions, as of "
+      "This directory belongs to server {} of cluster {:016x}: {} znodes and {} sessions, as of "
       "zxid {} (slot {}), last written {}.\n",
       r.node.value(), r.cluster.value(), counts.nodes, counts.sessions,
       zxid_text(r.state.last_zxid()), r.slot.value(), time_text(r.time));
   if (r.last == Slot() && r.slot > Slot()) {
     out += fmt::format(
-        "The LOG is not there: the state is that of the snapshot of slot {}, and every write after "
+        "The LOG is missing: the state is that of the snapshot of slot {}, and every write after "
         "it will be lost.\n",
         r.slot.value());
   }
@@ -120,13 +120,13 @@ void say_plan(const coordinator::Replayed& r, const std::vector<NodeId>& members
   }
   out += fmt::format(
       "What will be LOST: every write that the other servers acknowledged after slot {} and that "
-      "never reached this one. How many there are nobody can tell from here: if any other server's "
-      "disk can still be read, look at it first (synod data verify) and recover the one with the "
-      "highest slot.\n"
-      "What will happen: a new cluster is founded from this state, with server(s) {}. All sessions "
-      "end, so every client is told; ephemeral nodes go with them. The zxid_epoch rises by 256. "
-      "Servers of the old cluster are refused: empty their dataDir before they are started again.\n"
-      "Nothing is deleted: the present files are kept beside the new ones.\n",
+      "never reached this one. Their number cannot be determined here: if any other server's disk "
+      "is still readable, check it first (synod data verify) and recover the one with the highest "
+      "slot.\n"
+      "What will happen: a new cluster is created from this state, with server(s) {}. All sessions "
+      "expire, and their ephemeral nodes are deleted. The zxid_epoch rises by 256. Servers of the "
+      "old cluster are rejected: empty their dataDir before you start them again.\n"
+      "Nothing is deleted: the current files are kept beside the new ones.\n",
       r.slot.value(), names);
   std::fputs(out.c_str(), stdout);
 }
@@ -141,7 +141,7 @@ std::string time_text(WallTime time) {
   if (time.millis == 0) {
     return "unknown";
   }
-  return fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(time.millis / 1000)));
+  return text::utc_seconds(time);
 }
 
 Result<std::vector<NodeId>> parse_members(const std::string& text, NodeId self) {
@@ -228,7 +228,7 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
   }
   SYNOD_TRY_ASSIGN(const bool interrupted, coordinator::recovery_was_interrupted(disk, directory));
   if (interrupted) {
-    std::puts("goes on with a recovery that was interrupted");
+    std::puts("resuming an interrupted recovery");
     SYNOD_TRY(take_place(disk, directory, place));
     return exit_success;
   }
@@ -239,13 +239,13 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
     self = owner.ok() && owner->has_value() ? (*owner)->node : NodeId();
   }
   if (self == NodeId()) {
-    return Error{ErrorCode::invalid_argument, "the log does not say whose it is: --id=N"};
+    return Error{ErrorCode::invalid_argument, "the log does not record its server ID: pass --id=N"};
   }
   SYNOD_TRY_ASSIGN(const std::vector<NodeId> members, parse_members(options.members, self));
   replayed.node = self;
   say_plan(replayed, members);
   if (!options.yes) {
-    std::puts("Nothing was changed. Say --yes if this is what you want.");
+    std::puts("Nothing was changed. Pass --yes to proceed.");
     return exit_usage;
   }
   SYNOD_TRY_ASSIGN(std::vector<std::string> unfinished, waiting_members(disk, directory));

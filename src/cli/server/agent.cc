@@ -73,108 +73,111 @@ struct AgentFlags {
 void add_sandbox_flags(Flags& flags, AgentFlags& given) {
   agent::Options& options = given.options;
   flags.text("frameworks_home", &options.frameworks_home,
-             "where relative paths among the URIs of tasks begin");
+             "base directory for relative URIs of tasks");
   flags.text("fetcher_cache_dir", &options.fetcher_cache_directory,
-             "of URIs that frameworks let us share among tasks; WORK_DIR/fetch where absent");
-  flags.text("fetcher_cache_size", &given.fetcher_cache_size, "what lies there at most");
+             "directory of the artifact cache (default: WORK_DIR/fetch)");
+  flags.text("fetcher_cache_size", &given.fetcher_cache_size, "maximum size of the artifact cache");
   flags.duration("fetcher_stall_timeout", &options.fetcher_stall_timeout,
-                 "after which a download that stands still has failed");
+                 "a download fails after stalling for this long");
   flags.duration("gc_delay", &options.sandboxes.gc_delay,
-                 "after which the sandbox of an ended executor goes, earlier as the disk fills");
+                 "how long the sandbox of a terminated executor is kept; less as the disk fills");
   flags.text("gc_disk_headroom", &given.gc_disk_headroom,
-             "part of the disk that is to stay free: 0 to 1");
+             "fraction of the disk to keep free, 0 to 1");
   flags.duration("disk_watch_interval", &options.sandboxes.disk_watch_interval,
-                 "between looks for sandboxes that have to go");
+                 "interval between checks for sandboxes to garbage-collect");
   flags.toggle("enforce_container_disk_quota", &options.enforce_disk_quota,
-               "end tasks that write more than their `disk`");
+               "kill tasks that use more than their `disk`");
   flags.duration("container_disk_watch_interval", &options.disk_count_interval,
-                 "between counts of what they have written");
+                 "interval between measurements of tasks' disk usage");
   flags.text("container_logger", &given.container_logger,
-             "org_apache_mesos_LogrotateContainerLogger: keep stdout and stderr small");
+             "org_apache_mesos_LogrotateContainerLogger: rotate stdout and stderr");
   flags.text("modules", &given.modules,
              "JSON; the parameters of that logger, the estimator and the controller");
   flags.number("max_completed_executors_per_framework", &given.completed_executors_max,
-               "that /state remembers");
+               "number of completed executors that /state keeps for each framework");
 }
 
 void add_oversubscription_flags(Flags& flags, AgentFlags& given) {
   agent::Oversubscription& options = given.options.oversubscription;
   flags.text("resource_estimator", &given.resource_estimator,
-             std::string(fixed_estimator) + ": offer revocable resources, too");
+             std::string(fixed_estimator) + ": also offer revocable resources");
   flags.toggle("revocable_cpu_low_priority", &options.cpu_low_priority,
-               "tasks with revocable cpus give way to all others");
+               "run tasks with revocable CPUs at low priority");
   flags.text("qos_controller", &given.qos_controller,
-             std::string(load_controller) + ": end revocable tasks when the load is high");
+             std::string(load_controller) + ": kill revocable tasks when the load is high");
   flags.duration("qos_correction_interval_min", &options.interval_min,
-                 "between its looks at the load; it looks once a second at most");
+                 "minimum interval between load checks; at least one second is used");
   flags.without_meaning("oversubscribed_resources_interval",
-                        "the revocable amount is fixed, and masters are told of it at once");
+                        "the revocable amount is fixed and reported to masters immediately");
 }
 
 void add_flags(Flags& flags, AgentFlags& given) {
   agent::Options& options = given.options;
   flags.environment_prefix("MESOS_");
   flags.text("master", &options.master, "host:port, or zk://host:port,.../path");
-  flags.text("work_dir", &options.work_dir, "where sandboxes and the journal are kept; required");
+  flags.text("work_dir", &options.work_dir, "directory for sandboxes and the journal; required");
   flags.text("resources", &options.resources,
-             "\"cpus:2;mem:1024;disk:4096;ports:[31000-32000]\" or JSON; measured where absent");
+             "\"cpus:2;mem:1024;disk:4096;ports:[31000-32000]\" or JSON; detected by default");
   flags.text("attributes", &options.attributes, "\"rack:r1;zone:a\"");
-  flags.text("domain", &given.domain, "JSON: the region and the zone in which this machine stands");
-  flags.text("default_role", &options.default_role, "of resources that name none");
-  flags.number("port", &given.port, "to listen on; 0 takes any");
+  flags.text("domain", &given.domain, "JSON: this machine's fault domain (region and zone)");
+  flags.text("default_role", &options.default_role, "role of resources that have none");
+  flags.number("port", &given.port, "port to listen on; 0 picks a free one");
   flags.text("ip", &options.ip, "address to listen on and to advertise; 0.0.0.0 is all");
-  flags.text("advertise_ip", &options.advertise_ip, "told to others in place of --ip");
-  flags.number("advertise_port", &given.advertise_port, "told to others in place of --port");
-  flags.text("hostname", &options.hostname, "told to frameworks; the machine's where absent");
+  flags.text("advertise_ip", &options.advertise_ip, "address to advertise instead of --ip");
+  flags.number("advertise_port", &given.advertise_port, "port to advertise instead of --port");
+  flags.text("hostname", &options.hostname,
+             "hostname reported to frameworks (default: the machine's)");
   add_tls_flag(flags, &given.tls);
   add_audit_flags(flags, &given.audit);
   add_guest_flags_of_agent(flags, given.guests);
   flags.path("credential", &given.credential,
-             "JSON file with the principal and the secret that masters are shown");
+             "JSON file with the principal and secret for authenticating to masters");
   flags.toggle("authenticate_http_executors", &options.asks_executors,
-               "executors show the token that the agent gives them");
-  flags.without_meaning("jwt_secret_key", "the agent makes a key of its own for its executors");
+               "require executors to authenticate with a token from the agent");
+  flags.without_meaning("jwt_secret_key", "the agent generates its own key for executor tokens");
   flags.text("authenticatee", &given.authenticatee, "crammd5 alone");
   add_socket_flags(flags, given.socket);
   flags.text("isolation", &given.isolation,
              "auto, or a list of posix/cpu, posix/mem, cgroups/cpu, cgroups/mem");
   flags.text("launcher", &given.launcher, "posix: without cgroups");
   flags.text("containerizers", &given.containerizers,
-             "mesos, docker: both are there, as far as the machine allows");
+             "mesos, docker: both are enabled if the machine supports them");
   flags.text("cgroups_hierarchy", &options.cgroups.hierarchy, "where cgroups are mounted");
-  flags.text("cgroups_root", &options.cgroups.root, "below which containers get theirs");
-  flags.toggle("cgroups_enable_cfs", &options.cgroups_enable_cfs, "enforce cpus by quota");
-  flags.text("sandbox_directory", &options.sandbox_directory, "of a task in its image");
+  flags.text("cgroups_root", &options.cgroups.root, "parent cgroup of all containers");
+  flags.toggle("cgroups_enable_cfs", &options.cgroups_enable_cfs,
+               "enforce CPU limits with CFS quotas");
+  flags.text("sandbox_directory", &options.sandbox_directory,
+             "where the sandbox is mounted in a container");
   flags.text("docker_config", &given.docker_config,
              "config.json with credentials for registries: a path or the text itself");
-  flags.text("docker_registry", &given.docker_registry, "of images whose name has no host");
+  flags.text("docker_registry", &given.docker_registry, "registry for image names without a host");
   flags.text("container_network", &given.container_network,
-             "where the addresses of containers with a network of their own lie");
-  flags.duration("image_unused_max", &options.image_unused_max,
-                 "after which an image that no task uses is removed");
+             "address range for containers with their own network");
+  flags.duration("image_unused_max", &options.image_unused_max, "how long an unused image is kept");
   add_sandbox_flags(flags, given);
   add_oversubscription_flags(flags, given);
   flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
   flags.text("task_hardening", &given.task_hardening, task_hardening_help);
   flags.text("executor_environment_variables", &given.executor_environment_variables,
-             "JSON object of what every executor finds in its environment");
+             "JSON object of environment variables for every executor");
   flags.duration("executor_registration_timeout", &options.executor_registration_timeout,
-                 "until an executor must have subscribed");
+                 "how long an executor may take to subscribe");
   flags.duration("executor_reregistration_timeout", &options.executor_reregistration_timeout,
-                 "until it must have done so again after a restart of the agent");
+                 "how long an executor may take to resubscribe after an agent restart");
   flags.duration("executor_shutdown_grace_period", &options.executor_shutdown_grace_period,
-                 "from SHUTDOWN to SIGKILL");
+                 "time between SHUTDOWN and SIGKILL");
   flags.duration("recovery_timeout", &options.recovery_timeout,
-                 "for how long executors wait for an agent that is away");
+                 "how long executors wait for an unreachable agent");
   flags.duration("registration_backoff_factor", &options.registration_backoff_factor,
-                 "first window of attempts to register");
-  flags.duration("zk_session_timeout", &options.zk_session_timeout, "of the detector's session");
+                 "initial backoff between registration attempts");
+  flags.duration("zk_session_timeout", &options.zk_session_timeout,
+                 "ZooKeeper session timeout for leader detection");
   flags.toggle("accept_new_lineage", &options.accept_new_lineage,
-               "obey masters of another registry than so far: it was founded anew");
+               "accept masters whose cluster state was created anew");
   flags.number("disk_reserve_mb", &given.disk_reserve_mb,
-               "free space of work_dir below which no new tasks are taken");
+               "no new tasks are accepted when work_dir has less free space than this");
   add_names_flags(flags, &given.names);
-  flags.text("log_file", &given.log_file, "in place of standard error");
+  flags.text("log_file", &given.log_file, "log to this file instead of standard error");
   flags.text("logging_level", &given.logging_level, "DEBUG, INFO, WARNING or ERROR");
 }
 
@@ -184,9 +187,8 @@ void add_flags_without_meaning(Flags& flags) {
         "docker_remove_delay", "docker_kill_orphans", "docker_stop_timeout", "docker_mesos_image",
         "image_providers", "image_provisioner_backend", "network_cni_config_dir",
         "network_cni_plugins_dir"}) {
-    flags.without_meaning(name,
-                          "networks by CNI and URIs by hadoop are not there, "
-                          "and images need no docker");
+    flags.without_meaning(
+        name, "CNI networks and Hadoop URIs are not supported, and images need no Docker daemon");
   }
   for (const char* name : {"systemd_enable_support",
                            "cgroups_limit_swap",
@@ -211,7 +213,7 @@ void add_flags_without_meaning(Flags& flags) {
                            "perf_duration",
                            "perf_events",
                            "perf_interval"}) {
-    flags.without_meaning(name, "it changes nothing here");
+    flags.without_meaning(name, "it has no effect");
   }
 }
 
@@ -298,8 +300,7 @@ std::string complete_images(AgentFlags& given) {
     registry.pop_back();
   }
   if (registry.find('/') != std::string::npos || given.docker_registry.starts_with('/')) {
-    return "--docker_registry is HOST[:PORT]; images in files are named by their path, "
-           "/DIR/FILE.tar";
+    return "--docker_registry is HOST[:PORT]; refer to an image archive by its path, /DIR/FILE.tar";
   }
   if (!registry.empty() && registry != "registry-1.docker.io") {
     options.default_registry = registry;
@@ -332,7 +333,7 @@ std::string complete_housekeeping(AgentFlags& given) {
   const bool is_part =
       options.sandboxes.gc_disk_headroom >= 0 && options.sandboxes.gc_disk_headroom <= 1;
   if (given.gc_disk_headroom.empty() || *rest != '\0' || !is_part) {
-    return "--gc_disk_headroom must lie between 0 and 1";
+    return "--gc_disk_headroom must be between 0 and 1";
   }
   if (given.completed_executors_max < 0) {
     return "--max_completed_executors_per_framework cannot be negative";
@@ -350,7 +351,7 @@ std::string complete_housekeeping(AgentFlags& given) {
 
 Status complete_guests(const Flags& flags, AgentFlags& given) {
   if (given.authenticatee != "crammd5") {
-    return Error{ErrorCode::invalid_argument, "--authenticatee is crammd5 here; the module \"" +
+    return Error{ErrorCode::invalid_argument, "--authenticatee must be crammd5; the module \"" +
                                                   given.authenticatee + "\" cannot be loaded"};
   }
   SYNOD_TRY_ASSIGN(given.options.guests, agent_guests_from(given.guests, flags.given()));
@@ -372,7 +373,7 @@ std::string complete_environment(const std::map<std::string, std::string>& own, 
   }
   const auto json = json::parse(given.executor_environment_variables);
   if (!json.ok() || !json->is_object()) {
-    return "--executor_environment_variables is no JSON object";
+    return "--executor_environment_variables is not a JSON object";
   }
   for (const auto& [name, value] : json->members()) {
     options.executor_environment[name] = std::string(value.as_string());
@@ -394,10 +395,10 @@ bool complete(const Flags& flags, AgentFlags& given) {
     return wrong("--work_dir is required, such as --work_dir=/var/lib/mesos");
   }
   if (given.port < 0 || given.port > 65535) {
-    return wrong("--port must lie between 0 and 65535");
+    return wrong("--port must be between 0 and 65535");
   }
   if (given.advertise_port < 0 || given.advertise_port > 65535) {
-    return wrong("--advertise_port must lie between 0 and 65535");
+    return wrong("--advertise_port must be between 0 and 65535");
   }
   if (const Status read = read_domain(given.domain, &options.region, &options.zone); !read.ok()) {
     return wrong(read.error().message);
@@ -468,7 +469,7 @@ int serve(const AgentFlags& given) {
     machine.stop();
   };
   machine.on_signal(SIGUSR1, [&] {
-    if (!lane.try_post([&] { node->stop("asked to by SIGUSR1"); })) {
+    if (!lane.try_post([&] { node->stop("requested by SIGUSR1"); })) {
       machine.stop();
     }
   });
@@ -514,7 +515,7 @@ int serve(const AgentFlags& given) {
 
 int agent_main(const std::vector<std::string>& arguments) {
   AgentFlags given;
-  Flags flags("agent", "runs tasks on this machine: a Mesos agent");
+  Flags flags("agent", "run an agent, which runs tasks on this machine (as mesos-agent)");
   add_flags(flags, given);
   add_flags_without_meaning(flags);
   if (const auto code = flags.parse(arguments)) {

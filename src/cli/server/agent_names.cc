@@ -68,8 +68,7 @@ Status check(const NamesFlags& flags, const std::string& serves) {
   for (const auto& [name, port] :
        {std::pair{"--dns_port", flags.dns_port}, std::pair{"--xds_port", flags.xds_port}}) {
     if (port < 0 || port > 65535) {
-      return Error{ErrorCode::invalid_argument,
-                   std::string(name) + " must lie between 0 and 65535"};
+      return Error{ErrorCode::invalid_argument, std::string(name) + " must be between 0 and 65535"};
     }
   }
   if (flags.follows != "all" && flags.follows != "used") {
@@ -85,17 +84,16 @@ Status check(const NamesFlags& flags, const std::string& serves) {
 
 void add_names_flags(Flags& flags, NamesFlags* given) {
   flags.number("dns_port", &given->dns_port,
-               "where names of apps are answered: web.shop.synod; 0: nowhere");
-  flags.number(
-      "xds_port", &given->xds_port,
-      "where gRPC's clients and Envoys on this machine are told what runs where; 0: nowhere");
+               "DNS port for service discovery (web.shop.synod); 0 disables it");
+  flags.number("xds_port", &given->xds_port,
+               "xDS port for gRPC clients and Envoy on this machine; 0 disables it");
   flags.text("names", &given->follows,
-             "which names this machine follows: all, or used (those that its programs ask for; "
-             "for clusters of thousands of machines or apps)");
-  flags.text("service_ports", &given->service_ports,
-             "serve apps on this machine by addresses that never change: own (one for each app), "
-             "all (also at 127.0.0.1), off; all where absent, off if an earlier release made "
-             "work_dir");
+             "which services this machine tracks: all, or used (only those that it looks up; for "
+             "clusters with thousands of machines or apps)");
+  flags.text(
+      "service_ports", &given->service_ports,
+      "virtual IPs and service ports on this machine: own (one virtual IP for each app), all (also "
+      "on 127.0.0.1) or off; the default is all, or off if an earlier release created work_dir");
 }
 
 // Machines that were set up before go on as they were until somebody says otherwise.

@@ -21,9 +21,9 @@ Status set_mode(const std::string& path, unsigned mode) {
 
 void add_socket_flags(Flags& flags, SocketFlags& given) {
   flags.toggle("http_executor_domain_sockets", &given.is_wanted,
-               "executors may also connect to a Unix socket, which MESOS_DOMAIN_SOCKET names");
+               "also accept executors on the Unix socket in MESOS_DOMAIN_SOCKET");
   flags.path("domain_socket_location", &given.location,
-             "the path of that socket; WORK_DIR/sockets/agent.sock where absent");
+             "path of that socket (default: WORK_DIR/sockets/agent.sock)");
 }
 
 Status complete_socket(const SocketFlags& given, agent::Options& options) {
@@ -39,7 +39,7 @@ Status complete_socket(const SocketFlags& given, agent::Options& options) {
           ? containerizer::sockets_directory(options.work_dir) + containerizer::executor_socket_name
           : given.location;
   if (path.starts_with("systemd:")) {
-    return wrong("a socket that systemd hands over is not supported. Give a path");
+    return wrong("systemd socket activation is not supported. Give a path");
   }
   if (!path.starts_with('/') || path.size() > socket_path_size_max) {
     return wrong("give a path that begins with / and has at most " +
@@ -48,7 +48,7 @@ Status complete_socket(const SocketFlags& given, agent::Options& options) {
   std::error_code error;
   if (const auto there = fs::symlink_status(path, error);
       fs::exists(there) && !fs::is_socket(there)) {
-    return wrong(path + " is there already, and is no socket");
+    return wrong(path + " already exists and is not a socket");
   }
   const std::string folder = fs::path(path).parent_path().string();
   if (fs::create_directories(folder, error)) {

@@ -14,8 +14,7 @@ namespace synod::cli {
 
 inline constexpr char task_hardening_help[] =
     "on or off: seccomp and the other restrictions of docs/task-isolation.md. Remembered in "
-    "work_dir; at "
-    "first on, or off if an earlier release made work_dir";
+    "work_dir; at first on, or off if an earlier release created work_dir";
 
 // Closes its directories to other users, declares those that tasks write as untrusted, and
 // completes `task_hardening` and `fetcher_cache_directory`. `hardening`: the flag's text.

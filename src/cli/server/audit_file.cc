@@ -92,9 +92,8 @@ class LastLines {
 }  // namespace
 
 void add_audit_flags(Flags& flags, AuditFlags* into) {
-  flags.text("audit_log", &into->path,
-             "file for the lines that say who did what; the server's log if empty");
-  flags.toggle("audit_reads", &into->reads, "write down also who only looked");
+  flags.text("audit_log", &into->path, "audit log file (default: the server's log)");
+  flags.toggle("audit_reads", &into->reads, "also audit read requests");
 }
 
 http::Audit::Options audit_options(const AuditFlags& flags, const std::string& work_dir) {

@@ -33,7 +33,7 @@ Status set_parameter(const std::string& name, const std::string& value,
   } else if (name == "environment_variable_prefix") {
     options.variable_prefix = value;
   } else if (name != "launcher_dir" && name != "libprocess_num_worker_threads") {
-    return Error{ErrorCode::unsupported, "there is no such parameter"};
+    return Error{ErrorCode::unsupported, "unknown parameter"};
   }
   return {};
 }
@@ -45,7 +45,7 @@ Result<containerizer::RotationOptions> rotation_from(const std::string& logger,
   containerizer::RotationOptions options;
   if (!logger.empty() && logger != logger_name) {
     return Error{ErrorCode::unsupported,
-                 "--container_logger: there is only " + std::string(logger_name)};
+                 "--container_logger: the only supported logger is " + std::string(logger_name)};
   }
   options.enabled = !logger.empty();
   if (modules.empty()) {
@@ -53,7 +53,7 @@ Result<containerizer::RotationOptions> rotation_from(const std::string& logger,
   }
   const auto parsed = json::parse(modules);
   if (!parsed.ok() || !parsed->is_object()) {
-    return Error{ErrorCode::invalid_argument, "--modules is no JSON object"};
+    return Error{ErrorCode::invalid_argument, "--modules is not a JSON object"};
   }
   for (const json::Value& library : (*parsed)["libraries"].items()) {
     for (const json::Value& module : library["modules"].items()) {
@@ -62,7 +62,7 @@ Result<containerizer::RotationOptions> rotation_from(const std::string& logger,
         continue;
       }
       if (name != logger_name) {
-        std::fprintf(stderr, "synod agent: --modules: %s changes nothing here\n", name.c_str());
+        std::fprintf(stderr, "synod agent: --modules: %s has no effect\n", name.c_str());
         continue;
       }
       for (const json::Value& parameter : module["parameters"].items()) {

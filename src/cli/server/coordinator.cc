@@ -74,7 +74,7 @@ void close_to_others(machine::Machine& machine, const coordinator::ZooConfig& co
   for (const std::string& directory :
        {config.data_log_dir + "/log", config.data_dir + "/snapshots"}) {
     if (const Status closed = machine::narrow(directory, 0700); !closed.ok()) {
-      machine.log().warning("coordinator", "others can read {}: {}", directory,
+      machine.log().warning("coordinator", "other users can read {}: {}", directory,
                             closed.error().message);
     }
   }
@@ -88,7 +88,8 @@ void use_files(machine::Machine& machine, const std::string& path,
   const Result<bool> vouched = take_initialize_file(machine.disk(), options.config);
   options.founds_with_majority = vouched.ok() && *vouched;
   if (!vouched.ok()) {
-    machine.log().warning("coordinator", "the file initialize stays, and does not count: {}",
+    machine.log().warning("coordinator",
+                          "the file initialize could not be removed and is ignored: {}",
                           to_string(vouched.error()));
   }
   options.machine = machine_facts();
@@ -104,10 +105,10 @@ void use_files(machine::Machine& machine, const std::string& path,
     options.on_members = [&machine, &path, disk](const std::string& members) {
       const Result<bool> written = write_dynamic_config(*disk, path, members);
       if (!written.ok()) {
-        machine.log().warning("coordinator", "the members are not written down beside {}: {}", path,
+        machine.log().warning("coordinator", "cannot save the membership beside {}: {}", path,
                               to_string(written.error()));
       } else if (*written) {
-        machine.log().info("coordinator", "{} names the new members' file", path);
+        machine.log().info("coordinator", "{} now refers to the new membership file", path);
       }
     };
   }
@@ -205,8 +206,8 @@ std::optional<int> serve(const std::string& path, const std::string& log) {
   if (options.boot_id.empty()) {
     options.boot_id = "unknown";
     machine.log().warning("coordinator",
-                          "the kernel names no boot: what a disk forgets when the "
-                          "power goes is not noticed");
+                          "the kernel provides no boot ID: data lost by the disk in a power "
+                          "failure cannot be detected");
   }
   options.on_failed = [&](const Error& error) {
     std::fputs(fmt::format("synod coordinator: {}\n", to_string(error)).c_str(), stderr);
@@ -218,7 +219,7 @@ std::optional<int> serve(const std::string& path, const std::string& log) {
     machine.stop();
   };
   options.on_listening = [&](const ports::Address& address) {
-    machine.log().info("coordinator", "serves clients at {}", to_string(address));
+    machine.log().info("coordinator", "serving clients at {}", to_string(address));
   };
   std::unique_ptr<coordinator::Node> node;
   machine.call(*lanes.engine, [&] {
@@ -244,15 +245,16 @@ int coordinator_main(const std::vector<std::string>& arguments) {
   std::string path;
   std::vector<std::string> files;
   std::string log;
-  Flags flags("coordinator", "a server of the coordination service (ZooKeeper's protocol)");
+  Flags flags("coordinator",
+              "run a coordinator, a server of the ZooKeeper-compatible coordination service");
   flags.rest("FILE", &files, "its zoo.cfg");
-  flags.text("config", &path, "the same");
-  flags.text("log", &log, "file of log lines; standard error if empty");
+  flags.text("config", &path, "the zoo.cfg, as a flag");
+  flags.text("log", &log, "log file (default: standard error)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (files.size() + (path.empty() ? 0 : 1) != 1) {
-    std::fputs("synod coordinator: name one FILE, the zoo.cfg of this server\n", stderr);
+    std::fputs("synod coordinator: give one FILE, the zoo.cfg of this server\n", stderr);
     return exit_usage;
   }
   path = files.empty() ? path : files.front();

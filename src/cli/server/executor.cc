@@ -63,7 +63,7 @@ void hide_other_processes() {
   ::unsetenv(variable);
   const Status apart = machine::unshare_mounts();
   if (const Status hidden = apart.ok() ? machine::hide_other_processes() : apart; !hidden.ok()) {
-    std::fprintf(stderr, "synod: warning that the task sees all processes: %s\n",
+    std::fprintf(stderr, "synod: warning: the task can see all processes: %s\n",
                  hidden.error().message.c_str());
   }
 }
@@ -87,7 +87,7 @@ int executor_main(const std::vector<std::string>& arguments) {
   see_names_of_agent();
   hide_other_processes();
   const AgentsBarrier barrier;
-  Flags flags("executor", "runs one command task; started by the agent, set up by its environment");
+  Flags flags("executor", "run one command task (internal; started by the agent)");
   if (const auto code = flags.parse(arguments)) {
     return *code;
   }
@@ -97,7 +97,7 @@ int executor_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   if (const Status joined = join_group_network(*options); !joined.ok()) {
-    std::fprintf(stderr, "synod executor: error in its network: %s\n",
+    std::fprintf(stderr, "synod executor: network setup failed: %s\n",
                  joined.error().message.c_str());
     return exit_failed;
   }
@@ -132,9 +132,11 @@ int shim_main(const std::vector<std::string>& arguments) {
   hide_other_processes();
   const AgentsBarrier barrier;
   executor::ShimOptions options;
-  Flags flags("shim", "runs a framework's executor and keeps how it ended; started by the agent");
-  flags.text("state_directory", &options.state_directory, "where to write how it ended");
-  flags.text("user", &options.user, "to run it as");
+  Flags flags(
+      "shim",
+      "run a framework's executor and record its exit status (internal; started by the agent)");
+  flags.text("state_directory", &options.state_directory, "directory for the exit status");
+  flags.text("user", &options.user, "user to run the executor as");
   flags.rest("command", &options.argv, "the executor");
   if (const auto code = flags.parse(arguments)) {
     return *code;

@@ -16,7 +16,7 @@ Error unusable(const std::string& what) { return {ErrorCode::invalid_argument, w
 Status only(const std::string& flag, const std::string& value, const std::string& known) {
   return value.empty() || value == known
              ? Status()
-             : unusable("--" + flag + " is " + known + " here; the module \"" + value +
+             : unusable("--" + flag + " must be " + known + "; the module \"" + value +
                         "\" cannot be loaded");
 }
 
@@ -27,7 +27,8 @@ Result<access::Credentials> read_credentials(const std::string& path) {
                           : with_context("--credentials: " + path, credentials.error());
 }
 
-constexpr char acls_help[] = "who may do what at most: Mesos' rules as JSON, or their file";
+constexpr char acls_help[] =
+    "Mesos ACLs, as JSON or a file; an upper bound on what principals may do";
 
 Result<std::shared_ptr<const access::Acls>> read_acls(const std::string& given) {
   const bool is_path = given.starts_with('/');
@@ -64,13 +65,14 @@ class Followed {
     seen_ = seen;
     auto read = read_credentials(path_);
     if (read.ok()) {
-      log_.info("credentials", "{} principals are known by {}", read->size(), path_);
+      log_.info("credentials", "loaded {} principals from {}", read->size(), path_);
       held_ = std::make_shared<const access::Credentials>(*std::move(read));
     } else {
-      log_.error("credentials", "what was read before counts on: {}", read.error().message);
+      log_.error("credentials", "keeping the previously loaded credentials: {}",
+                 read.error().message);
     }
     if ((std::get<mode_t>(seen) & S_IROTH) != 0) {
-      log_.warning("credentials", "{} can be read by everybody on this machine: chmod 600", path_);
+      log_.warning("credentials", "{} is world-readable: chmod 600", path_);
     }
     held_ = held_ == nullptr ? std::make_shared<const access::Credentials>() : held_;
     return held_;
@@ -87,26 +89,29 @@ class Followed {
 
 void add_guest_flags_of_master(Flags& flags, GuestFlags& out) {
   flags.path("credentials", &out.credentials, "JSON file of principals with their secrets");
-  flags.toggle("authenticate_http_readonly", &out.readonly, "who reads shows a principal");
+  flags.toggle("authenticate_http_readonly", &out.readonly,
+               "require authentication for read-only endpoints");
   flags.toggle("authenticate_http_readwrite", &out.readwrite,
-               "who changes something, or asks /api/v1, shows a principal");
-  flags.toggle("authenticate_http_frameworks", &out.frameworks, "frameworks show a principal");
+               "require authentication for read-write endpoints and /api/v1");
+  flags.toggle("require frameworks to authenticate", &out.frameworks,
+               "frameworks show a principal");
   flags.toggle("authenticate_frameworks,--authenticate", &out.drivers,
-               "the same: here drivers come by HTTP, too");
+               "the same, since driver-based frameworks also connect by HTTP");
   flags.toggle("authenticate_agents,--authenticate_slaves", &out.agents,
-               "agents show a principal, by their --credential");
-  flags.text("http_authenticators", &out.authenticators, "basic alone");
-  flags.text("http_framework_authenticators", &out.framework_authenticators, "basic alone");
+               "require agents to authenticate with their --credential");
+  flags.text("only basic is supported", &out.authenticators, "basic alone");
+  flags.text("only basic is supported", &out.framework_authenticators, "basic alone");
   flags.text("authenticators", &out.cram_md5, "crammd5 alone");
   flags.text("acls", &out.acls, acls_help);
 }
 
 void add_guest_flags_of_agent(Flags& flags, GuestFlags& out) {
   flags.path("http_credentials", &out.credentials, "JSON file of principals with their secrets");
-  flags.toggle("authenticate_http_readonly", &out.readonly, "who reads shows a principal");
+  flags.toggle("authenticate_http_readonly", &out.readonly,
+               "require authentication for read-only endpoints");
   flags.toggle("authenticate_http_readwrite", &out.readwrite,
-               "who changes something, or asks /api/v1, shows a principal");
-  flags.text("http_authenticators", &out.authenticators, "basic alone");
+               "require authentication for read-write endpoints and /api/v1");
+  flags.text("only basic is supported", &out.authenticators, "basic alone");
   flags.text("acls", &out.acls, acls_help);
 }
 

@@ -32,22 +32,23 @@ struct IngressFlags {
 };
 
 void add_ingress_flags(Flags& flags, IngressFlags* out) {
-  flags.number("port", &out->port, "port for requests in clear text; 0: none");
+  flags.number("port", &out->port, "port for plaintext HTTP; 0 disables it");
   flags.text("ip", &out->ip, "address to listen on; 0.0.0.0 is all");
-  flags.number("tls_port", &out->tls_port, "port for https; 0: none");
-  flags.path("certificates", &out->certificates,
-             "for https: a file with certificate and key, or a folder with such files; each caller "
-             "is shown the one for the host that it asks for");
+  flags.number("tls_port", &out->tls_port, "port for HTTPS; 0 disables it");
+  flags.path(
+      "certificates", &out->certificates,
+      "for HTTPS: a file with a certificate and key, or a directory of such files; chosen by SNI");
   flags.number("metrics_port", &out->metrics_port,
-               "port on 127.0.0.1 where /metrics tells Prometheus what was carried; 0: none");
-  flags.text("zone", &out->zone, "where this machine stands: instances there come first");
+               "port on 127.0.0.1 for Prometheus metrics at /metrics; 0 disables it");
+  flags.text("zone", &out->zone, "this machine's zone; instances in it are preferred");
   flags.list("group", &out->groups,
              "serve apps with this HAPROXY_GROUP; may be repeated; '*': all; default: external");
   flags.text("work_dir", &out->work_dir,
-             "where it keeps what runs, for the time after a restart; empty: nowhere");
+             "where routes are cached across restarts; empty disables the cache");
   flags.toggle("behind_proxy", &out->is_behind_proxy,
-               "believe X-Forwarded-For and the like: only a proxy can reach this port");
-  flags.duration("timeout", &out->timeout, "how long an app may be silent within an answer");
+               "trust X-Forwarded-For and similar headers; use only behind another proxy");
+  flags.duration("timeout", &out->timeout,
+                 "how long to wait for the next data of an app's response");
 }
 
 Result<ingress::DoorOptions> door_of(const IngressFlags& given) {
@@ -56,10 +57,11 @@ Result<ingress::DoorOptions> door_of(const IngressFlags& given) {
     return Error{ErrorCode::invalid_argument, "ports must be 0 to 65535"};
   }
   if (given.port == 0 && given.tls_port == 0) {
-    return Error{ErrorCode::invalid_argument, "there is neither --port nor --tls_port"};
+    return Error{ErrorCode::invalid_argument, "either --port or --tls_port is required"};
   }
   if ((given.tls_port != 0) != !given.certificates.empty()) {
-    return Error{ErrorCode::invalid_argument, "--tls_port and --certificates go together"};
+    return Error{ErrorCode::invalid_argument,
+                 "--tls_port and --certificates must be given together"};
   }
   ingress::DoorOptions door;
   if (given.port != 0) {
@@ -92,7 +94,7 @@ std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Doo
                               ? http::Response{200,
                                                {{"Content-Type", "text/plain; version=0.0.4"}},
                                                door.metrics()}
-                              : http::text_response(404, "There is /metrics.\n"));
+                              : http::text_response(404, "Not found. Metrics are at /metrics.\n"));
       });
   *status = server->listen({"127.0.0.1", static_cast<std::uint16_t>(port)});
   return server;
@@ -137,16 +139,17 @@ int ingress_main(const std::vector<std::string>& arguments) {
   }
   TargetOptions target_options;
   IngressFlags given;
-  Flags flags("ingress", "the way in from outside: apps by host names and paths");
+  Flags flags("ingress",
+              "run the ingress, which routes external HTTP requests to apps by host and path");
   add_ingress_flags(flags, &given);
   flags.text("dir", &target_options.directory, "the cluster's directory (SYNOD_DIR, or ./.synod)");
   flags.text("zk", &target_options.zk, "or its coordinators: zk://host:port,.../mesos");
-  flags.text("tls", &target_options.tls, "our node certificate, where the cluster wants one");
+  flags.text("tls", &target_options.tls, "this node's certificate, if the cluster requires one");
   flags.footer(
-      "An app says by its label `ingress` for whom it answers: shop.example.com, or\n"
-      "shop.example.com/api. docs/ingress.md tells the rest.\n\n"
-      "synod ingress hosts                the routes of all apps\n"
-      "synod ingress assign HOST FOLDER   only apps in FOLDER get HOST (administrators)\n"
+      "An app's label `ingress` sets its route: shop.example.com, or\n"
+      "shop.example.com/api. See docs/ingress.md.\n\n"
+      "synod ingress hosts                   list the routes of all apps\n"
+      "synod ingress assign HOST NAMESPACE   reserve HOST for apps in NAMESPACE (administrators)\n"
       "synod ingress unassign HOST");
   flags.environment_prefix("SYNOD_INGRESS_");
   if (const auto exit = flags.parse(arguments)) {
@@ -170,7 +173,7 @@ int ingress_main(const std::vector<std::string>& arguments) {
   const auto connect = zkclient::parse_connect_string(target->zk);
   if (!connect.ok() || connect->path.empty()) {
     return fail("ingress", Error{ErrorCode::invalid_argument,
-                                 "the coordinators are not known: give them with --zk"});
+                                 "the coordinators are unknown: pass them with --zk"});
   }
   return serve(session, *connect, given, std::move(*door));
 }

@@ -25,6 +25,7 @@
 #include "orchestration/mesos/internal.h"
 #include "orchestration/resources/quantities.h"
 #include "orchestration/resources/text.h"
+#include "platform/base/text/strings.h"
 #include "platform/machine/crypto/signatures.h"
 #include "platform/machine/machine.h"
 #include "platform/machine/server_ports.h"
@@ -69,68 +70,73 @@ void declare(Flags& flags, MasterFlags& out) {
   master::Options& options = out.options;
   flags.text("zk", &out.zk, "zk://[user:password@]host:port,.../path of the election");
   flags.text("work_dir", &out.work_dir,
-             "where the list of coordinators is kept; a master needs nothing of it");
+             "directory that caches the list of coordinators; it holds no required state");
   flags.text("ip", &out.ip, "address to listen on; 0.0.0.0 is all");
   flags.number("port", &out.port, "port to listen on");
   flags.text("hostname", &out.hostname, "name to advertise; the address if empty");
-  flags.text("advertise_ip", &out.advertise_ip, "address to advertise, if another");
-  flags.number("advertise_port", &out.advertise_port, "port to advertise, if another");
+  flags.text("advertise_ip", &out.advertise_ip, "address to advertise instead of --ip");
+  flags.number("advertise_port", &out.advertise_port, "port to advertise instead of --port");
   add_tls_flag(flags, &out.tls);
   flags.text("local", &options.local,
-             "of a new cluster: who may do everything besides root and its own user, of the users "
-             "of its machines: owner (nobody), everyone, or a Unix group");
+             "for a new cluster, which local users have full access besides root and the master's "
+             "user: owner (none), everyone, or a Unix group");
   add_guest_flags_of_master(flags, out.guests);
-  flags.text("cluster", &options.cluster, "name of the cluster, for people");
-  flags.text("names", &out.names, "what the page calls servers: m1=host:port,c1=host:port");
-  flags.text("log_dir", &out.log_dir, "folder of the log file; standard error if empty");
+  flags.text("cluster", &options.cluster, "display name of the cluster");
+  flags.text("names", &out.names,
+             "display names of servers in the web console: m1=host:port,c1=host:port");
+  flags.text("log_dir", &out.log_dir, "directory of the log file (default: standard error)");
   flags.text("logging_level", &out.logging_level, "DEBUG, INFO, WARNING or ERROR");
   flags.duration("zk_session_timeout", &options.zk_session_timeout,
-                 "silence after which another master takes over");
+                 "another master takes over when the leader is unresponsive for this long");
   flags.duration("allocation_interval", &options.allocator.allocation_interval,
-                 "who declined an agent is not offered it again for this long");
+                 "how long a declined agent is not offered to that framework again");
   flags.text("allocation_mode", &out.allocation_mode, "incremental, or interval as Mesos does it");
-  flags.text("min_allocatable_resources", &out.min_allocatable, "least of an offer, by '|'");
+  flags.text("minimum resources of an offer; alternatives separated by '|'", &out.min_allocatable,
+             "least of an offer, by '|'");
   flags.text("fair_sharing_excluded_resource_names", &out.fair_sharing_excluded,
-             "names that count in no share, by ','");
+             "comma-separated resource names that do not count in fair sharing");
   flags.toggle("filter_gpu_resources", &options.allocator.filter_gpu_resources,
                "offer agents with GPUs to GPU-aware frameworks only");
   flags.duration("offer_timeout", &out.offer_timeout, "rescind unused offers; 0 is never");
   flags.duration("agent_ping_timeout", &options.agent_ping_timeout,
-                 "between pings of an agent; 15secs if only the next one is given");
+                 "interval between agent pings; 15secs if only --max_agent_ping_timeouts is given");
   flags.number("max_agent_ping_timeouts", &out.agent_ping_timeouts_max,
-               "pings without an answer before an agent is unreachable");
+               "missed pings before an agent is marked unreachable");
   flags.duration("agent_reregister_timeout", &options.agent_reregister_timeout,
-                 "time for agents and frameworks to come back after a change of master; "
-                 "frameworks have 10mins if it is not given");
+                 "time for agents and frameworks to reregister after a master failover; 10mins for "
+                 "frameworks if it is not given");
   flags.duration("registry_store_timeout", &options.registry_store_timeout,
-                 "a registry write that takes longer ends the master");
+                 "the master exits if a write of the cluster state takes longer");
   flags.duration("registry_max_agent_age", &options.registry_max_agent_age,
-                 "unreachable and gone agents are forgotten after this long");
+                 "how long records of unreachable and gone agents are kept");
   flags.number("registry_max_agent_count", &out.registry_max_agent_count,
-               "so many unreachable ones, and so many gone ones, are remembered");
+               "maximum number of records of unreachable agents, and of gone ones");
   flags.duration("registry_gc_interval", &options.registry_gc_interval,
-                 "between looks at what can be forgotten");
-  flags.text("domain", &out.domain, "JSON: the region and the zone in which this machine stands");
-  flags.text("roles", &out.roles, "the only roles allowed, by ','; all if empty");
+                 "interval between garbage collections of these records");
+  flags.text("domain", &out.domain, "JSON: this machine's fault domain (region and zone)");
+  flags.text("roles", &out.roles, "comma-separated allowlist of roles; empty allows all");
   flags.text("weights", &out.weights, "role=weight,... of a new cluster");
   flags.toggle("root_submissions", &options.root_submissions, "allow user root");
   flags.text("task_uids", &out.task_uids,
-             "with rights on: the numbers of Unix users that folders get for their tasks");
+             "with access control on: the range of UIDs assigned to namespaces for their tasks");
   flags.number("max_completed_frameworks", &out.completed_frameworks_max, "remembered");
   flags.number("max_completed_tasks_per_framework", &out.completed_tasks_max, "remembered");
   add_audit_flags(flags, &out.audit);
   flags.text("secrets_key", &out.secrets_key,
-             "file with the key of secrets: the same one at every master");
-  flags.text("join_token_file", &out.join_token_file, "agents must know what this file holds");
-  flags.toggle("no_sentinel", &out.no_sentinel, "start no sentinel: a dead master costs a timeout");
+             "file with the encryption key for secrets; the same on every master");
+  flags.text("join_token_file", &out.join_token_file,
+             "file with the token that agents need to join");
+  flags.toggle(
+      "no_sentinel", &out.no_sentinel,
+      "do not start the sentinel; failover after a crash then waits for the session timeout");
 }
 
 void declare_without_meaning(Flags& flags) {
-  const char* registry = "the registry lies in the coordination service that --zk names";
+  const char* registry = "the cluster state is stored in the coordination service given by --zk";
   for (const char* name : {"quorum", "registry", "registry_fetch_timeout", "log_auto_initialize"}) {
     flags.without_meaning(name, registry);
   }
-  const char* later = "not in this version";
+  const char* later = "not supported";
   for (const char* name :
        {"recovery_agent_removal_limit", "agent_removal_rate_limit", "allocator_recovery_timeout",
         "allocator_agent_recovery_factor", "max_unreachable_tasks_per_framework",
@@ -138,24 +144,11 @@ void declare_without_meaning(Flags& flags) {
         "require_agent_domain", "rate_limits", "whitelist", "webui_dir", "external_log_file"}) {
     flags.without_meaning(name, later);
   }
-  const char* built_in = "there is one, built in";
+  const char* built_in = "only the built-in one is supported";
   for (const char* name : {"role_sorter", "user_sorter", "framework_sorter", "allocator",
                            "authorizers", "hostname_lookup", "logbufsecs", "quiet"}) {
     flags.without_meaning(name, built_in);
   }
-}
-
-std::vector<std::string> split(const std::string& text, char separator) {
-  std::vector<std::string> out;
-  std::size_t at = 0;
-  while (at <= text.size() && !text.empty()) {
-    const std::size_t end = std::min(text.find(separator, at), text.size());
-    if (end > at) {
-      out.push_back(text.substr(at, end - at));
-    }
-    at = end + 1;
-  }
-  return out;
 }
 
 Result<std::string> content_of(const std::string& path) {
@@ -174,7 +167,7 @@ Status read_zk(const MasterFlags& flags, master::Options& options) {
   }
   if (text.empty()) {
     return Error{ErrorCode::invalid_argument,
-                 "--zk is needed, such as --zk=zk://127.0.0.1:2181/mesos"};
+                 "--zk is required, such as --zk=zk://127.0.0.1:2181/mesos"};
   }
   auto connect = zkclient::parse_connect_string(text);
   if (!connect.ok()) {
@@ -190,19 +183,19 @@ Status read_zk(const MasterFlags& flags, master::Options& options) {
 
 Status read_allocation(const MasterFlags& flags, master::Options& options) {
   if (flags.allocation_mode != "incremental" && flags.allocation_mode != "interval") {
-    return Error{ErrorCode::invalid_argument, "--allocation_mode is incremental or interval"};
+    return Error{ErrorCode::invalid_argument, "--allocation_mode must be incremental or interval"};
   }
   options.allocator.mode = flags.allocation_mode == "interval" ? allocator::Mode::interval
                                                                : allocator::Mode::incremental;
   options.allocator.min_allocatable.clear();
-  for (const std::string& least : split(flags.min_allocatable, '|')) {
+  for (const std::string& least : text::to_strings(text::fields(flags.min_allocatable, "|"))) {
     auto quantities = resources::parse_quantities(least);
     if (!quantities.ok()) {
       return with_context("--min_allocatable_resources", quantities.error());
     }
     options.allocator.min_allocatable.push_back(*std::move(quantities));
   }
-  for (const std::string& name : split(flags.fair_sharing_excluded, ',')) {
+  for (const std::string& name : text::to_strings(text::fields(flags.fair_sharing_excluded, ","))) {
     options.allocator.fair_sharing_excluded.insert(name);
   }
   return {};
@@ -210,10 +203,10 @@ Status read_allocation(const MasterFlags& flags, master::Options& options) {
 
 Status read_roles(const MasterFlags& flags, master::Options& options) {
   SYNOD_TRY_ASSIGN(options.task_users, rights::user_range_from(flags.task_uids));
-  for (const std::string& role : split(flags.roles, ',')) {
+  for (const std::string& role : text::to_strings(text::fields(flags.roles, ","))) {
     options.roles.insert(role);
   }
-  for (const std::string& pair : split(flags.weights, ',')) {
+  for (const std::string& pair : text::to_strings(text::fields(flags.weights, ","))) {
     const std::size_t cut = pair.find('=');
     const auto weight =
         resources::parse_milli(cut == std::string::npos ? std::string() : pair.substr(cut + 1));
@@ -228,13 +221,13 @@ Status read_roles(const MasterFlags& flags, master::Options& options) {
 Status read_rest(const MasterFlags& flags, master::Options& options) {
   constexpr std::int64_t port_max = 65535;
   if (flags.port < 0 || flags.port > port_max) {
-    return Error{ErrorCode::invalid_argument, "--port must lie between 0 and 65535"};
+    return Error{ErrorCode::invalid_argument, "--port must be between 0 and 65535"};
   }
   if (flags.advertise_port < 0 || flags.advertise_port > port_max) {
-    return Error{ErrorCode::invalid_argument, "--advertise_port must lie between 0 and 65535"};
+    return Error{ErrorCode::invalid_argument, "--advertise_port must be between 0 and 65535"};
   }
   if (options.local.empty()) {
-    return Error{ErrorCode::invalid_argument, "--local is owner, everyone or a Unix group"};
+    return Error{ErrorCode::invalid_argument, "--local must be owner, everyone or a Unix group"};
   }
   options.listen = {flags.ip, static_cast<std::uint16_t>(flags.port)};
   options.hostname = flags.hostname;
@@ -258,7 +251,7 @@ Status read_rest(const MasterFlags& flags, master::Options& options) {
       return with_context("--secrets_key", keys.error());
     }
     if (!keys.ok()) {  // what has nothing to do with secrets goes on without it
-      std::fprintf(stderr, "synod master: no secrets before %s is there\n",
+      std::fprintf(stderr, "synod master: secrets are unavailable until %s exists\n",
                    flags.secrets_key.c_str());
     }
     options.secret_keys = [path = flags.secrets_key] { return read_secrets_key(path); };
@@ -330,9 +323,9 @@ Status check_reach(machine::Machine& machine, const std::map<std::string, std::s
   for (const ports::HostPort& server : options.zk.servers) {
     if (here.count(server.host) == 0 && !ports::is_loopback({server.host, 0})) {
       return Error{ErrorCode::invalid_argument,
-                   "it would listen on 127.0.0.1 and lead machines that cannot reach it, since " +
+                   "it would listen on 127.0.0.1 and be unreachable for other machines, since " +
                        server.host +
-                       " is another one: say --ip=0.0.0.0, or --ip=127.0.0.1 if all "
+                       " is a different machine: pass --ip=0.0.0.0, or --ip=127.0.0.1 if all "
                        "agents are on this machine"};
     }
   }
@@ -405,7 +398,7 @@ int serve(machine::Machine& machine, master::Options options) {
 
 int master_main(const std::vector<std::string>& arguments) {
   MasterFlags parsed;
-  Flags flags("master", "a resource manager's master, as mesos-master");
+  Flags flags("master", "run a master of the resource manager (as mesos-master)");
   declare(flags, parsed);
   declare_without_meaning(flags);
   flags.environment_prefix("MESOS_");

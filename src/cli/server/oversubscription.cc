@@ -20,7 +20,7 @@ Error wrong_in_module(const std::string& module, const std::string& why) {
 Result<ModuleParameters> parameters_of_module(const std::string& modules, const std::string& name) {
   const auto parsed = json::parse(modules.empty() ? "{}" : modules);
   if (!parsed.ok() || !parsed->is_object()) {
-    return Error{ErrorCode::invalid_argument, "--modules is no JSON object"};
+    return Error{ErrorCode::invalid_argument, "--modules is not a JSON object"};
   }
   ModuleParameters found;
   for (const json::Value& library : (*parsed)["libraries"].items()) {
@@ -39,7 +39,7 @@ Result<ModuleParameters> parameters_of_module(const std::string& modules, const 
 Status read_estimator(const ModuleParameters& parameters, agent::Oversubscription& out) {
   for (const auto& [key, value] : parameters) {
     if (key != "resources") {
-      return wrong_in_module(fixed_estimator, "there is no parameter " + key);
+      return wrong_in_module(fixed_estimator, "unknown parameter " + key);
     }
     const auto all = translate::parse_resources_flag(value);
     if (!all.ok()) {
@@ -65,12 +65,12 @@ Status read_estimator(const ModuleParameters& parameters, agent::Oversubscriptio
 Status read_controller(const ModuleParameters& parameters, agent::Oversubscription& out) {
   for (const auto& [key, value] : parameters) {
     if (key != "load_threshold_5min" && key != "load_threshold_15min") {
-      return wrong_in_module(load_controller, "there is no parameter " + key);
+      return wrong_in_module(load_controller, "unknown parameter " + key);
     }
     char* rest = nullptr;
     const double load = std::strtod(value.c_str(), &rest);
     if (value.empty() || *rest != '\0' || !std::isfinite(load)) {
-      return wrong_in_module(load_controller, key + " is a number in quotes, such as \"6\"");
+      return wrong_in_module(load_controller, key + " must be a number in quotes, such as \"6\"");
     }
     (key == "load_threshold_5min" ? out.load_5min_max : out.load_15min_max) = load;
   }
@@ -84,7 +84,7 @@ Status read_controller(const ModuleParameters& parameters, agent::Oversubscripti
 Result<ModuleParameters> chosen_module(const std::string& flag, const std::string& given,
                                        const std::string& known, const std::string& modules) {
   if (given != known) {
-    return Error{ErrorCode::unsupported, "--" + flag + " is " + known + " here; the module \"" +
+    return Error{ErrorCode::unsupported, "--" + flag + " must be " + known + "; the module \"" +
                                              given + "\" cannot be loaded"};
   }
   return parameters_of_module(modules, known);

@@ -12,8 +12,8 @@ namespace synod::cli {
 
 int sentinel_main(const std::vector<std::string>& arguments) {
   std::string log;
-  Flags flags("sentinel", "close a dead master's session (started by masters)");
-  flags.text("log", &log, "file of log lines; standard error if empty");
+  Flags flags("sentinel", "close a crashed master's session (internal; started by masters)");
+  flags.text("log", &log, "log file (default: standard error)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

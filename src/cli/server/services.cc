@@ -40,20 +40,21 @@ struct MarathonFlags {
 };
 
 void add_marathon_flags(Flags& flags, MarathonFlags& out) {
-  flags.text("http_credentials", &out.credentials,
-             "NAME:PASSWORD that every caller shows; better file:///PATH, which others cannot see");
-  flags.text("http_realm", &out.realm, "how browsers name what they ask the password for");
-  flags.text("plugin_dir", &out.plugin_dir, "refused: rights do what plugins did");
-  flags.text("plugin_conf", &out.plugin_conf, "refused: rights do what plugins did");
+  flags.text(
+      "http_credentials", &out.credentials,
+      "NAME:PASSWORD that all clients must present; file:///PATH keeps it out of the process list");
+  flags.text("http_realm", &out.realm, "realm for HTTP basic authentication");
+  flags.text("plugin_dir", &out.plugin_dir, "rejected: use access control instead of plugins");
+  flags.text("plugin_conf", &out.plugin_conf, "rejected: use access control instead of plugins");
 }
 
 Result<http::Guests> marathon_guests_from(const MarathonFlags& given) {
   if (!given.plugin_dir.empty() || !given.plugin_conf.empty()) {
     return Error{ErrorCode::invalid_argument,
                  std::string(given.plugin_dir.empty() ? "--plugin_conf" : "--plugin_dir") +
-                     ": Marathon's plugins are classes of Java and cannot run here. Rights do the "
-                     "same: for View `synod rights grant NAME read /PLACE`, for Create, Update, "
-                     "Delete and Kill `synod rights grant NAME change /PLACE`"};
+                     ": Marathon's plugins are Java classes and are not supported. Use access "
+                     "control: for View `synod acl grant NAME read /PATH`, for Create, Update, "
+                     "Delete and Kill `synod acl grant NAME change /PATH`"};
   }
   http::Guests guests;
   if (given.credentials.empty()) {
@@ -126,24 +127,26 @@ int services_main(const std::vector<std::string>& arguments) {
   std::string tls_file;
   std::string work_dir;
   services::NodeOptions options;
-  Flags flags("services", "the service scheduler: keeps apps running, speaks Marathon's /v2/apps");
+  Flags flags("services",
+              "run an app scheduler, which keeps apps running and serves Marathon's API");
   flags.text("zk", &zk, "coordinators and the masters' path: zk://host:port,.../mesos");
   flags.text("ip", &ip, "address to listen on; 0.0.0.0 is all");
   flags.number("port", &port, "port to listen on");
-  flags.text("hostname", &hostname, "name that others reach it by (the address)");
-  flags.text("work_dir", &work_dir, "where the list of coordinators is kept; all else is theirs");
+  flags.text("hostname", &hostname, "hostname to advertise (default: the address)");
+  flags.text("work_dir", &work_dir,
+             "directory that caches the list of coordinators; it holds no required state");
   add_tls_flag(flags, &tls_file);
   MarathonFlags marathon;
   add_marathon_flags(flags, marathon);
   AuditFlags audit;
   add_audit_flags(flags, &audit);
-  flags.text("user", &options.user, "whom tasks run as");
+  flags.text("user", &options.user, "user that tasks run as");
   flags.duration("zk_session_timeout", &options.session_timeout,
-                 "how long a silent leader is waited for");
+                 "another scheduler takes over when the leader is unresponsive for this long");
   std::int64_t dns_port = 8600;
   flags.number("dns_port", &dns_port,
-               "where names of apps are answered: web.shop.synod; 0: nowhere. On 127.0.0.1, and "
-               "with --tls, only if it is given: there agents answer");
+               "DNS port for service discovery (web.shop.synod); 0 disables it. On 127.0.0.1 or "
+               "with --tls it is off unless given, since agents answer there");
   flags.environment_prefix("SYNOD_SERVICES_");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -160,7 +160,7 @@ Result<void> ZkCommand::make_parents(const std::string& child) {
 
 int ZkCommand::set() {
   if (flags_.words.size() != 3) {
-    return fail("zk", Error{ErrorCode::invalid_argument, "set what, and to what?"},
+    return fail("zk", Error{ErrorCode::invalid_argument, "set needs a path and data"},
                 "synod zk set [-c] /path data");
   }
   const auto typed = data_from(2);
@@ -215,7 +215,8 @@ int ZkCommand::create() {
   std::printf("%s\n", line.c_str());
   std::fflush(stdout);
   if (flags_.ephemeral) {
-    std::fprintf(stderr, "it lives as long as this command: Ctrl-C ends both\n");
+    std::fprintf(stderr,
+                 "the node exists while this command runs: press Ctrl-C to exit and delete it\n");
     session_.machine().run();
   }
   return exit_success;
@@ -234,7 +235,7 @@ int ZkCommand::remove() {
 int ZkCommand::remove_all() {
   if (flags_.version != -1) {
     return told(Error{ErrorCode::invalid_argument,
-                      "--version is that of one node: it does not go together with -r"});
+                      "--version applies to a single node and cannot be combined with -r"});
   }
   const auto result = remove_tree(connection_, path(), flags_.timeout);
   if (!result.ok()) {
@@ -247,7 +248,8 @@ int ZkCommand::copy() {
   Target there;
   const auto connect = zkclient::parse_connect_string(flags_.to);
   if (!connect.ok() || connect->servers.empty()) {
-    return fail("zk", Error{ErrorCode::invalid_argument, "--to names the servers to copy to"},
+    return fail("zk",
+                Error{ErrorCode::invalid_argument, "copy needs --to, the destination servers"},
                 "synod zk copy " + path() + " --to zk://host:2181");
   }
   for (const ports::HostPort& server : connect->servers) {
@@ -331,7 +333,7 @@ int ZkCommand::watch() {
     std::fflush(stdout);
     *flag = false;
   };
-  std::fprintf(stderr, "watching %s; Ctrl-C ends it\n", path().c_str());
+  std::fprintf(stderr, "watching %s; press Ctrl-C to stop\n", path().c_str());
   do {
     if (!armed) {
       armed = true;
@@ -430,24 +432,27 @@ int zk_main(const std::vector<std::string>& arguments) {
               "a small ZooKeeper client: ls, get, set, create, rm, stat, watch, config, reconfig, "
               "copy, quota");
   add_target_flags(flags, &zk.target);
-  flags.duration("timeout", &zk.timeout, "how long to wait for an answer");
-  flags.toggle("parents,-c", &zk.create_parents, "set, create: make what is missing");
-  flags.toggle("ephemeral,-e", &zk.ephemeral, "create: for as long as this command runs");
-  flags.toggle("sequential,-s", &zk.sequential, "create: with the next number");
-  flags.toggle("recursive,-r", &zk.recursive, "rm: children too");
+  flags.duration("timeout", &zk.timeout, "timeout for each request");
+  flags.toggle("parents,-c", &zk.create_parents,
+               "set, create: create missing nodes and their parents");
+  flags.toggle("ephemeral,-e", &zk.ephemeral,
+               "create: an ephemeral node, which exists while this command runs");
+  flags.toggle("sequential,-s", &zk.sequential, "create: append a sequence number");
+  flags.toggle("recursive,-r", &zk.recursive, "rm: also delete the children");
   flags.number("version", &zk.version, "set, rm: only if it has this version");
-  flags.text("auth", &zk.auth, "scheme:text, as digest:user:password");
+  flags.text("auth", &zk.auth, "scheme:credentials, such as digest:user:password");
   flags.text("add", &zk.add, "reconfig: server.N=host:port:electionPort[:role];clientPort,...");
-  flags.text("remove", &zk.remove, "reconfig: servers that leave: 3,4");
-  flags.text("members", &zk.members, "reconfig: all lines of the new configuration, by commas");
-  flags.text("to", &zk.to, "copy: the servers to copy to, zk://host:port,...");
-  flags.text("from", &zk.from, "reconfig: only if this is the present version (hexadecimal)");
-  flags.text("nodes,-n", &zk.quota.nodes,
-             "quota: nodes there may be before the log warns, or none");
-  flags.text("bytes,-b", &zk.quota.bytes, "quota: the same for bytes of data");
-  flags.text("hard-nodes,-N", &zk.quota.nodes_hard, "quota: nodes there may be, with enforceQuota");
-  flags.text("hard-bytes,-B", &zk.quota.bytes_hard, "quota: the same for bytes of data");
-  flags.toggle("delete", &zk.quota.remove, "quota: take it away");
+  flags.text("remove", &zk.remove, "reconfig: IDs of the servers to remove, such as 3,4");
+  flags.text("members", &zk.members, "reconfig: the complete new membership, comma-separated");
+  flags.text("to", &zk.to, "copy: the destination, zk://host:port,...");
+  flags.text("from", &zk.from,
+             "reconfig: only if this is the current configuration version (hexadecimal)");
+  flags.text("nodes,-n", &zk.quota.nodes, "quota: soft limit on nodes (logs a warning), or none");
+  flags.text("bytes,-b", &zk.quota.bytes, "quota: soft limit on bytes of data");
+  flags.text("hard-nodes,-N", &zk.quota.nodes_hard,
+             "quota: hard limit on nodes; needs enforceQuota");
+  flags.text("hard-bytes,-B", &zk.quota.bytes_hard, "quota: hard limit on bytes of data");
+  flags.toggle("delete", &zk.quota.remove, "quota: remove the quota");
   flags.rest("VERB", &zk.words, "VERB PATH [DATA]; data \"-\" is read from standard input");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -465,8 +470,9 @@ int zk_main(const std::vector<std::string>& arguments) {
         target->file->processes.begin(), target->file->processes.end(),
         [&](const ClusterProcess& p) { return session.machine().processes().alive(p.process); });
     if (!any) {
-      return fail("zk", Error{ErrorCode::unreachable, "nothing runs in " + target->directory +
-                                                          "; start it with `synod up`"});
+      return fail("zk",
+                  Error{ErrorCode::unreachable, "no cluster is running in " + target->directory +
+                                                    "; start it with `synod up`"});
     }
   }
   return ZkCommand(session, zk, *target).run(zk.words.front());

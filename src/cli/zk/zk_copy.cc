@@ -98,7 +98,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
       return;
     }
     if (std::any_of(node->acl.begin(), node->acl.end(), is_hidden)) {
-      end(node, "its access list is hidden from us: name somebody with ADMIN by --auth");
+      end(node, "no permission to read its ACL: pass a user with ADMIN permission in --auth");
       return;
     }
     write(node);
@@ -185,7 +185,7 @@ Result<TreeCopy> copy_tree(Session& session, ZkConnection& from, ZkConnection& t
       return Error{interrupted ? ErrorCode::closed : ErrorCode::timed_out,
                    std::string(interrupted ? "interrupted" : "no answer") + ": " +
                        std::to_string(copier->result().copied) +
-                       " nodes were copied; the same command brings the rest"};
+                       " nodes were copied; run the same command again to copy the rest"};
     }
   }
   if (copier->root_missing()) {
@@ -205,7 +205,7 @@ int tell_copy(const TreeCopy& result, bool as_json) {
     std::printf("%s\n", json::to_string(whole.set("failed", std::move(failed))).c_str());
     return code;
   }
-  std::printf("%llu copied, %llu ephemeral left out\n",
+  std::printf("%llu copied, %llu ephemeral skipped\n",
               static_cast<unsigned long long>(result.copied),
               static_cast<unsigned long long>(result.ephemeral));
   std::fflush(stdout);

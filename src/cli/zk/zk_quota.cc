@@ -110,7 +110,7 @@ Result<std::int64_t> limit_of(const std::string& text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
   if (error != std::errc() || end != text.data() + text.size() || limit < 0) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("a limit is a number from 0, or none; found \"{}\"", text)};
+                 fmt::format("a limit must be a non-negative number or none, not \"{}\"", text)};
   }
   return limit;
 }
@@ -134,8 +134,8 @@ Result<void> Quotas::check_alone(const std::string& path) {
   const auto refused = [&path](const std::string& other) {
     return Error{
         ErrorCode::already_exists,
-        fmt::format("{} has a quota, and only one of {} and what is above and below it may", other,
-                    path)};
+        fmt::format("{} already has a quota, and quotas cannot be nested: {} is above or below it",
+                    other, path)};
   };
   SYNOD_TRY_ASSIGN(const std::vector<ShownQuota> below, find(path));
   for (const ShownQuota& quota : below) {
@@ -172,7 +172,7 @@ Result<void> Quotas::make(const std::string& path, const znode::QuotaLimits& lim
 
 Result<void> Quotas::set(const std::string& path, const QuotaFlags& flags) {
   if (path == "/" || path.starts_with(quotas_of)) {
-    return Error{ErrorCode::invalid_argument, path + " can have no quota"};
+    return Error{ErrorCode::invalid_argument, path + " cannot have a quota"};
   }
   SYNOD_TRY_ASSIGN(const std::optional<zkwire::Stat> there,
                    ask_for<std::optional<zkwire::Stat>>(
@@ -264,12 +264,14 @@ int zk_quota(ZkConnection& connection, const std::string& path, const QuotaFlags
              Duration timeout, bool as_json) {
   Quotas quotas(connection, timeout);
   if (path.empty() && (flags.sets() || flags.remove)) {
-    return fail("zk", Error{ErrorCode::invalid_argument, "the quota of which path?"},
+    return fail("zk", Error{ErrorCode::invalid_argument, "quota needs a path"},
                 "synod zk quota /path --nodes 1000");
   }
   if (flags.sets() && flags.remove) {
-    return fail("zk", Error{ErrorCode::invalid_argument, "--delete takes the whole quota away"},
-                "synod zk quota " + path + " --nodes none");
+    return fail(
+        "zk",
+        Error{ErrorCode::invalid_argument, "--delete removes the whole quota and takes no limits"},
+        "synod zk quota " + path + " --nodes none");
   }
   if (flags.remove) {
     const auto removed = quotas.remove(path);
@@ -285,7 +287,8 @@ int zk_quota(ZkConnection& connection, const std::string& path, const QuotaFlags
     return fail("zk", found.error());
   }
   if (found->empty() && !path.empty() && !as_json) {
-    return fail("zk", Error{ErrorCode::not_found, path + " has no quota, and nothing below it"});
+    return fail("zk", Error{ErrorCode::not_found,
+                            path + " has no quota, and neither has any node below it"});
   }
   print_quotas(*found, as_json);
   return exit_success;

@@ -99,7 +99,7 @@ class Remover : public std::enable_shared_from_this<Remover> {
       remove_more();
     }
     if (finished() && result_.kept.empty() && !full_.empty()) {
-      result_.kept.push_back({full_.front(), "somebody goes on making children of it"});
+      result_.kept.push_back({full_.front(), "another client keeps creating children under it"});
     }
   }
 
@@ -142,8 +142,8 @@ Result<TreeRemoval> remove_tree(ZkConnection& connection, const std::string& pat
   }
   if (!answered) {
     return Error{ErrorCode::timed_out,
-                 fmt::format("no answer within {} ms; {} nodes were removed until then, of others "
-                             "it is not known",
+                 fmt::format("no response within {} ms; {} nodes were removed, and the outcome for "
+                             "the others is unknown",
                              timeout.millis(), remover->result().removed)};
   }
   return std::move(remover->result());
@@ -161,13 +161,14 @@ int tell_removal(const TreeRemoval& result, const std::string& path, bool as_jso
     return result.kept.empty() ? exit_success : exit_failed;
   }
   std::printf("%llu removed%s\n", static_cast<unsigned long long>(result.removed),
-              path == "/" ? "; /zookeeper is the servers' own and stays" : "");
+              path == "/" ? "; /zookeeper is reserved and was kept" : "");
   std::fflush(stdout);
   for (std::size_t i = 0; i < std::min(result.kept.size(), kept_named_max); ++i) {
-    std::fprintf(stderr, "%s stays: %s\n", result.kept[i].path.c_str(), result.kept[i].why.c_str());
+    std::fprintf(stderr, "%s was not removed: %s\n", result.kept[i].path.c_str(),
+                 result.kept[i].why.c_str());
   }
   if (result.kept.size() > kept_named_max) {
-    std::fprintf(stderr, "so do %zu others\n", result.kept.size() - kept_named_max);
+    std::fprintf(stderr, "%zu more were not removed\n", result.kept.size() - kept_named_max);
   }
   return result.kept.empty() ? exit_success : exit_failed;
 }
