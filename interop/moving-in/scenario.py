@@ -108,7 +108,7 @@ def run(synod):
         said = subprocess.run([synod, *told.group(1).split()], capture_output=True, text=True, timeout=60)
         demand(said.returncode == 0, f'synod import -> {said.returncode}: {said.stderr}')
         os.rename(told.group(2), f'{successor.directory}/data')
-        demand('with the digest that ZooKeeper told' in said.stdout, f'no digest was compared: {said.stdout}')
+        demand('matching ZooKeeper\'s digest' in said.stdout, f'no digest was compared: {said.stdout}')
         with successor:
             after = watcher.retry(tree_of, watcher)
             demand(watcher.client_id == session, 'the client has another session')

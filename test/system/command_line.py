@@ -176,7 +176,7 @@ def removes_and_copies_trees(ensemble, cluster, there):
     for i in range(20):
         there.run('zk', 'set', f'--zk={here}', '-c', f'/tree/{i % 4}/{i}', f'value {i}')
     out = there.text('zk', 'copy', '/tree', f'--zk={here}', f'--to=zk://{to}')
-    require('copy', out == '25 copied, 0 ephemeral left out\n', out)
+    require('copy', out == '25 copied, 0 ephemeral skipped\n', out)
     require('the copy', there.text('zk', 'get', f'--zk={to}', '/tree/3/7') == 'value 7', '')
     out = json.loads(there.text('zk', 'rm', '-r', '/tree', f'--zk={here}', '--output=json'))
     require('rm -r', out == {'removed': 25, 'kept': []}, out)

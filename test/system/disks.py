@@ -142,7 +142,7 @@ class Scene:
         second.kill()
         demand(second.files('snapshots/snapshot-*'), 'no snapshots')
         shutil.rmtree(os.path.join(second.directory, 'log'))
-        demand('the log is gone' in second.data('verify').stdout + second.data('verify').stderr, 'verify without a log')
+        demand('the log is missing' in second.data('verify').stdout + second.data('verify').stderr, 'verify without a log')
         self.write(10, self.servers[0], self.servers[2])
         second.start()
         self.wait()

@@ -110,7 +110,7 @@ def main():
         expect('where it is told to lie', start(runner, 'elsewhere'), elsewhere)
         if not why:
             expect('no image sees that folder', start(runner, 'shut', container=boxed), 'Executor exited with status 7')
-        for location, said in (('systemd:agent', 'systemd'), (f'{folder}/agent.log', 'is no socket'),
+        for location, said in (('systemd:agent', 'systemd'), (f'{folder}/agent.log', 'is not a socket'),
                                (f'{folder}/{"x" * 100}', 'at most 103')):
             expect(location, said in agent.refuses(*ON, f'--domain_socket_location={location}'), True)
         runner.stop()

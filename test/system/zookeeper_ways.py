@@ -142,7 +142,7 @@ class Scene:
         read = subprocess.run([self.synod, 'import', '--from', os.path.dirname(taken),
                                '--to', os.path.join(self.directory, 'again')], capture_output=True, text=True)
         demand(read.returncode == 0 and f'zxid 0x{zxid}' in read.stdout, read.stdout + read.stderr)
-        demand('digest that ZooKeeper told' in read.stdout, read.stdout)
+        demand("matching ZooKeeper's digest" in read.stdout, read.stdout)
 
         client = KazooClient(hosts=self.servers[0].client)
         client.start(timeout=PATIENCE_SECONDS)
