@@ -37,11 +37,34 @@ bool is_from_here(const http::Request& request) {
 }
 
 // While rights are open no master vouches for anybody, and each server may have credentials.
-void show_own_proof(const http::Request& request, Relay::Way* way) {
+void show_own_proof(const http::Request& request, http::Relay::Upstream* way) {
   const std::string* shown = request.headers.find("Authorization");
   if (shown != nullptr && request.pass.is_to_all()) {
-    way->shows.set("Authorization", *shown);
+    way->headers.set("Authorization", *shown);
   }
+}
+
+// `name`: "The agent". A refused connection means that the request has surely had no effect.
+http::Relay::Upstream upstream_at(const ports::HostPort& to, const std::string& name,
+                                  int status_when_refused) {
+  http::Relay::Upstream way;
+  way.to = to;
+  const std::string server = name + " at " + to_string(to);
+  way.on_head = [server](http::Response& head) -> std::optional<http::Response> {
+    if (head.status == 307) {  // it names another address, which the caller need not reach
+      return http::text_response(503, server + " is no longer the leader");
+    }
+    // Files of tasks come this way too: none of them may act as a page of ours.
+    head.headers.set("X-Content-Type-Options", "nosniff");
+    head.headers.set("Content-Security-Policy", "sandbox");
+    return std::nullopt;
+  };
+  way.on_failure = [server, status_when_refused](const Error& error, http::Responder responder) {
+    responder.respond(
+        http::text_response(error.code == ErrorCode::refused ? status_when_refused : 502,
+                            server + " cannot be asked: " + error.message));
+  };
+  return way;
 }
 
 }  // namespace
@@ -70,20 +93,18 @@ void ApiServer::pass_to_agent(const http::Request& request, http::Responder resp
         502, "The agent listens on " + report->ip + " alone: start it with --ip=ADDRESS"));
     return;
   }
-  Relay::Way way;
-  way.to = {report->ip, report->port};
-  way.whom = "The agent";
+  auto way = upstream_at({report->ip, report->port}, "The agent", 502);
   way.target = request.target.substr(end);
   way.target.insert(0, way.target.starts_with('/') ? "" : "/");
-  way.shows = {{mesos::master_stream_header, subscriber->id}};
+  way.headers = {{mesos::master_stream_header, subscriber->id}};
   if (const std::string_view principal = request.pass.principal(); !principal.empty()) {
-    way.shows.set(access::principal_header, http::percent_encode(principal));
+    way.headers.set(access::principal_header, http::percent_encode(principal));
   }
   if (beside) {
-    way.shows.set(access::at_task_header, to_string(beside->at));
+    way.headers.set(access::at_task_header, to_string(beside->at));
     way.why_over = beside->why_over;
   }
-  relay_.pass(std::move(way), request, std::move(responder));
+  relay_.forward(std::move(way), request, std::move(responder));
 }
 
 // The agent takes the question for the master's own: who may read the task's output is judged here.
@@ -212,17 +233,13 @@ void ApiServer::pass_to_apps(const http::Request& request, http::Responder respo
         403, "The scheduler of apps listens on loopback only, and so answers its machine only"));
     return;
   }
-  Relay::Way way;
-  way.to = *apps_leader_;
-  way.whom = "The scheduler of apps";
-  way.target = request.target;
-  way.patience = apps_patience;
-  way.status_when_refused = 503;
-  way.is_told_for_whom = true;
+  auto way = upstream_at(*apps_leader_, "The scheduler of apps", 503);
+  way.timeout = apps_patience;
   // Versions of apps say who made them; the scheduler sees this master in the caller's place.
-  way.shows = {{"X-Synod-User", "the console at " + request.peer.address.host}};
+  way.headers = {{"X-Synod-User", "the console at " + request.peer.address.host}};
   show_own_proof(request, &way);
-  relay_.pass(std::move(way), request, std::move(responder));
+  http::sign(&way.headers, doors_.voucher(), request.pass.who());
+  relay_.forward(std::move(way), request, std::move(responder));
 }
 
 // ---- the leading master
@@ -233,15 +250,12 @@ bool ApiServer::pass_to_leader(const http::Request& request, http::Responder& re
       address_of(*leader_status_.leader) == address_of(identity_)) {
     return false;
   }
-  Relay::Way way;
-  way.to = {leader_status_.leader->hostname, leader_status_.leader->port};
-  way.whom = "The leading master";
-  way.target = request.target;
-  way.shows = {{console_header, "1"}, {via_header, "1"}};
+  auto way = upstream_at({leader_status_.leader->hostname, leader_status_.leader->port},
+                         "The leading master", 503);
+  way.headers = {{console_header, "1"}, {via_header, "1"}};
   show_own_proof(request, &way);
-  way.status_when_refused = 503;
-  way.is_told_for_whom = true;
-  relay_.pass(std::move(way), request, std::move(responder));
+  http::sign(&way.headers, doors_.voucher(), request.pass.who());
+  relay_.forward(std::move(way), request, std::move(responder));
   return true;
 }
 

@@ -123,7 +123,6 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
     const std::string path = people_.once(name, token);
     return path.empty() ? path : http::scheme_of(options_.tls) + address_of(identity_) + path;
   });
-  relay_.vouch_by(doors_.voucher());
   apps_rows_.vouch_by(doors_.voucher());
   if (options_.keep_rows) {
     last_known_ = std::make_shared<const std::string>(options_.kept_rows);

@@ -24,7 +24,6 @@
 #include "orchestration/master/api/apps_rows.h"
 #include "orchestration/master/api/change_streams.h"
 #include "orchestration/master/api/operator_streams.h"
-#include "orchestration/master/api/relay.h"
 #include "orchestration/master/api/subscribers.h"
 #include "orchestration/master/model/messages.h"
 #include "orchestration/master/model/options.h"
@@ -42,6 +41,7 @@
 #include "platform/access/access.h"
 #include "platform/access/at_task.h"
 #include "platform/access/identity.h"
+#include "platform/http/proxy_relay.h"
 #include "platform/http/router.h"
 #include "platform/http/server.h"
 #include "platform/ports/network.h"
@@ -59,6 +59,8 @@ class Call;
 }
 
 namespace synod::master {
+
+inline constexpr char agent_proxy_path[] = "/synod/v1/agents/";
 
 class ApiServer {
  public:
@@ -290,7 +292,7 @@ class ApiServer {
   Coordinators coordinators_;
   CoordinatorWatch coordinator_watch_;
   AgentReports reports_;
-  Relay relay_;
+  http::Relay relay_;
   const access::Rules rules_;
   rights::Doors doors_;
   std::unique_ptr<access::IdentitySigner> signer_;  // once somebody has asked

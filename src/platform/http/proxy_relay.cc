@@ -1,32 +1,31 @@
-#include "orchestration/master/api/relay.h"
+#include "platform/http/proxy_relay.h"
 
 #include "platform/http/framing.h"
-#include "platform/http/members.h"
 #include "platform/ports/lane.h"
 
-namespace synod::master {
+namespace synod::http {
 
 namespace {
 
 constexpr std::size_t relayed_bytes_max = 1 << 20;
-constexpr Duration relay_connect_timeout = Duration::seconds(5);
 constexpr Duration judge_interval = Duration::seconds(1);
 
 // Such a field would let other pages read the response.
 bool is_cors_field(std::string_view name) {
   constexpr std::string_view cors = "access-control-";
-  return http::equals_ignoring_case(name.substr(0, cors.size()), cors);
+  return equals_ignoring_case(name.substr(0, cors.size()), cors);
 }
 
 }  // namespace
 
 struct Relay::Exchange {
   std::uint64_t number = 0;
-  http::Responder responder;
-  http::RequestBody body;
-  std::unique_ptr<http::ResponseStream> answer;  // once the head of the answer is there
-  std::unique_ptr<http::Call> call;
-  Way way;
+  Responder responder;
+  RequestBody body;
+  std::unique_ptr<ResponseStream> answer;  // once the head of the answer is there
+  std::unique_ptr<Call> call;
+  Upstream upstream;
+  bool has_head = false;
 };
 
 Relay::Relay(ports::Lane& lane, ports::Network& network, const ports::Tls& tls)
@@ -34,42 +33,40 @@ Relay::Relay(ports::Lane& lane, ports::Network& network, const ports::Tls& tls)
 
 Relay::~Relay() = default;
 
-void Relay::pass(Way way, const http::Request& request, http::Responder responder) {
+void Relay::forward(Upstream upstream, const Request& request, Responder responder) {
   const std::uint64_t number = ++made_;
   Exchange& exchange = *(exchanges_[number] = std::make_unique<Exchange>());
   exchange.number = number;
   exchange.responder = std::move(responder);
   exchange.body = exchange.responder.body();
-  exchange.way = std::move(way);
-  http::Request asked;
+  exchange.upstream = std::move(upstream);
+  Request asked;
   asked.method = request.method;
-  asked.target = exchange.way.target;
+  asked.target = exchange.upstream.target.empty() ? request.target : exchange.upstream.target;
   asked.body = request.body;
-  const http::Headers fields = http::end_to_end(request.headers);
+  const Headers fields = end_to_end(request.headers);
   for (const char* name : {"Content-Type", "Accept", "Message-Content-Type", "Message-Accept",
                            "User-Agent", "Last-Event-ID", "Accept-Encoding"}) {
     if (const std::string* value = fields.find(name)) {
       asked.headers.set(name, *value);
     }
   }
-  for (const auto& [name, value] : exchange.way.shows) {
+  for (const auto& [name, value] : exchange.upstream.headers) {
     asked.headers.set(name, value);
   }
-  if (exchange.way.is_told_for_whom) {
-    http::sign(&asked.headers, vouch_, request.pass.who());
-  }
-  http::CallOptions options;
-  options.timeout = exchange.way.patience;
-  options.connect_timeout = relay_connect_timeout;
+  CallOptions options;
+  options.timeout = exchange.upstream.timeout;
+  options.connect_timeout = exchange.upstream.connect_timeout;
   options.body_follows = request.in_pieces;
-  http::StreamConsumer consumer;
-  consumer.on_head = [this, &exchange](const http::Response& head) { on_head(exchange, head); };
-  consumer.on_body = [this, &exchange](ByteView piece) { on_body(exchange, piece); };
+  StreamConsumer consumer;
+  consumer.on_head = [this, &exchange](const Response& head) { on_head(exchange, head); };
+  consumer.on_body = [&exchange](ByteView piece) { on_body(exchange, piece); };
   consumer.on_end = [this, &exchange](const Status& end) { on_end(exchange, end); };
   consumer.on_drained = [&exchange] { exchange.body.resume(); };
-  exchange.call = client_.stream(exchange.way.to, std::move(asked), options, std::move(consumer));
+  exchange.call =
+      client_.stream(exchange.upstream.to, std::move(asked), options, std::move(consumer));
   exchange.responder.on_closed(scope_.wrap([this, number] { forget(number); }));
-  if (exchange.way.why_over && !judges_) {
+  if (exchange.upstream.why_over && !judges_) {
     judges_ = true;
     judge_later();
   }
@@ -86,15 +83,15 @@ void Relay::pass(Way way, const http::Request& request, http::Responder responde
       [&exchange] { exchange.call->end_body(); });
 }
 
-// Who loses a right, or whose grant ends, does not go on with what they began.
+// A caller who loses a permission also loses the requests that are in progress.
 void Relay::judge_later() {
   lane_.after(judge_interval, scope_.wrap([this] {
     judges_ = false;
     for (auto it = exchanges_.begin(); it != exchanges_.end();) {
       Exchange& exchange = *it->second;
-      const auto last = exchange.way.why_over ? exchange.way.why_over() : std::nullopt;
+      const auto last = exchange.upstream.why_over ? exchange.upstream.why_over() : std::nullopt;
       if (!last) {
-        judges_ = judges_ || exchange.way.why_over;
+        judges_ = judges_ || exchange.upstream.why_over;
         ++it;
         continue;
       }
@@ -102,7 +99,7 @@ void Relay::judge_later() {
         exchange.answer->write_record(*last);
         exchange.answer->end();
       } else {
-        exchange.responder.respond(http::text_response(403, "You may not go on with this"));
+        exchange.responder.respond(text_response(403, "Permission for this request was revoked"));
       }
       it = exchanges_.erase(it);
     }
@@ -117,25 +114,19 @@ void Relay::forget(std::uint64_t number) {
   lane_.after(Duration(), scope_.wrap([this, number] { exchanges_.erase(number); }));
 }
 
-void Relay::on_head(Exchange& exchange, const http::Response& head) {
-  if (head.status == 307) {  // it names another address, which the caller need not reach
-    exchange.responder.respond(http::text_response(
-        503, exchange.way.whom + " at " + to_string(exchange.way.to) + " does not lead any more"));
-    forget(exchange.number);
-    return;
-  }
-  http::Response passed;
+void Relay::on_head(Exchange& exchange, const Response& head) {
+  Response passed;
   passed.status = head.status;
-  for (const auto& [name, value] : http::end_to_end(head.headers)) {
+  for (const auto& [name, value] : end_to_end(head.headers)) {
     if (!is_cors_field(name)) {
       passed.headers.add(name, value);
     }
   }
-  // Files of tasks come this way too: none of them may act as a page of ours.
-  passed.headers.set("X-Content-Type-Options", "nosniff");
-  passed.headers.set("Content-Security-Policy", "sandbox");
-  if (http::is_bodiless(head.status)) {  // which have no body, not even an empty one
-    exchange.responder.respond(std::move(passed));
+  std::optional<Response> whole =
+      exchange.upstream.on_head ? exchange.upstream.on_head(passed) : std::nullopt;
+  exchange.has_head = true;
+  if (whole || is_bodiless(head.status)) {  // which have no body, not even an empty one
+    exchange.responder.respond(whole ? std::move(*whole) : std::move(passed));
     forget(exchange.number);
     return;
   }
@@ -155,18 +146,20 @@ void Relay::on_body(Exchange& exchange, ByteView piece) {
 }
 
 void Relay::on_end(Exchange& exchange, const Status& end) {
-  if (exchange.answer == nullptr) {
-    const bool refused = !end.ok() && end.error().code == ErrorCode::refused;
-    exchange.responder.respond(http::text_response(
-        refused ? exchange.way.status_when_refused : 502,
-        exchange.way.whom + " at " + to_string(exchange.way.to) +
-            " cannot be asked: " + (end.ok() ? "it said nothing" : end.error().message)));
-  } else if (end.ok()) {
-    exchange.answer->end();
-  } else {
-    exchange.answer->cut();
-  }
   forget(exchange.number);
+  if (exchange.answer != nullptr) {
+    end.ok() ? exchange.answer->end() : exchange.answer->cut();
+  }
+  if (exchange.has_head) {
+    return;
+  }
+  const Error error = end.ok() ? Error{ErrorCode::closed, "no response"} : end.error();
+  if (exchange.upstream.on_failure) {
+    exchange.upstream.on_failure(error, std::move(exchange.responder));
+  } else {
+    exchange.responder.respond(text_response(
+        502, "Cannot reach " + to_string(exchange.upstream.to) + ": " + error.message));
+  }
 }
 
-}  // namespace synod::master
+}  // namespace synod::http
