@@ -8,14 +8,11 @@
 // Threads     Confined to its Lane; callbacks come on later turns.
 #pragma once
 
-#include <deque>
 #include <functional>
-#include <memory>
-#include <optional>
 #include <string>
 
 #include "orchestration/agent/core/types.h"
-#include "platform/http/client.h"
+#include "orchestration/mesosclient/subscription.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/network.h"
 #include "platform/ports/scope.h"
@@ -56,54 +53,25 @@ class MasterLink {
   // Known to that master and us alone; empty while we are not registered.
   const std::string& stream_id() const { return stream_id_; }
   // The last call has been answered.
-  bool idle() const { return calls_.empty() && in_flight_ == 0; }
+  bool idle() const { return subscription_.settled(); }
 
  private:
-  struct Decoder;
-  struct Queued {
-    std::string task;  // whose update it is; empty for any other call
-    Bytes body;
-  };
-  struct Post {
-    std::string task;
-    std::unique_ptr<http::Call> call;
-  };
-
-  // The stream and all that was sent or waits beside it.
-  void drop_calls();
-  http::Request request_of(Bytes body) const;
-  void open();
-  void on_head(const http::Response& head);
-  void on_body(ByteView piece);
-  void on_end(const Status& end);
+  void on_ended(const mesosclient::Ending& ending);
   void handle(ByteView record);
   void lose(const std::string& reason);
-  void retire(std::unique_ptr<http::Call> call);
-  void post_next();
-  bool may_post(const Queued& queued) const;
-  void posted(std::uint64_t id, const Result<http::Response>& answer);
 
   ports::Lane& lane_;
   std::string version_;
   std::string authorization_;
   MasterLinkHandler handler_;
-  http::Client client_;
   ports::HostPort master_;
   Bytes subscribe_;  // of the attempt under way, for a redirect
   int redirects_ = 0;
-  std::unique_ptr<http::Call> stream_;
-  std::unique_ptr<Decoder> decoder_;
-  bool accepted_ = false;  // the head was 200
-  std::string refusal_;    // what another head said
   std::string stream_id_;
   std::string agent_id_;
   core::MasterIdentity identity_;
-  std::deque<Queued> calls_;
-  std::map<std::uint64_t, Post> posts_;
-  std::uint64_t posts_made_ = 0;
-  std::size_t in_flight_ = 0;
+  mesosclient::Subscription subscription_;
   ports::Scope stream_scope_;
-  ports::Scope scope_;
 };
 
 }  // namespace synod::agent

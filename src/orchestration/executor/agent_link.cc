@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "orchestration/mesos/encoding.h"
-#include "orchestration/mesos/recordio.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
 #include "platform/ports/entropy.h"
@@ -23,17 +22,20 @@ constexpr Duration backoff_min = Duration::millis(50);
 
 }  // namespace
 
-struct AgentLink::Decoder {
-  mesos::RecordDecoder records;
-};
-
 AgentLink::AgentLink(const AgentLinkOptions& options, ports::Lane& lane, ports::Network& network,
                      ports::Disk& disk, AgentLinkHandler handler)
     : options_(options),
       lane_(lane),
       disk_(disk),
       handler_(std::move(handler)),
-      client_(lane, network) {}
+      subscription_(
+          lane, network,
+          {path,
+           mesosclient::authorized_by(options.token.empty() ? "" : "Bearer " + options.token)},
+          [this](ByteView record) { handle(record); },
+          // 503: the agent recovers. 400 and 403 come while it does not know us yet, or no more:
+          // recovery_timeout covers both.
+          [this](const mesosclient::Ending& ending) { lost(to_string(ending)); }) {}
 
 AgentLink::~AgentLink() {
   lane_.cancel(retry_timer_);
@@ -57,18 +59,6 @@ ports::HostPort AgentLink::endpoint() const {
   return ports::parse_host_port(text, 5051).value_or(ports::HostPort{"127.0.0.1", 5051});
 }
 
-http::Request AgentLink::request(Bytes body) const {
-  http::Request made;
-  made.method = "POST";
-  made.target = path;
-  made.headers = {{"Content-Type", mesos::protobuf_type}, {"Accept", mesos::protobuf_type}};
-  if (!options_.token.empty()) {
-    made.headers.set("Authorization", "Bearer " + options_.token);
-  }
-  made.body = std::move(body);
-  return made;
-}
-
 void AgentLink::connect() {
   retry_timer_ = ports::TimerId();
   v1::executor::Call call;
@@ -84,45 +74,7 @@ void AgentLink::connect() {
     pending.carried = true;
     subscribe->add_unacknowledged_updates()->mutable_status()->ParseFromString(pending.status);
   }
-  decoder_ = std::make_unique<Decoder>();
-  http::CallOptions options;
-  options.timeout = Duration::seconds(5);
-  http::StreamConsumer consumer;
-  consumer.on_head = scope_.wrap([this](const http::Response& head) { on_head(head); });
-  consumer.on_body = scope_.wrap([this](ByteView piece) { on_body(piece); });
-  consumer.on_end = scope_.wrap([this](const Status& end) { on_end(end); });
-  stream_ = client_.stream(endpoint(), request(mesos::encode_protobuf(call)), options,
-                           std::move(consumer));
-}
-
-void AgentLink::on_head(const http::Response& head) {
-  if (head.status == 200) {
-    return;
-  }
-  // 503: the agent recovers. 400 and 403 come while it does not know us yet, or no more: the
-  // patience of recovery_timeout covers both.
-  lost("the agent answered " + std::to_string(head.status));
-}
-
-void AgentLink::on_body(ByteView bytes) {
-  if (stream_ == nullptr) {
-    return;
-  }
-  std::vector<Bytes> records;
-  const Status fed = decoder_->records.feed(bytes, records);
-  for (const Bytes& record : records) {
-    handle(record);
-    if (stream_ == nullptr) {
-      return;
-    }
-  }
-  if (!fed.ok()) {
-    lost(fed.error().message);
-  }
-}
-
-void AgentLink::on_end(const Status& end) {
-  lost(end.ok() ? "the agent closed the connection" : to_string(end.error()));
+  subscription_.subscribe(endpoint(), mesos::encode_protobuf(call));
 }
 
 void AgentLink::handle(ByteView record) {
@@ -162,8 +114,7 @@ void AgentLink::lost(const std::string& why) {
   if (given_up_) {
     return;
   }
-  retire(std::move(stream_));
-  retire(std::move(post_));
+  subscription_.cut();
   lane_.cancel(post_timer_);
   post_timer_ = ports::TimerId();
   if (subscribed_ || attempts_ == 0) {
@@ -190,15 +141,9 @@ void AgentLink::lost(const std::string& why) {
 
 void AgentLink::give_up(const std::string& why) {
   given_up_ = true;
-  retire(std::move(stream_));
-  retire(std::move(post_));
+  subscribed_ = false;
+  subscription_.cut();
   handler_.on_given_up(why);
-}
-
-void AgentLink::retire(std::unique_ptr<http::Call> call) {
-  if (call != nullptr) {
-    lane_.after(Duration(), [call = std::move(call)] {});
-  }
 }
 
 void AgentLink::hold_task(const v1::TaskInfo& task) { held_task_ = mesos::encode_protobuf(task); }
@@ -209,7 +154,7 @@ void AgentLink::send(const v1::TaskStatus& status) {
 }
 
 void AgentLink::post_next() {
-  if (!subscribed_ || post_ != nullptr || post_timer_ != ports::TimerId()) {
+  if (!subscribed_ || !subscription_.settled() || post_timer_ != ports::TimerId()) {
     return;
   }
   const auto next = std::find_if(updates_.begin(), updates_.end(),
@@ -222,27 +167,25 @@ void AgentLink::post_next() {
   call.mutable_executor_id()->set_value(options_.executor_id);
   call.mutable_framework_id()->set_value(options_.framework_id);
   call.mutable_update()->mutable_status()->ParseFromString(next->status);
-  post_ =
-      client_.request(endpoint(), request(mesos::encode_protobuf(call)), http::CallOptions{},
-                      scope_.wrap([this, uuid = next->uuid](const Result<http::Response>& answer) {
-                        retire(std::move(post_));
-                        if (answer.ok() && answer->status == 202) {
-                          for (Pending& pending : updates_) {
-                            pending.delivered = pending.delivered || pending.uuid == uuid;
-                          }
-                        }
-                        posted(answer);
-                      }));
+  subscription_.post(
+      mesos::encode_protobuf(call),
+      [this, uuid = next->uuid](mesosclient::Outcome outcome, const std::string& why) {
+        posted(uuid, outcome, why);
+      });
 }
 
-void AgentLink::posted(const Result<http::Response>& answer) {
-  if (answer.ok() && answer->status == 202) {
+void AgentLink::posted(const std::string& uuid, mesosclient::Outcome outcome,
+                       const std::string& why) {
+  if (outcome == mesosclient::Outcome::taken) {
+    for (Pending& pending : updates_) {
+      pending.delivered = pending.delivered || pending.uuid == uuid;
+    }
     post_next();
-    return;
   }
-  lane_.log().warning("executor", "an update was not taken: {}",
-                      answer.ok() ? std::to_string(answer->status) + " " + answer->body
-                                  : to_string(answer.error()));
+  if (outcome != mesosclient::Outcome::refused) {
+    return;  // if the subscription is over, the next SUBSCRIBE carries it
+  }
+  lane_.log().warning("executor", "the agent rejected a status update: {}", why);
   post_timer_ = lane_.after(Duration::millis(500), scope_.wrap([this] {
     post_timer_ = ports::TimerId();
     post_next();

@@ -13,8 +13,8 @@
 #include <optional>
 #include <string>
 
+#include "orchestration/mesosclient/subscription.h"
 #include "platform/base/instant.h"
-#include "platform/http/client.h"
 #include "platform/ports/disk.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/network.h"
@@ -72,29 +72,19 @@ class AgentLink {
   };
 
   void connect();
-  void on_head(const http::Response& head);
-  void on_body(ByteView bytes);
-  void on_end(const Status& end);
   void handle(ByteView record);
   void acknowledged(const std::string& uuid);
   void lost(const std::string& why);
   void give_up(const std::string& why);
-  // Drops a call on a later turn: it may be the one whose callback runs.
-  void retire(std::unique_ptr<http::Call> call);
   void post_next();
-  void posted(const Result<http::Response>& answer);
+  void posted(const std::string& uuid, mesosclient::Outcome outcome, const std::string& why);
   ports::HostPort endpoint() const;
-  http::Request request(Bytes body) const;
 
   AgentLinkOptions options_;
   ports::Lane& lane_;
   ports::Disk& disk_;
   AgentLinkHandler handler_;
-  http::Client client_;
-  std::unique_ptr<http::Call> stream_;
-  std::unique_ptr<http::Call> post_;
-  struct Decoder;
-  std::unique_ptr<Decoder> decoder_;
+  mesosclient::Subscription subscription_;
   bool subscribed_ = false;
   bool given_up_ = false;
   int attempts_ = 0;

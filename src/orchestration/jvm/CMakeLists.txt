@@ -1,6 +1,6 @@
 # libmesos.so, which programs on a Java machine load. Its parts are compiled once more, as a shared
 # library wants them: the program itself would be slower by such code.
-synod_folder(jvm LINKS synod_base synod_ports synod_json synod_http synod_election synod_zkclient synod_zkwire
+synod_folder(jvm LINKS synod_mesosclient synod_base synod_ports synod_json synod_http synod_election synod_zkclient synod_zkwire
   synod_machine TEST_LINKS synod_mesos)
 set_target_properties(synod_jvm PROPERTIES POSITION_INDEPENDENT_CODE ON DISABLE_PRECOMPILE_HEADERS ON)
 # By the JDK's own header, where there is one, a test checks ours.
@@ -48,6 +48,7 @@ if(NOT SYNOD_SANITIZE)  # whose libraries a Java machine does not have
   synod_shared_part(platform/ports)
   synod_shared_part(platform/json parse.cc utf8.cc value.cc writer.cc)
   synod_shared_part(orchestration/mesos base64.cc duration.cc recordio.cc splice.cc)
+  synod_shared_part(orchestration/mesosclient)
   synod_shared_part(coordination/zkwire)
   synod_shared_part(coordination/zkclient)
   synod_shared_part(coordination/election detector.cc names.cc)

@@ -10,6 +10,11 @@
 #include "platform/ports/entropy.h"
 
 namespace synod::jvm {
+
+using mesosclient::Ending;
+using mesosclient::Outcome;
+using mesosclient::pause_first;
+
 namespace {
 
 using mesos::append_field;
@@ -83,7 +88,7 @@ ExecutorSession::ExecutorSession(ports::Lane& lane, ports::Network& network,
       settings_(std::move(settings)),
       driver_(driver),
       subscription_(
-          lane, network, {"/api/v1/executor", settings_.authorization},
+          lane, network, {"/api/v1/executor", mesosclient::authorized_by(settings_.authorization)},
           [this](ByteView event) { on_event(event); },
           [this](const Ending& ending) { on_ended(ending); }),
       away_since_(lane.now()),

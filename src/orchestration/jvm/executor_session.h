@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "orchestration/jvm/driver.h"
-#include "orchestration/jvm/subscription.h"
+#include "orchestration/mesosclient/subscription.h"
 #include "platform/base/result.h"
 
 namespace synod::jvm {
@@ -57,7 +57,7 @@ class ExecutorSession final : public Session {
   void on_event(ByteView event);
   void on_subscribed(ByteView subscribed);
   void on_acknowledged(ByteView acknowledged);
-  void on_ended(const Ending& ending);
+  void on_ended(const mesosclient::Ending& ending);
   void shut_down();
   void post(int type, int field, ByteView body);
   void finish();
@@ -66,7 +66,7 @@ class ExecutorSession final : public Session {
   ports::Lane& lane_;
   const ExecutorSettings settings_;
   Driver& driver_;
-  Subscription subscription_;
+  mesosclient::Subscription subscription_;
   std::map<std::string, Bytes> tasks_;  // by their ids
   std::deque<Update> updates_;
   bool was_registered_ = false;

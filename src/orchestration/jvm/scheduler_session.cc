@@ -7,6 +7,11 @@
 #include "platform/ports/entropy.h"
 
 namespace synod::jvm {
+
+using mesosclient::Ending;
+using mesosclient::Outcome;
+using mesosclient::pause_first;
+
 namespace {
 
 using mesos::append_field;
@@ -85,7 +90,9 @@ SchedulerSession::SchedulerSession(ports::Lane& lane, ports::Network& network,
       framework_id_(field_of(settings_.framework, 3).body),
       network_(network),
       subscription_(
-          lane, network, {"/api/v1/scheduler", settings_.authorization, settings_.tls, silence_max},
+          lane, network,
+          {"/api/v1/scheduler", mesosclient::authorized_by(settings_.authorization), settings_.tls,
+           silence_max},
           [this](ByteView event) { on_event(event); },
           [this](const Ending& ending) { on_ended(ending); }),
       pause_(pause_first) {

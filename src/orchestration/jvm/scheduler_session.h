@@ -17,7 +17,7 @@
 
 #include "orchestration/jvm/driver.h"
 #include "orchestration/jvm/leader.h"
-#include "orchestration/jvm/subscription.h"
+#include "orchestration/mesosclient/subscription.h"
 
 namespace synod::jvm {
 
@@ -72,10 +72,10 @@ class SchedulerSession final : public Session {
   void on_subscribed(ByteView subscribed);
   void on_update(const Bytes& status);
   void on_failure(ByteView failure);
-  void on_ended(const Ending& ending);
+  void on_ended(const mesosclient::Ending& ending);
   void retry();
   void post(SchedulerCall type, Bytes body);
-  void on_accept_posted(ByteView accept, Outcome outcome, const std::string& why);
+  void on_accept_posted(ByteView accept, mesosclient::Outcome outcome, const std::string& why);
   // Tells of each task that an ACCEPT wanted to launch.
   void tell_launches(ByteView accept, int state, int reason, const std::string& why);
   void say_goodbye();
@@ -96,7 +96,7 @@ class SchedulerSession final : public Session {
   bool is_gone_ = false;  // the master has said that the framework is no more
   ports::Network& network_;
   std::unique_ptr<LeaderWatch> watch_;
-  Subscription subscription_;
+  mesosclient::Subscription subscription_;
   std::optional<ports::HostPort> leader_;
   std::optional<ports::HostPort> former_;  // who led before
   bool was_redirected_ = false;

@@ -1,16 +1,30 @@
-#include "orchestration/jvm/subscription.h"
+#include "orchestration/mesosclient/subscription.h"
 
 #include "orchestration/mesos/recordio.h"
 
-namespace synod::jvm {
+namespace synod::mesosclient {
 namespace {
 
 constexpr char protobuf[] = "application/x-protobuf";
-constexpr char stream_id[] = "Mesos-Stream-Id";
+constexpr char stream_id_field[] = "Mesos-Stream-Id";
 // Of the text of a refusal, which becomes a sentence for the program's log.
 constexpr std::size_t why_size_max = 4096;
 
 }  // namespace
+
+Authorize authorized_by(std::string authorization) {
+  return [authorization = std::move(authorization)](http::Headers& headers) {
+    if (!authorization.empty()) {
+      headers.set("Authorization", authorization);
+    }
+  };
+}
+
+std::string to_string(const Ending& ending) {
+  return ending.status == 0
+             ? ending.why
+             : std::to_string(ending.status) + (ending.why.empty() ? "" : ": ") + ending.why;
+}
 
 struct Subscription::Decoder {
   mesos::RecordDecoder records;
@@ -30,11 +44,11 @@ http::Request Subscription::request(Bytes call) const {
   made.method = "POST";
   made.target = options_.path;
   made.headers = {{"Content-Type", protobuf}, {"Accept", protobuf}};
-  if (!options_.authorization.empty()) {
-    made.headers.set("Authorization", options_.authorization);
+  if (options_.authorize) {
+    options_.authorize(made.headers);
   }
   if (!stream_id_.empty()) {
-    made.headers.set(stream_id, stream_id_);
+    made.headers.set(stream_id_field, stream_id_);
   }
   made.body = std::move(call);
   return made;
@@ -45,22 +59,21 @@ void Subscription::subscribe(const ports::HostPort& to, Bytes call) {
   server_ = to;
   decoder_ = std::make_shared<Decoder>();
   http::CallOptions options;
-  options.timeout = Duration::seconds(5);
+  options.timeout = options_.subscribe_timeout;
   options.silence_max = options_.silence_max;
   http::StreamConsumer consumer;
   consumer.on_head = scope_.wrap([this](const http::Response& head) { on_head(head); });
   consumer.on_body = scope_.wrap([this](ByteView piece) { on_body(piece); });
   consumer.on_end = scope_.wrap([this](const Status& status) {
-    end(refusal_ ? *refusal_
-                 : Ending{0, status.ok() ? "the server ended the stream" : status.error().message,
-                          std::nullopt});
+    end(refusal_.value_or(Ending{
+        0, status.ok() ? "the server closed the stream" : status.error().message, std::nullopt}));
   });
   stream_ = client_.stream(to, request(std::move(call)), options, std::move(consumer));
 }
 
 void Subscription::on_head(const http::Response& head) {
   if (head.status == 200) {
-    stream_id_ = head.headers.get(stream_id);
+    stream_id_ = head.headers.get(stream_id_field);
     return;
   }
   refusal_ = Ending{head.status, "", std::nullopt};
@@ -90,62 +103,117 @@ void Subscription::on_body(ByteView piece) {
   }
 }
 
-void Subscription::end(Ending ending) {
-  const std::deque<Waiting> left = reset();
+void Subscription::pause() {
+  if (is_open()) {
+    stream_->pause();
+  }
+}
+
+void Subscription::resume() {
+  if (is_open()) {
+    stream_->resume();
+  }
+}
+
+void Subscription::end(const Ending& ending) {
+  const Unanswered left = reset();
   on_ended_(ending);
   tell(left);
 }
 
 void Subscription::cut() { tell(reset()); }
 
-std::deque<Subscription::Waiting> Subscription::reset() {
-  if (posting_ != nullptr) {
-    waiting_.front().is_sent = true;
+Subscription::Unanswered Subscription::reset() {
+  Unanswered left;
+  for (auto& [number, pending] : std::exchange(in_flight_, {})) {
+    retire(std::move(pending.request));
+    left.emplace_back(std::move(pending.posted), Outcome::unknown);
   }
+  const auto drop = [&left](std::deque<Pending>& queue) {
+    for (Pending& pending : std::exchange(queue, {})) {
+      left.emplace_back(std::move(pending.posted), Outcome::unsent);
+    }
+  };
+  drop(ordered_);
+  drop(concurrent_);
+  for (auto& [key, queue] : std::exchange(behind_, {})) {
+    drop(queue);
+  }
+  is_ordered_in_flight_ = false;
   retire(std::move(stream_));
-  retire(std::move(posting_));
   scope_.reset();
   decoder_.reset();
   refusal_.reset();
   stream_id_.clear();
-  return std::exchange(waiting_, {});
+  return left;
 }
 
-void Subscription::tell(const std::deque<Waiting>& left) {
-  for (const Waiting& waiting : left) {
-    waiting.posted(waiting.is_sent ? Outcome::unknown : Outcome::unsent, "Master disconnected");
+void Subscription::tell(const Unanswered& left) {
+  for (const auto& [posted, outcome] : left) {
+    posted(outcome, "Master disconnected");
   }
 }
 
-void Subscription::post(Bytes call, Posted posted) {
-  if (decoder_ == nullptr) {
+void Subscription::post(Bytes call, Posted posted, PostOptions options) {
+  if (!is_open()) {
     posted(Outcome::unsent, "Master disconnected");
     return;
   }
-  waiting_.push_back({std::move(call), std::move(posted), false});
+  std::deque<Pending>* queue = options.concurrent ? &concurrent_ : &ordered_;
+  if (options.concurrent && !options.key.empty()) {
+    const auto [waiting, is_first] = behind_.try_emplace(options.key);
+    queue = is_first ? queue : &waiting->second;
+  }
+  queue->push_back({std::move(call), std::move(posted), std::move(options), nullptr});
   post_next();
 }
 
 void Subscription::post_next() {
-  if (posting_ == nullptr && !waiting_.empty()) {
-    posting_ = client_.request(
-        server_, request(waiting_.front().call), {},
-        scope_.wrap([this](const Result<http::Response>& answer) { answered(answer); }));
+  if (!is_ordered_in_flight_ && !ordered_.empty()) {
+    is_ordered_in_flight_ = true;
+    send_first(ordered_);
+  }
+  const std::size_t in_flight_max = concurrent_calls_max + (is_ordered_in_flight_ ? 1 : 0);
+  while (in_flight_.size() < in_flight_max && !concurrent_.empty()) {
+    send_first(concurrent_);
   }
 }
 
-void Subscription::answered(const Result<http::Response>& answer) {
-  // These say that the subscription is over, whatever the call was; others refuse the call alone.
-  const int status = answer.ok() ? answer->status : 0;
-  if (status == 0 || status == 307 || status == 403 || status == 503) {
-    end(Ending{0,
-               answer.ok() ? std::to_string(status) + " " + answer->body : answer.error().message,
+void Subscription::send_first(std::deque<Pending>& queue) {
+  const std::uint64_t number = ++sent_;
+  Pending& pending = in_flight_[number] = std::move(queue.front());
+  queue.pop_front();
+  pending.request =
+      client_.request(server_, request(std::move(pending.call)), {},
+                      scope_.wrap([this, number](const Result<http::Response>& answer) {
+                        answered(number, answer);
+                      }));
+}
+
+void Subscription::answered(std::uint64_t number, const Result<http::Response>& answer) {
+  if (!answer.ok()) {
+    end(Ending{0, "a call failed: " + answer.error().message, std::nullopt});
+    return;
+  }
+  const int status = answer->status;
+  if (status == 307 || status == 401 || status == 409 || status >= 500 ||
+      (status == 403 && !in_flight_.at(number).options.may_be_forbidden)) {
+    end(Ending{0, "a call returned " + to_string(Ending{status, answer->body, std::nullopt}),
                std::nullopt});
     return;
   }
-  retire(std::move(posting_));
-  const Waiting done = std::move(waiting_.front());
-  waiting_.pop_front();
+  Pending done = std::move(in_flight_.extract(number).mapped());
+  retire(std::move(done.request));
+  if (!done.options.concurrent) {
+    is_ordered_in_flight_ = false;
+  } else if (const auto next = behind_.find(done.options.key); next != behind_.end()) {
+    if (next->second.empty()) {
+      behind_.erase(next);
+    } else {
+      concurrent_.push_back(std::move(next->second.front()));
+      next->second.pop_front();
+    }
+  }
   post_next();
   done.posted(status / 100 == 2 ? Outcome::taken : Outcome::refused, answer->body);
 }
@@ -156,4 +224,4 @@ void Subscription::retire(std::unique_ptr<http::Call> call) {
   }
 }
 
-}  // namespace synod::jvm
+}  // namespace synod::mesosclient

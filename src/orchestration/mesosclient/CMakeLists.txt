@@ -1,0 +1,1 @@
+synod_folder(mesosclient LINKS synod_mesos synod_http synod_ports synod_base TEST_LINKS synod_machine)
