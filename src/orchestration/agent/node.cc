@@ -247,7 +247,7 @@ void Node::on_event(const MasterEvent& event) {
   step(core::MasterSaid{from, std::move(*command)});
   if (!was_registered && core_->registered()) {
     send_usage();  // a new master knows neither pids nor usage until it is told
-    identities_->look();
+    identities_->renew_due();
   }
 }
 

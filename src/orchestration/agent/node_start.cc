@@ -4,7 +4,6 @@
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
 #include "orchestration/agent/runner/look_up.h"
-#include "orchestration/agent/secrets/memory_folders.h"
 #include "orchestration/agent/views.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/mesos/internal.h"
@@ -368,10 +367,8 @@ void Node::make_launcher() {
       std::make_unique<TaskIdentities>(ports, *questions_, options_.tls,
                                        in_memory.empty() ? "" : in_memory + "/" + identities_folder,
                                        [this] { return masters_only_; });
-  certificates_ = std::make_unique<TaskCertificates>(
-      ports, ports_.network, options_.tls, identities_directory(), options_.make_key, [this] {
-        return TaskCertificates::Master{link_->master(), link_->stream_id()};
-      });
+  certificates_ = std::make_unique<TaskCertificates>(ports, *questions_, identities_directory(),
+                                                     options_.make_key);
   launcher_ =
       std::make_unique<Launcher>(ports, containerizer_options(opened_->cgroups), boot_id_,
                                  Launcher::Stores{*images_, *networks_, *artifacts_, *sandboxes_,

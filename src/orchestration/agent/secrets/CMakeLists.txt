@@ -1,2 +1,2 @@
 synod_folder(agent/secrets LINKS synod_base synod_json synod_ports synod_access synod_http synod_mesos
-  synod_containerizer synod_agent_model synod_agent_os)
+  synod_containerizer synod_agent_model synod_agent_os TEST_LINKS synod_machine)

@@ -1,5 +1,5 @@
-// What an agent asks its leading master beside the stream between them: secrets and identities of
-// the tasks that are placed on it.
+// What an agent asks its leading master beside the stream between them: the credentials of the
+// tasks that are placed on it.
 //
 // Source   docs/formats/secrets.md.
 // Threads  Confined to the main Lane.
@@ -29,7 +29,8 @@ class Questions {
 
   Master master() const { return master_(); }
   // JSON. Precondition: a master has registered us.
-  void ask(std::string body, std::function<void(Result<http::Response>)> done);
+  void ask(const char* path, std::string body, std::function<void(Result<http::Response>)> done,
+           const http::CallOptions& options = {});
 
  private:
   ports::Lane& lane_;

@@ -5,7 +5,6 @@
 #include "orchestration/containerizer/mesh.h"
 #include "orchestration/mesos/certificates.h"
 #include "platform/json/value.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 namespace {
@@ -18,46 +17,14 @@ constexpr Duration pause_between_tries = Duration::millis(200);
 constexpr Duration half_a_day = Duration::seconds(12 * 3600);
 // After a try that failed, while the task runs.
 constexpr Duration pause_between_renewals = Duration::seconds(60);
-constexpr Duration certificates_look_interval = Duration::seconds(20);
-constexpr char certificate_held_file[] = "/held";
-constexpr std::size_t certificate_held_size_max = 64 << 10;
-const std::string agent_itself;  // the user that the agent runs as
-
-std::string text_of(const TaskCertificates::Owner& owner) {
-  return json::to_string(Value::object({{"framework", owner.framework},
-                                        {"task", owner.task},
-                                        {"user", owner.user},
-                                        {"in_image", owner.in_image}}));
-}
-
-Status write_files(ports::Disk& disk, const std::string& directory, const std::string& container,
-                   const TaskCertificates::Owner& owner,
-                   const std::map<std::string, std::string>& files) {
-  using Passage = ports::Disk::Passage;
-  const std::string own = directory + "/" + container;
-  SYNOD_TRY(disk.make_own_directory(directory, Passage::open));
-  SYNOD_TRY(disk.make_own_directory(own, owner.in_image ? Passage::closed : Passage::open));
-  SYNOD_TRY(disk.make_own_directory(own + "/files", Passage::open));
-  SYNOD_TRY(disk.write_private(own + certificate_held_file, &agent_itself, text_of(owner)));
-  for (const auto& [name, content] : files) {
-    SYNOD_TRY(disk.write_private(own + "/files/" + name, owner.in_image ? nullptr : &owner.user,
-                                 content));
-  }
-  return {};
-}
 
 }  // namespace
 
-TaskCertificates::TaskCertificates(const LauncherPorts& ports, ports::Network& network,
-                                   const ports::Tls& tls, std::string directory,
-                                   Options::MakeKey make_key, std::function<Master()> master)
-    : ports_(ports),
-      client_(ports.lane, network, {.tls = tls}),
-      directory_(std::move(directory)),
-      make_key_(std::move(make_key)),
-      master_(std::move(master)) {}
-
-TaskCertificates::~TaskCertificates() = default;
+TaskCertificates::TaskCertificates(const LauncherPorts& ports, Questions& questions,
+                                   std::string directory, Options::MakeKey make_key)
+    : TaskCredentials(ports, make_key ? std::move(directory) : ""),
+      questions_(questions),
+      make_key_(std::move(make_key)) {}
 
 void TaskCertificates::provide(const std::string& container, Owner owner,
                                std::function<void()> done) {
@@ -65,7 +32,7 @@ void TaskCertificates::provide(const std::string& container, Owner owner,
   held.owner = std::move(owner);
   held.done = std::move(done);
   held.again_at = Instant::max();
-  if (directory_.empty() || !make_key_) {
+  if (!has_directory()) {
     return go_on(container);
   }
   ask(container, ports_.lane.now() + certificate_patience);
@@ -76,29 +43,21 @@ void TaskCertificates::ask(const std::string& container, Instant until) {
   if (it == held_.end()) {
     return;
   }
-  const Master master = master_();
+  const Questions::Master master = questions_.master();
   const auto key = make_key_();
   if (master.stream_id.empty() || !key.ok()) {
     return answered(container, "", until, Error{ErrorCode::closed, "no master leads"});
   }
-  http::Request request;
-  request.method = "POST";
-  request.target = mesos::agent_certificates_path;
-  request.headers = {{"Content-Type", "application/json"}};
-  request.body = json::to_string(Value::object({{"stream_id", master.stream_id},
-                                                {"framework", it->second.owner.framework},
-                                                {"task", it->second.owner.task},
-                                                {"key", key->public_key}}));
-  http::CallOptions options;
-  options.timeout = certificate_patience;
-  it->second.call = client_.request(
-      master.at, std::move(request), options,
+  const Value question = Value::object({{"stream_id", master.stream_id},
+                                        {"framework", it->second.owner.framework},
+                                        {"task", it->second.owner.task},
+                                        {"key", key->public_key}});
+  questions_.ask(
+      mesos::agent_certificates_path, json::to_string(question),
       scope_.wrap([this, container, key = key->key, until](const Result<http::Response>& answer) {
-        // On a later turn: the call itself speaks.
-        ports_.lane.after(Duration(), scope_.wrap([this, container, key, until, answer] {
-          answered(container, key, until, answer);
-        }));
-      }));
+        answered(container, key, until, answer);
+      }),
+      {.timeout = certificate_patience});
 }
 
 void TaskCertificates::answered(const std::string& container, const std::string& key, Instant until,
@@ -107,14 +66,13 @@ void TaskCertificates::answered(const std::string& container, const std::string&
   if (it == held_.end()) {
     return;
   }
-  it->second.call.reset();
   // Masters of an earlier release know nothing of it, and some tasks belong to no app.
   const bool is_refused = answer.ok() && answer->status / 100 == 4 && answer->status != 409;
   const auto told =
       answer.ok() && answer->status == 200 ? json::parse(answer->body) : Result<Value>(Value());
   if (told.ok() && (*told)["certificate"].is_string()) {
     it->second.again_at = ports_.lane.now() + half_a_day;
-    return write(
+    return write_files(
         container,
         {{containerizer::key_file, key},
          {containerizer::certificate_file, std::string((*told)["certificate"].as_string())},
@@ -126,24 +84,20 @@ void TaskCertificates::answered(const std::string& container, const std::string&
     return;
   }
   it->second.again_at = ports_.lane.now() + (is_refused ? half_a_day : pause_between_renewals);
-  write(container, {});  // the folder is there in any case
+  write_files(container, {});  // the folder is there in any case
 }
 
-void TaskCertificates::write(const std::string& container,
-                             const std::map<std::string, std::string>& files) {
-  auto back = scope_.wrap([this, container](const Status& written) {
-    if (!written.ok()) {
-      ports_.lane.log().warning("agent", "the certificate of {}: {}", container,
-                                to_string(written.error()));
-    }
-    go_on(container);
-  });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = directory_, container, owner = held_.at(container).owner, files, back] {
-                const Status written = write_files(*disk, directory, container, owner, files);
-                post_surely(*journal_lane, *lane, [back, written]() mutable { back(written); });
-              });
+void TaskCertificates::write_files(const std::string& container, std::vector<File> files) {
+  const Owner& owner = held_.at(container).owner;
+  // An agent that is rolled back to release 0.4.0 reads "user".
+  write(container, owner, Value::object({{"user", owner.user}}), std::move(files),
+        [this, container](const Status& written) {
+          if (!written.ok()) {
+            ports_.lane.log().warning("agent", "cannot write the certificate of {}: {}", container,
+                                      to_string(written.error()));
+          }
+          go_on(container);
+        });
 }
 
 void TaskCertificates::go_on(const std::string& container) {
@@ -153,54 +107,14 @@ void TaskCertificates::go_on(const std::string& container) {
   }
 }
 
-void TaskCertificates::release(const std::string& container) {
-  if (held_.erase(container) != 0 && !directory_.empty()) {
-    post_surely(ports_.lane, ports_.journal_lane,
-                [disk = &ports_.disk, own = directory_ + "/" + container] {
-                  (void)disk->remove_tree(own);  // in memory: it ends with the machine
-                });
-  }
+void TaskCertificates::recover(const std::string& container, const Owner& owner, const Value&) {
+  // How old its certificate is nobody knows; a master has registered us by then.
+  held_.try_emplace(container, Held{owner, ports_.lane.now() + renewal_interval / 2, nullptr});
 }
 
-void TaskCertificates::start(std::set<std::string> running) {
-  if (directory_.empty() || !make_key_) {
-    return;
-  }
-  look();
-  auto back = scope_.wrap([this](const std::map<std::string, Bytes>& found) {
-    for (const auto& [container, text] : found) {
-      if (const auto json = json::parse(text); json.ok() && !held_.contains(container)) {
-        Held& held = held_[container];
-        held.owner = {std::string((*json)["framework"].as_string()),
-                      std::string((*json)["task"].as_string()),
-                      std::string((*json)["user"].as_string()), (*json)["in_image"].as_bool()};
-        held.again_at = ports_.lane.now();  // how old theirs is nobody knows
-      }
-    }
-  });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = directory_, running = std::move(running), back] {
-                std::map<std::string, Bytes> found;
-                const auto names = disk->list(directory);
-                for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
-                  const std::string own = directory + "/" + name;
-                  if (!running.contains(name)) {
-                    (void)disk->remove_tree(own);
-                  } else if (auto text = ports::read_file(*disk, own + certificate_held_file,
-                                                          certificate_held_size_max);
-                             text.ok()) {
-                    found[name] = std::move(*text);
-                  }
-                }
-                post_surely(*journal_lane, *lane, [back, found]() mutable { back(found); });
-              });
-}
-
-void TaskCertificates::look() {
-  ports_.lane.after(certificates_look_interval, scope_.wrap([this] { look(); }));
+void TaskCertificates::renew_due() {
   for (auto& [container, held] : held_) {
-    if (held.again_at <= ports_.lane.now() && held.call == nullptr) {
+    if (held.again_at <= ports_.lane.now()) {
       held.again_at = Instant::max();
       ports_.lane.after(Duration(), scope_.wrap([this, container = container] {
         ask(container, ports_.lane.now());

@@ -3,10 +3,8 @@
 #include <charconv>
 #include <utility>
 
-#include "orchestration/agent/secrets/memory_folders.h"
 #include "orchestration/mesos/internal.h"
 #include "platform/json/value.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 namespace {
@@ -16,10 +14,6 @@ using json::Value;
 // For a master to be elected, and to hear of the task.
 constexpr Duration patience = Duration::seconds(60);
 constexpr Duration pause_between_asks = Duration::millis(500);
-// Files follow what is set within a minute.
-constexpr Duration look_interval = Duration::seconds(20);
-constexpr char files_folder[] = "/files";
-const std::string the_agent;  // the user that the agent runs as
 
 std::string folder_in(const std::string& path) {
   const std::size_t slash = path.rfind('/');
@@ -35,11 +29,11 @@ struct TaskSecrets::Work {
   std::size_t asked = 0;              // of the wishes
   std::map<std::string, Told> known;  // by source: several wishes may name one
   Files files;
-  std::vector<Bytes> values;  // of the files
+  std::vector<File> values;  // of the files
 };
 
 TaskSecrets::TaskSecrets(const LauncherPorts& ports, Questions& questions, std::string directory)
-    : ports_(ports), questions_(questions), directory_(std::move(directory)) {}
+    : TaskCredentials(ports, std::move(directory)), questions_(questions) {}
 
 TaskSecrets::~TaskSecrets() = default;
 
@@ -81,7 +75,7 @@ void TaskSecrets::ask(const std::string& framework, const std::string& task,
       answer(std::move(value));
     }
   };
-  questions_.ask(json::to_string(question), scope_.wrap(heard));
+  questions_.ask(mesos::agent_secrets_path, json::to_string(question), scope_.wrap(heard));
 }
 
 // ---- a start
@@ -89,7 +83,7 @@ void TaskSecrets::ask(const std::string& framework, const std::string& task,
 void TaskSecrets::provide(const std::string& container, containerizer::Plan plan, Done done) {
   auto work = std::make_unique<Work>();
   const containerizer::SecretWishes& secrets = plan.secrets;
-  work->files = {secrets.framework, secrets.task, secrets.owner, plan.container.has_value(), {}};
+  work->files = {{secrets.framework, secrets.task, secrets.owner, plan.container.has_value()}, {}};
   work->plan = std::move(plan);
   work->done = std::move(done);
   work->until = ports_.lane.now() + patience;
@@ -109,7 +103,7 @@ void TaskSecrets::next(const std::string& container) {
     const auto known = wish.value ? work.known.insert_or_assign("", Told{0, *wish.value}).first
                                   : work.known.find(wish.source);
     if (known == work.known.end()) {
-      ask(work.files.framework, work.files.task, wish.source, work.until,
+      ask(work.files.owner.framework, work.files.owner.task, wish.source, work.until,
           [this, container, source = wish.source](const Result<Told>& told) {
             const auto it = works_.find(container);
             if (it == works_.end()) {
@@ -133,7 +127,7 @@ void TaskSecrets::next(const std::string& container) {
     give(work, known->second);
     ++work.asked;
   }
-  write(container);
+  write_files(container);
 }
 
 void TaskSecrets::give(Work& work, const Told& told) {
@@ -143,27 +137,26 @@ void TaskSecrets::give(Work& work, const Told& told) {
     return;
   }
   work.files.files.push_back({wish.source, told.at, std::to_string(work.values.size())});
-  work.values.push_back(told.value);
+  work.values.push_back({work.files.files.back().path, told.value});
   if (const std::string folder = folder_in(wish.path); !folder.empty()) {
     work.plan.directories.push_back(work.plan.sandbox + "/" + folder);
   }
 }
 
-void TaskSecrets::write(const std::string& container) {
+void TaskSecrets::write_files(const std::string& container) {
   Work& work = *works_.at(container);
-  if (work.values.empty() && !work.files.in_image) {
+  if (work.values.empty() && !work.files.owner.in_image) {
     finish(container, std::move(work.plan));
     return;
   }
-  if (directory_.empty()) {
+  if (!has_directory()) {
     finish(container, Error{ErrorCode::unsupported,
                             "this agent's machine has no file system in memory (/run or /dev/shm) "
                             "for the files of secrets"});
     return;
   }
-  const std::string own = directory_ + "/" + container;
-  const std::string folder = own + files_folder;
-  const std::string seen = work.files.in_image ? containerizer::secrets_in_image : folder;
+  const std::string folder = files_of(container);
+  const std::string seen = work.files.owner.in_image ? containerizer::secrets_in_image : folder;
   std::size_t file = 0;
   for (const containerizer::SecretWish& wish : work.plan.secrets.wishes) {
     if (!wish.path.empty()) {
@@ -172,42 +165,20 @@ void TaskSecrets::write(const std::string& container) {
       held.path = folder + "/" + held.path;
     }
   }
-  work.plan.memory = own;
-  if (work.files.in_image && !work.values.empty()) {
+  work.plan.memory = directory_of(container);
+  if (work.files.owner.in_image && !work.values.empty()) {
     work.plan.container->mounts.push_back(
         {.source = folder, .target = seen, .read_only = true, .image = std::nullopt});
   }
   held_[container] = work.files;
-  auto back = scope_.wrap([this, container](const Status& written) {
+  auto back = [this, container](const Status& written) {
     const auto it = works_.find(container);
     if (it != works_.end()) {
       finish(container, written.ok() ? Result<containerizer::Plan>(std::move(it->second->plan))
                                      : Result<containerizer::Plan>(written.error()));
     }
-  });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = directory_, own, files = work.files, values = std::move(work.values),
-               text = text_of(work.files), back] {
-                const auto made = [&]() -> Status {
-                  using Passage = ports::Disk::Passage;
-                  SYNOD_TRY(disk->make_own_directory(directory, Passage::open));
-                  SYNOD_TRY(disk->make_own_directory(
-                      own, files.in_image ? Passage::closed : Passage::open));
-                  SYNOD_TRY(disk->make_own_directory(own + files_folder, Passage::open));
-                  SYNOD_TRY(disk->write_private(own + held_file, &the_agent, text));
-                  for (std::size_t i = 0; i < values.size(); ++i) {
-                    SYNOD_TRY(write_file(*disk, files, i, values[i]));
-                  }
-                  return {};
-                }();
-                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
-              });
-}
-
-Status TaskSecrets::write_file(ports::Disk& disk, const Files& files, std::size_t file,
-                               const Bytes& value) {
-  return disk.write_private(files.files[file].path, files.in_image ? nullptr : &files.owner, value);
+  };
+  write(container, work.files.owner, state_of(work.files), std::move(work.values), back);
 }
 
 void TaskSecrets::finish(const std::string& container, Result<containerizer::Plan> plan) {
@@ -222,63 +193,31 @@ void TaskSecrets::finish(const std::string& container, Result<containerizer::Pla
 
 bool TaskSecrets::cancel(const std::string& container) { return works_.erase(container) != 0; }
 
-void TaskSecrets::release(const std::string& container) {
+bool TaskSecrets::forget(const std::string& container) {
   works_.erase(container);
-  if (held_.erase(container) != 0) {
-    remove_from_memory(ports_, directory_ + "/" + container);
-  }
+  return held_.erase(container) != 0;
 }
 
 // ---- what changes
 
-std::string TaskSecrets::text_of(const Files& files) {
+Value TaskSecrets::state_of(const Files& files) {
   Value list = Value::array();
   for (const Held& held : files.files) {
     list.push(Value::object({{"source", held.source}, {"at", held.at}, {"path", held.path}}));
   }
-  return json::to_string(Value::object({{"framework", files.framework},
-                                        {"task", files.task},
-                                        {"owner", files.owner},
-                                        {"in_image", files.in_image},
-                                        {"files", std::move(list)}}));
+  return Value::object({{"files", std::move(list)}});
 }
 
-void TaskSecrets::take_up(const std::string& container, ByteView text) {
-  const auto json = json::parse(text);
-  if (!json.ok()) {
-    return;  // its files stay as they are
-  }
-  Files files;
-  files.framework = (*json)["framework"].as_string();
-  files.task = (*json)["task"].as_string();
-  files.owner = (*json)["owner"].as_string();
-  files.in_image = (*json)["in_image"].as_bool();
-  for (const Value& one : (*json)["files"].items()) {
+void TaskSecrets::recover(const std::string& container, const Owner& owner, const Value& state) {
+  Files files{owner, {}};
+  for (const Value& one : state["files"].items()) {
     files.files.push_back({std::string(one["source"].as_string()), one["at"].as_int(),
                            std::string(one["path"].as_string())});
   }
   held_[container] = std::move(files);
 }
 
-void TaskSecrets::start(std::set<std::string> running) {
-  look_later();
-  if (directory_.empty()) {
-    return;
-  }
-  find_held(ports_, directory_, std::move(running),
-            scope_.wrap([this](const std::map<std::string, Bytes>& found) {
-              for (const auto& [container, text] : found) {
-                take_up(container, text);
-              }
-            }));
-}
-
-void TaskSecrets::look_later() {
-  ports_.lane.after(look_interval, scope_.wrap([this] { look(); }));
-}
-
-void TaskSecrets::look() {
-  look_later();
+void TaskSecrets::renew_due() {
   std::set<std::pair<std::string, std::int64_t>> all;
   for (const auto& [container, files] : held_) {
     for (const Held& held : files.files) {
@@ -312,7 +251,7 @@ void TaskSecrets::look() {
       }
     }
   };
-  questions_.ask(json::to_string(question), scope_.wrap(heard));
+  questions_.ask(mesos::agent_secrets_path, json::to_string(question), scope_.wrap(heard));
 }
 
 void TaskSecrets::renew(const std::string& container, std::size_t file) {
@@ -330,18 +269,10 @@ void TaskSecrets::renew(const std::string& container, std::size_t file) {
     }
     it->second.files[file].at = told->at;
     ports_.lane.log().info("agent", "{} gets another value of {}", container, source);
-    post_surely(ports_.lane, ports_.journal_lane,
-                [disk = &ports_.disk, log = &ports_.lane.log(), files = it->second, file,
-                 held = directory_ + "/" + container + held_file, value = told->value,
-                 text = text_of(it->second)] {
-                  Status written = write_file(*disk, files, file, value);
-                  written = written.ok() ? disk->write_private(held, &the_agent, text) : written;
-                  if (!written.ok()) {
-                    log->warning("agent", "{}", written.error().message);
-                  }
-                });
+    write(container, it->second.owner, state_of(it->second), {{std::to_string(file), told->value}});
   };
-  ask(files.framework, files.task, source, ports_.lane.now() + look_interval, answer);
+  ask(files.owner.framework, files.owner.task, source, ports_.lane.now() + renewal_interval,
+      answer);
 }
 
 }  // namespace synod::agent
