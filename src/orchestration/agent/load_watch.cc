@@ -9,7 +9,6 @@
 #include "orchestration/agent/os/kernel_file.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/mesos/v1.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -62,13 +61,10 @@ void LoadWatch::look() {
       end_revocable(*why);
     }
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, files_lane = &ports_.journal_lane, back] {
-                post_surely(*files_lane, *lane,
-                            [back, loadavg = read_kernel_file(*disk, "/proc/loadavg")]() mutable {
-                              back(loadavg);
-                            });
-              });
+  ports_.journal_lane.post([disk = &ports_.disk, lane = &ports_.lane, back] {
+    lane->post(
+        [back, loadavg = read_kernel_file(*disk, "/proc/loadavg")]() mutable { back(loadavg); });
+  });
 }
 
 void LoadWatch::end_revocable(const std::string& why) {

@@ -10,7 +10,6 @@
 #include "orchestration/mesos/v1.h"
 #include "orchestration/translate/task_state.h"
 #include "platform/base/trace.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -158,12 +157,12 @@ void Node::arm() {
 }
 
 void Node::append(const core::Persist& effect) {
-  post_surely(ports_.lane, ports_.journal_lane,
-              [home = journal_, seq = effect.seq.value(), bytes = core::encode(effect.record)] {
-                if (home->writer != nullptr) {
-                  home->writer->append(seq, bytes);
-                }
-              });
+  ports_.journal_lane.post(
+      [home = journal_, seq = effect.seq.value(), bytes = core::encode(effect.record)] {
+        if (home->writer != nullptr) {
+          home->writer->append(seq, bytes);
+        }
+      });
 }
 
 void Node::on_durable(std::uint64_t seq, bool is_long) {
@@ -180,12 +179,11 @@ void Node::on_durable(std::uint64_t seq, bool is_long) {
   for (const core::Record& record : core_->condensed()) {
     records.push_back(core::encode(record));
   }
-  post_surely(ports_.lane, ports_.journal_lane,
-              [home = journal_, seq = core_->last_seq().value(), records] {
-                if (home->writer != nullptr) {
-                  home->writer->compact(seq, records);
-                }
-              });
+  ports_.journal_lane.post([home = journal_, seq = core_->last_seq().value(), records] {
+    if (home->writer != nullptr) {
+      home->writer->compact(seq, records);
+    }
+  });
 }
 
 void Node::on_master(std::optional<ports::HostPort> master) {

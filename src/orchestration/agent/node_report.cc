@@ -12,7 +12,7 @@
 #include "orchestration/translate/resources.h"
 #include "orchestration/translate/task_state.h"
 #include "platform/access/limits.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -157,13 +157,14 @@ void Node::measure_now() {
     what->executors.push_back(std::move(one));
   }
   auto back = scope_.wrap([this](const Measured& result) { measured(result); });
-  post_surely(ports_.lane, ports_.files_lane,
-              [what, back, host = &ports_.host, processes = &ports_.processes, disk = &ports_.disk,
-               lane = &ports_.lane, files_lane = &ports_.files_lane] {
-                Measured result = measure(*host, *processes, *what);
-                result.leaving = disk->exists(what->work_dir + "/" + leaving_file).value_or(false);
-                post_surely(*files_lane, *lane, [back, result]() mutable { back(result); });
-              });
+  ports::submit(
+      ports_.lane, ports_.files_lane,
+      [what, host = &ports_.host, processes = &ports_.processes, disk = &ports_.disk] {
+        Measured result = measure(*host, *processes, *what);
+        result.leaving = disk->exists(what->work_dir + "/" + leaving_file).value_or(false);
+        return result;
+      },
+      back);
 }
 
 void Node::measured(const Measured& result) {

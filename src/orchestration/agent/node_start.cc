@@ -10,7 +10,6 @@
 #include "orchestration/mesos/v1.h"
 #include "platform/http/members.h"
 #include "platform/ports/entropy.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -118,15 +117,14 @@ Status Node::start() {
           ports_.lane, ports_.network,
           [this](std::optional<ports::HostPort> master) { on_master(std::move(master)); }));
   auto back = scope_.wrap([this](const std::shared_ptr<Opened>& result) { opened(result); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               options = options_, fresh_id = ports_.lane.entropy().next(), back] {
-                open_when_free(*journal_lane, *disk, options, fresh_id, lock_attempts_max,
-                               [lane, journal_lane, back](const std::shared_ptr<Opened>& result) {
-                                 post_surely(*journal_lane, *lane,
-                                             [back, result]() mutable { back(result); });
-                               });
-              });
+  ports_.journal_lane.post([disk = &ports_.disk, lane = &ports_.lane,
+                            journal_lane = &ports_.journal_lane, options = options_,
+                            fresh_id = ports_.lane.entropy().next(), back] {
+    open_when_free(*journal_lane, *disk, options, fresh_id, lock_attempts_max,
+                   [lane, back](const std::shared_ptr<Opened>& result) {
+                     lane->post([back, result]() mutable { back(result); });
+                   });
+  });
   return {};
 }
 
@@ -215,13 +213,11 @@ void Node::opened(const std::shared_ptr<Opened>& opened) {
   auto back =
       scope_.wrap([this](const std::vector<core::ContainerFound>& found) { checked(found); });
   // What does not run as journaled is ended wholly before its tasks are spoken of.
-  post_surely(ports_.lane, ports_.journal_lane,
-              [lane = &ports_.lane, journal_lane = &ports_.journal_lane, what, back] {
-                look_up(what, [lane, journal_lane, back](std::vector<core::ContainerFound> found) {
-                  post_surely(*journal_lane, *lane,
-                              [back, found = std::move(found)]() mutable { back(found); });
-                });
-              });
+  ports_.journal_lane.post([lane = &ports_.lane, journal_lane = &ports_.journal_lane, what, back] {
+    look_up(what, [lane, back](std::vector<core::ContainerFound> found) {
+      lane->post([back, found = std::move(found)]() mutable { back(found); });
+    });
+  });
 }
 
 void Node::make_writer(const std::shared_ptr<Opened>& opened) {
@@ -233,29 +229,25 @@ void Node::make_writer(const std::shared_ptr<Opened>& opened) {
   });
   auto failed = scope_.wrap([this](const Error& error) { end(with_context("journal", error)); });
   // Positions count on from what was replayed.
-  post_surely(ports_.lane, ports_.journal_lane,
-              [home = journal_, opened, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               durable, full, failed] {
-                home->lock = std::move(opened->lock);
-                const auto tell = [lane, journal_lane](std::function<void()> task) {
-                  post_surely(*journal_lane, *lane, std::move(task));
-                };
-                JournalHandler handler;
-                handler.durable = [tell, durable,
-                                   weak = std::weak_ptr<JournalHome>(home)](std::uint64_t seq) {
-                  const auto alive = weak.lock();
-                  const bool is_long = alive != nullptr && alive->writer->is_long();
-                  tell([durable, seq, is_long]() mutable { durable(seq, is_long); });
-                };
-                handler.full = [tell, full](bool is_full) {
-                  tell([full, is_full]() mutable { full(is_full); });
-                };
-                handler.failed = [tell, failed](const Error& error) {
-                  tell([failed, error]() mutable { failed(error); });
-                };
-                home->writer = std::make_unique<JournalWriter>(
-                    *journal_lane, std::move(opened->journal), std::move(handler));
-              });
+  ports_.journal_lane.post([home = journal_, opened, lane = &ports_.lane,
+                            journal_lane = &ports_.journal_lane, durable, full, failed] {
+    home->lock = std::move(opened->lock);
+    const auto tell = [lane](std::function<void()> task) { lane->post(std::move(task)); };
+    JournalHandler handler;
+    handler.durable = [tell, durable, weak = std::weak_ptr<JournalHome>(home)](std::uint64_t seq) {
+      const auto alive = weak.lock();
+      const bool is_long = alive != nullptr && alive->writer->is_long();
+      tell([durable, seq, is_long]() mutable { durable(seq, is_long); });
+    };
+    handler.full = [tell, full](bool is_full) {
+      tell([full, is_full]() mutable { full(is_full); });
+    };
+    handler.failed = [tell, failed](const Error& error) {
+      tell([failed, error]() mutable { failed(error); });
+    };
+    home->writer = std::make_unique<JournalWriter>(*journal_lane, std::move(opened->journal),
+                                                   std::move(handler));
+  });
 }
 
 std::string Node::identities_directory() const {
@@ -444,14 +436,13 @@ Status Node::listen() {
 void Node::write_endpoint() {
   ports::Address reached = advertised_;
   reached.port = server_->address().port;
-  post_surely(
-      ports_.lane, ports_.files_lane,
-      [disk = &ports_.disk, log = &ports_.lane.log(),
-       path = containerizer::endpoint_file(options_.work_dir), text = to_string(reached) + "\n"] {
-        if (Status written = ports::write_file_atomically(*disk, path, text); !written.ok()) {
-          log->warning("agent", "{}: {}", path, to_string(written.error()));
-        }
-      });
+  ports_.files_lane.post([disk = &ports_.disk, log = &ports_.lane.log(),
+                          path = containerizer::endpoint_file(options_.work_dir),
+                          text = to_string(reached) + "\n"] {
+    if (Status written = ports::write_file_atomically(*disk, path, text); !written.ok()) {
+      log->warning("agent", "{}: {}", path, to_string(written.error()));
+    }
+  });
 }
 
 }  // namespace synod::agent

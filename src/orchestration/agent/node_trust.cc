@@ -9,7 +9,6 @@
 #include "platform/http/message.h"
 #include "platform/ports/disk.h"
 #include "platform/ports/entropy.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -33,14 +32,12 @@ void Node::take_executor_keys(const std::string& kept) {
     text += to_string(id) + "\n";
   }
   // Before anything is launched: launches wait for the same Lane.
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, log = &ports_.lane.log(), text,
-               path = containerizer::executor_key_file(options_.work_dir)] {
-                if (const Status written = ports::write_file_atomically(*disk, path, text);
-                    !written.ok()) {
-                  log->warning("agent", "{}: {}", path, to_string(written.error()));
-                }
-              });
+  ports_.journal_lane.post([disk = &ports_.disk, log = &ports_.lane.log(), text,
+                            path = containerizer::executor_key_file(options_.work_dir)] {
+    if (const Status written = ports::write_file_atomically(*disk, path, text); !written.ok()) {
+      log->warning("agent", "{}: {}", path, to_string(written.error()));
+    }
+  });
 }
 
 bool Node::is_from_executor(const core::ExecutorKey& key, const http::Request& request) const {
@@ -64,14 +61,12 @@ void Node::take_rights(const mesos::internal::MasterEvent& event) {
     return;
   }
   open_to_ = open_to;
-  post_surely(ports_.lane, ports_.files_lane,
-              [disk = &ports_.disk, log = &ports_.lane.log(), open_to,
-               path = containerizer::open_to_file(options_.work_dir)] {
-                if (const Status kept = ports::write_file_atomically(*disk, path, open_to);
-                    !kept.ok()) {
-                  log->warning("agent", "{}: {}", path, to_string(kept.error()));
-                }
-              });
+  ports_.files_lane.post([disk = &ports_.disk, log = &ports_.lane.log(), open_to,
+                          path = containerizer::open_to_file(options_.work_dir)] {
+    if (const Status kept = ports::write_file_atomically(*disk, path, open_to); !kept.ok()) {
+      log->warning("agent", "{}: {}", path, to_string(kept.error()));
+    }
+  });
 }
 
 std::optional<std::string> Node::refuse_outsider(const http::Request& request,
@@ -88,16 +83,14 @@ void Node::answer_masters_only(bool only) {
     return;
   }
   masters_only_ = only;
-  post_surely(ports_.lane, ports_.files_lane,
-              [disk = &ports_.disk, log = &ports_.lane.log(), only,
-               path = containerizer::masters_only_file(options_.work_dir)] {
-                const Status kept =
-                    only ? ports::write_file_atomically(*disk, path, "rights are on\n")
-                         : disk->remove(path);
-                if (!kept.ok()) {
-                  log->warning("agent", "{}: {}", path, to_string(kept.error()));
-                }
-              });
+  ports_.files_lane.post([disk = &ports_.disk, log = &ports_.lane.log(), only,
+                          path = containerizer::masters_only_file(options_.work_dir)] {
+    const Status kept =
+        only ? ports::write_file_atomically(*disk, path, "rights are on\n") : disk->remove(path);
+    if (!kept.ok()) {
+      log->warning("agent", "{}: {}", path, to_string(kept.error()));
+    }
+  });
 }
 
 }  // namespace synod::agent

@@ -9,7 +9,6 @@
 #include "orchestration/containerizer/images/reference.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/session.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -136,14 +135,9 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
   auto back = scope_.wrap([this, kept](const std::map<std::string, std::string>& environment) {
     spawn_session(kept->call, std::move(kept->caller), environment);
   });
-  post_surely(node_.ports_.lane, node_.ports_.files_lane,
-              [lane = &node_.ports_.lane, journal_lane = &node_.ports_.files_lane,
-               disk = &node_.ports_.disk, pid, back] {
-                post_surely(*journal_lane, *lane,
-                            [back, environment = read_environment(*disk, pid)]() mutable {
-                              back(environment);
-                            });
-              });
+  node_.ports_.files_lane.post([lane = &node_.ports_.lane, disk = &node_.ports_.disk, pid, back] {
+    lane->post([back, environment = read_environment(*disk, pid)]() mutable { back(environment); });
+  });
 }
 
 // LAUNCH_CONTAINER and its older form: the same without anybody who follows it.

@@ -1,7 +1,6 @@
 // The part of OperatorApi that reads sandboxes, on the journal Lane.
 #include "orchestration/agent/io/files.h"
 #include "orchestration/agent/operator_parts.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -27,15 +26,13 @@ std::string joined(const std::string& path, const std::string& name) {
 // Makes the answer on the journal Lane and gives it on the main one.
 void OperatorApi::answer_later(Caller caller, std::function<Result<Response>()> make) {
   auto shared = std::make_shared<Caller>(std::move(caller));  // tasks are copyable
-  post_surely(node_.ports_.lane, node_.ports_.files_lane,
-              [lane = &node_.ports_.lane, journal_lane = &node_.ports_.files_lane, shared,
-               make = std::move(make)] {
-                auto made = std::make_shared<Result<Response>>(make());
-                post_surely(*journal_lane, *lane, [shared, made] {
-                  made->ok() ? shared->answer(**made)
-                             : shared->say(status_of_disk(made->error()), made->error().message);
-                });
-              });
+  node_.ports_.files_lane.post([lane = &node_.ports_.lane, shared, make = std::move(make)] {
+    auto made = std::make_shared<Result<Response>>(make());
+    lane->post([shared, made] {
+      made->ok() ? shared->answer(**made)
+                 : shared->say(status_of_disk(made->error()), made->error().message);
+    });
+  });
 }
 
 void OperatorApi::list_files(const Fence& fence, const Call& call, Caller caller) {

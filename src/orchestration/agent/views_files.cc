@@ -13,7 +13,6 @@
 #include "orchestration/agent/views.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/plan.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -56,16 +55,13 @@ using SharedResponder = std::shared_ptr<http::Responder>;
 void answer_from_disk(const NodePorts& ports, http::Responder responder,
                       std::function<Result<http::Response>(ports::Disk&)> make) {
   auto shared = std::make_shared<http::Responder>(std::move(responder));
-  post_surely(
-      ports.lane, ports.files_lane,
-      [lane = &ports.lane, journal_lane = &ports.files_lane, disk = &ports.disk, shared, make] {
-        auto answer = make(*disk);
-        http::Response response =
-            answer.ok() ? std::move(*answer)
-                        : http::error_response(status_of(answer.error()), answer.error().message);
-        post_surely(*journal_lane, *lane,
-                    [shared, response]() mutable { shared->respond(std::move(response)); });
-      });
+  ports.files_lane.post([lane = &ports.lane, disk = &ports.disk, shared, make] {
+    auto answer = make(*disk);
+    http::Response response =
+        answer.ok() ? std::move(*answer)
+                    : http::error_response(status_of(answer.error()), answer.error().message);
+    lane->post([shared, response]() mutable { shared->respond(std::move(response)); });
+  });
 }
 
 // How the task's command ended, as a shell tells it; nullopt: nobody wrote it down.
@@ -423,10 +419,9 @@ void send_piece(const NodePorts& ports, const std::shared_ptr<SentFile>& downloa
 }
 
 void send_on(const NodePorts& ports, const std::shared_ptr<SentFile>& download) {
-  post_surely(ports.lane, ports.files_lane, [ports, download, next = download->next] {
+  ports.files_lane.post([ports, download, next = download->next] {
     auto piece = std::make_shared<Result<Piece>>(read_piece(ports.disk, next));
-    post_surely(ports.files_lane, ports.lane,
-                [ports, download, piece] { send_piece(ports, download, std::move(*piece)); });
+    ports.lane.post([ports, download, piece] { send_piece(ports, download, std::move(*piece)); });
   });
 }
 

@@ -1,25 +1,23 @@
 #include "orchestration/agent/fetcher/artifact_cache.h"
 
 #include "platform/ports/entropy.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
 ArtifactCache::ArtifactCache(const LauncherPorts& ports, ArtifactOptions options, Removal& removal)
     : ports_(ports), options_(std::move(options)), removal_(removal) {
   auto back = scope_.wrap([this](const std::vector<std::string>& left) { removal_.remove(left); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = options_.cache_directory, back] {
-                const auto names = disk->list(directory);
-                std::vector<std::string> left;
-                for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
-                  left.push_back(directory + "/" + name);
-                }
-                if (!left.empty()) {
-                  post_surely(*journal_lane, *lane, [back, left]() mutable { back(left); });
-                }
-              });
+  ports_.journal_lane.post(
+      [disk = &ports_.disk, lane = &ports_.lane, directory = options_.cache_directory, back] {
+        const auto names = disk->list(directory);
+        std::vector<std::string> left;
+        for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
+          left.push_back(directory + "/" + name);
+        }
+        if (!left.empty()) {
+          lane->post([back, left]() mutable { back(left); });
+        }
+      });
 }
 
 void ArtifactCache::provide(const std::string& container, const containerizer::Artifact& artifact,
@@ -58,15 +56,14 @@ void ArtifactCache::begin(const Key& key, const containerizer::Artifact& artifac
     it->second.download = std::make_unique<Download>(
         ports_, wish, [this, key](const Result<std::uint64_t>& size) { fetched(key, size); });
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = entry.directory, user = key.first, back] {
-                const Status made = [&]() -> Status {
-                  SYNOD_TRY(disk->make_passing_directories(directory));
-                  return user.empty() ? Status() : disk->set_owner(directory, user);
-                }();
-                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
-              });
+  ports_.journal_lane.post([disk = &ports_.disk, lane = &ports_.lane, directory = entry.directory,
+                            user = key.first, back] {
+    const Status made = [&]() -> Status {
+      SYNOD_TRY(disk->make_passing_directories(directory));
+      return user.empty() ? Status() : disk->set_owner(directory, user);
+    }();
+    lane->post([back, made]() mutable { back(made); });
+  });
 }
 
 void ArtifactCache::fetched(const Key& key, const Result<std::uint64_t>& size) {

@@ -1,7 +1,6 @@
 #include "orchestration/agent/fetcher/artifacts.h"
 
 #include "orchestration/containerizer/plan.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -24,7 +23,7 @@ void Artifacts::step(const std::string& container) {
   if (fetch.next == fetch.wish.artifacts.size()) {
     const Done done = std::move(fetch.done);
     fetches_.erase(container);
-    post_surely(ports_.lane, ports_.journal_lane, [disk = &ports_.disk, directory] {
+    ports_.journal_lane.post([disk = &ports_.disk, directory] {
       static_cast<void>(disk->remove_tree(directory));  // next to nothing is left in it
     });
     return done({});
@@ -100,13 +99,12 @@ bool Artifacts::cancel(const std::string& container) {
   // `rm` would follow a link in the sandbox, so the files leave it first.
   const std::string aside = sandbox + "-fetch";
   auto back = scope_.wrap([this, aside] { removal_.remove({aside}); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = containerizer::fetch_directory(sandbox), aside, back] {
-                if (disk->rename(directory, aside).ok()) {
-                  post_surely(*journal_lane, *lane, [back]() mutable { back(); });
-                }
-              });
+  ports_.journal_lane.post([disk = &ports_.disk, lane = &ports_.lane,
+                            directory = containerizer::fetch_directory(sandbox), aside, back] {
+    if (disk->rename(directory, aside).ok()) {
+      lane->post([back]() mutable { back(); });
+    }
+  });
   return true;
 }
 

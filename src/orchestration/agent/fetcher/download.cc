@@ -1,6 +1,6 @@
 #include "orchestration/agent/fetcher/download.h"
 
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -19,15 +19,15 @@ Download::Download(const LauncherPorts& ports, DownloadWish wish, Done done)
     : ports_(ports), wish_(std::move(wish)), done_(std::move(done)) {
   auto back =
       scope_.wrap([this](const Status& made) { made.ok() ? start() : finish(made.error()); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               path = wish_.directory + request_name, text = fetch_request(wish_.artifact), back] {
-                const Status made = [&]() -> Status {
-                  SYNOD_TRY_ASSIGN(const auto file, disk->open(path, ports::OpenMode::create));
-                  return file->write_at(0, text);
-                }();
-                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
-              });
+  ports_.journal_lane.post([disk = &ports_.disk, lane = &ports_.lane,
+                            path = wish_.directory + request_name,
+                            text = fetch_request(wish_.artifact), back] {
+    const Status made = [&]() -> Status {
+      SYNOD_TRY_ASSIGN(const auto file, disk->open(path, ports::OpenMode::create));
+      return file->write_at(0, text);
+    }();
+    lane->post([back, made]() mutable { back(made); });
+  });
 }
 
 void Download::start() {
@@ -39,8 +39,8 @@ void Download::start() {
   spec.user = wish_.user;
   // Whoever reads has it open then; nobody else is to find a password there.
   auto remove = [ports = ports_, request] {
-    post_surely(ports.lane, ports.journal_lane,
-                [disk = &ports.disk, request] { static_cast<void>(disk->remove(request)); });
+    ports.journal_lane.post(
+        [disk = &ports.disk, request] { static_cast<void>(disk->remove(request)); });
   };
   program_ = std::make_unique<Program>(
       ports_, std::move(spec), [this](const ProgramEnd& end) { ended(end); }, std::move(remove));
@@ -69,12 +69,10 @@ Download::Sizes Download::sizes_in(ports::Disk& disk, const std::string& directo
 
 void Download::look(std::function<void(const Sizes&)> then) {
   auto back = scope_.wrap(std::move(then));
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = wish_.directory, back] {
-                const Sizes sizes = sizes_in(*disk, directory);
-                post_surely(*journal_lane, *lane, [back, sizes]() mutable { back(sizes); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = wish_.directory] { return sizes_in(*disk, directory); },
+      back);
 }
 
 void Download::measure() {

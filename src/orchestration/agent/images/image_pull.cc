@@ -6,7 +6,7 @@
 
 #include "orchestration/agent/images/pull_files.h"
 #include "orchestration/containerizer/confinement.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -48,12 +48,12 @@ ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Don
 void ImagePull::find_credentials() {
   auto back = scope_.wrap(
       [this](const std::string& text) { text.empty() ? begin() : use_credentials(text); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               registry = wish_.reference.host, environment = wish_.environment, back] {
-                const std::string text = usual_credentials(*disk, environment, registry);
-                post_surely(*journal_lane, *lane, [back, text]() mutable { back(text); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, registry = wish_.reference.host, environment = wish_.environment] {
+        return usual_credentials(*disk, environment, registry);
+      },
+      back);
 }
 
 void ImagePull::use_credentials(const std::string& text) {
@@ -96,12 +96,12 @@ void ImagePull::keep_credentials(const std::string& file) {
   has_credentials_ = true;
   auto back =
       scope_.wrap([this](const Status& made) { made.ok() ? begin() : finish(made.error()); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = wish_.directory, registry = wish_.reference.host, file, back] {
-                const Status made = write_credentials(*disk, directory, file, registry);
-                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = wish_.directory, registry = wish_.reference.host, file] {
+        return write_credentials(*disk, directory, file, registry);
+      },
+      back);
 }
 
 void ImagePull::begin() { inspect(); }
@@ -237,12 +237,12 @@ void ImagePull::mend() {
 
 void ImagePull::measure(std::function<void(std::uint64_t)> then) {
   auto back = scope_.wrap(std::move(then));
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = wish_.directory, back] {
-                const std::uint64_t bytes = arrived_bytes(*disk, directory);
-                post_surely(*journal_lane, *lane, [back, bytes]() mutable { back(bytes); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = wish_.directory] {
+        return arrived_bytes(*disk, directory);
+      },
+      back);
 }
 
 // skopeo waits for ever for who says nothing any more.
@@ -312,12 +312,10 @@ void ImagePull::settle() {
   auto back = scope_.wrap([this](const Result<std::string>& id) {
     id.ok() ? finish(Pulled{digest_, *id}) : finish(id.error());
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = wish_.directory, back] {
-                const Result<std::string> id = settle_files(*disk, directory);
-                post_surely(*journal_lane, *lane, [back, id]() mutable { back(id); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = wish_.directory] { return settle_files(*disk, directory); },
+      back);
 }
 
 void ImagePull::fail(const std::string& said) {

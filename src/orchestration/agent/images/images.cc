@@ -7,7 +7,7 @@
 #include "platform/access/digest.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -137,32 +137,33 @@ void Images::start(const std::set<std::string>& running) {
     removal_.remove(left);
     opened(*found);
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = options_.directory, back] {
-                auto found = std::make_shared<Opened>();
-                for (const char* name : {"images", "containers", "trial/lower", "trial/upper",
-                                         "trial/work", "trial/root"}) {
-                  if (found->status.ok()) {
-                    found->status = disk->make_passing_directories(directory + "/" + name);
-                  }
-                }
-                found->index = text_or_none(*disk, directory + "/index");
-                found->images = names_in(*disk, directory + "/images");
-                for (const std::string& id : found->images) {  // older agents left it there
-                  static_cast<void>(disk->remove(directory + "/images/" + id + "/auth.json"));
-                }
-                for (const std::string& name : names_in(*disk, directory + "/containers")) {
-                  found->containers.emplace_back(
-                      name, text_or_none(*disk, directory + "/containers/" + name + "/image"));
-                }
-                for (const std::string& name : names_in(*disk, directory)) {
-                  if (name.starts_with("new-")) {
-                    found->unfinished.push_back(directory + "/" + name);
-                  }
-                }
-                post_surely(*journal_lane, *lane, [back, found]() mutable { back(found); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = options_.directory] {
+        auto found = std::make_shared<Opened>();
+        for (const char* name :
+             {"images", "containers", "trial/lower", "trial/upper", "trial/work", "trial/root"}) {
+          if (found->status.ok()) {
+            found->status = disk->make_passing_directories(directory + "/" + name);
+          }
+        }
+        found->index = text_or_none(*disk, directory + "/index");
+        found->images = names_in(*disk, directory + "/images");
+        for (const std::string& id : found->images) {  // older agents left it there
+          static_cast<void>(disk->remove(directory + "/images/" + id + "/auth.json"));
+        }
+        for (const std::string& name : names_in(*disk, directory + "/containers")) {
+          found->containers.emplace_back(
+              name, text_or_none(*disk, directory + "/containers/" + name + "/image"));
+        }
+        for (const std::string& name : names_in(*disk, directory)) {
+          if (name.starts_with("new-")) {
+            found->unfinished.push_back(directory + "/" + name);
+          }
+        }
+        return found;
+      },
+      back);
 }
 
 void Images::opened(const Opened& opened) {
@@ -271,12 +272,12 @@ void Images::pull(Asked asked, const std::string& name) {
         ports_, wish, [this](const std::string& digest) { return id_of(digest) != nullptr; },
         [this, key, name](const Result<Pulled>& result) { pulled(key, name, result); });
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = begun.directory, back] {
-                const Status made = disk->make_passing_directories(directory);
-                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = begun.directory] {
+        return disk->make_passing_directories(directory);
+      },
+      back);
 }
 
 void Images::pulled(const std::string& key, const std::string& name, const Result<Pulled>& result) {
@@ -317,12 +318,13 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
           hand_over(one, id);
         }
       });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               is_new, from = over->directory, to = options_.directory + "/images/" + id, back] {
-                const Status placed = is_new ? put_in_place(*disk, from, to) : Status();
-                post_surely(*journal_lane, *lane, [back, placed]() mutable { back(placed); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, is_new, from = over->directory,
+       to = options_.directory + "/images/" + id] {
+        return is_new ? put_in_place(*disk, from, to) : Status();
+      },
+      back);
 }
 
 void Images::refuse(const std::vector<Asked>& asked, const Error& why) {
@@ -343,12 +345,12 @@ void Images::hand_over(Asked asked, const std::string& id) {
     }
     asked.done(made);
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = options_.directory + "/images/" + id, id, back] {
-                const Result<Provided> made = read_image(*disk, directory, id);
-                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = options_.directory + "/images/" + id, id] {
+        return read_image(*disk, directory, id);
+      },
+      back);
 }
 
 bool Images::cancel(const std::string& container) {
@@ -446,12 +448,12 @@ void Images::discard(const std::string& id) {
   const std::string aside =
       options_.directory + "/new-" + std::to_string(ports_.lane.entropy().next());
   auto back = scope_.wrap([this, aside] { removal_.remove({aside}); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               path = options_.directory + "/images/" + id, aside, back] {
-                static_cast<void>(disk->rename(path, aside));
-                post_surely(*journal_lane, *lane, [back]() mutable { back(); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, path = options_.directory + "/images/" + id, aside] {
+        static_cast<void>(disk->rename(path, aside));
+      },
+      back);
 }
 
 std::string Images::index_text() const {
@@ -467,14 +469,12 @@ std::string Images::index_text() const {
 }
 
 void Images::write_index() {
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, log = &ports_.lane.log(), path = options_.directory + "/index",
-               text = index_text()] {
-                if (const Status kept = ports::write_file_atomically(*disk, path, text);
-                    !kept.ok()) {
-                  log->warning("agent", "{}", to_string(kept.error()));
-                }
-              });
+  ports_.journal_lane.post([disk = &ports_.disk, log = &ports_.lane.log(),
+                            path = options_.directory + "/index", text = index_text()] {
+    if (const Status kept = ports::write_file_atomically(*disk, path, text); !kept.ok()) {
+      log->warning("agent", "{}", to_string(kept.error()));
+    }
+  });
 }
 
 }  // namespace synod::agent

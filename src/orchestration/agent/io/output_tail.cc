@@ -1,6 +1,6 @@
 #include "orchestration/agent/io/output_tail.h"
 
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -35,23 +35,24 @@ void OutputTail::look() {
     ports_.lane.after(offsets_ == before ? tail_interval : Duration(),
                       scope_.wrap([this] { look(); }));
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [lane = &ports_.lane, journal_lane = &ports_.journal_lane, disk = &ports_.disk,
-               sandbox = sandbox_, offsets = offsets_, begun = begun_, back] {
-                Pieces pieces;
-                for (std::size_t i = 0; i < pieces.size(); ++i) {
-                  PieceRequest request;
-                  request.sandbox = sandbox;
-                  request.relative = tailed_files[i];
-                  request.offset = static_cast<std::int64_t>(offsets[i]);
-                  request.length = begun ? tail_piece_bytes : 0;
-                  request.absent_is_empty = true;
-                  if (auto piece = read_output(*disk, request); piece.ok()) {
-                    pieces[i] = std::move(*piece);
-                  }
-                }
-                post_surely(*journal_lane, *lane, [back, pieces]() mutable { back(pieces); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, sandbox = sandbox_, offsets = offsets_, begun = begun_] {
+        Pieces pieces;
+        for (std::size_t i = 0; i < pieces.size(); ++i) {
+          PieceRequest request;
+          request.sandbox = sandbox;
+          request.relative = tailed_files[i];
+          request.offset = static_cast<std::int64_t>(offsets[i]);
+          request.length = begun ? tail_piece_bytes : 0;
+          request.absent_is_empty = true;
+          if (auto piece = read_output(*disk, request); piece.ok()) {
+            pieces[i] = std::move(*piece);
+          }
+        }
+        return pieces;
+      },
+      back);
 }
 
 void OutputTail::seen(const Pieces& pieces) {

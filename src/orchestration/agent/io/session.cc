@@ -4,7 +4,6 @@
 
 #include "orchestration/agent/os/sweep.h"
 #include "orchestration/containerizer/session.h"
-#include "platform/ports/post.h"
 
 namespace synod::agent {
 
@@ -38,14 +37,11 @@ void look_and_end(ports::Lane& lane, ports::Processes& processes, const std::str
 
 void end_by_variable(const LauncherPorts& ports, const std::string& variable,
                      const std::string& value, std::function<void()> done) {
-  post_surely(ports.lane, ports.journal_lane,
-              [lane = &ports.lane, journal_lane = &ports.journal_lane, processes = &ports.processes,
-               variable, value, done = std::move(done)] {
-                look_and_end(*journal_lane, *processes, variable, value, 0,
-                             [lane, journal_lane, done] {
-                               post_surely(*journal_lane, *lane, [done] { done(); });
-                             });
-              });
+  ports.journal_lane.post([lane = &ports.lane, journal_lane = &ports.journal_lane,
+                           processes = &ports.processes, variable, value, done = std::move(done)] {
+    look_and_end(*journal_lane, *processes, variable, value, 0,
+                 [lane, done] { lane->post([done] { done(); }); });
+  });
 }
 
 struct Session::End final : ports::StreamHandler {

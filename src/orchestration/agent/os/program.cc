@@ -1,6 +1,6 @@
 #include "orchestration/agent/os/program.h"
 
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -68,13 +68,13 @@ void Program::read(const ports::ExitStatus& status) {
     const Ended ended = std::move(ended_);  // as above
     ended(end);
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = directory_, status, back] {
-                const ProgramEnd end{status, take_text(*disk, directory + "/out"),
-                                     take_text(*disk, directory + "/err")};
-                post_surely(*journal_lane, *lane, [back, end]() mutable { back(end); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = directory_, status] {
+        return ProgramEnd{status, take_text(*disk, directory + "/out"),
+                          take_text(*disk, directory + "/err")};
+      },
+      back);
 }
 
 std::string last_words(const std::string& errors) {

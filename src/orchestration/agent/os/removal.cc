@@ -1,6 +1,6 @@
 #include "orchestration/agent/os/removal.h"
 
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -26,13 +26,13 @@ void Removal::remove(const std::vector<std::string>& paths) {
 void Removal::begin() {
   busy_ = true;
   auto back = scope_.wrap([this] { run(); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = directory_, back] {
-                // The program says what is wrong if this failed.
-                static_cast<void>(disk->make_passing_directories(directory));
-                post_surely(*journal_lane, *lane, [back]() mutable { back(); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = directory_] {
+        // The program says what is wrong if this failed.
+        static_cast<void>(disk->make_passing_directories(directory));
+      },
+      back);
 }
 
 void Removal::run() {
@@ -70,12 +70,9 @@ void Removal::remove_here(const std::vector<std::string>& paths) {
     busy_ = false;
     remove({});
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               path = paths.front(), back] {
-                const Status removed = disk->remove_tree(path);
-                post_surely(*journal_lane, *lane, [back, removed]() mutable { back(removed); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, path = paths.front()] { return disk->remove_tree(path); }, back);
 }
 
 }  // namespace synod::agent

@@ -8,7 +8,7 @@
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/agent/runner/sandboxes.h"
 #include "orchestration/mesos/v1.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -332,18 +332,16 @@ void Launcher::make(const core::ContainerId& id, const containerizer::Plan& plan
   // There and back: the directories are the journal Lane's to make.
   auto back =
       scope_.wrap([this, id](const Result<containerizer::Plan>& made) { prepared(id, made); });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               cgroups = options_.cgroups, group = containers_.at(id)->group_id(),
-               limits = containers_.at(id)->group, plan, back] {
-                const Status held =
-                    group.empty() ? Status() : hold_group(*disk, cgroups, group, limits);
-                const Status done = held.ok() ? make_files(*disk, plan) : held;
-                const Result<containerizer::Plan> result =
-                    done.ok() ? Result<containerizer::Plan>(plan)
-                              : Result<containerizer::Plan>(done.error());
-                post_surely(*journal_lane, *lane, [back, result]() mutable { back(result); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, cgroups = options_.cgroups, group = containers_.at(id)->group_id(),
+       limits = containers_.at(id)->group, plan] {
+        const Status held = group.empty() ? Status() : hold_group(*disk, cgroups, group, limits);
+        const Status done = held.ok() ? make_files(*disk, plan) : held;
+        return done.ok() ? Result<containerizer::Plan>(plan)
+                         : Result<containerizer::Plan>(done.error());
+      },
+      back);
 }
 
 void Launcher::prepared(const core::ContainerId& id, const Result<containerizer::Plan>& plan) {
@@ -437,13 +435,12 @@ void Launcher::failed(const core::ContainerId& id, core::Reason reason, const st
 
 // Takes away the cgroups of a start that failed.
 void Launcher::tidy(const core::ContainerId& id) {
-  post_surely(
-      ports_.lane, ports_.journal_lane,
-      [journal_lane = &ports_.journal_lane, disk = &ports_.disk, processes = &ports_.processes,
-       cgroups = options_.cgroups, text = containers_.at(id)->cgroup()] {
-        sweep_and_read({*journal_lane, *disk, *processes, cgroups, text, ""},
-                       [](const std::optional<Bytes>&) {});
-      });
+  ports_.journal_lane.post([journal_lane = &ports_.journal_lane, disk = &ports_.disk,
+                            processes = &ports_.processes, cgroups = options_.cgroups,
+                            text = containers_.at(id)->cgroup()] {
+    sweep_and_read({*journal_lane, *disk, *processes, cgroups, text, ""},
+                   [](const std::optional<Bytes>&) {});
+  });
 }
 
 void Launcher::release(const core::ContainerId& id) {
@@ -510,10 +507,8 @@ void Launcher::forget(const core::ContainerId& id) {
     if (gone->may_have_network) {
       networks_.release(gone->group_id());
     }
-    post_surely(ports_.lane, ports_.journal_lane,
-                [disk = &ports_.disk, cgroups = options_.cgroups, group = gone->group_id()] {
-                  remove_group(*disk, cgroups, group);
-                });
+    ports_.journal_lane.post([disk = &ports_.disk, cgroups = options_.cgroups,
+                              group = gone->group_id()] { remove_group(*disk, cgroups, group); });
   }
 }
 
@@ -579,22 +574,20 @@ void Launcher::on_exit(const core::ContainerId& id, const ports::ExitStatus& sta
       found->second->progress = what;
     }
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [lane = &ports_.lane, journal_lane = &ports_.journal_lane, disk = &ports_.disk,
-               processes = &ports_.processes, cgroups = options_.cgroups, id,
-               name = container.cgroup(), sandbox = container.sandbox, back, stuck] {
-                const std::string cgroup = present_cgroup(*disk, cgroups, name);
-                const Reached reached = limit_reached(*disk, cgroups, id, cgroup);
-                const auto tell = [lane, journal_lane, stuck](const std::string& what) {
-                  post_surely(*journal_lane, *lane, [stuck, what]() mutable { stuck(what); });
-                };
-                sweep_and_read(
-                    {*journal_lane, *disk, *processes, cgroups, cgroup, sandbox, tell},
-                    [lane, journal_lane, back, reached](const std::optional<Bytes>& end) {
-                      post_surely(*journal_lane, *lane,
-                                  [back, end, reached]() mutable { back(end, reached); });
-                    });
-              });
+  ports_.journal_lane.post([lane = &ports_.lane, journal_lane = &ports_.journal_lane,
+                            disk = &ports_.disk, processes = &ports_.processes,
+                            cgroups = options_.cgroups, id, name = container.cgroup(),
+                            sandbox = container.sandbox, back, stuck] {
+    const std::string cgroup = present_cgroup(*disk, cgroups, name);
+    const Reached reached = limit_reached(*disk, cgroups, id, cgroup);
+    const auto tell = [lane, stuck](const std::string& what) {
+      lane->post([stuck, what]() mutable { stuck(what); });
+    };
+    sweep_and_read({*journal_lane, *disk, *processes, cgroups, cgroup, sandbox, tell},
+                   [lane, back, reached](const std::optional<Bytes>& end) {
+                     lane->post([back, end, reached]() mutable { back(end, reached); });
+                   });
+  });
 }
 
 void Launcher::swept(const core::ContainerId& id, const std::optional<Bytes>& end) {

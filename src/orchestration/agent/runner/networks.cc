@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "orchestration/containerizer/network.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -50,12 +50,12 @@ void Networks::start(std::set<std::string> groups, std::set<std::string> running
           decide(end.well() ? "" : last_words(end.errors));
         });
       });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = options_.directory, groups = std::move(groups), back] {
-                const auto made = with_recorded(*disk, directory, groups);
-                post_surely(*journal_lane, *lane, [back, made]() mutable { back(made); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = options_.directory, groups = std::move(groups)] {
+        return with_recorded(*disk, directory, groups);
+      },
+      back);
 }
 
 void Networks::run(const std::string& script, std::function<void(const ProgramEnd&)> then) {

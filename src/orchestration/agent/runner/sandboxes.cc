@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/containerizer/paths.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -178,18 +178,19 @@ void Sandboxes::look(std::vector<std::string> directories) {
       look(std::move(rest));
     }
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [host = &host_, disk = &ports_.disk, lane = &ports_.lane,
-               journal_lane = &ports_.journal_lane, slaves = directory_, now, back] {
-                const Found found = look_into(*host, slaves, now);
-                for (const std::string& sandbox : found.open) {
-                  close_above(*disk, sandbox);
-                }
-                for (const std::string& directory : found.listable) {
-                  hide_names_above(*disk, directory + "/", 1);
-                }
-                post_surely(*journal_lane, *lane, [back, found]() mutable { back(found); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [host = &host_, disk = &ports_.disk, slaves = directory_, now] {
+        Found found = look_into(*host, slaves, now);
+        for (const std::string& sandbox : found.open) {
+          close_above(*disk, sandbox);
+        }
+        for (const std::string& directory : found.listable) {
+          hide_names_above(*disk, directory + "/", 1);
+        }
+        return found;
+      },
+      back);
 }
 
 void Sandboxes::ended(const std::string& sandbox) {
@@ -199,7 +200,7 @@ void Sandboxes::ended(const std::string& sandbox) {
   ended_.emplace(ports_.lane.wall().millis, sandbox);
   untidy_.emplace_back(ports_.lane.now(), sandbox);
   // Where the executor could not write how it ended, something else has to tell when.
-  post_surely(ports_.lane, ports_.journal_lane, [disk = &ports_.disk, sandbox] {
+  ports_.journal_lane.post([disk = &ports_.disk, sandbox] {
     if (const auto told = disk->exists(containerizer::end_file(sandbox)); told.ok() && !*told) {
       static_cast<void>(
           disk->open(containerizer::state_directory(sandbox) + "/ended", ports::OpenMode::create));
@@ -215,7 +216,7 @@ void Sandboxes::tidy() {
     untidy_.pop_front();
   }
   if (!due.empty()) {
-    post_surely(ports_.lane, ports_.journal_lane, [disk = &ports_.disk, due] {
+    ports_.journal_lane.post([disk = &ports_.disk, due] {
       for (const std::string& sandbox : due) {
         tidy_up(*disk, sandbox);
       }
@@ -232,10 +233,9 @@ void Sandboxes::on_space(const ports::Space& space, bool low) {
   }
   looked_at_ = ports_.lane.now();
   if (!removed_.empty()) {
-    post_surely(ports_.lane, ports_.journal_lane,
-                [disk = &ports_.disk, sandboxes = std::move(removed_)] {
-                  remove_empty_parents(*disk, sandboxes);
-                });
+    ports_.journal_lane.post([disk = &ports_.disk, sandboxes = std::move(removed_)] {
+      remove_empty_parents(*disk, sandboxes);
+    });
     removed_.clear();
   }
   const std::int64_t before = ports_.lane.wall().millis - sandbox_age_max(options_, space).millis();

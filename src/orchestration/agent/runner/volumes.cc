@@ -3,7 +3,7 @@
 #include "orchestration/agent/runner/sandboxes.h"
 #include "orchestration/containerizer/kept_volumes.h"
 #include "platform/ports/entropy.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -58,18 +58,19 @@ Volumes::Volumes(const LauncherPorts& ports, Removal& removal, std::string work_
 
 void Volumes::start() {
   auto back = scope_.wrap([this](const std::vector<std::string>& left) { removal_.remove(left); });
-  post_surely(
+  ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-       directory = containerizer::leaving_directory(work_dir_ + "/persistent/ROLE/ID"), back] {
+      [disk = &ports_.disk,
+       directory = containerizer::leaving_directory(work_dir_ + "/persistent/ROLE/ID")] {
         std::vector<std::string> paths;
         if (const auto names = disk->list(directory); names.ok()) {
           for (const std::string& name : *names) {
             paths.push_back(directory + "/" + name);
           }
         }
-        post_surely(*journal_lane, *lane, [back, paths]() mutable { back(paths); });
-      });
+        return paths;
+      },
+      back);
 }
 
 void Volumes::arrange(const core::ArrangeVolumes& order) {
@@ -82,12 +83,12 @@ void Volumes::arrange(const core::ArrangeVolumes& order) {
       removed_(order.remove);
     }
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane, order,
-               name = to_string(ports_.lane.entropy().uuid()), back] {
-                const Arranged arranged = arrange_files(*disk, order, name);
-                post_surely(*journal_lane, *lane, [back, arranged]() mutable { back(arranged); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, order, name = to_string(ports_.lane.entropy().uuid())] {
+        return arrange_files(*disk, order, name);
+      },
+      back);
 }
 
 }  // namespace synod::agent

@@ -5,7 +5,7 @@
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/os/sweep.h"
 #include "orchestration/agent/runner/limits.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::agent {
 
@@ -74,34 +74,34 @@ void Warden::look_at_groups(const std::vector<core::ContainerId>& containers,
                            ? to_string(container)
                            : cgroup_name(sandbox_key(core_.agent_id(), executor->spec, container));
   }
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               cgroups = options_.cgroups, names, back] {
-                Found found;
-                for (const auto& [container, name] : names) {
-                  const std::string cgroup = present_cgroup(*disk, cgroups, name);
-                  if (auto reached = limit_reached(*disk, cgroups, container, cgroup)) {
-                    found.reached.push_back(std::move(*reached));
-                  }
-                  if (auto words = refused_processes(*disk, cgroups, cgroup); !words.empty()) {
-                    found.refused[container] = std::move(words);
-                  }
-                }
-                post_surely(*journal_lane, *lane, [back, found]() mutable { back(found); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, cgroups = options_.cgroups, names] {
+        Found found;
+        for (const auto& [container, name] : names) {
+          const std::string cgroup = present_cgroup(*disk, cgroups, name);
+          if (auto reached = limit_reached(*disk, cgroups, container, cgroup)) {
+            found.reached.push_back(std::move(*reached));
+          }
+          if (auto words = refused_processes(*disk, cgroups, cgroup); !words.empty()) {
+            found.refused[container] = std::move(words);
+          }
+        }
+        return found;
+      },
+      back);
 }
 
 void Warden::adjust(const core::Executor& executor) {
-  post_surely(
-      ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, log = &ports_.lane.log(), cgroups = options_.cgroups,
-       container = to_string(executor.container), limits = limits_of(options_, core_, executor)] {
-        // Gone meanwhile: that is told elsewhere.
-        const Status adjusted = adjust_limits(*disk, cgroups, container, limits);
-        if (!adjusted.ok() && adjusted.error().code != ErrorCode::not_found) {
-          log->warning("agent", "limits of {}: {}", container, to_string(adjusted.error()));
-        }
-      });
+  ports_.journal_lane.post([disk = &ports_.disk, log = &ports_.lane.log(),
+                            cgroups = options_.cgroups, container = to_string(executor.container),
+                            limits = limits_of(options_, core_, executor)] {
+    // Gone meanwhile: that is told elsewhere.
+    const Status adjusted = adjust_limits(*disk, cgroups, container, limits);
+    if (!adjusted.ok() && adjusted.error().code != ErrorCode::not_found) {
+      log->warning("agent", "limits of {}: {}", container, to_string(adjusted.error()));
+    }
+  });
 }
 
 // The sandbox, and what a container with an image has changed in it.
@@ -134,12 +134,12 @@ void Warden::count_disk() {
       counted(quotas, end.output);  // what has gone meanwhile is an error, and no matter
     });
   });
-  post_surely(ports_.lane, ports_.journal_lane,
-              [disk = &ports_.disk, lane = &ports_.lane, journal_lane = &ports_.journal_lane,
-               directory = spec.directory, back] {
-                static_cast<void>(disk->make_passing_directories(directory));
-                post_surely(*journal_lane, *lane, [back]() mutable { back(); });
-              });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = spec.directory] {
+        static_cast<void>(disk->make_passing_directories(directory));
+      },
+      back);
 }
 
 void Warden::counted(const std::map<std::string, Quota>& quotas, const std::string& output) {

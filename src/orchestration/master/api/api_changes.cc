@@ -8,7 +8,6 @@
 #include "orchestration/master/views/part_rows.h"
 #include "orchestration/master/views/visible.h"
 #include "platform/ports/entropy.h"
-#include "platform/ports/post.h"
 
 namespace synod::master {
 
@@ -69,12 +68,11 @@ void ApiServer::render(std::function<std::string()> make, std::function<void(std
       waiting.mapped()(std::move(text));
     }
   });
-  ports::post_surely(lane_, readers_,
-                     [&here = lane_, &there = readers_, make = std::move(make), made] {
-                       // Shared because tasks are copied on their way.
-                       const auto text = std::make_shared<std::string>(make());
-                       ports::post_surely(there, here, [made, text] { made(std::move(*text)); });
-                     });
+  readers_.post([&here = lane_, make = std::move(make), made] {
+    // Shared because tasks are copied on their way.
+    const auto text = std::make_shared<std::string>(make());
+    here.post([made, text] { made(std::move(*text)); });
+  });
 }
 
 // ---- rows
@@ -127,11 +125,10 @@ void ApiServer::go_round(std::uint64_t number) {
   const std::function<void(const PageRows::Result&)> ended =
       scope_.wrap([this, number](const PageRows::Result& result) { end_round(number, result); });
   const auto told = std::make_shared<const PageRows::Round>(std::move(told_));
-  ports::post_surely(
-      lane_, readers_, [&here = lane_, &there = readers_, ended, rows = rows_, told] {
-        const auto result = std::make_shared<const PageRows::Result>(rows->go_round(*told));
-        ports::post_surely(there, here, [ended, result] { ended(*result); });
-      });
+  readers_.post([&here = lane_, ended, rows = rows_, told] {
+    const auto result = std::make_shared<const PageRows::Result>(rows->go_round(*told));
+    here.post([ended, result] { ended(*result); });
+  });
 }
 
 void ApiServer::end_round(std::uint64_t number, const PageRows::Result& result) {

@@ -3,7 +3,6 @@
 #include "orchestration/master/api/api_server.h"
 #include "orchestration/master/views/last_known.h"
 #include "platform/http/packed.h"
-#include "platform/ports/post.h"
 
 namespace synod::master {
 
@@ -63,7 +62,7 @@ void ApiServer::remember(std::string rows) {
   last_known_ = std::make_shared<const std::string>(std::move(rows));
   // The next master of this machine would tell it before it knows who may see what.
   const auto kept = doors_.are_on() ? std::make_shared<const std::string>() : last_known_;
-  ports::post_surely(lane_, readers_, [keep = options_.keep_rows, kept] { keep(*kept); });
+  readers_.post([keep = options_.keep_rows, kept] { keep(*kept); });
 }
 
 std::string ApiServer::why_nobody_knows() const {
