@@ -1,8 +1,7 @@
 #include "orchestration/agent/master_source.h"
 
+#include "coordination/election/address.h"
 #include "coordination/election/detector.h"
-#include "orchestration/mesos/encoding.h"
-#include "orchestration/mesos/v1.h"
 #include "platform/ports/scope.h"
 
 namespace synod::agent {
@@ -23,23 +22,6 @@ class FixedMaster final : public MasterSource {
   ports::Scope scope_;
 };
 
-// Where the candidate that leads may be reached: its data is a MasterInfo in JSON.
-std::optional<ports::HostPort> address_of(const election::Leader& leader) {
-  ::mesos::v1::MasterInfo info;
-  if (!mesos::from_json(leader.data, info).ok()) {
-    return std::nullopt;
-  }
-  const std::string& host = info.address().has_ip()         ? info.address().ip()
-                            : info.address().has_hostname() ? info.address().hostname()
-                                                            : info.hostname();
-  const std::int64_t port =
-      info.has_address() ? std::int64_t{info.address().port()} : std::int64_t{info.port()};
-  if (host.empty() || port <= 0 || port > 65535) {
-    return std::nullopt;
-  }
-  return ports::HostPort{host, static_cast<std::uint16_t>(port)};
-}
-
 class ElectedMaster final : public MasterSource {
  public:
   ElectedMaster(ports::Lane& lane, ports::Network& network, election::DetectorOptions options,
@@ -47,7 +29,7 @@ class ElectedMaster final : public MasterSource {
       : changed_(std::move(changed)),
         detector_(lane, network, std::move(options),
                   [this](const std::optional<election::Leader>& leader) {
-                    changed_(leader ? address_of(*leader) : std::nullopt);
+                    changed_(leader ? election::candidate_address(leader->data) : std::nullopt);
                   }) {}
 
   void refresh() override { detector_.refresh(); }

@@ -8,6 +8,7 @@
 #include "orchestration/mesos/v1.h"
 #include "orchestration/translate/uri.h"
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
 
@@ -15,16 +16,9 @@ namespace {
 
 using Use = Artifact::Use;
 
-std::string lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
-  return text;
-}
-
 // By the ending alone, as in Mesos, which does not know .tar.zst yet.
 Use archive_kind(const std::string& name) {
-  const std::string small = lower(name);
+  const std::string small = text::to_lower(name);
   for (const char* ending :
        {".tar", ".tgz", ".tar.gz", ".tbz2", ".tar.bz2", ".txz", ".tar.xz", ".tzst", ".tar.zst"}) {
     if (small.ends_with(ending)) {
@@ -74,7 +68,7 @@ std::string uri_for_people(const std::string& uri) {
 
 Status set_source(const std::string& uri, const std::string& frameworks_home, Artifact& artifact) {
   const std::size_t scheme = uri.find("://");
-  const std::string kind = scheme == std::string::npos ? "" : lower(uri.substr(0, scheme));
+  const std::string kind = scheme == std::string::npos ? "" : text::to_lower(uri.substr(0, scheme));
   if (kind == "http" || kind == "https") {
     artifact.uri = uri;
     return {};
@@ -273,7 +267,7 @@ ports::ProcessSpec settle_process(const Artifact& artifact, const std::string& c
 }
 
 std::uint64_t content_length(const std::string& headers) {
-  const std::string text = lower(headers);
+  const std::string text = text::to_lower(headers);
   const std::size_t answer = text.rfind("http/");
   if (answer == std::string::npos) {
     return 0;

@@ -7,20 +7,11 @@
 
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/parameters.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
 
 namespace {
-
-std::vector<std::string> split(const std::string& text, char separator) {
-  std::vector<std::string> parts;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(separator, begin), text.size());
-    parts.push_back(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return parts;
-}
 
 Status add_volume(Mount mount, const std::string& key, const std::string& value,
                   Container& container) {
@@ -69,14 +60,15 @@ Result<bool> switch_of(const std::string& text, const std::string& value) {
 }  // namespace
 
 Status read_volume(const std::string& value, Container& container) {
-  const std::vector<std::string> parts = split(value, ':');
+  const std::vector<std::string> parts = text::to_strings(text::split(value, ':'));
   if (parts.size() != 2 && parts.size() != 3) {
     return wrong_parameter("volume", value, "/HOST:/CONTAINER[:ro] or NAME:/CONTAINER[:ro]");
   }
   Mount mount;
   mount.source = parts[0];
   mount.target = parts[1];
-  for (const std::string& mode : parts.size() == 3 ? split(parts[2], ',') : split("rw", ',')) {
+  for (const std::string& mode :
+       text::to_strings(text::split(parts.size() == 3 ? parts[2] : "rw", ','))) {
     if (!read_mode(mode, mount)) {
       return Error{ErrorCode::unsupported,
                    "the mode \"" + mode + "\" of the docker parameter volume=" + value +
@@ -90,7 +82,7 @@ Status read_mount(const std::string& value, Container& container) {
   std::string type = "volume";
   Mount mount;
   MemoryMount memory;
-  for (const std::string& part : split(value, ',')) {
+  for (const std::string& part : text::to_strings(text::split(value, ','))) {
     const std::size_t equals = std::min(part.find('='), part.size());
     const std::string name = part.substr(0, equals);
     const std::string said = part.substr(std::min(equals + 1, part.size()));
@@ -134,7 +126,7 @@ Status read_memory_mount(const std::string& value, Container& container) {
   const std::size_t colon = std::min(value.find(':'), value.size());
   MemoryMount mount{value.substr(0, colon), {}};
   if (colon + 1 < value.size()) {
-    mount.options = split(value.substr(colon + 1), ',');
+    mount.options = text::to_strings(text::split(value.substr(colon + 1), ','));
   }
   const bool known = std::all_of(mount.options.begin(), mount.options.end(), is_memory_option);
   if (!mount.target.starts_with('/') || !known) {
@@ -145,7 +137,7 @@ Status read_memory_mount(const std::string& value, Container& container) {
 }
 
 Status read_device(const std::string& value, Container& container) {
-  std::vector<std::string> parts = split(value, ':');
+  std::vector<std::string> parts = text::to_strings(text::split(value, ':'));
   Device device;
   device.source = parts.front();
   const auto is_access = [](const std::string& text) {

@@ -6,6 +6,7 @@
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
+#include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::executor {
@@ -16,9 +17,6 @@ namespace v1 = ::mesos::v1;
 
 constexpr char path[] = "/api/v1/executor";
 constexpr std::size_t endpoint_size_max = 256;
-// Attempts double their window from here up to backoff_max, so that a restarted agent finds its
-// executors at once.
-constexpr Duration backoff_min = Duration::millis(50);
 
 }  // namespace
 
@@ -28,6 +26,7 @@ AgentLink::AgentLink(const AgentLinkOptions& options, ports::Lane& lane, ports::
       lane_(lane),
       disk_(disk),
       handler_(std::move(handler)),
+      backoff_(mesosclient::pause_first, options.backoff_max),
       subscription_(
           lane, network,
           {path,
@@ -52,8 +51,7 @@ ports::HostPort AgentLink::endpoint() const {
   if (!options_.endpoint_file.empty()) {
     if (auto bytes = ports::read_file(disk_, options_.endpoint_file, endpoint_size_max);
         bytes.ok() && !bytes->empty()) {
-      text = *bytes;
-      text.erase(text.find_last_not_of(" \n") + 1);
+      text = text::trim(*bytes);
     }
   }
   return ports::parse_host_port(text, 5051).value_or(ports::HostPort{"127.0.0.1", 5051});
@@ -85,7 +83,8 @@ void AgentLink::handle(ByteView record) {
   }
   if (event.type() == v1::executor::Event::SUBSCRIBED) {
     subscribed_ = true;
-    attempts_ = 0;
+    backoff_.reset();
+    is_loss_logged_ = false;
     away_since_.reset();
     lane_.log().info("executor", "subscribed to the agent");
     // What the SUBSCRIBE carried is taken by the agent without a POST of its own; what came after
@@ -117,7 +116,7 @@ void AgentLink::lost(const std::string& why) {
   subscription_.cut();
   lane_.cancel(post_timer_);
   post_timer_ = ports::TimerId();
-  if (subscribed_ || attempts_ == 0) {
+  if (!std::exchange(is_loss_logged_, true)) {
     lane_.log().warning("executor", "no connection to the agent: {}", why);
   }
   subscribed_ = false;
@@ -131,12 +130,8 @@ void AgentLink::lost(const std::string& why) {
   if (retry_timer_ != ports::TimerId()) {
     return;
   }
-  const int doublings = std::min(attempts_++, 10);
-  const Duration window =
-      std::min(backoff_min * (std::int64_t{1} << doublings), options_.backoff_max);
-  const auto span = static_cast<std::uint64_t>(std::max<std::int64_t>(window.nanos(), 1));
-  const Duration delay = Duration::nanos(static_cast<std::int64_t>(lane_.entropy().next() % span));
-  retry_timer_ = lane_.after(delay, scope_.wrap([this] { connect(); }));
+  retry_timer_ =
+      lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { connect(); }));
 }
 
 void AgentLink::give_up(const std::string& why) {

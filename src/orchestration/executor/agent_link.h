@@ -14,6 +14,7 @@
 #include <string>
 
 #include "orchestration/mesosclient/subscription.h"
+#include "platform/base/backoff.h"
 #include "platform/base/instant.h"
 #include "platform/ports/disk.h"
 #include "platform/ports/lane.h"
@@ -84,10 +85,11 @@ class AgentLink {
   ports::Lane& lane_;
   ports::Disk& disk_;
   AgentLinkHandler handler_;
+  Backoff backoff_;
   mesosclient::Subscription subscription_;
   bool subscribed_ = false;
   bool given_up_ = false;
-  int attempts_ = 0;
+  bool is_loss_logged_ = false;
   std::optional<Instant> away_since_;
   ports::TimerId retry_timer_;
   ports::TimerId post_timer_;

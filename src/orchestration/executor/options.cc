@@ -3,7 +3,7 @@
 #include <sstream>
 
 #include "orchestration/executor/node.h"
-#include "orchestration/mesos/duration.h"
+#include "platform/base/text/duration.h"
 
 namespace synod::executor {
 
@@ -52,8 +52,11 @@ Result<Options> options_from_environment(const std::map<std::string, std::string
   const auto duration = [&environment](const std::string& name,
                                        Duration otherwise) -> Result<Duration> {
     const auto it = environment.find(name);
-    return it == environment.end() ? Result<Duration>(otherwise)
-                                   : mesos::parse_duration(it->second);
+    const auto given = it == environment.end() ? otherwise : text::parse_duration(it->second);
+    if (!given) {
+      return Error{ErrorCode::invalid_argument, name + " is not a duration"};
+    }
+    return *given;
   };
   const auto otherwise_empty = [&environment](const std::string& name) {
     const auto it = environment.find(name);

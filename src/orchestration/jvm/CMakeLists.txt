@@ -45,13 +45,14 @@ if(NOT SYNOD_SANITIZE)  # whose libraries a Java machine does not have
   endfunction()
 
   synod_shared_part(platform/base)
+  synod_shared_part(platform/base/text)
   synod_shared_part(platform/ports)
   synod_shared_part(platform/json parse.cc utf8.cc value.cc writer.cc)
-  synod_shared_part(orchestration/mesos base64.cc duration.cc recordio.cc splice.cc)
+  synod_shared_part(orchestration/mesos recordio.cc splice.cc)
   synod_shared_part(orchestration/mesosclient)
   synod_shared_part(coordination/zkwire)
   synod_shared_part(coordination/zkclient)
-  synod_shared_part(coordination/election detector.cc names.cc)
+  synod_shared_part(coordination/election address.cc detector.cc names.cc)
   synod_shared_part(platform/http client.cc framing.cc message.cc reader.cc wire.cc)
   synod_shared_part(platform/machine posix/descriptor.cc crypto/java_key_store.cc crypto/key_store.cc lane.cc log.cc
     network.cc resolver.cc posix/socket_address.cc step_watch.cc stream.cc crypto/subject.cc tls.cc

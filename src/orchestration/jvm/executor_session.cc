@@ -5,8 +5,8 @@
 
 #include "orchestration/jvm/fields.h"
 #include "orchestration/jvm/process.h"
-#include "orchestration/mesos/duration.h"
 #include "orchestration/mesos/splice.h"
+#include "platform/base/text/duration.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::jvm {
@@ -71,7 +71,11 @@ Result<ExecutorSettings> executor_settings(const std::map<std::string, std::stri
         std::pair{"MESOS_SUBSCRIPTION_BACKOFF_MAX", &settings.backoff_max},
         std::pair{"MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD", &settings.shutdown_grace}}) {
     if (const std::string given = text(name); !given.empty()) {
-      SYNOD_TRY_ASSIGN(*target, mesos::parse_duration(given));
+      const auto duration = text::parse_duration(given);
+      if (!duration) {
+        return Error{ErrorCode::invalid_argument, std::string(name) + " is not a duration"};
+      }
+      *target = *duration;
     }
   }
   settings.outlives_agent = text("MESOS_CHECKPOINT") == "1";
@@ -92,7 +96,7 @@ ExecutorSession::ExecutorSession(ports::Lane& lane, ports::Network& network,
           [this](ByteView event) { on_event(event); },
           [this](const Ending& ending) { on_ended(ending); }),
       away_since_(lane.now()),
-      pause_(pause_first) {}
+      backoff_(pause_first, std::max(settings_.backoff_max, Duration::millis(1))) {}
 
 ExecutorSession::~ExecutorSession() {
   lane_.cancel(retry_timer_);
@@ -151,11 +155,8 @@ void ExecutorSession::on_ended(const Ending& ending) {
     shut_down();
     return;
   }
-  const auto span = static_cast<std::uint64_t>(std::max(pause_, Duration::millis(1)).nanos());
-  pause_ = std::min(pause_ * 2, settings_.backoff_max);
   retry_timer_ =
-      lane_.after(Duration::nanos(static_cast<std::int64_t>(lane_.entropy().next() % span)),
-                  scope_.wrap([this] { subscribe(); }));
+      lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { subscribe(); }));
 }
 
 void ExecutorSession::on_event(ByteView event) {
@@ -189,7 +190,7 @@ void ExecutorSession::on_event(ByteView event) {
 
 void ExecutorSession::on_subscribed(ByteView subscribed) {
   is_subscribed_ = true;
-  pause_ = pause_first;
+  backoff_.reset();
   // What the SUBSCRIBE named needs no call of its own; what came after it had left does.
   for (const Update& update : updates_) {
     if (!update.carried) {

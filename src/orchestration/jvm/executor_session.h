@@ -13,6 +13,7 @@
 
 #include "orchestration/jvm/driver.h"
 #include "orchestration/mesosclient/subscription.h"
+#include "platform/base/backoff.h"
 #include "platform/base/result.h"
 
 namespace synod::jvm {
@@ -73,7 +74,7 @@ class ExecutorSession final : public Session {
   bool is_subscribed_ = false;
   bool is_shut_down_ = false;
   Instant away_since_;
-  Duration pause_;
+  Backoff backoff_;
   ports::TimerId retry_timer_;
   std::vector<std::function<void()>> ended_;
   ports::TimerId end_timer_;

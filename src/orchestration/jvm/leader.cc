@@ -2,7 +2,7 @@
 
 #include <fstream>
 
-#include "platform/json/value.h"
+#include "coordination/election/address.h"
 
 namespace synod::jvm {
 namespace {
@@ -44,25 +44,6 @@ Result<Master> parse_master(const std::string& given) {
   return Master(std::move(address));
 }
 
-std::optional<ports::HostPort> address_of_candidate(ByteView data) {
-  const auto info = json::parse(data);
-  if (!info.ok()) {
-    return std::nullopt;
-  }
-  const json::Value& address = (*info)["address"];
-  std::string host;
-  for (const std::string_view one : {address["ip"].as_string(), address["hostname"].as_string(),
-                                     (*info)["hostname"].as_string()}) {
-    host = host.empty() ? std::string(one) : host;
-  }
-  const std::int64_t port =
-      (address["port"].is_null() ? (*info)["port"] : address["port"]).as_int();
-  if (host.empty() || port <= 0 || port > 65535) {
-    return std::nullopt;
-  }
-  return ports::HostPort{host, static_cast<std::uint16_t>(port)};
-}
-
 LeaderWatch::LeaderWatch(ports::Lane& lane, ports::Network& network, const Master& master,
                          Changed changed)
     : changed_(std::move(changed)) {
@@ -73,7 +54,8 @@ LeaderWatch::LeaderWatch(ports::Lane& lane, ports::Network& network, const Maste
   detector_ = std::make_unique<election::Detector>(
       lane, network, std::get<election::DetectorOptions>(master),
       [this](const std::optional<election::Leader>& leader) {
-        if (const auto address = leader ? address_of_candidate(leader->data) : std::nullopt) {
+        if (const auto address =
+                leader ? election::candidate_address(leader->data) : std::nullopt) {
           changed_(*address);
         }
       });

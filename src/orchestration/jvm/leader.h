@@ -30,9 +30,6 @@ using Master = std::variant<ports::HostPort, election::DetectorOptions>;
 // Reads the file that it may name. invalid_argument says what is wrong with it.
 Result<Master> parse_master(const std::string& text);
 
-// Where a candidate may be reached: its data is a MasterInfo in JSON.
-std::optional<ports::HostPort> address_of_candidate(ByteView data);
-
 class LeaderWatch {
  public:
   // Another one leads. While there is none, the last one is worth asking.

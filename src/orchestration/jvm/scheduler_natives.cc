@@ -3,8 +3,8 @@
 #include "orchestration/jvm/natives.h"
 #include "orchestration/jvm/process.h"
 #include "orchestration/jvm/scheduler_session.h"
-#include "orchestration/mesos/base64.h"
 #include "orchestration/mesos/splice.h"
+#include "platform/base/text/base64.h"
 #include "platform/ports/member_tls.h"
 
 namespace synod::jvm {
@@ -43,7 +43,7 @@ Bytes named_framework(Bytes framework) {
 std::string authorization_of(ByteView credential) {
   const std::string principal(field_of(credential, 1).body);
   const std::string secret(field_of(credential, 2).body);
-  return "Basic " + mesos::to_base64(principal + ":" + secret);
+  return "Basic " + text::to_base64(principal + ":" + secret);
 }
 
 Result<SchedulerSettings> settings_of(Java& java, jobject object) {

@@ -95,7 +95,7 @@ SchedulerSession::SchedulerSession(ports::Lane& lane, ports::Network& network,
            silence_max},
           [this](ByteView event) { on_event(event); },
           [this](const Ending& ending) { on_ended(ending); }),
-      pause_(pause_first) {
+      backoff_(pause_first, pause_max) {
   if (field_of(framework_id_, 1).body.empty()) {
     framework_id_.clear();  // as good as none
   }
@@ -123,7 +123,7 @@ void SchedulerSession::set_leader(const ports::HostPort& leader) {
   }
   leader_ = leader;
   was_redirected_ = false;
-  pause_ = pause_first;
+  backoff_.reset();
   lane_.cancel(retry_timer_);
   lane_.log().info("driver", "{} leads", ports::to_string(leader));
   if (is_subscribed_) {
@@ -184,11 +184,7 @@ void SchedulerSession::on_ended(const Ending& ending) {
 void SchedulerSession::retry() {
   was_redirected_ = false;
   lane_.cancel(retry_timer_);
-  const auto span = static_cast<std::uint64_t>(pause_.nanos());
-  const Duration delay =
-      Duration::nanos(static_cast<std::int64_t>(span / 2 + lane_.entropy().next() % (span / 2)));
-  pause_ = std::min(pause_ * 2, pause_max);
-  retry_timer_ = lane_.after(delay, scope_.wrap([this] {
+  retry_timer_ = lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] {
     watch_->refresh();
     if (leader_) {
       subscribe(*leader_);
@@ -231,7 +227,7 @@ void SchedulerSession::on_event(ByteView event) {
 void SchedulerSession::on_subscribed(ByteView subscribed) {
   framework_id_ = field_of(subscribed, 1).body;
   is_subscribed_ = true;
-  pause_ = pause_first;
+  backoff_.reset();
   if (is_ending_) {
     say_goodbye();
     return;

@@ -18,6 +18,7 @@
 #include "orchestration/jvm/driver.h"
 #include "orchestration/jvm/leader.h"
 #include "orchestration/mesosclient/subscription.h"
+#include "platform/base/backoff.h"
 
 namespace synod::jvm {
 
@@ -100,7 +101,7 @@ class SchedulerSession final : public Session {
   std::optional<ports::HostPort> leader_;
   std::optional<ports::HostPort> former_;  // who led before
   bool was_redirected_ = false;
-  Duration pause_;
+  Backoff backoff_;
   ports::TimerId retry_timer_;
   std::vector<std::function<void()>> ended_;  // whom to tell of the end
   bool is_ending_ = false;

@@ -1,25 +1,12 @@
 #include "orchestration/master/apps_leader.h"
 
+#include "coordination/election/address.h"
 #include "coordination/election/detector.h"
-#include "platform/json/value.h"
 
 namespace synod::master {
 
 namespace {
 constexpr Duration apps_look_again = Duration::seconds(1);
-}
-
-std::optional<ports::HostPort> read_apps_address(ByteView data) {
-  const auto json = json::parse(data);
-  if (!json.ok()) {
-    return std::nullopt;
-  }
-  const json::Value& address = (*json)["address"];
-  const std::int64_t port = address["port"].as_int();
-  if (address["ip"].as_string().empty() || port <= 0 || port > UINT16_MAX) {
-    return std::nullopt;
-  }
-  return ports::HostPort{std::string(address["ip"].as_string()), static_cast<std::uint16_t>(port)};
 }
 
 AppsLeader::AppsLeader(ports::Lane& lane, zkclient::Client& client, const std::string& path,
@@ -70,7 +57,7 @@ void AppsLeader::read(const std::string& name) {
   client_.get_data(path_ + '/' + name, nullptr,
                    scope_.wrap([this, name](zkclient::Answer<zkclient::Data> answer) {
                      if (answer.ok()) {
-                       set(name, read_apps_address(answer->data));
+                       set(name, election::candidate_address(answer->data));
                      } else if (answer.error().code != zkwire::Code::no_node) {
                        look_later();  // one that is gone is told by the watch
                      }

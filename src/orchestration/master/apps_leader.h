@@ -19,9 +19,6 @@
 
 namespace synod::master {
 
-// Of a candidate's data; nullopt if it names none.
-std::optional<ports::HostPort> read_apps_address(ByteView data);
-
 class AppsLeader {
  public:
   using Changed = std::function<void(std::optional<ports::HostPort>)>;

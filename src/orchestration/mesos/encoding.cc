@@ -4,41 +4,16 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/message.h>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::mesos {
 
-namespace {
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
-
-bool same_ignoring_case(std::string_view a, std::string_view b) {
-  if (a.size() != b.size()) {
-    return false;
-  }
-  for (std::size_t i = 0; i < a.size(); ++i) {
-    auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-    if (lower(a[i]) != lower(b[i])) {
-      return false;
-    }
-  }
-  return true;
-}
-
-}  // namespace
-
 std::optional<Encoding> encoding_of(std::string_view media_type) {
-  const std::string_view type = trim(media_type.substr(0, media_type.find(';')));
-  if (same_ignoring_case(type, json_type)) {
+  const std::string_view type = text::trim(media_type.substr(0, media_type.find(';')));
+  if (text::equals_ignoring_case(type, json_type)) {
     return Encoding::json;
   }
-  if (same_ignoring_case(type, protobuf_type)) {
+  if (text::equals_ignoring_case(type, protobuf_type)) {
     return Encoding::protobuf;
   }
   return std::nullopt;
@@ -49,7 +24,7 @@ const char* media_type(Encoding encoding) {
 }
 
 std::optional<Encoding> acceptable_encoding(std::string_view accept) {
-  if (trim(accept).empty()) {
+  if (text::trim(accept).empty()) {
     return Encoding::json;
   }
   bool json = false;
@@ -58,7 +33,7 @@ std::optional<Encoding> acceptable_encoding(std::string_view accept) {
     const auto comma = accept.find(',');
     const std::string_view one = accept.substr(0, comma);
     accept = comma == std::string_view::npos ? std::string_view{} : accept.substr(comma + 1);
-    const std::string_view range = trim(one.substr(0, one.find(';')));
+    const std::string_view range = text::trim(one.substr(0, one.find(';')));
     const auto named = encoding_of(range);
     json = json || named == Encoding::json || range == "*/*" || range == "application/*";
     protobuf = protobuf || named == Encoding::protobuf;

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "orchestration/mesos/base64.h"
 #include "orchestration/mesos/encoding.h"
+#include "platform/base/text/base64.h"
 
 namespace synod::mesos {
 
@@ -25,7 +25,7 @@ bool writes_default(const FieldDescriptor& field) {
 
 void append_text(json::Writer& out, const FieldDescriptor& field, const std::string& text) {
   if (field.type() == FieldDescriptor::TYPE_BYTES) {
-    out.string(to_base64(text));
+    out.string(text::to_base64(text));
   } else {
     out.string(text);
   }

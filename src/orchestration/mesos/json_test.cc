@@ -1,7 +1,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "orchestration/mesos/base64.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
@@ -129,16 +128,6 @@ TEST(Encoding, protobuf_names_what_is_missing) {
   ASSERT_FALSE(status.ok());
   EXPECT_THAT(status.error().message, HasSubstr("framework_id.value"));
   EXPECT_FALSE(decode(Encoding::protobuf, "\xff\xff", read).ok());
-}
-
-TEST(Base64, both_ways) {
-  for (const std::string text : {"", "a", "ab", "abc", "abcd"}) {
-    EXPECT_EQ(from_base64(to_base64(text)), text);
-  }
-  EXPECT_EQ(to_base64(std::string("\xfb\xff", 2)), "+/8=");
-  EXPECT_EQ(from_base64("+/8"), std::string("\xfb\xff", 2));
-  EXPECT_EQ(from_base64("A"), std::nullopt);
-  EXPECT_EQ(from_base64("A-=="), std::nullopt);
 }
 
 }  // namespace

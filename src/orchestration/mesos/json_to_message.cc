@@ -10,8 +10,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "orchestration/mesos/base64.h"
 #include "orchestration/mesos/encoding.h"
+#include "platform/base/text/base64.h"
 
 namespace synod::mesos {
 
@@ -171,7 +171,7 @@ class Put {
     }
     std::string text(value.as_string());
     if (field_.type() == FieldDescriptor::TYPE_BYTES) {
-      auto bytes = from_base64(text);
+      auto bytes = text::from_base64(text);
       if (!bytes) {
         return wrong(field_, "not base64");
       }

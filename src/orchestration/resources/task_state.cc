@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::resources {
 
 bool is_terminal(TaskState state) {
@@ -51,11 +53,7 @@ const char* to_string(TaskState state) {
 }
 
 std::string short_name(TaskState state) {
-  std::string name = to_string(state) + std::string_view("TASK_").size();
-  for (char& c : name) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return name;
+  return text::to_lower(to_string(state) + std::string_view("TASK_").size());
 }
 
 }  // namespace synod::resources

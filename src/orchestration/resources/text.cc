@@ -3,19 +3,13 @@
 #include <algorithm>
 
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::resources {
 namespace {
 
-constexpr std::string_view blanks = " \t\n\r";
-
-std::string_view trim(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) {
-    return {};
-  }
-  return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
-}
+using text::split_trimmed;
+using text::trim;
 
 Error bad(std::string_view part, std::string_view why) {
   return Error{ErrorCode::invalid_argument,
@@ -24,16 +18,6 @@ Error bad(std::string_view part, std::string_view why) {
 
 Error too_many(const limits::Limit& limit) {
   return Error{ErrorCode::invalid_argument, limits::past(limit)};
-}
-
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(separator, begin), text.size());
-    parts.push_back(trim(text.substr(begin, end - begin)));
-    begin = end + 1;
-  }
-  return parts;
 }
 
 Result<std::uint64_t> parse_u64(std::string_view text) {
@@ -108,7 +92,7 @@ Result<Entry> parse_entry(std::string_view text) {
 
 Result<std::vector<Entry>> parse_entries(std::string_view text) {
   std::vector<Entry> entries;
-  for (const std::string_view part : split(text, ';')) {
+  for (const std::string_view part : split_trimmed(text, ';')) {
     if (part.empty()) {
       continue;
     }
@@ -162,7 +146,7 @@ Result<Ranges> parse_ranges(std::string_view text) {
   if (inside.empty()) {
     return Ranges();
   }
-  for (const std::string_view part : split(inside, ',')) {
+  for (const std::string_view part : split_trimmed(inside, ',')) {
     const std::size_t dash = part.find('-');
     if (dash == std::string_view::npos) {
       return bad(part, "is not a range such as 31000-32000");
@@ -186,7 +170,7 @@ Result<NameSet> parse_name_set(std::string_view text) {
   if (inside.empty()) {
     return NameSet();
   }
-  for (const std::string_view part : split(inside, ',')) {
+  for (const std::string_view part : split_trimmed(inside, ',')) {
     if (part.empty() || part.find_first_of("[]{}();:") != std::string_view::npos) {
       return bad(part, "is not a name in a set");
     }
@@ -240,7 +224,7 @@ Result<std::vector<std::string>> named_resources(std::string_view text) {
 
 Result<Attributes> parse_attributes(std::string_view text) {
   Attributes attributes;
-  for (const std::string_view part : split(text, ';')) {
+  for (const std::string_view part : split_trimmed(text, ';')) {
     if (part.empty()) {
       continue;
     }

@@ -4,6 +4,7 @@
 #include <sstream>
 #include <vector>
 
+#include "platform/base/text/strings.h"
 #include "platform/json/utf8.h"
 
 namespace synod::agent {
@@ -36,19 +37,6 @@ std::size_t cut_at_end(ByteView bytes) {
     return sequence_length(static_cast<unsigned char>(c)) > back ? back : 0;
   }
   return 0;
-}
-
-std::vector<std::string> split(const std::string& path) {
-  std::vector<std::string> parts;
-  std::size_t at = 0;
-  while (at <= path.size()) {
-    const std::size_t end = std::min(path.find('/', at), path.size());
-    if (end > at) {
-      parts.push_back(path.substr(at, end - at));
-    }
-    at = end + 1;
-  }
-  return parts;
 }
 
 std::string join(const std::vector<std::string>& parts, std::size_t from) {
@@ -227,9 +215,9 @@ std::optional<SandboxPath> split_path(const std::string& work_dir, const std::st
   const std::string slaves = work_dir + "/slaves/";
   std::vector<std::string> parts;
   if (path.rfind(slaves, 0) == 0) {
-    parts = split(path.substr(slaves.size()));
+    parts = text::to_strings(text::fields(path.substr(slaves.size()), "/"));
   } else if (path.rfind("/frameworks/", 0) == 0 || path.rfind("frameworks/", 0) == 0) {
-    parts = split(path);
+    parts = text::to_strings(text::fields(path, "/"));
     parts.insert(parts.begin(), agent_id);
   }
   // agent / frameworks / F / executors / E / runs / C / ...

@@ -1,6 +1,6 @@
 #include "orchestration/containerizer/images/credentials.h"
 
-#include "orchestration/mesos/base64.h"
+#include "platform/base/text/base64.h"
 #include "platform/json/value.h"
 
 namespace synod::containerizer {
@@ -106,7 +106,7 @@ Result<std::string> with_answer(const Credentials& credentials, const std::strin
   const std::string secret((*said)["Secret"].as_string());
   // A token that stands for a login, which the registry exchanges for one that opens.
   const bool is_token = name == "<token>";
-  Json entry = Json::object({{"auth", mesos::to_base64(name + ":" + (is_token ? "" : secret))}});
+  Json entry = Json::object({{"auth", text::to_base64(name + ":" + (is_token ? "" : secret))}});
   if (is_token) {
     entry.set("identitytoken", secret);
   }
@@ -121,7 +121,7 @@ std::string login_for(const std::string& file, const std::string& registry) {
     return "";
   }
   for (const auto& [name, credentials] : (*parsed)["auths"].members()) {
-    const auto login = mesos::from_base64(credentials["auth"].as_string());
+    const auto login = text::from_base64(credentials["auth"].as_string());
     if (registry_of(name) != registry || !is_whole(name) || !login ||
         !credentials["identitytoken"].as_string().empty() ||
         login->find_first_of("\r\n") != std::string::npos) {

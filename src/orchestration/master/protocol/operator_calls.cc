@@ -6,6 +6,7 @@
 #include "orchestration/mesos/v1/master.pb.h"
 #include "orchestration/translate/amounts.h"
 #include "orchestration/translate/resources.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/message.h"
 #include "platform/json/value.h"
 
@@ -158,11 +159,8 @@ template <typename Infos>
 Result<core::EventBody> weights_of(const Infos& infos) {
   core::UpdateWeights event;
   for (const auto& info : infos) {
-    const std::string& role = info.role();
-    const std::size_t first = role.find_first_not_of(" \t");
-    const std::size_t last = role.find_last_not_of(" \t");
     core::WeightRecord& record = event.weights.emplace_back();
-    record.role = first == std::string::npos ? "" : role.substr(first, last - first + 1);
+    record.role = text::trim(info.role());
     SYNOD_TRY_ASSIGN(record.weight, translate::milli_from_double(info.weight()));
   }
   return core::EventBody(std::move(event));

@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "coordination/election/names.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::master {
 
 namespace {
 constexpr Duration pause_least = Duration::millis(100);
-constexpr Duration pause_most = Duration::seconds(5);
 }  // namespace
 
 Registry::Registry(ports::Lane& lane, Store& store, RegistryOptions options, Handlers handlers)
@@ -39,12 +39,11 @@ void Registry::retry(const Error& error, std::function<void()> what) {
     lane_.log().warning("master", "the registry waits for the coordination service: {}",
                         error.message);
     trouble_ = RegistryTrouble{lane_.wall(), ""};
-    pause_ = pause_least;
+    backoff_.reset();
   }
   trouble_->why = error.message;
   expect_answer();  // this was one
-  lane_.after(pause_, scope_.wrap(std::move(what)));
-  pause_ = std::min(pause_ * 2, pause_most);
+  lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap(std::move(what)));
 }
 
 void Registry::accepted() {

@@ -31,6 +31,7 @@
 
 #include "orchestration/master/registry/records.h"
 #include "orchestration/master/registry/store.h"
+#include "platform/base/backoff.h"
 #include "platform/base/planted.h"
 #include "platform/base/planted_tasks.h"
 #include "platform/ports/lane.h"
@@ -141,7 +142,8 @@ class Registry {
   std::vector<core::OperationKey> write_keys_;
   bool last_change_exists_ = false;
   std::optional<RegistryTrouble> trouble_;
-  Duration pause_;  // before what was refused is tried again
+  Backoff backoff_{Duration::millis(100),
+                   Duration::seconds(5)};  // before what was refused is tried again
   ports::TimerId deadline_;
   ports::Scope scope_;
 };

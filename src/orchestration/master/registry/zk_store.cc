@@ -1,5 +1,7 @@
 #include "orchestration/master/registry/zk_store.h"
 
+#include "coordination/zkclient/errors.h"
+
 namespace synod::master {
 
 namespace {
@@ -10,14 +12,16 @@ using zkwire::Code;
 // Whether a write that failed with these was made is unknown, so all of them are `closed`.
 Error error_of(const zkclient::Failure& failure, const std::string& what) {
   ErrorCode code = ErrorCode::internal;
-  switch (failure.code) {
-    case Code::no_node: code = ErrorCode::not_found; break;
-    case Code::node_exists:
-    case Code::bad_version: code = ErrorCode::busy; break;
-    case Code::connection_loss:
-    case Code::operation_timeout:
-    case Code::session_expired: code = ErrorCode::closed; break;
-    default: break;
+  switch (zkclient::classify(failure)) {
+    case zkclient::ErrorKind::conflict:
+      code = failure.code == Code::no_node ? ErrorCode::not_found : ErrorCode::busy;
+      break;
+    case zkclient::ErrorKind::transient:
+      // A server that throttles needs the growing pauses of a rejection.
+      code = failure.code == Code::throttled_op ? code : ErrorCode::closed;
+      break;
+    case zkclient::ErrorKind::session_expired: code = ErrorCode::closed; break;
+    case zkclient::ErrorKind::permanent: break;
   }
   if (failure.certainty == zkclient::Certainty::unknown) {
     code = ErrorCode::closed;

@@ -8,6 +8,7 @@
 #include "orchestration/master/views/history.h"
 #include "orchestration/master/views/overview_rows.h"
 #include "orchestration/master/views/why.h"
+#include "platform/base/text/utc.h"
 #include "platform/json/writer.h"
 
 namespace synod::master {
@@ -337,13 +338,13 @@ Names names_from(const std::string& text) {
 }
 
 std::string exact_clock_text(WallTime at) {
-  const std::int64_t seconds = at.millis / 1000;
-  return fmt::format("{:02}:{:02}:{:02} UTC", seconds / 3600 % 24, seconds / 60 % 60, seconds % 60);
+  const text::UtcTime time = text::to_utc(at);
+  return fmt::format("{:02}:{:02}:{:02} UTC", time.hour, time.minute, time.second);
 }
 
 std::string clock_text(WallTime at) {
-  const std::int64_t seconds = at.millis / 1000;
-  return fmt::format("{:02}:{:02} UTC", seconds / 3600 % 24, seconds / 60 % 60);
+  const text::UtcTime time = text::to_utc(at);
+  return fmt::format("{:02}:{:02} UTC", time.hour, time.minute);
 }
 
 }  // namespace synod::master

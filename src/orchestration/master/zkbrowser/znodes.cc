@@ -8,7 +8,7 @@
 
 #include "orchestration/master/zkbrowser/recipes.h"
 #include "orchestration/master/zkbrowser/session_clients.h"
-#include "orchestration/mesos/base64.h"
+#include "platform/base/text/base64.h"
 #include "platform/json/utf8.h"
 #include "platform/json/writer.h"
 
@@ -187,7 +187,7 @@ std::string Znodes::Look::page() const {
       .field("size", stat.data_length)
       .field("children", stat.num_children)
       .end_object();
-  out.field("data", text ? data : mesos::to_base64(data))
+  out.field("data", text ? data : text::to_base64(data))
       .field("encoding", text ? "text" : "base64")
       .field("cut", data.size() < node.data.size());
   out.key("acl").begin_array();
