@@ -213,7 +213,7 @@ void Node::opened(const std::shared_ptr<Opened>& opened) {
   auto back =
       scope_.wrap([this](const std::vector<core::ContainerFound>& found) { checked(found); });
   // What does not run as journaled is ended wholly before its tasks are spoken of.
-  ports_.journal_lane.post([lane = &ports_.lane, journal_lane = &ports_.journal_lane, what, back] {
+  ports_.journal_lane.post([lane = &ports_.lane, what, back] {
     look_up(what, [lane, back](std::vector<core::ContainerFound> found) {
       lane->post([back, found = std::move(found)]() mutable { back(found); });
     });

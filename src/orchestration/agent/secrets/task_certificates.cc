@@ -116,9 +116,8 @@ void TaskCertificates::renew_due() {
   for (auto& [container, held] : held_) {
     if (held.again_at <= ports_.lane.now()) {
       held.again_at = Instant::max();
-      ports_.lane.after(Duration(), scope_.wrap([this, container = container] {
-        ask(container, ports_.lane.now());
-      }));
+      ports_.lane.after(Duration(),
+                        scope_.wrap([this, name = container] { ask(name, ports_.lane.now()); }));
     }
   }
 }
