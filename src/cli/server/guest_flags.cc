@@ -93,14 +93,15 @@ void add_guest_flags_of_master(Flags& flags, GuestFlags& out) {
                "require authentication for read-only endpoints");
   flags.toggle("authenticate_http_readwrite", &out.readwrite,
                "require authentication for read-write endpoints and /api/v1");
-  flags.toggle("require frameworks to authenticate", &out.frameworks,
-               "frameworks show a principal");
+  flags.toggle("authenticate_http_frameworks", &out.frameworks,
+               "require frameworks to authenticate");
   flags.toggle("authenticate_frameworks,--authenticate", &out.drivers,
                "the same, since driver-based frameworks also connect by HTTP");
   flags.toggle("authenticate_agents,--authenticate_slaves", &out.agents,
                "require agents to authenticate with their --credential");
-  flags.text("only basic is supported", &out.authenticators, "basic alone");
-  flags.text("only basic is supported", &out.framework_authenticators, "basic alone");
+  flags.text("http_authenticators", &out.authenticators, "only basic is supported");
+  flags.text("http_framework_authenticators", &out.framework_authenticators,
+             "only basic is supported");
   flags.text("authenticators", &out.cram_md5, "crammd5 alone");
   flags.text("acls", &out.acls, acls_help);
 }
@@ -111,7 +112,7 @@ void add_guest_flags_of_agent(Flags& flags, GuestFlags& out) {
                "require authentication for read-only endpoints");
   flags.toggle("authenticate_http_readwrite", &out.readwrite,
                "require authentication for read-write endpoints and /api/v1");
-  flags.text("only basic is supported", &out.authenticators, "basic alone");
+  flags.text("http_authenticators", &out.authenticators, "only basic is supported");
   flags.text("acls", &out.acls, acls_help);
 }
 

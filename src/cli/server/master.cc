@@ -91,8 +91,8 @@ void declare(Flags& flags, MasterFlags& out) {
   flags.duration("allocation_interval", &options.allocator.allocation_interval,
                  "how long a declined agent is not offered to that framework again");
   flags.text("allocation_mode", &out.allocation_mode, "incremental, or interval as Mesos does it");
-  flags.text("minimum resources of an offer; alternatives separated by '|'", &out.min_allocatable,
-             "least of an offer, by '|'");
+  flags.text("min_allocatable_resources", &out.min_allocatable,
+             "minimum resources of an offer; alternatives separated by '|'");
   flags.text("fair_sharing_excluded_resource_names", &out.fair_sharing_excluded,
              "comma-separated resource names that do not count in fair sharing");
   flags.toggle("filter_gpu_resources", &options.allocator.filter_gpu_resources,
