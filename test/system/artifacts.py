@@ -212,7 +212,7 @@ class Artifacts:
                 ('text', {'value': f'{self.s.url}/text', 'output_file': 'text.tgz'}, 'gzip'),
                 ('leak', f'{self.s.url}/leak/x', 'not supported'),
                 ('file', 'file:///none', "cannot stat '/none'"),
-                ('device', 'file:///dev/zero', 'it is no file'),
+                ('device', 'file:///dev/zero', 'not a regular file'),
                 ('hdfs', 'hdfs://h/x', 'only file, http and https are fetched')):
             message = self.fails(task, uri)
             if wanted not in message and not (task == 'text' and 'tar' in message):
@@ -237,7 +237,7 @@ class Artifacts:
         self.s.flows.clear()
         self.s.slow.add('/big')
         self.launch(task, 'true', f'{self.s.url}/big', **fields)
-        wanted = f'fetches {self.s.url}/big, 2 of 5 MB'
+        wanted = f'fetching {self.s.url}/big, 2 of 5 MB'
         wait_for('the progress', lambda: wanted in self.c.run('ps').stdout)
 
     def children(self, path='/big'):

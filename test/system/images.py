@@ -121,7 +121,7 @@ class Images:
         if 'manifest unknown' not in out.stderr and 'manifest unknown' not in out.stdout:
             raise Failed(f'an unknown image: {out}')
         out = self.once('A b', check=False)
-        if out.returncode == 0 or 'is no image' not in out.stdout + out.stderr:
+        if out.returncode == 0 or 'is not a valid image reference' not in out.stdout + out.stderr:
             raise Failed(f'no name of an image: {out}')
 
     def outlives_its_agent(self):

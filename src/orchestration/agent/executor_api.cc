@@ -29,7 +29,7 @@ std::optional<std::string> status_error(const v1::TaskStatus& status,
     return "UPDATE: status.source must be SOURCE_EXECUTOR";
   }
   if (status.state() == v1::TASK_STAGING) {
-    return "UPDATE: TASK_STAGING is not an executor's to say";
+    return "UPDATE: an executor may not send TASK_STAGING";
   }
   return std::nullopt;
 }

@@ -26,7 +26,7 @@ ExecutorSocket::ExecutorSocket(ports::Lane& lane, ports::Network& network,
               [&routes](http::Request request, http::Responder responder) {
                 if (!is_served_at_socket(request.path)) {
                   return responder.respond(http::text_response(
-                      403, "This socket serves /api/v1/executor and /api/v1 alone\n"));
+                      403, "This socket serves /api/v1/executor and /api/v1 only\n"));
                 }
                 request.peer.address = {"127.0.0.1", 0};
                 routes(std::move(request), std::move(responder));

@@ -76,7 +76,7 @@ void MasterLink::handle(ByteView record) {
     const auto& registered = event.registered();
     if (registered.versions().oldest() > mesos::internal_protocol ||
         registered.versions().protocol() < mesos::internal_protocol_oldest) {
-      lose("the master speaks no protocol of ours");
+      lose("the master supports no common protocol version");
       return;
     }
     stream_id_ = registered.stream_id();

@@ -212,7 +212,7 @@ void Node::warn_if_unreachable() {
       master_->host == "localhost" || ports::is_loopback({master_->host, master_->port});
   if (ports::is_loopback(advertised_) && !master_is_here) {
     ports_.lane.log().warning("agent",
-                              "listening on {} alone: other machines do not reach this agent until "
+                              "listening on {} only: other machines cannot reach this agent until "
                               "it is given --ip=ADDRESS",
                               advertised_.host);
   }
@@ -222,7 +222,7 @@ void Node::on_event(const MasterEvent& event) {
   const core::MasterIdentity from = identity_from(event.epoch());
   if (event.type() == MasterEvent::REFUSED) {
     const auto& refused = event.refused();
-    ports_.lane.log().error("agent", "the master refused us: {}", refused.message());
+    ports_.lane.log().error("agent", "the master rejected this agent: {}", refused.message());
     if (refused.reason() == MasterEvent::Refused::GONE) {
       step(core::MasterSaid{from, core::Shutdown{refused.message()}});
     }

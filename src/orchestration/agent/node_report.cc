@@ -196,7 +196,7 @@ void Node::set_pressure() {
   } else if (!why_disk_low_.empty()) {
     pressure.reason = why_disk_low_;
   } else if (last_.leaving) {
-    pressure.reason = "its machine leaves the cluster";
+    pressure.reason = "its machine is leaving the cluster";
   }
   if (!(pressure == core_->pressure())) {
     step(core::PressureChanged{pressure});

@@ -189,8 +189,8 @@ void Node::opened(const std::shared_ptr<Opened>& opened) {
   }
   if (const auto fits = total(); !fits.ok()) {
     return end(
-        with_context("the agent has less than before. Give it --resources with at least what "
-                     "was reserved, or another --work_dir",
+        with_context("the agent has fewer resources than before. Give it --resources with at least "
+                     "what was reserved, or another --work_dir",
                      fits.error()));
   }
   masters_only_ = opened->masters_only;

@@ -132,11 +132,11 @@ void OperatorApi::dispatch(const Call& call, const http::Request& request, Calle
   }
   const Fence fence = node_.fence(request.pass);
   if (const auto closed = fence.why_not(call)) {
-    return caller.say(403, Call::Type_Name(call.type()) + " is refused: " + *closed);
+    return caller.say(403, Call::Type_Name(call.type()) + " is denied: " + *closed);
   }
   if (call.type() == Call::GET_METRICS &&
       !request.pass.passes(access::Action::get_endpoints, "/metrics/snapshot")) {
-    return caller.say(403, "GET_METRICS is refused: --acls, get_endpoints of /metrics/snapshot");
+    return caller.say(403, "GET_METRICS is denied: --acls, get_endpoints of /metrics/snapshot");
   }
   if (Response response; read(fence, call, response)) {
     return caller.answer(response);
@@ -152,8 +152,8 @@ void OperatorApi::dispatch(const Call& call, const http::Request& request, Calle
   }
   const auto why_not = judge(request, right_of(call.type()));
   if (why_not) {
-    return caller.say(403, Call::Type_Name(call.type()) + " is refused: " + *why_not +
-                               "; or by way of the leading master, from that one's machine");
+    return caller.say(403, Call::Type_Name(call.type()) + " is denied: " + *why_not +
+                               "; or through the leading master, from its machine");
   }
   switch (call.type()) {
     case Call::LAUNCH_NESTED_CONTAINER_SESSION: return launch_session(call, std::move(caller));

@@ -61,11 +61,11 @@ std::optional<std::pair<int, std::string>> OperatorApi::why_beyond(const access:
   const access::Right needed =
       access::right_at_task(name, call.attach_container_output().container_id().has_parent());
   if (needed == access::Right::own || needed > at.right) {
-    return std::pair(403, name + " is refused: this call is for one task, and to " +
+    return std::pair(403, name + " is denied: this call is for one task, and to " +
                               std::string(to_string(at.right)) + " it");
   }
   if (!call.launch_nested_container_session().command().user().empty()) {
-    return std::pair(403, name + " is refused: a command beside a task runs as the task's user");
+    return std::pair(403, name + " is denied: a command beside a task runs as the task's user");
   }
   if (call.type() == Call::LIST_FILES || call.type() == Call::READ_FILE) {
     const std::string& path =

@@ -158,9 +158,7 @@ void OperatorApi::launch_beside(const Call& call, Caller caller) {
     fill(wish);
   }
   if (!launch.container_id().has_parent()) {
-    return caller.say(400,
-                      "a container without a task's beside it is not supported by this agent: "
-                      "launch a task");
+    return caller.say(400, "a standalone container is not supported by this agent: launch a task");
   }
   if (wish.resources_size() > 0 || wish.limits_size() > 0) {
     return caller.say(400, "'resources' and 'limits' are those of the task beside it");
@@ -174,7 +172,7 @@ Result<ports::ProcessSpec> OperatorApi::plan_of(
   const auto& launch = call.launch_nested_container_session();
   const core::Executor* executor = executor_of(launch.container_id().parent().value());
   if (executor == nullptr) {
-    return Error{ErrorCode::not_found, "the task has just ended"};
+    return Error{ErrorCode::not_found, "the task has just exited"};
   }
   const core::ExecutorKey& key = executor->spec.key;
   v1::FrameworkInfo framework;
@@ -314,7 +312,7 @@ void OperatorApi::attach_output(const Call& call, Caller caller) {
 void OperatorApi::attach_input(const http::Request& request, http::Responder responder) {
   Caller caller{std::move(responder)};
   if (const auto why = judge(request, access::Right::enter)) {
-    return caller.say(403, "ATTACH_CONTAINER_INPUT is refused: " + *why);
+    return caller.say(403, "ATTACH_CONTAINER_INPUT is denied: " + *why);
   }
   const std::string* type = request.headers.find("Message-Content-Type");
   const auto encoding = type == nullptr ? std::nullopt : mesos::encoding_of(*type);
@@ -331,7 +329,7 @@ void OperatorApi::attach_input(const http::Request& request, http::Responder res
       return {nullptr, 404, "No such container runs beside this task"};
     }
     if (auto why = node_.fence(pass).why_not(access::Action::attach_containers_input, of_task)) {
-      return {nullptr, 403, "ATTACH_CONTAINER_INPUT is refused: " + *why};
+      return {nullptr, 403, "ATTACH_CONTAINER_INPUT is denied: " + *why};
     }
     if (!id.has_parent()) {
       return executor_of(id.value()) == nullptr
@@ -390,7 +388,7 @@ void OperatorApi::container_gone(const core::ContainerGone& gone) {
 void OperatorApi::kill(const v1::ContainerID& id, int signal, Caller caller) {
   if (!id.has_parent()) {
     return caller.say(400,
-                      "A task's own container is ended by its framework, or by POST "
+                      "A task's own container is killed by its framework, or by POST "
                       "/synod/v1/kill to the leading master");
   }
   const auto it = sessions_.find(session_name(id));
@@ -407,7 +405,7 @@ void OperatorApi::remove(const v1::ContainerID& id, Caller caller) {
     return caller.say(404, "No such nested container is known to this agent");
   }
   if (!it->second->is_over()) {
-    return caller.say(409, "The container has not ended: KILL_NESTED_CONTAINER first");
+    return caller.say(409, "The container is still running: KILL_NESTED_CONTAINER first");
   }
   sessions_.erase(it);
   caller.say(200, "");

@@ -55,10 +55,8 @@ Result<access::Pass, http::Response> Views::judge(const http::Request& request,
   const bool for_all = need.right == access::Right::execute || need.where == access::Where::open;
   if (node_.masters_only_ && !for_all && !operators_.is_from_master(request)) {
     return http::text_response(
-        403,
-        "Who may do what is judged by the masters of this cluster: ask one of them, at "
-        "/synod/v1/agents/" +
-            node_.core_->agent_id() + request.path + "\n");
+        403, "Access control is on: send this request through a master, at /synod/v1/agents/" +
+                 node_.core_->agent_id() + request.path + "\n");
   }
   const auto held = operators_.held_to(request);
   if (held && (need.right == access::Right::execute || !is_about(*held, request))) {

@@ -134,7 +134,7 @@ void Views::logs(const http::Request& request, http::Responder responder) {
   }
   const std::string framework = text_of(request, "framework");
   if (framework.find('/') != std::string::npos || framework == "." || framework == "..") {
-    return responder.respond(http::error_response(400, "framework is no id"));
+    return responder.respond(http::error_response(400, "framework is not a valid id"));
   }
   const core::Core& core = *node_.core_;
   std::optional<FoundSandbox> known;

@@ -94,7 +94,7 @@ Status set_source(const std::string& uri, const std::string& frameworks_home, Ar
 
 // $1 the file. A pipe or a device has no end.
 constexpr char copy_script[] =
-    "umask 022; [ ! -e \"$1\" ] || [ -f \"$1\" ] || { echo \"it is no file\" >&2; exit 1; }; "
+    "umask 022; [ ! -e \"$1\" ] || [ -f \"$1\" ] || { echo \"not a regular file\" >&2; exit 1; }; "
     "exec cp -- \"$1\" data";
 
 // $1 the seconds after which silence is an end. What answers without a body leaves no file by

@@ -110,7 +110,7 @@ Result<std::vector<std::string>> arguments_of(const Container& container,
     append(image["Cmd"], arguments);
   }
   if (arguments.empty() || arguments.front().empty()) {
-    return Error{ErrorCode::invalid_argument, "neither the task nor its image says what to run"};
+    return Error{ErrorCode::invalid_argument, "neither the task nor its image specifies a command"};
   }
   return arguments;
 }
@@ -175,7 +175,7 @@ Result<std::vector<std::string>> capabilities_of(const Container& container,
       names.push_back(std::string("CAP_") + capability_names[i]);
     } else if (!ours && std::count(added.begin(), added.end(), capability_names[i]) > 0) {
       return Error{ErrorCode::unsupported, std::string("the capability ") + capability_names[i] +
-                                               " is not the agent's to give"};
+                                               " is not available to the agent"};
     }
   }
   if (!wanted.empty()) {

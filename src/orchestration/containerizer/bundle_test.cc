@@ -214,7 +214,7 @@ TEST(Bundle, no_capability_is_given_that_the_agent_lacks) {
       R"({"type":"DOCKER","docker":{"image":"a","parameters":[{"key":"cap-add","value":"KILL"}]}})",
       RUN, "{}", around);
   ASSERT_FALSE(more.ok());
-  EXPECT_EQ(more.error().message, "the capability KILL is not the agent's to give");
+  EXPECT_EQ(more.error().message, "the capability KILL is not available to the agent");
 }
 
 TEST(Bundle, a_misspelt_capability_is_not_silently_kept) {
@@ -264,7 +264,8 @@ TEST_P(ContainerRefuses, by_name) {
 INSTANTIATE_TEST_SUITE_P(
     All, ContainerRefuses,
     testing::Values(
-        NotGiven{"name", R"({"type":"DOCKER","docker":{"image":"A b"}})", "\"A b\" is no image"},
+        NotGiven{"name", R"({"type":"DOCKER","docker":{"image":"A b"}})",
+                 "\"A b\" is not a valid image"},
         NotGiven{"user_network", DOCKER(R"(,"network":"USER")"), "network USER"},
         NotGiven{"ports", DOCKER(R"(,"port_mappings":[{"host_port":1,"container_port":1}])"),
                  "other than BRIDGE"},
@@ -274,7 +275,7 @@ INSTANTIATE_TEST_SUITE_P(
         NotGiven{"port", DOCKER(R"(,"network":"BRIDGE","port_mappings":[
                 {"host_port":1,"container_port":65536}])"),
                  "not 65536"},
-        NotGiven{"hostname", DOCKER(PARAMETER("hostname", "a'b")), "no hostname"},
+        NotGiven{"hostname", DOCKER(PARAMETER("hostname", "a'b")), "not a valid hostname"},
         NotGiven{"driver", DOCKER(R"(,"volume_driver":"rexray")"), "driver \"rexray\""},
         NotGiven{"parameter", DOCKER(PARAMETER("security-opt", "x")), "security-opt=x"},
         NotGiven{"profile", DOCKER(PARAMETER("security-opt", "seccomp=/p.json")), "security-opt"},

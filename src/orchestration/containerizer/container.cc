@@ -37,7 +37,7 @@ Status read_mesos_image(const v1::Image& image, const std::string& default_regis
   if (image.docker().has_config()) {
     const v1::Secret& secret = image.docker().config();
     if (secret.type() != v1::Secret::VALUE) {
-      return refused("a secret that is no value");
+      return refused("a secret that is not of type VALUE");
     }
     wish.credentials = secret.value().data();
   }
@@ -174,7 +174,8 @@ Status check_hostname(const std::string& name) {
            c == '.' || c == '_';
   });
   return good ? Status()
-              : Status(Error{ErrorCode::invalid_argument, "\"" + name + "\" is no hostname"});
+              : Status(
+                    Error{ErrorCode::invalid_argument, "\"" + name + "\" is not a valid hostname"});
 }
 
 Status read_docker(const v1::ContainerInfo::DockerInfo& docker, Container& container) {

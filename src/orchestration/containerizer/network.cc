@@ -71,7 +71,7 @@ unsigned first_try(const std::string& container_id) {
 
 Result<std::string> network_prefix(const std::string& network) {
   const Error wrong{ErrorCode::invalid_argument,
-                    "\"" + network + "\" is no network such as 10.87.0.0/16"};
+                    "\"" + network + "\" is not a network such as 10.87.0.0/16"};
   const std::string end = ".0.0/16";
   if (!network.ends_with(end)) {
     return wrong;

@@ -317,7 +317,7 @@ INSTANTIATE_TEST_SUITE_P(
                 {"host_port":31000,"container_port":80}]}]}})",
                 "port mappings without an image", false},
         Refused{"image", "{" REQUIRED R"(,"container":{"type":"DOCKER","docker":{"image":"X y"}}})",
-                "is no image", true},
+                "is not a valid image reference", true},
         Refused{"volumes", "{" REQUIRED R"(,"container":{"type":"MESOS","volumes":[
                 {"container_path":"a","host_path":"/b","mode":"RW"}]}})",
                 "volumes in ContainerInfo without an image", false},

@@ -124,7 +124,7 @@ void AgentLink::lost(const std::string& why) {
     away_since_ = lane_.now();
   }
   if (lane_.now() - *away_since_ >= options_.recovery_timeout) {
-    give_up("the agent was away for too long");
+    give_up("the agent was unreachable for too long");
     return;
   }
   if (retry_timer_ != ports::TimerId()) {

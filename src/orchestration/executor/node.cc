@@ -27,7 +27,7 @@ std::string words_of(const ports::ExitStatus& status) {
   if (status.signal) {
     return "Command terminated with signal " + ports::signal_name(*status.signal);
   }
-  return "Command ended unseen";
+  return "Command exited with an unknown status";
 }
 
 Duration grace_of(const v1::KillPolicy& policy, Duration otherwise) {
@@ -85,7 +85,7 @@ Node::Node(const Options& options, ports::Lane& lane, ports::Network& network, p
       link_(options.link, lane, network, disk,
             AgentLinkHandler{[this](const v1::executor::Event& event) { on_event(event); },
                              [this](const std::string& reason) {
-                               lane_.log().error("executor", "gives up: {}", reason);
+                               lane_.log().error("executor", "shutting down: {}", reason);
                                link_gone_ = true;
                                shutdown();
                              }}),
@@ -301,7 +301,8 @@ void Node::end(v1::TaskState state, const std::string& message, const ports::Exi
   // X1. If the disk refuses, telling is all that is left.
   if (const Status written = write_end_record(disk_, options_.state_directory, status, &last);
       !written.ok()) {
-    lane_.log().error("executor", "the end is not on disk: {}", to_string(written.error()));
+    lane_.log().error("executor", "cannot write the exit status to disk: {}",
+                      to_string(written.error()));
   }
   link_.send(last);
   // An agent that is there takes it within milliseconds, and we are gone by then.

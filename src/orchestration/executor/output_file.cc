@@ -94,7 +94,7 @@ void OutputFile::append(ByteView bytes) {
                                           : file_->write_at(size_, bytes);
   if (!written.ok()) {
     if (lost_ == 0) {
-      log_.error("output", "{} cannot be written, and what comes is lost: {}", path(),
+      log_.error("output", "{} cannot be written; output is being lost: {}", path(),
                  to_string(written.error()));
     }
     lost_ += bytes.size();
@@ -102,7 +102,7 @@ void OutputFile::append(ByteView bytes) {
     return;
   }
   if (lost_ != 0) {
-    log_.error("output", "{} is written again; {} bytes were lost", path(), lost_);
+    log_.error("output", "{} is writable again; {} bytes were lost", path(), lost_);
     lost_ = 0;
   }
   size_ += bytes.size();
@@ -121,7 +121,7 @@ void OutputFile::rotate() {
   ignore(disk_.remove(fresh));
   auto made = disk_.create_for(fresh, owner_);
   if (!made.ok()) {
-    log_.error("output", "{} grows on: {}", path(), to_string(made.error()));
+    log_.error("output", "{} keeps growing: {}", path(), to_string(made.error()));
     full_at_ = size_ + rotation_.size_max;
     return;
   }
@@ -178,7 +178,7 @@ void OutputFile::write_index() {
   const auto made = disk_.create_for(fresh, owner_);
   const Status written = made.ok() ? (*made)->write_at(0, text) : Status(made.error());
   if (!written.ok() || !disk_.rename(fresh, index).ok()) {
-    log_.warning("output", "who follows {} will miss some of it", path());
+    log_.warning("output", "readers that follow {} will miss some output", path());
   }
 }
 
@@ -198,7 +198,7 @@ void OutputFile::after_program() {
   write_index();
   auto made = disk_.create_for(path(), owner_);
   if (!made.ok()) {
-    log_.error("output", "{} cannot be made again: {}", path(), to_string(made.error()));
+    log_.error("output", "{} cannot be recreated: {}", path(), to_string(made.error()));
     full_at_ = size_ + rotation_.size_max;
     return;
   }

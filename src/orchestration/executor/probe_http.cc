@@ -77,7 +77,7 @@ class HttpProbe final : public Probe {
       return;  // no other host is asked: this answer is the task's
     }
     if (++redirects_ > redirects_max) {
-      return answer(Answer{false, std::nullopt, "it redirects without end"});
+      return answer(Answer{false, std::nullopt, "too many redirects"});
     }
     ask(*next);
   }

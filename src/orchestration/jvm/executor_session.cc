@@ -254,7 +254,7 @@ void ExecutorSession::post(int type, int field, ByteView body) {
   }
   subscription_.post(call_of(type, field, body), [this](Outcome outcome, const std::string& why) {
     if (outcome == Outcome::refused) {
-      lane_.log().warning("driver", "the agent refuses a call: {}", why);
+      lane_.log().warning("driver", "the agent rejected a call: {}", why);
     }
     if (!ended_.empty() && subscription_.settled()) {
       finish();

@@ -37,8 +37,9 @@ Result<Master> parse_master(const std::string& given) {
     return Master(std::move(detector));
   }
   if (text.empty() || text == "local" || text == "localquiet") {
-    return Error{ErrorCode::invalid_argument,
-                 "\"" + text + "\" is no master: give host:port or zk://host:port,.../path"};
+    return Error{
+        ErrorCode::invalid_argument,
+        "\"" + text + "\" is not a master address: give host:port or zk://host:port,.../path"};
   }
   SYNOD_TRY_ASSIGN(auto address, ports::parse_host_port(text, master_port));
   return Master(std::move(address));

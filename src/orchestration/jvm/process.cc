@@ -70,7 +70,8 @@ std::string host_name() {
 void end_process_after(Duration grace) {
   std::thread([grace] {
     std::this_thread::sleep_for(std::chrono::nanoseconds(grace.nanos()));
-    process_log().warning("driver", "the program is still there after its grace: it is ended");
+    process_log().warning("driver",
+                          "the process is still running after its grace period: killing it");
     ::_exit(EXIT_FAILURE);
   }).detach();
 }

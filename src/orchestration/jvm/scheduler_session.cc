@@ -125,10 +125,10 @@ void SchedulerSession::set_leader(const ports::HostPort& leader) {
   was_redirected_ = false;
   backoff_.reset();
   lane_.cancel(retry_timer_);
-  lane_.log().info("driver", "{} leads", ports::to_string(leader));
+  lane_.log().info("driver", "{} is the leader", ports::to_string(leader));
   if (is_subscribed_) {
     subscription_.cut();
-    on_ended(Ending{0, "another master leads", std::nullopt});  // which tries again
+    on_ended(Ending{0, "another master is the leader", std::nullopt});  // which tries again
   } else {
     subscribe(leader);
   }
@@ -168,7 +168,7 @@ void SchedulerSession::on_ended(const Ending& ending) {
     return;
   }
   if (ending.status / 100 == 4) {
-    driver_.fail("the master refuses the framework: " + std::to_string(ending.status) + " " +
+    driver_.fail("the master rejected the framework: " + std::to_string(ending.status) + " " +
                  ending.why);
     return;
   }
@@ -290,7 +290,7 @@ void SchedulerSession::post(SchedulerCall type, Bytes body) {
   subscription_.post(std::move(call),
                      [this, type, body = std::move(body)](Outcome outcome, const std::string& why) {
                        if (outcome == Outcome::refused) {
-                         lane_.log().warning("driver", "the master refuses a call: {}", why);
+                         lane_.log().warning("driver", "the master rejected a call: {}", why);
                        }
                        if (type == SchedulerCall::accept) {
                          on_accept_posted(body, outcome, why);

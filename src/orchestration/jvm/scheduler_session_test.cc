@@ -213,7 +213,7 @@ TEST_F(SchedulerSessionTest, suppressed_roles_stay_so_with_the_next_master) {
 TEST_F(SchedulerSessionTest, a_framework_that_is_refused_aborts) {
   refusals = {{Call::SUBSCRIBE, 403}};
   start();
-  EXPECT_TRUE(hears("error the master refuses the framework: 403 no such thing"));
+  EXPECT_TRUE(hears("error the master rejected the framework: 403 no such thing"));
   EXPECT_EQ(driver.join(), DriverStatus::aborted);
 }
 

@@ -90,7 +90,7 @@ void Controller::end(const std::string& why) {
     return;
   }
   ended_ = true;
-  lane_.log().warning("master", "this master ends: {}", why);
+  lane_.log().warning("master", "this master exits: {}", why);
   // The ApiServer cuts its streams; nothing more is vouched for, so nothing more is said.
   say(LeaderStatus{});
   while (!operators_.empty()) {
@@ -103,13 +103,13 @@ void Controller::end(const std::string& why) {
 
 void Controller::follow(std::optional<Identity> leader) {
   if (leader_status_.role != LeaderStatus::Role::following) {
-    end("another master leads");
+    end("another master is the leader");
     return;
   }
   leader_status_.leader = std::move(leader);
   leader_status_.trouble.clear();
   if (leader_status_.leader) {
-    lane_.log().info("master", "{} leads", address_of(*leader_status_.leader));
+    lane_.log().info("master", "{} is the leader", address_of(*leader_status_.leader));
   }
   say(leader_status_);
 }
@@ -137,7 +137,7 @@ void Controller::make_registry() {
   };
   handlers.failed = [this](core::OperationKey key, const std::string& why) {
     step(core::RegistryFailed{key, why});
-    settle(key, 503, "The registry refused it: " + why);
+    settle(key, 503, "The cluster state could not be written: " + why);
   };
   handlers.fatal = [this](const std::string& why) { end(why); };
   registry_ = std::make_unique<Registry>(lane_, store_, registry_options(options_, identity_),
@@ -171,11 +171,12 @@ void Controller::taken(const std::optional<ReignRecord>& before) {
   std::string after;
   if (before) {
     begin_failover(*before, snapshot.admitted.size());
-    after = fmt::format(", after {} {}", before->address, failover_->died ? "ended" : "was silent");
+    after = fmt::format(", after {} {}", before->address,
+                        failover_->died ? "exited" : "became unresponsive");
   }
-  lane_.log().info("master", "leads, epoch {}{}", leadership.epoch.value(), after);
+  lane_.log().info("master", "elected leader, epoch {}{}", leadership.epoch.value(), after);
   say(leader_status_);
-  happen("master_elected", fmt::format("{} leads, epoch {}{}", address_of(identity_),
+  happen("master_elected", fmt::format("{} is the leader, epoch {}{}", address_of(identity_),
                                        leadership.epoch.value(), after));
   step(core::Recovered{snapshot});
   if (!options_.weights.empty() && snapshot.weights.empty()) {
@@ -335,13 +336,13 @@ void Controller::chronicle(const core::Effect& effect) {
       happen("agent_gone", fmt::format("agent {} is gone", gone->agent.value));
     } else if (const auto* removed = std::get_if<core::RemoveAgent>(&change->body);
                removed != nullptr && !removed->was_lost) {
-      happen("agent_removed", fmt::format("agent {} ended", removed->agent.value));
+      happen("agent_removed", fmt::format("agent {} was removed", removed->agent.value));
     } else if (const auto* drain = std::get_if<core::PutDrain>(&change->body)) {
       happen(drain->drain ? "agent_drained" : "agent_reactivated",
              fmt::format("agent {} {}", drain->agent.value,
-                         !drain->drain              ? "may have tasks again"
-                         : drain->drain->ends_tasks ? "is being emptied"
-                                                    : "gets no new tasks"));
+                         !drain->drain              ? "accepts tasks again"
+                         : drain->drain->ends_tasks ? "is draining"
+                                                    : "is cordoned"));
     }
   }
 }
@@ -368,10 +369,10 @@ bool Controller::refuse_too_large(const Opened& message) {
   if (size <= description_size_bytes_max) {
     return false;
   }
-  const std::string why = fmt::format("the description takes {} bytes, and {} is the most", size,
+  const std::string why = fmt::format("the description has {} bytes; the limit is {}", size,
                                       description_size_bytes_max);
   lane_.log().warning(
-      "master", "refused {}: {}",
+      "master", "rejected {}: {}",
       framework != nullptr ? "framework " + framework->info.name : "agent " + agent->info.hostname,
       why);
   core::Effects effects;
@@ -394,7 +395,7 @@ bool Controller::admit_framework(const access::Pass& caller, core::Subscribe* ev
     return true;
   }
   if (const auto why = why_not_resume(caller, event->id, *known)) {
-    lane_.log().warning("master", "refused a subscription: {}", *why);
+    lane_.log().warning("master", "rejected a subscription: {}", *why);
     say(Say{{core::ToFramework{event->stream, event->info.capabilities, core::FrameworkError{*why}},
              core::CloseStream{event->stream, *why}}});
     return false;
@@ -550,7 +551,7 @@ void Controller::on(const WantPicture& /*message*/) {
   }
   // Where much changes at the same time its last pieces are made by view().
   turns_.run([this, turns = 1 + core_->summary().agents_registered / agents_at_once]() mutable {
-    lane_.working_on("a picture for readers");
+    lane_.working_on("a state snapshot");
     if (core_ == nullptr || ended_) {
       return false;
     }

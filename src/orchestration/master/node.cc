@@ -214,7 +214,7 @@ void Node::stop(std::function<void()> done) {
     done();
     return;
   }
-  controller_->end("told to stop");
+  controller_->end("stop requested");
   election_->resign(std::move(done));
 }
 

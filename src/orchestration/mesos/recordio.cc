@@ -40,7 +40,7 @@ Status RecordDecoder::read_header(ByteView& bytes) {
     std::size_t size = 0;
     auto parsed = std::from_chars(header_.data(), header_.data() + header_.size(), size);
     if (header_.empty() || parsed.ec != std::errc{} || size == 0) {
-      return fail(ErrorCode::malformed, "a length that is no positive number");
+      return fail(ErrorCode::malformed, "a length that is not a positive number");
     }
     if (size > record_size_max_) {
       return fail(ErrorCode::too_large, "a record above the limit");

@@ -35,7 +35,7 @@ bool is_file_name(const std::string& id) {
 
 std::optional<std::string> volume_error(const Resource& resource) {
   if (!resource.is_persistent_volume()) {
-    return "'" + to_string(resource) + "' is no persistent volume";
+    return "'" + to_string(resource) + "' is not a persistent volume";
   }
   const Disk& disk = *resource.disk;
   const std::string name = "the volume '" + disk.persistence->id + "'";

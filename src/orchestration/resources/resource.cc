@@ -137,7 +137,7 @@ std::optional<std::string> resource_error(const Resource& resource) {
     return "resource 'gpus' is not a whole number";
   }
   if (resource.shared && !resource.is_persistent_volume()) {
-    return "resource '" + resource.name + "' is shared but no persistent volume";
+    return "resource '" + resource.name + "' is shared but not a persistent volume";
   }
   if (resource.copies == 0 || (!resource.shared && resource.copies != 1)) {
     return "resource '" + resource.name + "' has a wrong number of copies";

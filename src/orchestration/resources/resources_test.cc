@@ -381,7 +381,7 @@ TEST(Operations, what_cannot_be_done_is_said) {
   EXPECT_EQ(why(Change::unreserve, Resources({volume("v", 1000, "db")})),
             "the volume 'v' must be destroyed first");
   EXPECT_EQ(why(Change::create, Resources({reserved("disk", 1000, "db")})),
-            "'disk(db,dynamic,p):1' is no persistent volume");
+            "'disk(db,dynamic,p):1' is not a persistent volume");
   for (const std::string id : {"a/b", "..", "a\nb"}) {
     EXPECT_NE(why(Change::create, Resources({volume(id, 1000, "db")})), "") << id;
   }

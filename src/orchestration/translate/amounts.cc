@@ -19,7 +19,7 @@ constexpr Duration refusal_max = Duration::seconds(365L * 24 * 3600);
 
 Result<resources::Milli> milli_from_double(double value) {
   if (!std::isfinite(value)) {
-    return Error{ErrorCode::invalid_argument, "an amount that is no number"};
+    return Error{ErrorCode::invalid_argument, "an amount that is not a number"};
   }
   if (value < 0) {
     return Error{ErrorCode::invalid_argument, "a negative amount"};
@@ -37,7 +37,7 @@ double milli_to_double(resources::Milli amount) {
 Result<Duration> duration_from_seconds(double seconds) {
   if (!(seconds >= 0) || seconds > seconds_max) {
     return Error{ErrorCode::invalid_argument,
-                 std::to_string(seconds) + " seconds are no duration that can be kept"};
+                 std::to_string(seconds) + " seconds is not a valid duration"};
   }
   return Duration::nanos(
       static_cast<std::int64_t>(std::min(seconds, seconds_kept_max) * nanoseconds));

@@ -20,7 +20,7 @@ Result<std::uint64_t> size_from_text(const std::string& text) {
     }
     factor *= 1024;
   }
-  return Error{ErrorCode::invalid_argument, "\"" + text + "\" is no size such as 10MB"};
+  return Error{ErrorCode::invalid_argument, "\"" + text + "\" is not a size such as 10MB"};
 }
 
 Result<KeptOutput> kept_output_from(const std::string& text) {

@@ -53,7 +53,7 @@ void Core::on(const PressureChanged& event) {
   }
   pressure_ = event.pressure;
   note(NoteLevel::warning,
-       pressure_.any() ? "takes no new tasks: " + pressure_.reason : "takes new tasks again");
+       pressure_.any() ? "accepts no new tasks: " + pressure_.reason : "accepts new tasks again");
   if (registered()) {
     emit(ToMaster{ReportPressure{pressure_}});
   }

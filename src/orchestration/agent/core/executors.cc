@@ -245,9 +245,9 @@ void Core::tick_executors() {
                                       "Executor did not register again in time"});
         break;
       case ExecutorState::running:
-        note(NoteLevel::warning, "executor " + words(key) + " is ended by force");
+        note(NoteLevel::warning, "executor " + words(key) + " is killed");
         destroy(executor, Termination{TaskState::killed, Reason::none,
-                                      "Killed by the agent as the executor did not end it"});
+                                      "Killed by the agent because the executor did not stop it"});
         break;
       case ExecutorState::ending: destroy(executor, std::nullopt); break;
       case ExecutorState::intended:

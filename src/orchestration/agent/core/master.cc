@@ -75,7 +75,7 @@ void Core::tick_link() {
       attempt_later();
       return;
     case Link::registered:
-      hang_up("the master was silent for too long");
+      hang_up("the master was unresponsive for too long");
       attempt_later();
       return;
   }
@@ -98,7 +98,7 @@ bool Core::heed(const MasterIdentity& from) {
   if (master_ && from.lineage != master_->lineage && !options_.accept_new_lineage) {
     note(NoteLevel::error, "refused master " + words(from) + ": another lineage than " +
                                words(*master_) + "; start the agent with --accept_new_lineage if " +
-                               "the registry was founded anew");
+                               "the cluster state was recreated");
     hang_up("another lineage");
     return false;
   }
@@ -156,7 +156,7 @@ bool Core::is_repeated(const Launch& command) {
 
 bool Core::is_refused(const Launch& command) {
   if (stopping_) {
-    refuse_launch(command, Reason::executor_terminated, "the agent is going down");
+    refuse_launch(command, Reason::executor_terminated, "the agent is shutting down");
   } else if (pressure_.any()) {
     refuse_launch(command, Reason::container_launch_failed, pressure_.reason);
   } else if (frameworks_ending_.count(command.framework.id) != 0) {
@@ -181,7 +181,7 @@ void Core::obey(const Launch& command) {
   }
   const Executor& executor = existing->second;
   if (executor.state == ExecutorState::ending) {
-    refuse_launch(command, Reason::executor_terminated, "the executor is ending");
+    refuse_launch(command, Reason::executor_terminated, "the executor is terminating");
     return;
   }
   if (executor.spec.kind != ExecutorKind::custom || command.executor.kind != executor.spec.kind) {
@@ -322,7 +322,7 @@ void Core::obey(const Shutdown& command) {
   if (stopping_) {
     return;
   }
-  note(NoteLevel::warning, "the master ends this agent: " + command.message);
+  note(NoteLevel::warning, "the master shuts this agent down: " + command.message);
   stopping_ = true;
   stop_reason_ = command.message;
   for (auto& [key, executor] : executors_) {

@@ -115,7 +115,7 @@ std::string Artifacts::progress(const std::string& container) const {
   }
   const Fetch& fetch = it->second;
   if (fetch.settling != nullptr) {
-    return "unpacks " + fetch.wish.artifacts[fetch.next].shown;
+    return "unpacking " + fetch.wish.artifacts[fetch.next].shown;
   }
   return fetch.download != nullptr ? fetch.download->progress() : cache_.progress(container);
 }

@@ -80,7 +80,7 @@ void Download::measure() {
 }
 
 std::string Download::progress() const {
-  std::string text = "fetches " + wish_.artifact.shown;
+  std::string text = "fetching " + wish_.artifact.shown;
   if (sizes_.here > 0) {
     text += ", " + std::to_string(sizes_.here / megabyte);
     text += sizes_.whole > 0 ? " of " + std::to_string(sizes_.whole / megabyte) : "";

@@ -84,7 +84,7 @@ void ImagePull::ask_helper(const containerizer::Credentials& credentials) {
     if (end.status.code == 127) {
       login_trouble_ = program + " is not installed on this agent";
     } else if (end.output.find("credentials not found") == std::string::npos) {
-      login_trouble_ = program + " gives no credentials" +
+      login_trouble_ = program + " returned no credentials" +
                        (end.well() ? "" : ": " + last_words(end.output + end.errors));
     }
     keep_credentials(credentials.file);
@@ -263,7 +263,7 @@ void ImagePull::watch(std::uint64_t bytes, Duration still) {
       ++runs_;
       program_.reset();
       try_again(
-          {"the registry has sent nothing for " + seconds_in_words(wish_.stall_timeout), true},
+          {"the registry has sent no data for " + seconds_in_words(wish_.stall_timeout), true},
           [this] { mend(); });
     });
   }));
@@ -281,18 +281,18 @@ void ImagePull::try_again(const containerizer::PullFailure& failure, std::functi
       return finish(Error{ErrorCode::not_found, failure.why + often + more});
     }
     const Duration pause = Duration::seconds(1LL << (tries_ - 1));
-    ports_.lane.log().info("agent", "image {}: {}; tries again in {}", wish_.reference.name,
+    ports_.lane.log().info("agent", "image {}: {}; retrying in {}", wish_.reference.name,
                            failure.why, seconds_in_words(pause));
     ports_.lane.after(pause, scope_.wrap(step));
   });
 }
 
 std::string ImagePull::progress() const {
-  std::string text = "pulls the image " + wish_.reference.name;
+  std::string text = "pulling the image " + wish_.reference.name;
   if (seen_ >= bytes_per_mb) {
     text += ", " + std::to_string(seen_ / bytes_per_mb) + " MB so far";
   }
-  return text + (lately_.empty() ? "" : " (" + lately_ + "; it goes on)");
+  return text + (lately_.empty() ? "" : " (" + lately_ + "; retrying)");
 }
 
 void ImagePull::unpack() {

@@ -258,7 +258,7 @@ void Images::pull(Asked asked, const std::string& name) {
   wish.runs_helpers = asked.wish.credentials.empty();
   wish.confined_to = asked.wish.confined_to;
   wish.program = options_.program;
-  ports_.lane.log().info("agent", "pulls the image {}", asked.wish.image.name);
+  ports_.lane.log().info("agent", "pulling the image {}", asked.wish.image.name);
   begun.asked.push_back(std::move(asked));
   auto back = scope_.wrap([this, key, name, wish](const Status& made) {
     if (const auto it = pulls_.find(key);
@@ -435,7 +435,7 @@ void Images::on_space(const ports::Space& space) {
     return;
   }
   ports_.lane.log().info(
-      "agent", "removes the image {}, which no container uses{}",
+      "agent", "removing the image {}, which no container uses{}",
       oldest->second.names.empty() ? oldest->first : *oldest->second.names.begin(),
       full ? ": the disk is almost full" : "");
   discard(oldest->first);

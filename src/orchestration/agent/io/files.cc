@@ -143,7 +143,7 @@ Result<Piece> read_by(ports::Disk& disk, PieceRequest request, std::vector<Outpu
       return piece.error();
     }
   }
-  return Error{ErrorCode::not_found, "the output is being moved"};
+  return Error{ErrorCode::not_found, "the log is being rotated"};
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ void look_and_end(ports::Lane& lane, ports::Processes& processes, const std::str
     return done();
   }
   if (is_told_after(round)) {
-    lane.log().warning("agent", "process {} of {}={} does not end though killed",
+    lane.log().warning("agent", "process {} of {}={} does not exit after SIGKILL",
                        left.front().id.pid, variable, value);
   }
   lane.after(sweep_pause(round), [&lane, &processes, variable, value, round, done] {

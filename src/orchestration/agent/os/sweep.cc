@@ -167,7 +167,8 @@ std::string words_of_stuck(ports::Disk& disk, const std::vector<std::int64_t>& p
     names += " and " + std::to_string(pids.size() - named_max) + " more";
   }
   return (pids.size() == 1 ? "process " + names + " does" : "processes " + names + " do") +
-         " not end though killed: a disk or file server may not answer, which the kernel waits for";
+         " not exit after SIGKILL: the kernel may be waiting for an unresponsive disk or file "
+         "server";
 }
 
 std::optional<Bytes> read_end(ports::Disk& disk, const std::string& sandbox) {

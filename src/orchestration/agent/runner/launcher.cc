@@ -21,7 +21,7 @@ Status show_volumes(ports::Disk& disk, const containerizer::Plan& plan) {
   for (const std::string& volume : plan.kept_volumes) {
     SYNOD_TRY_ASSIGN(const bool there, disk.exists(volume));
     if (!there) {
-      return Error{ErrorCode::not_found, "the persistent volume is not there: " + volume};
+      return Error{ErrorCode::not_found, "the persistent volume does not exist: " + volume};
     }
     hide_names_above(disk, volume, 2);  // of volumes, and of roles
     if (!plan.sandbox_owner.empty() && containerizer::runs_as_sandbox_owner(plan)) {
@@ -200,7 +200,7 @@ void Launcher::spawn(const core::Spawn& effect, const std::string& agent_id, con
   if (launch->plan.secrets.wishes.empty()) {
     return identify(id, launch);
   }
-  container.progress = "waits for its secrets";
+  container.progress = "waiting for its secrets";
   secrets_.provide(to_string(id), launch->plan,
                    scope_.wrap([this, id, launch](const Result<containerizer::Plan>& given) {
                      if (!given.ok()) {
@@ -216,7 +216,7 @@ void Launcher::identify(const core::ContainerId& id, const std::shared_ptr<Launc
   if (launch->kind != containerizer::RunKind::command || launch->tasks.empty()) {
     return begin(id, launch);
   }
-  containers_.at(id)->progress = "waits for its identity";
+  containers_.at(id)->progress = "waiting for its identity";
   identities_.provide(to_string(id), &launch->plan,
                       scope_.wrap([this, id, launch] { begin(id, launch); }));
 }
@@ -224,7 +224,7 @@ void Launcher::identify(const core::ContainerId& id, const std::shared_ptr<Launc
 void Launcher::begin(const core::ContainerId& id, const std::shared_ptr<Launch>& launch) {
   Container& container = *containers_.at(id);
   if (!launch->plan.identity.empty() && !std::exchange(launch->is_certified, true)) {
-    container.progress = "waits for its certificate";
+    container.progress = "waiting for its certificate";
     return certificates_.provide(to_string(id),
                                  {launch->key.framework_id, launch->tasks.front().task_id().value(),
                                   launch->plan.sandbox_owner, launch->plan.container.has_value()},
@@ -237,7 +237,7 @@ void Launcher::begin(const core::ContainerId& id, const std::shared_ptr<Launch>&
   if (!launch->plan.container) {
     return connect(id, launch);
   }
-  container.progress = "waits for the image " + launch->plan.container->image.name;
+  container.progress = "waiting for the image " + launch->plan.container->image.name;
   images_.provide(*launch->plan.container, launch->key.container_id,
                   scope_.wrap([this, id, launch](const Result<Images::Provided>& image) {
                     provided(id, launch, image);
@@ -263,7 +263,7 @@ void Launcher::provide_volumes(const core::ContainerId& id, const std::shared_pt
     return connect(id, launch);
   }
   const auto which = static_cast<std::size_t>(next - mounts.begin());
-  containers_.at(id)->progress = "waits for the image " + next->image->image.name;
+  containers_.at(id)->progress = "waiting for the image " + next->image->image.name;
   const auto done = [this, id, launch, which](const Result<Images::Provided>& provided) {
     if (!provided.ok()) {
       return failed(id, core::Reason::container_launch_failed, provided.error().message);
@@ -321,7 +321,7 @@ void Launcher::prepare(const core::ContainerId& id, const containerizer::Plan& p
   if (!plan.artifacts.empty()) {
     return make(id, plan);
   }
-  containers_.at(id)->progress = "waits for others that start before it";
+  containers_.at(id)->progress = "waiting for earlier launches";
   line_.enter(id, [this, id, plan] {
     containers_.at(id)->progress.clear();
     make(id, plan);

@@ -181,7 +181,7 @@ std::string refused_processes(ports::Disk& disk, const containerizer::Cgroups& c
     return "";
   }
   const std::uint64_t most = number_in(disk, path.substr(0, path.rfind('.')) + ".max");
-  return "it was refused another process or thread " +
+  return "it could not create another process or thread " +
          (times == 1 ? std::string("once") : std::to_string(times) + " times") + ": it may have " +
          std::to_string(most) + " (pids-limit)";
 }

@@ -47,7 +47,7 @@ TEST(Limits, a_disk_without_room_for_files_is_full) {
             std::string::npos);
   EXPECT_NE(why_full(ports::Space{1000, 500, 100'000, 1'999}, 100).find("files"),
             std::string::npos);
-  EXPECT_NE(why_full(ports::Space{1000, 500, 400, 19}, 100).find("files"), std::string::npos);
+  EXPECT_NE(why_full(ports::Space{1000, 500, 400, 19}, 100).find("inodes"), std::string::npos);
   EXPECT_EQ(why_full(ports::Space{1000, 500, 400, 20}, 100), "");
 }
 

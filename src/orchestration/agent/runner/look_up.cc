@@ -75,15 +75,14 @@ void look_up(const LookUp& what, std::function<void(std::vector<core::ContainerF
       find_strays(what.disk, what.processes, what.work_dir, what.port,
                   what.cgroups.version != containerizer::CgroupVersion::none, known);
   for (const ports::ProcessId process : strays.unproven) {
-    what.lane.log().warning("agent", "ends process {}: it belongs to no container that it names",
-                            process.pid);
+    what.lane.log().warning("agent", "killing process {}: its container is unknown", process.pid);
     static_cast<void>(what.processes.signal_group(process, ports::signal_kill));
     static_cast<void>(what.processes.signal(process, ports::signal_kill));
   }
   for (const std::string& stray : strays.containers) {
     what.lane.log().warning("agent",
-                            "ends container {}: an earlier agent left it on this work directory, "
-                            "whose journal does not know it",
+                            "killing container {}: an earlier agent left it on this work "
+                            "directory, whose journal does not know it",
                             stray);
     ++answers->awaited;
     end_container(what, stray, "", [answers](const std::optional<Bytes>&) { answers->arrive(); });

@@ -118,7 +118,7 @@ std::string why_full(const ports::Space& space, std::uint64_t reserve_bytes) {
   }
   const std::uint64_t reserve = std::min(space.total_files / files_reserve_part, files_reserve_max);
   return space.total_files > 0 && space.available_files < reserve
-             ? "the disk of --work_dir takes almost no more files (its inodes are used up)"
+             ? "the disk of --work_dir is almost out of inodes"
              : "";
 }
 
@@ -245,7 +245,8 @@ void Sandboxes::on_space(const ports::Space& space, bool low) {
   }
   ended_.erase(ended_.begin(), end);
   if (!removed_.empty()) {
-    ports_.lane.log().info("agent", "removes {} sandboxes of ended executors", removed_.size());
+    ports_.lane.log().info("agent", "removing {} sandboxes of terminated executors",
+                           removed_.size());
     removal_.remove(removed_);
   }
 }

@@ -46,7 +46,7 @@ void TaskCertificates::ask(const std::string& container, Instant until) {
   const Questions::Master master = questions_.master();
   const auto key = make_key_();
   if (master.stream_id.empty() || !key.ok()) {
-    return answered(container, "", until, Error{ErrorCode::closed, "no master leads"});
+    return answered(container, "", until, Error{ErrorCode::closed, "no master is the leader"});
   }
   const Value question = Value::object({{"stream_id", master.stream_id},
                                         {"framework", it->second.owner.framework},

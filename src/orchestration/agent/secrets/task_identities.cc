@@ -172,7 +172,7 @@ void TaskIdentities::ask() {
     ask();
   });
   if (questions_.master().stream_id.empty()) {
-    const Result<http::Response> nobody = Error{ErrorCode::unreachable, "no master leads"};
+    const Result<http::Response> nobody = Error{ErrorCode::unreachable, "no master is the leader"};
     ports_.lane.after(Duration(), [answered, nobody]() mutable { answered(nobody); });
   } else {
     questions_.ask(mesos::agent_secrets_path, json::to_string(question_of(asked)), answered);
@@ -202,8 +202,8 @@ void TaskIdentities::heard(const std::set<std::string>& asked, const Result<http
       continue;
     }
     if (has_none) {
-      ports_.lane.log().warning("agent", "{} begins without an identity: {}", container,
-                                told.ok() ? "the master gives none" : told.error().message);
+      ports_.lane.log().warning("agent", "{} starts without an identity: {}", container,
+                                told.ok() ? "the master issued none" : told.error().message);
     }
     std::exchange(it->second.ready, nullptr)();
   }

@@ -43,7 +43,7 @@ void TaskSecrets::ask(const std::string& framework, const std::string& task,
                       const std::string& source, Instant until, Answer answer) {
   const auto again = [this, framework, task, source, until, answer](const std::string& why) {
     if (ports_.lane.now() >= until) {
-      answer(Error{ErrorCode::timed_out, "the secret " + source + " is not to be had: " + why});
+      answer(Error{ErrorCode::timed_out, "the secret " + source + " is unavailable: " + why});
       return;
     }
     ports_.lane.after(pause_between_asks,
@@ -53,7 +53,7 @@ void TaskSecrets::ask(const std::string& framework, const std::string& task,
   };
   const Questions::Master master = questions_.master();
   if (master.stream_id.empty()) {
-    again("no master leads");
+    again("no master is the leader");
     return;
   }
   const Value question = Value::object({{"stream_id", master.stream_id},
@@ -121,7 +121,8 @@ void TaskSecrets::next(const std::string& container) {
     if (!wish.variable.empty() && known->second.value.find('\0') != std::string::npos) {
       finish(container, Error{ErrorCode::invalid_argument,
                               "the secret " + (wish.value ? wish.variable : wish.source) +
-                                  " holds a zero byte, and can be no variable: give it as a file"});
+                                  " contains a NUL byte and cannot be an environment variable: "
+                                  "mount it as a file"});
       return;
     }
     give(work, known->second);
@@ -150,9 +151,9 @@ void TaskSecrets::write_files(const std::string& container) {
     return;
   }
   if (!has_directory()) {
-    finish(container, Error{ErrorCode::unsupported,
-                            "this agent's machine has no file system in memory (/run or /dev/shm) "
-                            "for the files of secrets"});
+    finish(container,
+           Error{ErrorCode::unsupported,
+                 "this agent's machine has no tmpfs (/run or /dev/shm) for secret files"});
     return;
   }
   const std::string folder = files_of(container);
@@ -263,12 +264,12 @@ void TaskSecrets::renew(const std::string& container, std::size_t file) {
       return;
     }
     if (!told.ok()) {
-      ports_.lane.log().warning("agent", "{} keeps what it has of {}: {}", container, source,
+      ports_.lane.log().warning("agent", "{} keeps its current value of {}: {}", container, source,
                                 told.error().message);
       return;
     }
     it->second.files[file].at = told->at;
-    ports_.lane.log().info("agent", "{} gets another value of {}", container, source);
+    ports_.lane.log().info("agent", "{} gets a new value of {}", container, source);
     write(container, it->second.owner, state_of(it->second), {{std::to_string(file), told->value}});
   };
   ask(files.owner.framework, files.owner.task, source, ports_.lane.now() + renewal_interval,

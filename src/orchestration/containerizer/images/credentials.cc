@@ -55,7 +55,7 @@ bool has_words(const Json& credentials) {
 Result<Credentials> credentials_for(const std::string& text, const std::string& registry) {
   const auto file = json::parse(text);
   if (!file.ok() || !file->is_object()) {
-    return Error{ErrorCode::malformed, "the credentials are no docker config.json"};
+    return Error{ErrorCode::malformed, "the credentials are not a Docker config.json"};
   }
   SYNOD_TRY_ASSIGN(const Json registries, registries_in(*file));
   Credentials made;
@@ -75,7 +75,7 @@ Result<Credentials> credentials_for(const std::string& text, const std::string& 
   }
   if (made.helper.find('/') != std::string::npos) {
     return Error{ErrorCode::invalid_argument,
-                 "\"" + made.helper + "\" is no name of a credential helper"};
+                 "\"" + made.helper + "\" is not a valid credential helper name"};
   }
   made.server = registry == "docker.io" ? docker_hub : registry;
   return made;
@@ -100,7 +100,7 @@ Result<std::string> with_answer(const Credentials& credentials, const std::strin
   auto file = json::parse(credentials.file);
   if (!said.ok() || !(*said)["Secret"].is_string() || !file.ok()) {
     return Error{ErrorCode::malformed,
-                 "docker-credential-" + credentials.helper + " answered no credentials"};
+                 "docker-credential-" + credentials.helper + " returned no credentials"};
   }
   const std::string name((*said)["Username"].as_string());
   const std::string secret((*said)["Secret"].as_string());

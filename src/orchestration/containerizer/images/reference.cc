@@ -13,7 +13,8 @@ bool is_lower_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c
 bool is_word(char c) { return is_lower_or_digit(c) || (c >= 'A' && c <= 'Z') || c == '_'; }
 
 Error unfit(const std::string& text, const std::string& why) {
-  return Error{ErrorCode::invalid_argument, "\"" + text + "\" is no image: " + why};
+  return Error{ErrorCode::invalid_argument,
+               "\"" + text + "\" is not a valid image reference: " + why};
 }
 
 // Lower-case words with single separators between them: one dot, one or two underscores, dashes.
@@ -115,7 +116,7 @@ Result<ImageReference> parse_reference(const std::string& text,
   made.host = begins_with_host(name, slash) ? name.substr(0, slash) : default_registry;
   std::string path = begins_with_host(name, slash) ? name.substr(slash + 1) : name;
   if (!is_host(made.host)) {
-    return unfit(text, "\"" + made.host + "\" is no host");
+    return unfit(text, "\"" + made.host + "\" is not a valid host");
   }
   if (path.size() > limits::image_name.value) {
     return Error{ErrorCode::invalid_argument, limits::past(limits::image_name)};
@@ -127,8 +128,8 @@ Result<ImageReference> parse_reference(const std::string& text,
     const std::size_t end = std::min(path.find('/', begin), path.size());
     if (!is_component(std::string_view(path).substr(begin, end - begin))) {
       return unfit(text,
-                   "a name holds lower-case letters and digits, with '.', '_' and '-' "
-                   "between them, parted by '/'");
+                   "a name holds lower-case letters and digits, with '.', '_' and '-' between "
+                   "them, separated by '/'");
     }
     begin = end + 1;
   }

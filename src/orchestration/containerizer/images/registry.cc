@@ -62,31 +62,26 @@ constexpr std::array known_failures = {
     KnownFailure{"name unknown", "the registry has no image of that name (name unknown)", false},
     KnownFailure{
         "toomanyrequests",
-        "the registry wants fewer requests from this address, or credentials (toomanyrequests)",
-        false},
-    KnownFailure{
-        "unauthorized",
-        "the registry gives it to nobody without the right credentials, or has no such image "
-        "(unauthorized)",
-        false},
-    KnownFailure{
-        "access to the resource is denied",
-        "the registry does not give it to these credentials, or has no such image (denied)", false},
-    KnownFailure{
-        "server gave HTTP response to HTTPS client",
-        "the registry has no certificate (it speaks plain HTTP); /etc/containers/registries.conf "
-        "of the agent can allow that with insecure = true",
-        false},
-    KnownFailure{
-        "certificate signed by unknown authority",
-        "the agent knows nobody who signed the registry's certificate; their own belongs into "
-        "/etc/docker/certs.d/HOST/ca.crt",
-        false},
+        "the registry's rate limit was reached; credentials may raise it (toomanyrequests)", false},
+    KnownFailure{"unauthorized",
+                 "the registry requires valid credentials, or has no such image (unauthorized)",
+                 false},
+    KnownFailure{"access to the resource is denied",
+                 "the registry denies access with these credentials, or has no such image (denied)",
+                 false},
+    KnownFailure{"server gave HTTP response to HTTPS client",
+                 "the registry has no certificate (it uses plain HTTP); "
+                 "/etc/containers/registries.conf of the agent can allow that with insecure = true",
+                 false},
+    KnownFailure{"certificate signed by unknown authority",
+                 "the registry's certificate is signed by an unknown CA; put the CA's certificate "
+                 "in /etc/docker/certs.d/HOST/ca.crt",
+                 false},
     KnownFailure{"no image found in", "it has no variant for this machine's processor", false},
     KnownFailure{"no such host", "the name of the registry's host is not known (no such host)",
                  false},
     KnownFailure{"connection refused",
-                 "nobody answers at the registry's address (connection refused)", true},
+                 "nothing listens at the registry's address (connection refused)", true},
     KnownFailure{"deadline exceeded", "the registry does not answer", true},
     KnownFailure{"i/o timeout", "the registry does not answer", true},
     KnownFailure{"handshake timeout", "the registry does not answer", true},

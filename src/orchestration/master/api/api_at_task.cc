@@ -109,7 +109,7 @@ void ApiServer::ask_agent(const http::Request& request, http::Responder responde
     const auto no = request.pass.judge(only_reads ? right : access::Right::own, "/");
     if (no) {
       responder.respond(http::text_response(
-          403, no->text + ". For what concerns one task name it: ?task=ID&framework=ID"));
+          403, no->text + ". For a request about one task, add  ?task=ID&framework=ID"));
     } else {
       pass_to_agent(request, std::move(responder));
     }
@@ -138,9 +138,8 @@ void ApiServer::ask_agent(const http::Request& request, http::Responder responde
       pass_to_agent(request, std::move(*to),
                     BesideTask{{right, task->framework.value, executor}, why_over});
     } else {
-      to->respond(no->is_hidden
-                      ? http::text_response(404, "No task " + id.value + " is known any more")
-                      : http::text_response(403, no->text));
+      to->respond(no->is_hidden ? http::text_response(404, "No task " + id.value + " is known")
+                                : http::text_response(403, no->text));
     }
   });
 }

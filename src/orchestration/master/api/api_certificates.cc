@@ -42,7 +42,7 @@ void ApiServer::certify(const http::Request& request, http::Responder responder)
   }
   if (!options_.certify_app) {
     return responder.respond(
-        http::text_response(404, "This master has no key (--secrets_key) to sign with"));
+        http::text_response(404, "This master has no signing key (--secrets_key)"));
   }
   certify(subscriber->agent, *asked, certified_looks_max,
           std::make_shared<http::Responder>(std::move(responder)));

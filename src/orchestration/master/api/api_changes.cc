@@ -228,7 +228,7 @@ void ApiServer::tell_task(const http::Request& request, http::Responder responde
       return OverviewRows(*seen.picture->view, *seen.reports).task(framework, id).value_or("");
     };
     render(make, [id, to](std::string text) {
-      to->respond(text.empty() ? http::text_response(404, "No task " + id + " is known any more")
+      to->respond(text.empty() ? http::text_response(404, "No task " + id + " is known")
                                : http::json_response(200, std::move(text)));
     });
   });

@@ -42,7 +42,7 @@ void ApiServer::check_frameworks() {
   for (const core::Stream stream : subscribers_.frameworks()) {
     Subscriber& framework = *subscribers_.find(stream);
     if (const auto why = why_not_stay(framework); why && tell(Closed{stream, true})) {
-      lane_.log().warning("master", "framework {} loses its stream: {}", framework.framework.value,
+      lane_.log().warning("master", "framework {} is disconnected: {}", framework.framework.value,
                           *why);
       framework.audit("ended", framework.framework.value, *why);
       subscribers_.close(stream);  // without ERROR, so that it comes back with a newer credential

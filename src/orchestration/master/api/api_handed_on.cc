@@ -62,7 +62,7 @@ http::Relay::Upstream upstream_at(const ports::HostPort& to, const std::string& 
   way.on_failure = [server, status_when_refused](const Error& error, http::Responder responder) {
     responder.respond(
         http::text_response(error.code == ErrorCode::refused ? status_when_refused : 502,
-                            server + " cannot be asked: " + error.message));
+                            server + " cannot be reached: " + error.message));
   };
   return way;
 }
@@ -90,7 +90,7 @@ void ApiServer::pass_to_agent(const http::Request& request, http::Responder resp
   }
   if (report->is_elsewhere && ports::is_loopback({report->ip, report->port})) {
     responder.respond(http::text_response(
-        502, "The agent listens on " + report->ip + " alone: start it with --ip=ADDRESS"));
+        502, "The agent listens on " + report->ip + " only: start it with --ip=ADDRESS"));
     return;
   }
   auto way = upstream_at({report->ip, report->port}, "The agent", 502);
@@ -128,7 +128,7 @@ void ApiServer::pass_to_output(const http::Request& request, http::Responder res
   const core::TaskId id{asked_for("task")};
   const core::FrameworkId framework{asked_for("framework")};
   if (framework.empty() && request.query.contains("framework")) {
-    responder.respond(http::text_response(400, "framework is no id"));
+    responder.respond(http::text_response(400, "framework is not a valid id"));
     return;
   }
   auto to = std::make_shared<http::Responder>(std::move(responder));
@@ -145,9 +145,8 @@ void ApiServer::pass_to_output(const http::Request& request, http::Responder res
       }
       pass_to_agent(exact, std::move(*to));
     } else {
-      to->respond(no->is_hidden
-                      ? http::text_response(404, "No task " + id.value + " is known any more")
-                      : http::text_response(403, no->text));
+      to->respond(no->is_hidden ? http::text_response(404, "No task " + id.value + " is known")
+                                : http::text_response(403, no->text));
     }
   });
 }
@@ -186,12 +185,12 @@ void ApiServer::pass_to_runs(const http::Request& request, http::Responder respo
 
 std::optional<ApiServer::NotAsked> ApiServer::why_not_ask_apps() const {
   if (!apps_leader_) {
-    return NotAsked{503, "No scheduler of apps leads at the moment"};
+    return NotAsked{503, "No app scheduler is the leader at the moment"};
   }
   if (is_loopback_host(*apps_leader_) && !ports::is_loopback({identity_.ip, identity_.port})) {
     // Perhaps on another machine: what listens there on this one may be anything.
-    return NotAsked{502, "The scheduler of apps listens on " + to_string(*apps_leader_) +
-                             " alone: start it with --ip=ADDRESS"};
+    return NotAsked{502, "The app scheduler listens on " + to_string(*apps_leader_) +
+                             " only: start it with --ip=ADDRESS"};
   }
   return std::nullopt;
 }
@@ -200,9 +199,9 @@ bool ApiServer::refuse_foreign_page(const http::Request& request, http::Responde
   if (only_reads(request) || from_console(request)) {
     return false;
   }
-  responder.respond(http::text_response(
-      403, std::string("What changes something by way of a master needs the header ") +
-               console_header + ": 1, which pages of other sites cannot send"));
+  responder.respond(
+      http::text_response(403, std::string("A write request through a master needs the header ") +
+                                   console_header + ": 1, which pages of other sites cannot send"));
   return true;
 }
 
@@ -214,7 +213,7 @@ void ApiServer::pass_to_znodes(const http::Request& request, http::Responder res
   const auto& servers = options_.zk.servers;
   if (std::all_of(servers.begin(), servers.end(), is_loopback_host) && !is_from_here(request)) {
     responder.respond(http::text_response(
-        403, "The coordinators listen on loopback only, and so answer their machine only"));
+        403, "The coordinators listen on loopback only, so they serve only their own machine"));
     return;
   }
   znodes_.handle(request, std::move(responder));
@@ -230,10 +229,10 @@ void ApiServer::pass_to_apps(const http::Request& request, http::Responder respo
   }
   if (is_loopback_host(*apps_leader_) && !is_from_here(request)) {
     responder.respond(http::text_response(
-        403, "The scheduler of apps listens on loopback only, and so answers its machine only"));
+        403, "The app scheduler listens on loopback only, so it serves only its own machine"));
     return;
   }
-  auto way = upstream_at(*apps_leader_, "The scheduler of apps", 503);
+  auto way = upstream_at(*apps_leader_, "The app scheduler", 503);
   way.timeout = apps_patience;
   // Versions of apps say who made them; the scheduler sees this master in the caller's place.
   way.headers = {{"X-Synod-User", "the console at " + request.peer.address.host}};
@@ -264,22 +263,21 @@ bool ApiServer::pass_to_leader(const http::Request& request, http::Responder& re
 // Rights that anybody could read, or change, protect nobody.
 std::string ApiServer::why_no_rights() const {
   if (!options_.tls.enabled() && !ports::is_loopback({identity_.ip, identity_.port})) {
-    return "This master speaks clear text to other machines: tokens could be read on their way. "
+    return "This master uses plaintext connections to other machines: tokens could be intercepted. "
            "Give it certificates first (`synod tls init`)";
   }
   if (options_.zk.digest.empty()) {
-    return "The masters' registry has no credentials: whoever reaches the coordination service "
-           "could change the rights. Give all masters and schedulers --zk=zk://NAME:PASSWORD@...";
+    return "The cluster state has no credentials: anyone who reaches the coordination service "
+           "could change permissions. Give all masters and schedulers --zk=zk://NAME:PASSWORD@...";
   }
   if (const std::string& flag = options_.guests.wanted_open; !flag.empty()) {
     return "This master was started with " + flag +
-           ", and rights ask everybody who they are. Start it without this flag; what all may see "
-           "you can grant to anyone: `synod rights grant anyone see /`";
+           ", and access control authenticates every caller. Start it without this flag; for "
+           "anonymous read access use `synod rights grant anyone see /`";
   }
   if (const auto old = reports_.before(mesos::internal_protocol_of_rights); !old.empty()) {
     return "The agent at " + old.front() +
-           " runs an earlier release, which answers everybody. Bring all agents to this release "
-           "first";
+           " runs an earlier release without access control. Upgrade all agents first";
   }
   return "";
 }
@@ -306,10 +304,10 @@ void ApiServer::tell_rights(const http::Request& request, http::Responder respon
       apps_why.clear();  // each app has its own answer
     }
   } else if (!leads && !leader) {
-    cluster_why = "no master leads at the moment";
+    cluster_why = "no master is the leader at the moment";
   } else if (!leads && !ports::is_loopback({leader->ip, leader->port})) {
     cluster_why = "the leading master, " + named(address_of(*leader)) +
-                  ", takes orders from its own machine only: open its page there";
+                  ", accepts changes from its own machine only: open its web console there";
   }
   if (const auto why = why_not_ask_apps(); apps_why.empty() && why) {
     apps_why = why->text;

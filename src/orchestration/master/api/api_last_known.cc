@@ -67,12 +67,12 @@ void ApiServer::remember(std::string rows) {
 
 std::string ApiServer::why_nobody_knows() const {
   if (leader_status_.role == LeaderStatus::Role::following && !leader_status_.leader) {
-    return "no master leads" +
+    return "no master is the leader" +
            (leader_status_.trouble.empty() ? "" : " (" + leader_status_.trouble + ")");
   }
   const bool is_unsure = leader_status_.role == LeaderStatus::Role::leading &&
                          fresh_until_ != Instant() && lane_.now() > fresh_until_ + silence_usual;
-  return is_unsure ? "the master that led cannot reach enough coordinators" : "";
+  return is_unsure ? "the last leader cannot reach enough coordinators" : "";
 }
 
 bool ApiServer::tell_last_known(const http::Request& request, http::Responder& responder) {

@@ -19,7 +19,7 @@ std::optional<std::string> why_not_read(const access::Pass& pass,
                                         const mesos::v1::master::Call& call) {
   using Call = mesos::v1::master::Call;
   if (call.type() == Call::GET_FLAGS && !pass.may_everywhere(access::Right::read)) {
-    return "GET_FLAGS needs the right to read everything";
+    return "GET_FLAGS needs read permission on /";
   }
   const bool is_of_all = call.type() == Call::GET_METRICS ||
                          call.type() == Call::GET_MAINTENANCE_SCHEDULE ||
@@ -49,7 +49,8 @@ std::optional<std::string> ApiServer::why_no_operator(const http::Request& reque
   return doors_.are_on() || doors_.is_operator(request)
              ? std::nullopt
              : std::optional<std::string>(
-                   "Operators are heard from this master's own machine, or with a certificate");
+                   "Operator calls are accepted only from this master's own machine, or with a "
+                   "client certificate");
 }
 
 void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Request& request,

@@ -134,7 +134,7 @@ std::optional<http::Response> ApiServer::refuse_call(const http::Request& reques
     const bool is_its_own = subscriber->caller == caller_of(request.pass);
     if (!subscriber->caller.empty() && !is_its_own &&
         !request.pass.may_everywhere(access::Right::own)) {
-      return http::text_response(400, "The stream was opened by another caller than this one");
+      return http::text_response(400, "The stream was opened by a different caller");
     }
     if (const auto why = why_not_use_roles(request.pass, subscriber->roles)) {
       return http::text_response(403, *why);
@@ -256,7 +256,7 @@ void ApiServer::handle_agent(const http::Request& request, http::Responder respo
   }
   if (!options_.join_token.empty() &&
       request.headers.get("Authorization") != "Bearer " + options_.join_token) {
-    responder.respond(http::text_response(401, "A join token is needed, and this is not it"));
+    responder.respond(http::text_response(401, "The join token is missing or wrong"));
     return;
   }
   mesos::internal::AgentCall call;
@@ -276,7 +276,7 @@ void ApiServer::handle_agent(const http::Request& request, http::Responder respo
       return;
     }
     if (!request.pass.passes(access::Action::register_agents, "")) {
-      responder.respond(http::text_response(403, "--acls of this master let no such agent in"));
+      responder.respond(http::text_response(403, "--acls of this master do not allow this agent"));
       return;
     }
     subscribe_agent(call, request, std::move(responder));
@@ -323,7 +323,7 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
                        responder.stream(std::move(head), http::StreamHead::with_first_record));
   subscriber.audit = audit_.report_of(request, {.call = "SUBSCRIBE"});
   auto refuse = [this, &subscriber](int reason, const std::string& why) {
-    lane_.log().warning("master", "an agent was refused: {}", why);
+    lane_.log().warning("master", "rejected an agent: {}", why);
     subscribers_.write(subscriber, agent_refusal(leader_status_.leadership, reason, why));
     subscribers_.close(subscriber.stream);
   };
@@ -334,7 +334,7 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
   }
   if (doors_.are_on() && call.versions().protocol() < mesos::internal_protocol_of_rights) {
     refuse(Refused::VERSION,
-           "rights are on in this cluster, and this agent's release would answer everybody");
+           "access control is on in this cluster, and this agent's release does not support it");
     return;
   }
   auto event = agent_subscription_of(call, subscriber.stream, request.peer.address.host);
@@ -348,8 +348,8 @@ void ApiServer::subscribe_agent(const mesos::internal::AgentCall& call,
     // It may refuse our orders, and then hangs up: nobody is offered it before it has spoken.
     event->accepts_tasks = false;
     event->why_not =
-        "it has served masters of another registry; unless it is started with "
-        "--accept_new_lineage it refuses this one";
+        "it belongs to a different cluster state, and rejects this one unless it is started with "
+        "--accept_new_lineage";
   }
   reports_.subscribed(subscriber.stream, call, request.peer.address);
   if (!tell(Opened{*std::move(event)})) {

@@ -55,10 +55,10 @@ void ApiServer::give_secret(const http::Request& request, http::Responder respon
   }
   const ports::Address& from = request.peer.address;
   if (!options_.tls.enabled() && !ports::is_loopback(from) && !rules_.is_own_address(from)) {
-    responder.respond(http::text_response(
-        403,
-        "secrets are not sent to another machine in clear text: the servers of this cluster "
-        "need certificates (docs/tls.md)"));
+    responder.respond(
+        http::text_response(403,
+                            "secrets are not sent to another machine in plaintext: the servers of "
+                            "this cluster need certificates (docs/tls.md)"));
     return;
   }
   const auto to = std::make_shared<http::Responder>(std::move(responder));

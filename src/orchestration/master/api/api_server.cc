@@ -134,7 +134,8 @@ Status ApiServer::listen() {
   SYNOD_TRY(server_.listen(options_.listen));
   if (!options_.own_socket.empty()) {
     if (const Status heard = server_.listen({options_.own_socket, 0}); !heard.ok()) {
-      lane_.log().warning("master", "root has no way in of its own: {}", heard.error().message);
+      lane_.log().warning("master", "cannot listen on the break-glass socket: {}",
+                          heard.error().message);
     }
   }
   if (identity_.port == 0) {
@@ -147,13 +148,13 @@ bool ApiServer::tell(ToController message) {
   if (controller_.try_send(std::move(message))) {
     return true;
   }
-  lane_.log().warning("master", "the core's queue is full, a call was turned away");
+  lane_.log().warning("master", "the core's queue is full, a call was rejected");
   return false;
 }
 
 Exchange ApiServer::remember(http::Responder responder) {
   if (exchanges_.size() >= exchanges_max) {
-    responder.respond(http::text_response(503, "Too many calls wait for an answer"));
+    responder.respond(http::text_response(503, "Too many pending calls"));
     return Exchange();
   }
   const Exchange exchange(++exchanges_made_);
@@ -277,7 +278,7 @@ void ApiServer::on(RightsKnown message) {
       check_frameworks();
     }
     if (!were_on && doors_.are_on() && !options_.guests.wanted_open.empty()) {
-      lane_.log().warning("master", "{} counts for nothing, since rights are on",
+      lane_.log().warning("master", "{} has no effect while access control is on",
                           options_.guests.wanted_open);
     }
     // At once: whoever asks an agent itself would be heard until the next ping.

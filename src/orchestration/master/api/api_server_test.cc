@@ -592,7 +592,7 @@ TEST_F(HandedOnTest, the_page_of_a_master_that_does_not_lead_is_answered_by_the_
   EXPECT_THAT(me, HasSubstr(R"("leads":false)"));
   EXPECT_THAT(me, HasSubstr(R"("change_apps":false,"change_cluster":true,"read_output":true)"));
   EXPECT_THAT(answer("GET /synod/v1/me HTTP/1.1\r\nHost: localhost\r\n\r\n", "why_not"),
-              HasSubstr("No scheduler of apps leads"));
+              HasSubstr("No app scheduler is the leader"));
 }
 
 }  // namespace

@@ -30,7 +30,8 @@ void AppsRows::ask(const ports::HostPort& leader, const std::string& target, Ans
         if (!response.ok()) {
           answered(response.error());
         } else if (response->status != 200) {
-          answered(Error{ErrorCode::unreachable, "it answers " + std::to_string(response->status)});
+          answered(
+              Error{ErrorCode::unreachable, "HTTP status " + std::to_string(response->status)});
         } else {
           answered(std::move(response->body));
         }
@@ -47,7 +48,7 @@ void AppsRows::look(const ports::HostPort& leader, const std::string& number, An
       "/synod/v1/changes?since=" + number + "&size_max=" + std::to_string(apps_piece_size_max),
       [leader, answered = std::move(answered)](Result<Bytes> changes) {
         if (!changes.ok()) {
-          changes = Error{changes.error().code, "the scheduler of apps at " + to_string(leader) +
+          changes = Error{changes.error().code, "the app scheduler at " + to_string(leader) +
                                                     " does not answer: " + changes.error().message};
         }
         answered(std::move(changes));

@@ -80,7 +80,7 @@ void Core::take_task(Agent& agent, Framework& framework, const ReportedTask& rep
   if (const auto elsewhere = framework.tasks.find(report.id); elsewhere != framework.tasks.end()) {
     note(NoteLevel::warning, "agent " + agent.id.value + " reports task " + report.id.value +
                                  ", which agent " + at(elsewhere->second).id.value +
-                                 " runs: this one is ended");
+                                 " runs: killing this one");
     // Nobody could name it, or end it later.
     tell(agent, KillTask{framework.id, report.id, {}, {}});
     return;

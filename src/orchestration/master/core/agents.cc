@@ -49,7 +49,7 @@ AgentRecord Core::record_of(const AgentId& id, const AgentInfo& info) const {
 void Core::refuse(const AgentSubscribe& event, Refused::Reason reason, const std::string& why) {
   effects_->push_back(ToAgent{event.stream, event.id, options_.leadership, Refused{reason, why}});
   effects_->push_back(CloseStream{event.stream, why});
-  note(NoteLevel::warning, "refused agent " + event.id.value + " at " + event.info.hostname + ":" +
+  note(NoteLevel::warning, "rejected agent " + event.id.value + " at " + event.info.hostname + ":" +
                                std::to_string(event.info.port) + ": " + why);
 }
 
@@ -70,9 +70,9 @@ void Core::on(const AgentSubscribe& event) {
   }
   if (!admits_credential(event)) {
     refuse(event, Refused::Reason::invalid,
-           "it showed a user's credential (" + event.info.user_credential +
-               "). Agents need a node certificate, as `synod tls init HOST` makes it; without "
-               "TLS they run as root or as the master's user, or show a --join_token");
+           "it presented a user's credential (" + event.info.user_credential +
+               "). Agents need a node certificate, from `synod tls init HOST`; without TLS they "
+               "run as root or as the master's user, or present a --join_token");
     return;
   }
   if (is_down(event.info)) {
@@ -149,13 +149,13 @@ void Core::subscribe_known(Agent& agent, const AgentSubscribe& event) {
     return;
   }
   if (agent.state == AgentState::connected) {
-    effects_->push_back(CloseStream{agent.stream, "the agent subscribed anew"});
-    disconnect(agent, "it subscribed anew");
+    effects_->push_back(CloseStream{agent.stream, "the agent subscribed again"});
+    disconnect(agent, "it subscribed again");
   }
   // An older subscription that still waits is superseded by this one.
   if (agent.waiting && agent.waiting->stream != event.stream) {
     agent_streams_.erase(agent.waiting->stream);
-    effects_->push_back(CloseStream{agent.waiting->stream, "the agent subscribed anew"});
+    effects_->push_back(CloseStream{agent.waiting->stream, "the agent subscribed again"});
   }
   agent.waiting = event;
   agent.stream = event.stream;
@@ -321,7 +321,7 @@ void Core::on(const AgentAcceptsTasks& event) {
 
 void Core::on(const AgentGoodbye& event) {
   if (const Agent* agent = speaking(event.stream)) {
-    note(NoteLevel::info, "agent " + agent->id.value + " ends: " + event.message);
+    note(NoteLevel::info, "agent " + agent->id.value + " shuts down: " + event.message);
     remove_later(agent->id, Pending::Kind::remove);
   }
 }

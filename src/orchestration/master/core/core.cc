@@ -74,7 +74,7 @@ void Core::on(const Recovered& event) {
   if (!recovered_agents_.empty()) {
     set_timer(reregister_end_, now_ + options_.agent_reregister_timeout, TimerKind::reregister, 0);
   }
-  note(NoteLevel::info, "recovered the registry: " + std::to_string(recovered_agents_.size()) +
+  note(NoteLevel::info, "recovered the cluster state: " + std::to_string(recovered_agents_.size()) +
                             " agents, " + std::to_string(frameworks_.size()) + " frameworks");
 }
 
@@ -182,7 +182,7 @@ void Core::on(const RegistryFailed& event) {
   }
   const Pending failed = std::move(it->second);
   pending_.erase(it);
-  note(NoteLevel::error, "the registry refused operation " +
+  note(NoteLevel::error, "the cluster state rejected operation " +
                              std::to_string(event.operation.value()) + ": " + event.reason);
   if (failed.kind == Pending::Kind::weights || failed.kind == Pending::Kind::quotas) {
     recount_asked();
@@ -194,7 +194,7 @@ void Core::on(const RegistryFailed& event) {
   if (failed.kind == Pending::Kind::admit && agent != nullptr) {
     // Never admitted: as if it had not asked. It will ask again.
     if (agent->waiting) {
-      effects_->push_back(CloseStream{agent->waiting->stream, "the registry did not admit it"});
+      effects_->push_back(CloseStream{agent->waiting->stream, "its admission could not be stored"});
     }
     forget_agent(*agent, TaskState::lost, TaskState::lost, reason::agent_removed, std::nullopt, "");
     return;
@@ -311,11 +311,11 @@ allocator::Explanation Core::explain(const FrameworkId& id, const std::string& r
   for (allocator::Explanation::Closed& closed : answer.closed) {
     const Agent& agent = agents_.at(closed.key);
     closed.why = agent.state != AgentState::connected ? "is not connected"
-                 : agent.silent                       ? "does not answer"
-                 : drains_.contains(agent.id)         ? "gets no tasks, by its operator's wish"
-                 : !agent.why_not.empty()             ? "takes no tasks: " + agent.why_not
+                 : agent.silent                       ? "is unresponsive"
+                 : drains_.contains(agent.id)         ? "is cordoned"
+                 : !agent.why_not.empty()             ? "accepts no tasks: " + agent.why_not
                  : agent.accepts_tasks && !agent.removal
-                     ? "the framework takes no offers of it, by its constraints or its region"
+                     ? "is excluded by the framework's constraints or region"
                      : "";
   }
   return answer;

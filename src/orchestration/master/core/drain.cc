@@ -48,8 +48,8 @@ std::optional<Core::OperatorError> Core::operator_error(const EventBody& event) 
     }
     const Agent* agent = find(back->agent);
     if (drain->second.ends_tasks && agent != nullptr && !agent->tasks.empty()) {
-      return OperatorError{400, "Agent " + back->agent.value + " still drains: " +
-                                    std::to_string(agent->tasks.size()) + " tasks are ending"};
+      return OperatorError{400, "Agent " + back->agent.value + " is still draining: " +
+                                    std::to_string(agent->tasks.size()) + " tasks are stopping"};
     }
   }
   return std::nullopt;

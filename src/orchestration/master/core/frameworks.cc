@@ -171,7 +171,7 @@ void Core::on(const Subscribe& event) {
   if (std::optional<std::string> why = refuse_subscription(event)) {
     effects_->push_back(ToFramework{event.stream, event.info.capabilities, FrameworkError{*why}});
     effects_->push_back(CloseStream{event.stream, *why});
-    note(NoteLevel::warning, "refused framework '" + event.info.name + "': " + *why);
+    note(NoteLevel::warning, "rejected framework '" + event.info.name + "': " + *why);
     return;
   }
   FrameworkId id = event.id;

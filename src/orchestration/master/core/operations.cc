@@ -76,7 +76,7 @@ Violation Core::operation_violation(const Agent& agent, const std::string& role,
   const Resources& from = conversion->from;
   const Resources& total = ledger_.find(agent.key)->total;
   if (!remaining.contains(from) || !total.contains(from)) {
-    return "it needs " + to_string(from) + ", of the offer remains " +
+    return "it needs " + to_string(from) + ", but the offer has only " +
            (remaining.empty() ? "nothing" : to_string(remaining));
   }
   return *change == Change::create ? volume_taken(total, named) : std::nullopt;

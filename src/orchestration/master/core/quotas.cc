@@ -78,9 +78,8 @@ std::optional<Core::OperatorError> Core::quota_refusal(const UpdateQuotas& event
       return OperatorError{400, *broken};
     }
     if (record.role.find('/') != std::string::npos) {
-      return OperatorError{400, "role '" + record.role +
-                                    "' lies below another one: quotas of such roles are not "
-                                    "supported"};
+      return OperatorError{
+          400, "role '" + record.role + "' is nested: quotas of such roles are not supported"};
     }
     if (!options_.role_whitelist.empty() && !options_.role_whitelist.contains(record.role)) {
       return OperatorError{400, "role '" + record.role + "' is not among the master's roles"};

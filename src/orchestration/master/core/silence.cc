@@ -45,7 +45,7 @@ void Core::set_silent(Agent& agent, bool silent) {
 void Core::ping(Agent& agent) {
   agent.next_ping = Instant::max();
   if (agent.heard < agent.pinged && !agent.silent) {
-    note(NoteLevel::warning, "agent " + agent.id.value + " does not answer: it gets no tasks");
+    note(NoteLevel::warning, "agent " + agent.id.value + " is unresponsive: it gets no tasks");
     set_silent(agent, true);
     update_offerable(agent);
   }
@@ -105,7 +105,8 @@ bool Core::waits_for_network(Instant end) {
   }
   if (most_are_silent()) {
     if (!outage_seen_ || now_ - *outage_seen_ > silence_limit()) {
-      note(NoteLevel::warning, "most agents are silent at once: they are given up later");
+      note(NoteLevel::warning,
+           "most agents are unresponsive at once: waiting longer before marking them unreachable");
     }
     outage_seen_ = now_;
   }
@@ -136,7 +137,7 @@ void Core::judge_silence(Agent& agent) {
               TimerKind::silence, agent.key.value());
     return;
   }
-  note(NoteLevel::warning, "agent " + agent.id.value + " was silent for " +
+  note(NoteLevel::warning, "agent " + agent.id.value + " was unresponsive for " +
                                std::to_string((now_ - agent.heard).millis()) + " ms");
   remove_later(agent.id, Pending::Kind::unreachable);
 }

@@ -240,7 +240,7 @@ void Core::on(const Kill& event) {
 
 void Core::on(const OperatorKill& event) {
   if (has_task(event.framework, event.task)) {
-    note(NoteLevel::info, "the operator ends task " + event.task.value);
+    note(NoteLevel::info, "the operator kills task " + event.task.value);
     on(Kill{event.framework, event.task, {}, {}});
   }
 }

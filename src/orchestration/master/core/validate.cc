@@ -180,7 +180,7 @@ Resources task_demand(const TaskContext& context) {
 Violation task_uses_too_much(const TaskContext& context) {
   const Resources demand = task_demand(context);
   if (!context.remaining.contains(demand)) {
-    return "the task uses " + to_string(demand) + ", of the offer remains " +
+    return "the task uses " + to_string(demand) + ", but the offer has only " +
            (context.remaining.empty() ? "nothing" : to_string(context.remaining));
   }
   return std::nullopt;
@@ -261,7 +261,7 @@ Violation validate_group(const std::vector<TaskContext>& tasks) {
     demand.add(executor.resources.unallocated());
   }
   if (!tasks.front().remaining.contains(demand)) {
-    return "the group uses " + to_string(demand) + ", of the offer remains " +
+    return "the group uses " + to_string(demand) + ", but the offer has only " +
            (tasks.front().remaining.empty() ? "nothing" : to_string(tasks.front().remaining));
   }
   return std::nullopt;

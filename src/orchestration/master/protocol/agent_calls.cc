@@ -196,7 +196,7 @@ Result<std::optional<core::EventBody>> agent_event_of(const mesos::internal::Age
                                      {call.message().executor_id().value()},
                                      call.message().data()});
     case mesos::internal::AgentCall::GOODBYE:
-      return Body(core::AgentGoodbye{stream, "the agent ended in order"});
+      return Body(core::AgentGoodbye{stream, "the agent shut down cleanly"});
     default: return Body();
   }
 }

@@ -25,8 +25,9 @@ void Registry::fail(const std::string& why) {
 
 void Registry::expect_answer() {
   lane_.cancel(deadline_);
-  deadline_ = lane_.after(options_.store_timeout,
-                          scope_.wrap([this] { fail("the registry did not answer in time"); }));
+  deadline_ = lane_.after(options_.store_timeout, scope_.wrap([this] {
+    fail("the cluster state could not be read or written in time");
+  }));
 }
 
 void Registry::retry(const Error& error, std::function<void()> what) {
@@ -36,7 +37,7 @@ void Registry::retry(const Error& error, std::function<void()> what) {
     return;
   }
   if (!trouble_) {
-    lane_.log().warning("master", "the registry waits for the coordination service: {}",
+    lane_.log().warning("master", "the cluster state cannot be written, retrying: {}",
                         error.message);
     trouble_ = RegistryTrouble{lane_.wall(), ""};
     backoff_.reset();
@@ -48,7 +49,7 @@ void Registry::retry(const Error& error, std::function<void()> what) {
 
 void Registry::accepted() {
   if (trouble_) {
-    lane_.log().info("master", "the registry is written again, after {} s",
+    lane_.log().info("master", "the cluster state is writable again, after {} s",
                      (lane_.wall().millis - trouble_->since.millis) / 1000);
     trouble_.reset();
   }
@@ -159,7 +160,7 @@ void Registry::read_one(const std::string& path) {
       last_change_exists_ = last_change_exists_ || path == last_change_path;
       auto loaded = records_.load(path, node->data);
       if (!loaded.ok()) {
-        fail("the registry's node " + path + " cannot be read: " + loaded.error().message);
+        fail("the cluster state's znode " + path + " cannot be read: " + loaded.error().message);
         return;
       }
     } else if (node.error().code != ErrorCode::not_found) {

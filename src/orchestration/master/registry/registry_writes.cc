@@ -57,7 +57,7 @@ void Registry::take_waiting() {
       const Records::Place place = records_.place_after(*change);
       if (place.size > node_size_bytes_max && place.size > records_.size_of(place.path)) {
         const core::OperationKey key = change->operation;
-        const std::string why = fmt::format("{} would hold {} bytes, and {} is the most",
+        const std::string why = fmt::format("{} would hold {} bytes; the limit is {}",
                                             at(place.path), place.size, node_size_bytes_max);
         lane_.after(Duration(), scope_.wrap([this, key, why] { handlers_.failed(key, why); }));
         waiting_.pop_front();
@@ -170,7 +170,7 @@ void Registry::look_later() {
       writing_ = true;
       looking_ = true;
       expect_answer();
-      look_for_deleted("the epoch is another's");
+      look_for_deleted("the epoch belongs to another master");
     }
     look_later();
   }));
@@ -233,7 +233,7 @@ void Registry::restore_epoch(const std::string& why) {
 void Registry::look_below(std::size_t parent) {
   if (parent == parents().size() && std::exchange(looking_, false)) {
     if (!lost_paths_.empty()) {
-      lane_.log().warning("master", "somebody deleted {} nodes of the registry: written again",
+      lane_.log().warning("master", "{} znodes of the cluster state were deleted: restored them",
                           lost_paths_.size());
     }
     lane_.cancel(deadline_);
@@ -242,10 +242,9 @@ void Registry::look_below(std::size_t parent) {
     return;
   }
   if (parent == parents().size()) {
-    const Error found{
-        ErrorCode::not_found,
-        fmt::format("somebody changed its nodes; {} were deleted and are written again",
-                    lost_paths_.size() + (last_change_exists_ ? 0 : 1))};
+    const Error found{ErrorCode::not_found,
+                      fmt::format("its znodes were changed; {} were deleted and are being restored",
+                                  lost_paths_.size() + (last_change_exists_ ? 0 : 1))};
     build_write();
     retry(found, [this] { send(); });
     return;

@@ -21,13 +21,13 @@ std::vector<Happening> CoordinatorWatch::see(const std::vector<CoordinatorView>&
     known.silences = answers ? 0 : known.silences + 1;
     if (known.answers && known.silences >= missed_after) {
       known = {false, false, known.silences};
-      tell("coordinator_lost", server, " does not answer any more");
+      tell("coordinator_lost", server, " is unresponsive");
     } else if (!known.answers && answers) {
       known.answers = true;
       tell("coordinator_back", server, " is back");
     }
     if (answers && leads && !known.leads) {
-      tell("coordinator_leads", server, " leads");
+      tell("coordinator_leads", server, " is the leader");
     }
     known.leads = answers ? leads : known.leads;
   }

@@ -172,7 +172,7 @@ std::optional<std::string> why_fenced(const access::Pass& pass, const core::Even
   }
   const Asked asked = asked_by(order, view);
   if (!asked.action) {
-    return "--acls of this master have no rule for this call, so that it is closed";
+    return "--acls of this master have no rule for this call, so it is denied";
   }
   for (const std::string& object : asked.objects) {
     if (!pass.passes(*asked.action, object)) {
@@ -196,14 +196,14 @@ std::optional<std::string> why_fenced(const access::Pass& pass,
       action == Action::get_quotas ? pass.passes_all(action) : pass.passes(action, "");
   return !is_one || is_shown
              ? std::nullopt
-             : std::optional("--acls of this master close " + Call::Type_Name(call.type()) +
+             : std::optional("--acls of this master deny " + Call::Type_Name(call.type()) +
                              " to principal '" + std::string(pass.principal()) + "'");
 }
 
 std::optional<std::string> why_metrics_fenced(const access::Pass& pass) {
   return pass.passes(Action::get_endpoints, "/metrics/snapshot")
              ? std::nullopt
-             : std::optional("--acls of this master close its metrics to principal '" +
+             : std::optional("--acls of this master deny its metrics to principal '" +
                              std::string(pass.principal()) + "'");
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "orchestration/master/views/overview_rows.h"
+#include "platform/base/text/strings.h"
 #include "platform/json/writer.h"
 
 namespace synod::master {
@@ -14,12 +15,6 @@ namespace synod::master {
 namespace {
 
 constexpr std::uint64_t events_per_ms = 1000;
-
-std::string lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return text;
-}
 
 std::string span_text(std::int64_t millis) {
   constexpr std::int64_t second = 1000;
@@ -91,9 +86,9 @@ std::string what_followed(const std::vector<PastEvent>& events, std::size_t at) 
 bool fits(const PastEvent& event, const HistoryQuery& query) {
   return (query.half.empty() || event.half == query.half) &&
          (query.before == 0 || event.number < query.before) &&
-         (query.text.empty() ||
-          lower(event.kind + "\n" + event.subject_id + "\n" + event.text + "\n" + event.consequence)
-                  .find(lower(query.text)) != std::string::npos);
+         (query.text.empty() || text::to_lower(event.kind + "\n" + event.subject_id + "\n" +
+                                               event.text + "\n" + event.consequence)
+                                        .find(text::to_lower(query.text)) != std::string::npos);
 }
 
 }  // namespace

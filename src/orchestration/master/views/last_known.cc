@@ -28,12 +28,12 @@ std::string as_it_was(const std::string& rows, const std::string& trouble,
   const WallTime at{(*known)["now_at_ms"].as_int()};
   json::Value set = (*known)["set"];
   json::Value facts = set["facts"];
-  facts.set("health", json::Value::object({{"ok", false},
-                                           {"trouble", trouble},
-                                           {"text", "Attention: " + trouble +
-                                                        ". What runs goes on; shown is what "
-                                                        "was known at " +
-                                                        exact_clock_text(at)}}));
+  facts.set("health",
+            json::Value::object({{"ok", false},
+                                 {"trouble", trouble},
+                                 {"text", "Attention: " + trouble +
+                                              ". Tasks keep running; this is the state as of " +
+                                              exact_clock_text(at)}}));
   json::Value quorum = facts["quorum"];
   json::Value servers = set["coordinators"];
   std::uint64_t alive = 0;

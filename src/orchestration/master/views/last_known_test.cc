@@ -24,7 +24,7 @@ TEST(LastKnownTest, what_is_old_says_so_and_keeps_its_time) {
   const json::Value& set = (*told)["set"];
   EXPECT_EQ(set["apps"]["web"]["running"].as_int(), 2);
   EXPECT_EQ(set["facts"]["health"]["text"].as_string(),
-            "Attention: no master leads. What runs goes on; shown is what was known at "
+            "Attention: no master leads. Tasks keep running; this is the state as of "
             "14:02:00 UTC");
   EXPECT_EQ(set["facts"]["quorum"]["alive"].as_int(), 0);
   EXPECT_EQ(set["coordinators"]["h:1"]["state"].as_string(), "unreachable");

@@ -185,7 +185,7 @@ class Overview {
     }
     for (const auto& agent : view_.agents) {
       if (!agent->accepts_tasks) {
-        add(fmt::format("{} takes no tasks: {}", name_of(*agent), agent->why_not));
+        add(fmt::format("{} accepts no tasks: {}", name_of(*agent), agent->why_not));
       }
     }
     if (const std::string away = schedulers_away(); !away.empty()) {

@@ -52,12 +52,12 @@ const char* state_of(const core::AgentView& agent) {
 
 std::string note_of(const core::AgentView& agent) {
   if (agent.over_committed) {
-    return "more is used than there is";
+    return "it is overcommitted";
   }
   if (!agent.drain || !agent.why_not.empty()) {
     return agent.why_not;
   }
-  const std::string since = "by its operator since " + clock_text(agent.drain->since);
+  const std::string since = "by an operator since " + clock_text(agent.drain->since);
   return agent.tasks.empty() ? since
                              : fmt::format("{}, {} task{} left", since, agent.tasks.size(),
                                            agent.tasks.size() == 1 ? "" : "s");
@@ -206,8 +206,8 @@ std::string OverviewRows::agent(const core::AgentView& agent) const {
   std::string warning;
   if (report != nullptr && report->has_teams && !report->one_user.empty()) {
     warning = "all tasks run as " + report->one_user +
-              " there, so that teams can read each other's files: only an agent of root gives them "
-              "users of their own";
+              " there, so teams can read each other's files: only an agent that runs as root gives "
+              "them separate users";
   }
   json::Writer out;
   out.begin_object()
@@ -264,7 +264,7 @@ std::string OverviewRows::lost_agent(const core::LostAgentRecord& lost) {
       .field("address", "")
       .field("pid", 0)
       .field("state", "unreachable")
-      .field("note", "silent since " + clock_text(lost.since));
+      .field("note", "unresponsive since " + clock_text(lost.since));
   out.key("attributes").begin_object().end_object();
   for (const char* name : {"total", "offered", "allocated"}) {
     write_amounts(out, name, {});

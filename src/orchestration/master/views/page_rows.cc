@@ -139,7 +139,7 @@ void PageRows::take_apps(const Round& round, Result& result) {
       apps_number_ = (*changes)["number"].as_string();
       apps_more_ = (*changes)["more"].as_bool();
     } else {
-      trouble = "what the scheduler of apps answers is not understood";
+      trouble = "the app scheduler's response is malformed";
     }
   }
   if (!trouble.empty()) {

@@ -17,8 +17,8 @@ std::vector<Notice> secrets_key_notices(const NoticeFacts& facts) {
     return {};
   }
   return {{"secrets_key",
-           fmt::format("the master at {} cannot decrypt {} of {} secrets ({}) and leads only if "
-                       "there is no other master",
+           fmt::format("the master at {} cannot decrypt {} of {} secrets ({}) and becomes the "
+                       "leader only if there is no other master",
                        ports::to_string(options.listen), count, facts.book->secrets.size(),
                        keys.ok() ? "its --secrets_key file lacks their key" : keys.error().message),
            "copy the key file from a master that has it or, if the key is lost, set these secrets "

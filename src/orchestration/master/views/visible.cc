@@ -250,7 +250,7 @@ core::View Filter::seen(const core::View& view) {
 // "framework ID has subscribed": of those that they see.
 bool is_told(const Happening& happening, const core::View& seen) {
   constexpr std::string_view begin = "framework ";
-  if (!happening.text.starts_with(begin)) {
+  if (!happening.kind.starts_with("framework_")) {
     return true;
   }
   const std::string_view id =

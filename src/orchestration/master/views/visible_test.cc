@@ -216,7 +216,7 @@ TEST_F(DoorsTest, every_list_is_that_of_its_caller) {
   EXPECT_THAT(callers_.ask("ann", "GET", "/synod/v1/task?task_id=shop_web.1.t-1"),
               StartsWith("200 "));
   EXPECT_EQ(callers_.ask("ann", "GET", "/synod/v1/task?task_id=pay_db.1.t-2"),
-            "404 No task pay_db.1.t-2 is known any more");
+            "404 No task pay_db.1.t-2 is known");
 }
 
 TEST_F(DoorsTest, tasks_end_by_the_word_of_those_who_may_change_them) {
@@ -232,8 +232,7 @@ TEST_F(DoorsTest, output_is_for_those_who_may_read_the_task) {
   const std::string path = "/synod/v1/agents/S/synod/v1/logs?task=";
   const std::string asked = "404 No agent S is registered";  // it would be asked
   EXPECT_EQ(callers_.ask("ann", "GET", path + "shop_web.1.t-1"), asked);
-  EXPECT_EQ(callers_.ask("ann", "GET", path + "pay_db.1.t-2"),
-            "404 No task pay_db.1.t-2 is known any more");
+  EXPECT_EQ(callers_.ask("ann", "GET", path + "pay_db.1.t-2"), "404 No task pay_db.1.t-2 is known");
   EXPECT_THAT(callers_.ask("gil", "GET", path + "shop_web.1.t-1"),
               StartsWith("403 gil may see /shop/web, not read it"));
 }

@@ -35,9 +35,9 @@ bool is_silent(const core::AgentView& agent) {
 
 std::optional<Why> why_of(const core::AgentView& agent) {
   using State = core::AgentView::State;
-  const char* next = "what ran there starts elsewhere, unless it is back by then,";
+  const char* next = "its tasks are rescheduled, unless it is back by then,";
   if (agent.state == State::recovered || agent.state == State::admitting) {
-    return Why{"returning", false, "it has not come back yet since another master leads", next,
+    return Why{"returning", false, "it has not reconnected since the master failover", next,
                agent.given_up_at.millis};
   }
   if (is_silent(agent)) {
@@ -45,29 +45,29 @@ std::optional<Why> why_of(const core::AgentView& agent) {
         agent.silent_since.millis == 0 ? "" : " since " + exact_clock_text(agent.silent_since);
     return Why{
         "silent", true,
-        (agent.state == State::disconnected ? "its connection is broken" : "it is silent") + since,
+        (agent.state == State::disconnected ? "it is disconnected" : "it is unresponsive") + since,
         next, agent.given_up_at.millis};
   }
   if (agent.over_committed) {
-    return Why{"over_committed", true, "more is used than there is",
-               "gets tasks again once what runs there fits"};
+    return Why{"over_committed", true, "it is overcommitted",
+               "gets tasks again once its running tasks fit"};
   }
   if (agent.drain) {
-    const std::string since = "its operator wants it so since " + clock_text(agent.drain->since);
+    const std::string since = "requested by an operator at " + clock_text(agent.drain->since);
     return !agent.drain->ends_tasks || agent.tasks.empty()
-               ? Why{"drained", false, "it gets no tasks: " + since, ""}
-               : Why{"drains", false, "it is being emptied: " + since,
-                     "done when " + tasks_in_words(agent.tasks.size()) + " more have ended"};
+               ? Why{"drained", false, "it is cordoned: " + since, ""}
+               : Why{"drains", false, "it is draining: " + since,
+                     "done when " + tasks_in_words(agent.tasks.size()) + " more have stopped"};
   }
   if (!agent.accepts_tasks) {
-    return Why{"refuses", true, "it takes no tasks: " + agent.why_not};
+    return Why{"refuses", true, "it accepts no tasks: " + agent.why_not};
   }
   return std::nullopt;
 }
 
 std::optional<Why> why_of(const core::LostAgentRecord& agent) {
-  return Why{"silent", true, "it answers nobody since " + clock_text(agent.since),
-             "what ran there is its frameworks' to replace; it may come back"};
+  return Why{"silent", true, "it is unreachable since " + clock_text(agent.since),
+             "frameworks replace its tasks; it may come back"};
 }
 
 std::optional<Why> why_of(const core::FrameworkView& framework) {
@@ -75,14 +75,14 @@ std::optional<Why> why_of(const core::FrameworkView& framework) {
   if (framework.state == State::connected) {
     return framework.suppressed_roles.empty()
                ? std::nullopt
-               : std::optional(Why{"suppressed", false, "it asks for nothing at present"});
+               : std::optional(Why{"suppressed", false, "it has suppressed offers"});
   }
   if (framework.state == State::recovered) {
-    return Why{"returning", false, "it has not come back yet since another master leads",
-               "its tasks run on"};
+    return Why{"returning", false, "it has not reconnected since the master failover",
+               "its tasks keep running"};
   }
   return Why{"away", true, "its scheduler is not connected",
-             "its tasks run on; what ends is not replaced until it is back"};
+             "its tasks keep running; those that exit are not replaced until it is back"};
 }
 
 std::optional<Why> why_of(const TaskTold& task) {
@@ -90,7 +90,7 @@ std::optional<Why> why_of(const TaskTold& task) {
   switch (task.state) {
     case TaskState::staging:
     case TaskState::starting:
-      return Why{"starting", false, task.progress.empty() ? "it is being started" : task.progress};
+      return Why{"starting", false, task.progress.empty() ? "it is starting" : task.progress};
     case TaskState::running:
       if (task.healthy == false) {
         return Why{"unhealthy", true, task.message.empty() ? "its health checks fail" : said};
@@ -99,10 +99,10 @@ std::optional<Why> why_of(const TaskTold& task) {
       return task.progress.empty() ? std::nullopt
                                    : std::optional(Why{"limited", false, task.progress});
     case TaskState::killing:
-      return task.progress.empty() ? Why{"stopping", false, "it is being ended"}
+      return task.progress.empty() ? Why{"stopping", false, "it is being killed"}
                                    : Why{"stuck", true, task.progress};
     case TaskState::unreachable:
-      return Why{"unreachable", true, "its agent answers nobody", "it may still run there"};
+      return Why{"unreachable", true, "its agent is unreachable", "it may still run there"};
     case TaskState::finished:
     case TaskState::killed: return std::nullopt;
     default: break;

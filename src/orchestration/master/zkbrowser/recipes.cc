@@ -44,9 +44,9 @@ std::string kind_of(const std::string& name) {
 const char* text_of_kind(const std::string& kind) {
   return kind == "lock"              ? "a lock: the first holds it, the others wait in their order"
          : kind == "read_write_lock" ? "a lock for many readers or one writer"
-         : kind == "election"        ? "an election: the first leads, the others stand by"
-         : kind == "queue"           ? "a queue: the first is taken next"
-                                     : "members: each is there as long as its session";
+         : kind == "election" ? "an election: the first is the leader, the others are standbys"
+         : kind == "queue"    ? "a queue: the first is taken next"
+                              : "group membership: each znode lasts as long as its session";
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ http::Response told(int status, const std::string& message) {
 }
 
 http::Response closed_to_callers(const std::string& path) {
-  return told(403, path + " is not open to everybody: ask with credentials, by synod zk");
+  return told(403, path + " is protected by an ACL: use synod zk with credentials");
 }
 
 http::Response refused_by(const zkclient::Failure& failure, const std::string& path) {
@@ -38,17 +38,17 @@ http::Response refused_by(const zkclient::Failure& failure, const std::string& p
     case Code::no_node: return told(404, path + " is not there");
     case Code::no_auth: return closed_to_callers(path);
     case Code::bad_version:
-      return told(409, path + " has another version by now: somebody else changed it");
+      return told(409, path + " was modified concurrently: its version has changed");
     case Code::not_empty: return told(409, path + " has children");
-    case Code::node_exists: return told(409, path + " is there already");
+    case Code::node_exists: return told(409, path + " already exists");
     case Code::no_children_for_ephemerals:
-      return told(409, "What belongs to a session has no children");
-    case Code::bad_arguments: return told(400, path + " is no path of a node");
+      return told(409, "An ephemeral znode cannot have children");
+    case Code::bad_arguments: return told(400, path + " is not a valid znode path");
     default: break;
   }
   const bool may_be_done = failure.certainty == zkclient::Certainty::unknown;
   return told(may_be_done ? 502 : 503,
-              "The coordination service answers " + zkclient::to_string(failure));
+              "The coordination service returned " + zkclient::to_string(failure));
 }
 
 bool is_text(const Bytes& data) {
@@ -140,7 +140,7 @@ struct Znodes::Look {
   bool is_as_judged(const zkwire::Stat& now) {
     const bool same = now.czxid == judged.czxid && now.aversion == judged.aversion;
     if (!same) {
-      answer(told(409, path + " was opened or closed just now: ask again"));
+      answer(told(409, path + " was opened or closed just now: try again"));
     }
     return same;
   }
@@ -288,7 +288,7 @@ void Znodes::handle(const http::Request& request, http::Responder responder) {
     return it == request.query.end() ? std::string() : it->second;
   };
   if (looks_ >= looks_max) {
-    responder.respond(told(503, "Too many look at nodes at the same moment: ask again"));
+    responder.respond(told(503, "Too many concurrent znode requests: try again"));
     return;
   }
   ++looks_;
@@ -303,7 +303,7 @@ void Znodes::handle(const http::Request& request, http::Responder responder) {
   lane_.after(znodes_patience,
               [look] { look->answer(told(503, "No coordinator has answered in time")); });
   if (!look->path.starts_with('/') || (look->path.size() > 1 && look->path.ends_with('/'))) {
-    look->answer(told(400, look->path + " is no path of a node"));
+    look->answer(told(400, look->path + " is not a valid znode path"));
   } else if (request.method == "GET" || request.method == "HEAD") {
     read(look);
   } else {
@@ -388,7 +388,7 @@ void Znodes::read_children(const Shared& look) {
 
 void Znodes::change(const http::Request& request, const Shared& look) {
   if (is_own(look->path)) {
-    look->answer(told(403, look->path + " is kept by Synod itself: it is shown here, not changed"));
+    look->answer(told(403, look->path + " is managed by Synod and read-only here"));
     return;
   }
   const auto changed = [look](std::int32_t version) {
@@ -413,7 +413,7 @@ void Znodes::change(const http::Request& request, const Shared& look) {
     std::from_chars(asked->second.data(), asked->second.data() + asked->second.size(), version);
   }
   if (version < 0) {
-    look->answer(told(400, "Expecting 'version', that the change is for"));
+    look->answer(told(400, "Expecting 'version', the znode's current version"));
   } else if (request.method == "PUT") {
     if_open(look->path, zkwire::perm::write, look,
             scope_.wrap([this, look, changed, version, body = request.body] {
