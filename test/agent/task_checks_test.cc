@@ -185,7 +185,7 @@ TEST_F(TaskChecks, a_check_that_hangs_is_a_failure_and_leaves_nothing) {
     check.mutable_command()->set_value("sleep 1000; true");
   });
   ASSERT_TRUE(reaches("t1", "STARTING RUNNING RUNNING KILLED"));
-  EXPECT_NE(master_->updates("t1")[2].message().find("no answer within 300 ms"), std::string::npos);
+  EXPECT_NE(master_->updates("t1")[2].message().find("timed out after 300 ms"), std::string::npos);
   EXPECT_TRUE(eventually([&] {
     return machine_.processes().find_by_environment("SYNOD_CLUSTER", directory_).size() == 1;
   }));

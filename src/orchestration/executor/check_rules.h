@@ -15,6 +15,9 @@ struct CheckTimes {
   Duration delay = Duration::seconds(15);     // from the start to the first question
   Duration interval = Duration::seconds(10);  // from an answer to the next question
   Duration timeout = Duration::seconds(20);   // 0: for ever
+  // From the start to the first startup probe; nullopt: there are none. They come between the
+  // regular probes, whose times they do not move, for as long as the task is starting.
+  std::optional<Duration> startup = std::nullopt;
 };
 
 // One question after the other.
@@ -24,16 +27,23 @@ class CheckRounds {
 
   CheckRounds(const CheckTimes& times, Instant started);
 
-  // What is to be done now: ask, or treat the question that is open as unanswered.
+  // What is to be done now: ask (and abandon an open startup probe), or treat the question that is
+  // open as unanswered.
   Due step(Instant now);
   // To the question that is open.
-  void answered(Instant now);
-  Instant wake() const { return wake_; }
+  void answered(bool passed, Instant now);
+  Instant wake() const;
+  // Of the question that was asked last.
+  bool is_startup_probe() const { return is_startup_probe_; }
 
  private:
   CheckTimes times_;
+  Instant started_;
   bool asking_ = false;
-  Instant wake_;
+  bool is_startup_probe_ = false;
+  bool is_starting_;  // no regular probe has passed
+  Instant regular_at_;
+  Instant other_at_;  // the timeout of the open question, else the next startup probe
 };
 
 struct HealthRules {
@@ -52,13 +62,15 @@ class Health {
 
   Health(const HealthRules& rules, Instant started) : rules_(rules), started_(started) {}
 
-  // What the framework is told of it, if anything.
-  std::optional<Verdict> take(bool passed, Instant now);
+  // What the framework is told of it, if anything. A startup probe neither counts as a failure nor
+  // ends the grace period.
+  std::optional<Verdict> take(bool passed, Instant now, bool is_startup_probe = false);
 
  private:
   HealthRules rules_;
   Instant started_;
-  bool was_healthy_ = false;
+  bool was_healthy_ = false;  // by a regular probe
+  bool is_healthy_ = false;   // as reported last
   std::uint32_t failures_ = 0;
 };
 

@@ -30,7 +30,7 @@ class CheckScript final : public script::Handler {
       return wait(now_ + Duration::seconds(std::stoll(command.word(0))));
     }
     if (command.verb() == "passes" || command.verb() == "fails") {
-      rounds_->answered(now_);
+      rounds_->answered(command.verb() == "passes", now_);
       return judge(command.verb() == "passes");
     }
     return "unknown: " + command.line + "\n";
@@ -73,10 +73,76 @@ TEST(CheckRules, scripts) {
                       [] { return std::make_unique<CheckScript>(); });
 }
 
+// A task with Marathon's defaults whose probes are answered at once.
+struct ProbedTask {
+  explicit ProbedTask(std::optional<Duration> startup)
+      : rounds({Duration::seconds(15), Duration::seconds(60), Duration::seconds(20), startup},
+               Instant()) {}
+
+  // The time in milliseconds of the first verdict before `until_s`; -1 if there is none.
+  std::int64_t run(std::int64_t until_s, bool passes) {
+    while (rounds.wake() < Instant() + Duration::seconds(until_s)) {
+      const Instant now = rounds.wake();
+      EXPECT_EQ(rounds.step(now), CheckRounds::Due::ask);
+      ++probes;
+      rounds.answered(passes, now);
+      if (const auto verdict = health.take(passes, now, rounds.is_startup_probe())) {
+        last = *verdict;
+        return now.millis();
+      }
+    }
+    return -1;
+  }
+
+  CheckRounds rounds;
+  Health health{{3, Duration::seconds(300)}, Instant()};
+  Health::Verdict last;
+  int probes = 0;
+};
+
+TEST(StartupProbes, notice_the_first_pass_soon_and_then_stop) {
+  ProbedTask task{Duration()};
+  EXPECT_EQ(task.rounds.wake(), Instant());
+  EXPECT_EQ(task.run(6, false), -1);
+  EXPECT_LE(task.run(7, true), 6600);
+  EXPECT_TRUE(task.last.healthy);
+  task.probes = 0;
+  EXPECT_EQ(task.run(100, true), -1);
+  EXPECT_EQ(task.probes, 2);  // at 15 and 75 s
+}
+
+TEST(StartupProbes, change_neither_the_failures_nor_the_time_of_the_kill) {
+  ProbedTask with{Duration()};
+  ProbedTask without(std::nullopt);
+  for (std::uint32_t failures = 1; failures <= 3; ++failures) {
+    EXPECT_EQ(with.run(1000, false), without.run(1000, false));
+    EXPECT_EQ(with.last.failures, failures);
+    EXPECT_EQ(with.last.kill, failures == 3);
+  }
+}
+
+TEST(StartupProbes, an_early_pass_does_not_end_the_grace_period) {
+  ProbedTask task{Duration()};
+  EXPECT_EQ(task.run(1, true), 0);
+  EXPECT_EQ(task.run(300, false), 15'000);
+  EXPECT_FALSE(task.last.healthy);
+  EXPECT_EQ(task.last.failures, 0U);
+  EXPECT_EQ(task.run(300, false), -1);
+}
+
+TEST(StartupProbes, one_that_hangs_does_not_delay_the_regular_probe) {
+  ProbedTask task{Duration()};
+  EXPECT_EQ(task.rounds.step(Instant()), CheckRounds::Due::ask);
+  EXPECT_EQ(task.rounds.wake(), Instant() + Duration::seconds(15));
+  EXPECT_EQ(task.rounds.step(task.rounds.wake()), CheckRounds::Due::ask);
+  EXPECT_FALSE(task.rounds.is_startup_probe());
+  EXPECT_EQ(task.rounds.wake(), Instant() + Duration::seconds(35));
+}
+
 TEST(CheckRules, no_interval_is_a_short_one) {
   CheckRounds rounds({Duration(), Duration(), Duration()}, Instant());
   EXPECT_EQ(rounds.step(Instant()), CheckRounds::Due::ask);
-  rounds.answered(Instant());
+  rounds.answered(true, Instant());
   EXPECT_GT(rounds.wake(), Instant());
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/ports/scope.h"
 
@@ -20,9 +21,9 @@ Duration seconds(double number) {
 }
 
 template <typename Message>
-CheckTimes times_of(const Message& message) {
+CheckTimes times_of(const Message& message, std::optional<Duration> startup) {
   return {seconds(message.delay_seconds()), seconds(message.interval_seconds()),
-          seconds(message.timeout_seconds())};
+          seconds(message.timeout_seconds()), startup};
 }
 
 ports::Address address_of(const CheckPlace& place, std::uint32_t port,
@@ -51,6 +52,19 @@ v1::HealthCheck::Type type_of(const v1::HealthCheck& check) {
   return check.has_command() ? v1::HealthCheck::COMMAND
          : check.has_http()  ? v1::HealthCheck::HTTP
                              : v1::HealthCheck::UNKNOWN;
+}
+
+std::string probe_failure(const v1::HealthCheck& check, const Answer& answer) {
+  const v1::HealthCheck::Type type = type_of(check);
+  if (type == v1::HealthCheck::TCP) {
+    return "TCP connect to port " + std::to_string(check.tcp().port()) + " failed: " + answer.words;
+  }
+  const bool is_http = type == v1::HealthCheck::HTTP;
+  const std::string probe = is_http ? "GET " + path_of(check.http().path()) : "command";
+  if (!answer.value) {
+    return probe + " failed: " + answer.words;
+  }
+  return probe + (is_http ? " returned " : " exited with status ") + std::to_string(*answer.value);
 }
 
 Ask question_of(const v1::HealthCheck& check, const CheckPlace& place) {
@@ -89,7 +103,9 @@ Ask question_of(const v1::CheckInfo& check, const CheckPlace& place) {
 // Asks the same question again and again.
 class Checks::Asker {
  public:
-  Asker(ports::Lane& lane, const CheckTimes& times, Ask ask, Answered heard)
+  using Heard = std::function<void(const Answer&, bool is_startup_probe)>;
+
+  Asker(ports::Lane& lane, const CheckTimes& times, Ask ask, Heard heard)
       : lane_(lane),
         times_(times),
         rounds_(times, lane.now()),
@@ -112,19 +128,21 @@ class Checks::Asker {
   void wake() {
     switch (rounds_.step(lane_.now())) {
       case CheckRounds::Due::ask:
+        open_.reset();
         open_ = ask_(scope_.wrap([this](const Answer& answer) {
           // It is still speaking.
           lane_.after(Duration(), [done = std::move(open_)] {});
-          rounds_.answered(lane_.now());
+          rounds_.answered(answer.passed, lane_.now());
           wake_later();
-          heard_(answer);
+          heard_(answer, rounds_.is_startup_probe());
         }));
         break;
       case CheckRounds::Due::give_up:
         open_.reset();
         wake_later();
         heard_(Answer{false, std::nullopt,
-                      "no answer within " + std::to_string(times_.timeout.millis()) + " ms"});
+                      "timed out after " + std::to_string(times_.timeout.millis()) + " ms"},
+               rounds_.is_startup_probe());
         return;
       case CheckRounds::Due::nothing: break;
     }
@@ -135,7 +153,7 @@ class Checks::Asker {
   CheckTimes times_;
   CheckRounds rounds_;
   Ask ask_;
-  Answered heard_;
+  Heard heard_;
   std::unique_ptr<Probe> open_;
   ports::TimerId timer_;
   ports::Scope scope_;
@@ -143,26 +161,36 @@ class Checks::Asker {
 
 Checks::Checks(const v1::TaskInfo& task, const CheckPlace& place, CheckHandler handler)
     : lane_(place.lane), handler_(std::move(handler)) {
+  const std::optional<Duration> startup = mesos::startup_probes_of(task);
   if (task.has_health_check()) {
     const v1::HealthCheck& check = task.health_check();
+    if (startup && handler_.on_probe) {
+      reported_ = std::make_unique<v1::HealthCheck>(check);
+    }
     health_ = std::make_unique<Health>(
         HealthRules{check.consecutive_failures(), seconds(check.grace_period_seconds())},
         lane_.now());
-    health_asker_ = std::make_unique<Asker>(lane_, times_of(check), question_of(check, place),
-                                            [this](const Answer& answer) { heard_health(answer); });
+    health_asker_ =
+        std::make_unique<Asker>(lane_, times_of(check, startup), question_of(check, place),
+                                [this](const Answer& answer, bool is_startup_probe) {
+                                  heard_health(answer, is_startup_probe);
+                                });
   }
   if (task.has_check()) {
     none_ = std::make_unique<v1::CheckStatusInfo>(no_result(task.check()));
-    check_asker_ =
-        std::make_unique<Asker>(lane_, times_of(task.check()), question_of(task.check(), place),
-                                [this](const Answer& answer) { heard_check(answer); });
+    check_asker_ = std::make_unique<Asker>(
+        lane_, times_of(task.check(), startup), question_of(task.check(), place),
+        [this](const Answer& answer, bool) { heard_check(answer); });
   }
 }
 
 Checks::~Checks() = default;
 
-void Checks::heard_health(const Answer& answer) {
-  if (const auto verdict = health_->take(answer.passed, lane_.now())) {
+void Checks::heard_health(const Answer& answer, bool is_startup_probe) {
+  if (reported_ != nullptr) {
+    handler_.on_probe(answer.passed ? "" : probe_failure(*reported_, answer));
+  }
+  if (const auto verdict = health_->take(answer.passed, lane_.now(), is_startup_probe)) {
     handler_.on_health(*verdict, answer.words);
   }
 }

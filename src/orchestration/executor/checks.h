@@ -27,6 +27,9 @@ struct CheckHandler {
   std::function<void(const Health::Verdict&, const std::string& why)> on_health;
   // Another result than the last one.
   std::function<void(const ::mesos::v1::CheckStatusInfo&)> on_check;
+  // Only for a task that asks for startup probes: how each probe of its health check failed ("GET /
+  // returned 503"), or "" if it passed. Before on_health.
+  std::function<void(const std::string& failure)> on_probe = {};
 };
 
 // How the task is reached.
@@ -47,12 +50,13 @@ class Checks {
  private:
   class Asker;
 
-  void heard_health(const Answer& answer);
+  void heard_health(const Answer& answer, bool is_startup_probe);
   void heard_check(const Answer& answer);
 
   ports::Lane& lane_;
   CheckHandler handler_;
   std::unique_ptr<Health> health_;
+  std::unique_ptr<::mesos::v1::HealthCheck> reported_;  // if on_probe is called
   std::unique_ptr<::mesos::v1::CheckStatusInfo> none_;  // without a result
   std::optional<int> result_;                           // the last one
   std::unique_ptr<Asker> health_asker_;

@@ -7,6 +7,7 @@
 #include "orchestration/executor/end_record.h"
 #include "orchestration/executor/image_exec.h"
 #include "orchestration/mesos/last_line.h"
+#include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
 #include "platform/ports/entropy.h"
@@ -38,6 +39,8 @@ Duration grace_of(const v1::KillPolicy& policy, Duration otherwise) {
 
 constexpr Duration kill_grace = Duration::seconds(3);
 constexpr Duration taken_within = Duration::millis(50);
+// Also spares a task that is up by then the report of its first, refused, connections.
+constexpr Duration probe_report_delay = Duration::seconds(1);
 constexpr Duration shared_port_interval = Duration::seconds(1);
 
 // Of a shared network: once for each port, wherever that listens.
@@ -335,6 +338,9 @@ v1::TaskStatus Node::make_status(v1::TaskState state, const std::string& message
   if (healthy_ && (state == v1::TASK_RUNNING || !unhealthy_.empty())) {
     status.set_healthy(*healthy_);
   }
+  if (!probe_failure_.empty()) {
+    mesos::set_probe_result(probe_failure_, &status);
+  }
   if (command_) {
     // The task's pid is the command's.
     status.mutable_container_status()->set_executor_pid(static_cast<std::uint32_t>(command_->pid));
@@ -380,7 +386,14 @@ void Node::start_checks() {
       CheckHandler{[this](const Health::Verdict& verdict, const std::string& why) {
                      on_health(verdict, why);
                    },
-                   [this](const v1::CheckStatusInfo& result) { on_check(result); }});
+                   [this](const v1::CheckStatusInfo& result) { on_check(result); },
+                   [this](const std::string& failure) {
+                     probe_failure_ = failure;
+                     if (failure != reported_probe_failure_ &&
+                         !std::exchange(is_probe_report_due_, true)) {
+                       lane_.after(probe_report_delay, scope_.wrap([this] { report_probe(); }));
+                     }
+                   }});
 }
 
 // On a later turn: it may be the one that speaks.
@@ -419,16 +432,31 @@ void Node::on_health(const Health::Verdict& verdict, const std::string& why) {
   healthy_ = verdict.healthy;
   std::string message;
   if (!verdict.healthy) {
-    message = "Health check failed (" + std::to_string(verdict.failures) + " in a row): " + why;
+    const std::string count = verdict.failures == 0
+                                  ? "in the grace period"
+                                  : std::to_string(verdict.failures) + " in a row";
+    message = "Health check failed (" + count + "): " + why;
     lane_.log().info("executor", "{}", message);
   }
-  v1::TaskStatus status = make_status(v1::TASK_RUNNING, message);
-  status.set_reason(v1::TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED);
-  link_.send(status);
+  send_health(message);
   if (verdict.kill) {
     unhealthy_ = message;
     kill(grace_of(task_->kill_policy(), kill_grace));
   }
+}
+
+void Node::report_probe() {
+  is_probe_report_due_ = false;
+  if (phase_ == Phase::running && !killed_ && probe_failure_ != reported_probe_failure_) {
+    send_health("");
+  }
+}
+
+void Node::send_health(const std::string& message) {
+  v1::TaskStatus status = make_status(v1::TASK_RUNNING, message);
+  status.set_reason(v1::TaskStatus::REASON_TASK_HEALTH_CHECK_STATUS_UPDATED);
+  reported_probe_failure_ = probe_failure_;
+  link_.send(status);
 }
 
 void Node::on_check(const v1::CheckStatusInfo& result) {

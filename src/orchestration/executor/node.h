@@ -95,6 +95,8 @@ class Node {
   void stop_checks();
   Ask ask_by(const ::mesos::v1::CommandInfo& command);
   void on_health(const Health::Verdict& verdict, const std::string& why);
+  void report_probe();
+  void send_health(const std::string& message);
   void on_check(const ::mesos::v1::CheckStatusInfo& result);
   Status signal(int number);
   void kill(Duration grace);
@@ -129,6 +131,9 @@ class Node {
   std::unique_ptr<Checks> checks_;           // while it runs and nobody ends it
   std::unique_ptr<::mesos::v1::CheckStatusInfo> check_status_;
   std::optional<bool> healthy_;
+  std::string probe_failure_;  // of the last probe, if the task asks for that
+  std::string reported_probe_failure_;
+  bool is_probe_report_due_ = false;
   std::string unhealthy_;               // why it was ended for its health; empty: it was not
   std::optional<Duration> kill_asked_;  // before it ran
   bool killed_ = false;                 // asked to end it

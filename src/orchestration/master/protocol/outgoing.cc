@@ -1,6 +1,7 @@
 #include "orchestration/master/protocol/outgoing.h"
 
 #include "orchestration/mesos/internal.h"
+#include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/splice.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
@@ -326,6 +327,9 @@ struct AgentBody {
 void repeat_known(const mesos::v1::TaskStatus& known, mesos::v1::TaskStatus& out) {
   if (known.has_healthy() && !out.has_healthy()) {
     out.set_healthy(known.healthy());
+  }
+  if (const std::string result = mesos::probe_result_of(known); !result.empty()) {
+    mesos::set_probe_result(result, &out);
   }
   if (known.has_check_status()) {
     *out.mutable_check_status() = known.check_status();
