@@ -70,6 +70,9 @@ void Core::on(const RecoveryChecked& event) {
       executor.termination = Termination{or_lost(executor.spec.key.framework, TaskState::dropped),
                                          Reason::agent_restarted,
                                          "the agent restarted before the executor was started"};
+    } else if (process->boot_id != boot_id_) {
+      executor.termination =
+          Termination{TaskState::failed, Reason::agent_restarted, "Its machine restarted"};
     }
     end_container(container, found.status, found.exit);
   }

@@ -37,7 +37,8 @@ TaskStatus Core::status_of(const Task& task, TaskState state, std::int32_t why) 
   }
   status.known = task.view.reported_status;
   for (const TaskStatus& known : task.view.statuses) {
-    if (!known.bytes.empty()) {
+    // An end that the agent reported when it came back is newer than any update before it.
+    if (!known.bytes.empty() && (!is_terminal(state) || known.state == state)) {
       status.known = known.bytes;
     }
     if (known.state == state) {

@@ -131,6 +131,25 @@ TEST(FrameworkEvent, heartbeat_is_only_a_type) {
   EXPECT_EQ(heartbeat_event(mesos::Encoding::json), R"({"type":"HEARTBEAT"})");
 }
 
+TEST(FrameworkEvent, the_reconciliation_of_an_ended_task_says_why_it_ended) {
+  const auto message_of = [](core::TaskState state, mesos::v1::TaskState known_state) {
+    mesos::v1::TaskStatus known;
+    known.mutable_task_id()->set_value("t");
+    known.set_state(known_state);
+    known.set_message("Its machine restarted");
+    core::TaskStatus status;
+    status.state = state;
+    status.message = "Reconciliation";
+    status.known = known.SerializeAsString();
+    mesos::v1::TaskStatus out;
+    fill(status, out);
+    return out.message();
+  };
+  EXPECT_EQ(message_of(core::TaskState::failed, mesos::v1::TASK_FAILED), "Its machine restarted");
+  EXPECT_EQ(message_of(core::TaskState::failed, mesos::v1::TASK_RUNNING), "Reconciliation");
+  EXPECT_EQ(message_of(core::TaskState::running, mesos::v1::TASK_RUNNING), "Reconciliation");
+}
+
 TEST(FrameworkEvent, a_status_of_the_master_has_no_uuid) {
   core::TaskStatus status;
   status.task.value = "t";

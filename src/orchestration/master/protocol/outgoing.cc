@@ -324,7 +324,11 @@ struct AgentBody {
   }
 };
 
-void repeat_known(const mesos::v1::TaskStatus& known, mesos::v1::TaskStatus& out) {
+void repeat_known(const mesos::v1::TaskStatus& known, bool has_ended, mesos::v1::TaskStatus& out) {
+  // This may reach the framework before the agent's own update, and be all that it keeps.
+  if (has_ended && known.state() == out.state() && known.has_message()) {
+    out.set_message(known.message());
+  }
   if (known.has_healthy() && !out.has_healthy()) {
     out.set_healthy(known.healthy());
   }
@@ -375,7 +379,8 @@ void fill(const core::TaskStatus& status, mesos::v1::TaskStatus& out) {
     out.mutable_unreachable_time()->set_nanoseconds(status.unreachable_time->millis * 1'000'000);
   }
   if (!status.known.empty()) {
-    repeat_known(parsed_own<mesos::v1::TaskStatus>(status.known), out);
+    repeat_known(parsed_own<mesos::v1::TaskStatus>(status.known), core::is_terminal(status.state),
+                 out);
   }
 }
 
