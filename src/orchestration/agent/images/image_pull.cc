@@ -276,8 +276,8 @@ void ImagePull::try_again(const containerizer::PullFailure& failure, std::functi
     lately_ = failure.why;
     if (!failure.passes || tries_ == (bytes == 0 ? first_tries_max : tries_max)) {
       const std::string often = tries_ > 1 ? ", " + std::to_string(tries_) + " times" : "";
-      const bool is_login = failure.why.find("credentials") != std::string::npos;
-      const std::string more = is_login && !login_trouble_.empty() ? "; " + login_trouble_ : "";
+      const std::string more =
+          failure.needs_login && !login_trouble_.empty() ? "; " + login_trouble_ : "";
       return finish(Error{ErrorCode::not_found, failure.why + often + more});
     }
     const Duration pause = Duration::seconds(1LL << (tries_ - 1));

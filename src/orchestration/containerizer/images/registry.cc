@@ -52,6 +52,7 @@ struct KnownFailure {
   const char* said;
   const char* why;  // nullptr: what was said
   bool passes;
+  bool needs_login = false;
 };
 
 constexpr std::array known_failures = {
@@ -62,13 +63,14 @@ constexpr std::array known_failures = {
     KnownFailure{"name unknown", "the registry has no image of that name (name unknown)", false},
     KnownFailure{
         "toomanyrequests",
-        "the registry's rate limit was reached; credentials may raise it (toomanyrequests)", false},
+        "the registry's rate limit was reached; credentials may raise it (toomanyrequests)", false,
+        true},
     KnownFailure{"unauthorized",
                  "the registry requires valid credentials, or has no such image (unauthorized)",
-                 false},
+                 false, true},
     KnownFailure{"access to the resource is denied",
                  "the registry denies access with these credentials, or has no such image (denied)",
-                 false},
+                 false, true},
     KnownFailure{"server gave HTTP response to HTTPS client",
                  "the registry has no certificate (it uses plain HTTP); "
                  "/etc/containers/registries.conf of the agent can allow that with insecure = true",
@@ -124,7 +126,8 @@ bool passes(int curl_code) {
 PullFailure pull_failure(const std::string& said) {
   for (const KnownFailure& known : known_failures) {
     if (said.find(known.said) != std::string::npos) {
-      return {known.why == nullptr ? without_secrets(said) : known.why, known.passes};
+      return {known.why == nullptr ? without_secrets(said) : known.why, known.passes,
+              known.needs_login};
     }
   }
   return {without_secrets(said), false};

@@ -28,7 +28,8 @@ bool passes(int curl_code);
 
 struct PullFailure {
   std::string why;
-  bool passes = false;  // the same may go well a little later
+  bool passes = false;       // the same may go well a little later
+  bool needs_login = false;  // other credentials may help
 };
 
 // `said`: the last words of skopeo or umoci.
