@@ -66,6 +66,55 @@ def quota_bounds_offers(master):
     return few
 
 
+def every_task_has_its_events(master, listener):
+    short = Offers([master], 'short').start()
+    names = [f'short-{i}' for i in range(30)]
+    for at in range(0, len(names), 5):
+        offer = short.next_offer('room for five', lambda resources: amount(resources, 'cpus') >= 0.1)
+        short.accept(offer, *(launch(offer, name, 'true', scalar('cpus', 0.01), scalar('mem', 32))
+                              for name in names[at:at + 5]), refuse=0)
+    for name in names:
+        short.state(name, 'TASK_FINISHED')
+    offer = short.next_offer('room for one', lambda resources: amount(resources, 'cpus') >= 0.1)
+    short.accept(offer, launch(offer, 'long', 'exec sleep 600', scalar('cpus', 0.01), scalar('mem', 32)))
+    short.state('long', 'TASK_RUNNING')
+    teardown = {'type': 'TEARDOWN', 'teardown': {'framework_id': offer['framework_id']}}
+    expect('TEARDOWN', post(master, '/api/v1', teardown)[0] == 200)
+    listener.heard('FRAMEWORK_REMOVED', lambda e: e['framework_removed']['framework_info']['id'] == offer['framework_id'])
+    short.stop()
+    heard = {}
+    for event in list(listener.events):
+        if event['type'] == 'TASK_ADDED':
+            heard.setdefault(event['task_added']['task']['task_id']['value'], []).append('added')
+        elif event['type'] == 'TASK_UPDATED':
+            status = event['task_updated']['status']
+            heard.setdefault(status['task_id']['value'], []).append(status['state'])
+    for name, end in [(name, 'TASK_FINISHED') for name in names] + [('long', 'TASK_KILLED')]:
+        states = list(dict.fromkeys(heard.get(name, [])))
+        expect(f'the events of {name}: {states}', states == ['added', 'TASK_STARTING', 'TASK_RUNNING', end])
+
+
+def a_read_sees_what_was_acknowledged(master):
+    def state():
+        return json.load(urllib.request.urlopen(f'http://{master}/state', timeout=30))
+    for number in range(10):
+        expect('build_date', state()['build_date'])
+        call = {'type': 'SUBSCRIBE', 'subscribe': {'framework_info': {'user': 'root', 'name': f'fresh-{number}'}}}
+        with urllib.request.urlopen(urllib.request.Request(
+                f'http://{master}/api/v1/scheduler', data=json.dumps(call).encode(),
+                headers={'Content-Type': 'application/json'}), timeout=30) as stream:
+            stream.read(int(stream.readline()))
+            expect('/state lacks a subscribed framework', f'fresh-{number}' in [f['name'] for f in state()['frameworks']])
+
+
+def other_calls(master):
+    status = post(master, '/api/v1', {'type': 'TEARDOWN', 'teardown': {'framework_id': {'value': 'unknown'}}})
+    expect(f'TEARDOWN of an unknown framework: {status}', status[0] == 400)
+    expect('GET_LOGGING_LEVEL', ask(master, 'GET_LOGGING_LEVEL')['get_logging_level']['level'] == 0)
+    status = post(master, '/api/v1', {'type': 'LIST_FILES', 'list_files': {'path': '/master/log'}})
+    expect(f'LIST_FILES: {status}', status[0] == 404)
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -92,6 +141,9 @@ def main():
         status = post(master, '/api/v1', {'type': 'SET_LOGGING_LEVEL'})
         expect(f'what is not there is refused by name: {status}', status[0] == 501 and 'SET_LOGGING_LEVEL' in status[1])
         few.stop()
+        every_task_has_its_events(master, listener)
+        a_read_sees_what_was_acknowledged(master)
+        other_calls(master)
     return 0
 
 

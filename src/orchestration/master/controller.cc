@@ -241,6 +241,20 @@ void Controller::step(core::EventBody body) {
   trace(lane_.log(), "master", ">", event);
   core_->step(event, effects);
   perform(std::move(effects));
+  tell_changes();
+}
+
+void Controller::tell_changes() {
+  Changes some;
+  for (core::Change& change : core_->take_changes()) {
+    some.changes.push_back(std::move(change));
+    if (some.changes.size() == said_at_once_max) {
+      say(std::exchange(some, {}));
+    }
+  }
+  if (!some.changes.empty()) {
+    say(std::move(some));
+  }
 }
 
 void Controller::perform(core::Effects effects) {
@@ -467,10 +481,10 @@ void Controller::on(FrameworkCall message) {
     // Its next call is authorized against the new roles, so the answer comes last.
     step(*std::move(message.event));
     tell_standing(message.stream, message.framework);
-    answer(message.exchange, 200, "");
+    say(Answer{message.exchange, 200, "", "", true});
     return;
   }
-  answer(message.exchange, 202, "");
+  say(Answer{message.exchange, 202, "", "", true});
   if (message.event) {
     step(*std::move(message.event));
   }
@@ -498,7 +512,7 @@ void Controller::on(OperatorCall message) {
     return;
   }
   if (const auto error = core_->operator_error(message.event)) {
-    answer(message.exchange, error->status, error->message);
+    say(Answer{message.exchange, error->status, error->message, error->code});
     return;
   }
   asked_.reset();
@@ -578,6 +592,16 @@ void Controller::tell_picture() {
   picture.registry_trouble = registry_->trouble();
   picture.steps = lane_.steps(ports::steps_span);
   say(NewPicture{std::make_shared<const Picture>(std::move(picture))});
+}
+
+void Controller::on(const FollowChanges& message) {
+  if (core_ == nullptr) {
+    return;
+  }
+  core_->log_changes(message.subscriber != 0);
+  if (message.subscriber != 0) {
+    say(ChangesBegin{message.subscriber, core_->view()});
+  }
 }
 
 void Controller::on(const Noticed& message) {

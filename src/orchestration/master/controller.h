@@ -79,7 +79,9 @@ class Controller {
   void on(const Explain& message);
   void on(const WantPicture& message);
   void on(const Noticed& message);
+  void on(const FollowChanges& message);
   void tell_picture();
+  void tell_changes();
 
   // False if it was refused.
   bool admit_framework(const access::Pass& caller, core::Subscribe* event);

@@ -46,6 +46,10 @@ void ApiServer::with_picture(std::function<void()> then) {
   }
 }
 
+void ApiServer::with_exact_picture(std::function<void()> then) {
+  is_picture_outdated_ ? with_newer_picture(std::move(then)) : with_picture(std::move(then));
+}
+
 void ApiServer::with_newer_picture(std::function<void()> then) {
   waiting_looks_.push_back(std::move(then));
   if (!ask_for_picture()) {

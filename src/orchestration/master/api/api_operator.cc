@@ -83,7 +83,7 @@ void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Reque
     return;
   }
   auto to = std::make_shared<http::Responder>(std::move(responder));  // callbacks are copyable
-  with_picture([this, call, encoding = *encoding, pass = request.pass, to] {
+  with_exact_picture([this, call, encoding = *encoding, pass = request.pass, to] {
     const auto make = [call, encoding, pass, whole = moment(), options = readers_options_,
                        now = lane_.wall()] {
       if (call.type() == mesos::v1::master::Call::GET_OPERATIONS) {

@@ -263,7 +263,8 @@ std::function<std::string()> ApiServer::writer_of(const http::Request& request) 
 }
 
 void ApiServer::serve(LeaderPage page) {
-  if (!has_fresh_picture()) {
+  const bool is_exact = !page.request.path.starts_with("/synod/");
+  if (!has_fresh_picture() || (is_exact && is_picture_outdated_)) {
     waiting_pages_.push_back(std::move(page));
     ask_for_picture();
     return;
@@ -278,14 +279,16 @@ void ApiServer::serve(LeaderPage page) {
       !callback.empty() && page.request.path != "/metrics") {
     make = [make, callback] { return wrapped(callback, make()); };
   }
-  std::vector<LeaderPage>& waiting = rendering_[target];
+  // An exact reader must not join those who wait for the text of an earlier picture.
+  const std::string key = is_exact ? std::to_string(pictures_) + target : target;
+  std::vector<LeaderPage>& waiting = rendering_[key];
   waiting.push_back(std::move(page));
   if (waiting.size() > 1) {
     return;  // it is being written
   }
-  render(make, [this, target, of = picture_, at = picture_at_](std::string text) {
-    std::vector<LeaderPage> pages = std::move(rendering_[target]);
-    rendering_.erase(target);
+  render(make, [this, key, target, of = picture_, at = picture_at_](std::string text) {
+    std::vector<LeaderPage> pages = std::move(rendering_[key]);
+    rendering_.erase(key);
     if (text.size() > rendered_size_max) {
       answer_long_pages(std::move(pages), std::move(text), at);
       return;

@@ -102,10 +102,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
                       [this](PageRows::Ask ask, std::function<void(PageRows::Answer)> then) {
                         look_at_rows(std::move(ask), std::move(then));
                       }),
-      operator_streams_(lane,
-                        [this](std::function<void(std::shared_ptr<const Picture>)> then) {
-                          with_picture([this, then = std::move(then)] { then(picture_); });
-                        }),
+      operator_streams_(lane, [this](FollowChanges follow) { return tell(follow); }),
       znodes_(lane, network, options.zk) {
   doors_.admit(options.guests);
   doors_.plant(options.planted_task_bug);
@@ -204,8 +201,13 @@ void ApiServer::on(Answer message) {
     return;
   }
   const bool json = !message.body.empty() && message.body.front() == '{';
-  it->second.respond(json ? http::json_response(message.status, std::move(message.body))
-                          : http::text_response(message.status, std::move(message.body)));
+  http::Response response = json ? http::json_response(message.status, std::move(message.body))
+                                 : http::text_response(message.status, std::move(message.body));
+  if (!message.code.empty()) {
+    response.headers.set("Synod-Error-Code", message.code);
+  }
+  it->second.respond(std::move(response));
+  is_picture_outdated_ = is_picture_outdated_ || message.changes_picture;
   exchanges_.erase(it);
   if (orders_.erase(message.exchange) != 0) {
     picture_at_ = Instant();
@@ -253,6 +255,8 @@ void ApiServer::on(LeaderStatus message) {
 void ApiServer::on(NewPicture message) {
   picture_ = std::move(message.picture);
   picture_at_ = lane_.now();
+  is_picture_outdated_ = false;
+  ++pictures_;
   picture_asked_ = false;
   rendered_.clear();
   std::vector<LeaderPage> pages = std::move(waiting_pages_);
@@ -293,6 +297,10 @@ void ApiServer::perform(const core::ToFramework& effect) {
   if (subscriber == nullptr) {
     return;
   }
+  if (std::holds_alternative<core::Subscribed>(effect.body) ||
+      std::holds_alternative<core::Update>(effect.body)) {
+    is_picture_outdated_ = true;
+  }
   if (const auto* subscribed = std::get_if<core::Subscribed>(&effect.body)) {
     subscriber->framework = subscribed->framework;
     subscriber->audit("done", subscribed->framework.value, "");
@@ -318,6 +326,7 @@ void ApiServer::perform(const core::ToAgent& effect) {
     return;
   }
   if (std::holds_alternative<core::Registered>(effect.body)) {
+    is_picture_outdated_ = true;
     subscriber->agent = effect.agent;
     reports_.registered(effect.stream, effect.agent);
   } else if (const auto* refused = std::get_if<core::Refused>(&effect.body)) {

@@ -99,6 +99,8 @@ class ApiServer {
   void on(AppsLeaderStatus message) { apps_leader_ = std::move(message.leader); }
   void on(NewPicture message);
   void on(RightsKnown message);
+  void on(const ChangesBegin& message) { operator_streams_.begin(message); }
+  void on(const Changes& message) { operator_streams_.tell(message); }
   AgentRights agents_rights() const { return {doors_.are_on(), doors_.local()}; }
   void perform(const core::ToFramework& effect);
   void perform(const core::ToAgent& effect);
@@ -230,6 +232,8 @@ class ApiServer {
   Names names() const;
   // Calls back once the picture is fresh: at once, or when the Controller has sent one.
   void with_picture(std::function<void()> then);
+  // The same with one that has all that clients were told.
+  void with_exact_picture(std::function<void()> then);
   // The same with one that is made from now on, unless one is on its way.
   void with_newer_picture(std::function<void()> then);
   Moment moment();
@@ -312,6 +316,9 @@ class ApiServer {
   std::uint64_t exchanges_made_ = 0;
   std::shared_ptr<const Picture> picture_;  // the last one; shared with the Controller that made it
   Instant picture_at_;
+  std::uint64_t pictures_ = 0;  // so far
+  // A client was told something newer, which Mesos' endpoints must show. Ours may lag a little.
+  bool is_picture_outdated_ = false;
   std::set<Exchange> orders_;  // of operators: who has given one and then looks sees what it did
   bool picture_asked_ = false;
   std::vector<LeaderPage> waiting_pages_;

@@ -9,20 +9,18 @@
 
 namespace synod::master {
 
-namespace {
-
-constexpr Duration news_interval = Duration::millis(200);
-
-}  // namespace
-
-OperatorStreams::OperatorStreams(ports::Lane& lane, Look look)
-    : lane_(lane), look_(std::move(look)) {}
+OperatorStreams::OperatorStreams(ports::Lane& lane, std::function<bool(FollowChanges)> follow)
+    : lane_(lane), follow_(std::move(follow)) {}
 
 OperatorStreams::~OperatorStreams() = default;
 
 void OperatorStreams::add(const access::Pass& pass, mesos::Encoding encoding,
                           http::Responder responder) {
   const std::uint64_t number = ++made_;
+  if (!follow_({number})) {
+    responder.respond(http::text_response(503, "The master is overloaded"));
+    return;
+  }
   http::Response head;
   head.headers.set("Content-Type", mesos::media_type(encoding));
   auto stream = std::make_unique<Stream>();
@@ -33,52 +31,46 @@ void OperatorStreams::add(const access::Pass& pass, mesos::Encoding encoding,
     lane_.after(Duration(), scope_.wrap([this, number] { streams_.erase(number); }));
   }));
   streams_[number] = std::move(stream);
-  if (!looking_) {
-    looking_ = true;
-    look_later();
+}
+
+void OperatorStreams::write(Stream& stream, const mesos::v1::master::Event& event) {
+  stream.out->write_record(mesos::encode_record(mesos::encode(stream.encoding, event)));
+}
+
+void OperatorStreams::begin(const ChangesBegin& message) {
+  if (const auto it = streams_.find(message.subscriber); it != streams_.end()) {
+    Stream& stream = *it->second;
+    stream.has_begun = true;
+    write(stream, first_event(*as_seen(stream.pass.at(lane_.wall().millis), message.view)));
+    heartbeat(message.subscriber);
   }
 }
 
-void OperatorStreams::look_later() {
-  look_(scope_.wrap([this](const std::shared_ptr<const Picture>& picture) {
-    if (streams_.empty()) {
-      looking_ = false;
-      return;
-    }
-    tell(picture);
-    lane_.after(news_interval, scope_.wrap([this] { look_later(); }));
-  }));
+void OperatorStreams::heartbeat(std::uint64_t number) {
+  if (const auto it = streams_.find(number); it != streams_.end()) {
+    mesos::v1::master::Event event;
+    event.set_type(mesos::v1::master::Event::HEARTBEAT);
+    write(*it->second, event);
+    lane_.after(Duration::seconds(heartbeat_seconds),
+                scope_.wrap([this, number] { heartbeat(number); }));
+  }
 }
 
-void OperatorStreams::tell(const std::shared_ptr<const Picture>& picture) {
+void OperatorStreams::tell(const Changes& message) {
+  if (streams_.empty()) {
+    follow_({});
+  }
   for (auto& [number, stream] : streams_) {
-    if (picture != nullptr) {
-      tell(*stream, as_seen(stream->pass.at(lane_.wall().millis), picture));
+    if (!stream->has_begun) {
+      continue;  // its state will have them
+    }
+    const access::Pass pass = stream->pass.at(lane_.wall().millis);
+    for (const core::Change& change : message.changes) {
+      if (const auto event = operator_event({change.kind, as_seen(pass, change.view)})) {
+        write(*stream, *event);
+      }
     }
   }
-}
-
-void OperatorStreams::tell(Stream& stream, const std::shared_ptr<const Picture>& picture) {
-  const auto say = [&stream](const mesos::v1::master::Event& event) {
-    stream.out->write_record(mesos::encode_record(mesos::encode(stream.encoding, event)));
-  };
-  const Instant now = lane_.now();
-  mesos::v1::master::Event heartbeat;
-  heartbeat.set_type(mesos::v1::master::Event::HEARTBEAT);
-  if (stream.known == nullptr) {
-    say(first_event(*picture->view));
-    say(heartbeat);
-    stream.heard = now;
-  } else {
-    for (const auto& event : events_between(*stream.known->view, *picture->view)) {
-      say(event);
-    }
-  }
-  if (now - stream.heard >= Duration::seconds(heartbeat_seconds)) {
-    say(heartbeat);
-    stream.heard = now;
-  }
-  stream.known = picture;
 }
 
 }  // namespace synod::master

@@ -1,8 +1,8 @@
-// Operators who follow what happens (SUBSCRIBE at /api/v1): each has the picture that they know,
-// and is told how the next one differs.
+// Operators who follow what happens (SUBSCRIBE at /api/v1): each gets the state, and then every
+// change that the core logs after it.
 //
 // Threads  Confined to the ApiServer's Lane.
-// Memory   Owns the streams. Pictures share what did not change.
+// Memory   Owns the streams.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +17,23 @@
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
+namespace mesos::v1::master {
+class Event;
+}
+
 namespace synod::master {
 
 class OperatorStreams {
  public:
-  // `look` calls back with the newest picture.
-  using Look = std::function<void(std::function<void(std::shared_ptr<const Picture>)>)>;
-
-  OperatorStreams(ports::Lane& lane, Look look);
+  // `follow` sends to the Controller; false if that has no room.
+  OperatorStreams(ports::Lane& lane, std::function<bool(FollowChanges)> follow);
   ~OperatorStreams();
   OperatorStreams(const OperatorStreams&) = delete;
   OperatorStreams& operator=(const OperatorStreams&) = delete;
 
   void add(const access::Pass& pass, mesos::Encoding encoding, http::Responder responder);
+  void begin(const ChangesBegin& message);
+  void tell(const Changes& message);
   // This master does not lead any more, or who may see what is different now.
   void cut_all() { streams_.clear(); }
   std::size_t size() const { return streams_.size(); }
@@ -39,19 +43,16 @@ class OperatorStreams {
     access::Pass pass;
     mesos::Encoding encoding = mesos::Encoding::json;
     std::unique_ptr<http::ResponseStream> out;
-    std::shared_ptr<const Picture> known;  // nullptr: nothing was said yet
-    Instant heard;                         // when something was said last
+    bool has_begun = false;
   };
 
-  void look_later();
-  void tell(const std::shared_ptr<const Picture>& picture);
-  void tell(Stream& stream, const std::shared_ptr<const Picture>& picture);
+  static void write(Stream& stream, const ::mesos::v1::master::Event& event);
+  void heartbeat(std::uint64_t number);
 
   ports::Lane& lane_;
-  Look look_;
+  std::function<bool(FollowChanges)> follow_;
   std::map<std::uint64_t, std::unique_ptr<Stream>> streams_;
   std::uint64_t made_ = 0;
-  bool looking_ = false;
   ports::Scope scope_;
 };
 

@@ -151,6 +151,7 @@ void Core::forget_agent(Agent& agent, TaskState aware, TaskState unaware, std::i
     TaskStatus status = status_of(task, is_aware ? aware : unaware, why);
     status.unreachable_time = unreachable_since;
     status.message = message;
+    log_update(task, status, status.state);
     release_task(agent, task);
     if (unreachable_since) {
       // It may come back with its agent, so its id stays taken.
@@ -176,6 +177,9 @@ void Core::forget_agent(Agent& agent, TaskState aware, TaskState unaware, std::i
     end_executor(agent, ExecutorKey(agent.executors.begin()->first));
   }
   set_silent(agent, false);
+  if (booked && !lost_agents_.contains(id)) {  // of a lost one the updates of its tasks tell
+    log_change(Change::Kind::agent_removed, agent);
+  }
   if (booked) {
     allocate(allocator::RemoveAgent{key});
     ledger_.remove_agent(key);

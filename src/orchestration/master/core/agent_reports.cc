@@ -74,7 +74,12 @@ void Core::take_task(Agent& agent, Framework& framework, const ReportedTask& rep
     known->second.shown.reset();
     known->second.view.reported = report.bytes;
     known->second.view.reported_status = report.status;
+    const TaskState before = known->second.view.state;
     take_state(agent, known->second, report.state);
+    if (known->second.view.state != before) {
+      log_update(known->second, status_of(known->second, report.state, reason::agent_reregistered),
+                 report.state);
+    }
     return;
   }
   if (const auto elsewhere = framework.tasks.find(report.id); elsewhere != framework.tasks.end()) {
@@ -110,6 +115,7 @@ void Core::take_task(Agent& agent, Framework& framework, const ReportedTask& rep
   framework.unreachable.erase(report.id);
   framework.tasks[report.id] = agent.key;
   const Task& placed = agent.tasks.emplace(key, std::move(task)).first->second;
+  log_added(placed);
   changed(framework);
   // Not only of those that this master gave up: it may be a new one, or have forgotten.
   if (agent.returns) {

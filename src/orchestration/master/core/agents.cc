@@ -211,6 +211,7 @@ void Core::registered(Agent& agent) {
     set_silent(agent, true);
     watch_silence(agent);
     changed(agent);
+    log_change(Change::Kind::agent_added, agent);
     return;
   }
   const AgentSubscribe report = *std::exchange(agent.waiting, std::nullopt);
@@ -233,6 +234,9 @@ void Core::registered(Agent& agent) {
   }
   if (!report.id.empty()) {
     agent.reregistered_at = wall_;
+  }
+  if (first) {
+    log_change(Change::Kind::agent_added, agent);
   }
   keep_credential(agent);
   tell(agent, Registered{agent.id, silence_limit()});

@@ -74,6 +74,7 @@ class Core {
   struct OperatorError {
     int status = 400;
     std::string message;
+    std::string code = {};  // for programs, where the status is not enough
   };
   std::optional<OperatorError> operator_error(const EventBody& event) const;
 
@@ -82,6 +83,9 @@ class Core {
   // Makes some of them ahead, so that no step is long: so many agents' at most. False if none is
   // left.
   bool make_pieces(std::size_t agents_max);
+  // While on, steps log their changes until these are taken. Nothing else depends on it.
+  void log_changes(bool on) { logs_changes_ = on; }
+  std::vector<Change> take_changes() { return std::exchange(changes_, {}); }
   // How many agents and frameworks there are by state, without making a view.
   struct Summary {
     std::size_t agents_registered = 0;  // connected
@@ -473,7 +477,15 @@ class Core {
   void changed(Agent& agent) { agent.piece = nullptr; }
   void changed(Framework& framework) { framework.piece = nullptr; }
 
+  // changes.cc
+  void log_change(Change::Kind kind, const Framework& framework);
+  void log_change(Change::Kind kind, const Agent& agent);
+  void log_added(const Task& task);
+  void log_update(const Task& task, const TaskStatus& status, TaskState latest);
+  void log_task(Change::Kind kind, const Framework& framework, TaskView task);
+
   // view.cc
+  static std::shared_ptr<FrameworkView> outline_of(const Framework& framework);
   static const TaskViews::Shared& shown(const Task& task);
   std::shared_ptr<const AgentView> make_piece(const Agent& agent) const;
   std::shared_ptr<const FrameworkView> make_piece(const Framework& framework) const;
@@ -529,6 +541,8 @@ class Core {
   std::uint64_t operations_made_ = 0;
   std::uint64_t operations_told_ = 0;
   Counters counters_;
+  bool logs_changes_ = false;
+  std::vector<Change> changes_;
   Instant wake_asked_ = Instant::max();
 
   // The step under way.

@@ -15,6 +15,10 @@ std::optional<Core::OperatorError> Core::operator_error(const EventBody& event) 
     if (!has_task(kill->framework, kill->task)) {
       return OperatorError{404, "No such task: " + kill->task.value};
     }
+  } else if (const auto* teardown = std::get_if<OperatorTeardown>(&event)) {
+    if (find(teardown->framework) == nullptr) {
+      return OperatorError{400, "No framework found with specified ID"};
+    }
   } else if (const auto* gone = std::get_if<MarkAgentGone>(&event)) {
     if (!is_known(gone->agent)) {
       return OperatorError{404, "No such agent: " + gone->agent.value};

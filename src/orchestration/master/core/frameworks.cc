@@ -144,6 +144,7 @@ Core::Framework& Core::reported_framework(const ReportedFramework& report) {
     return *known;
   }
   Framework& framework = add_framework(report.id, with_possible_roles(report.info));
+  log_change(Change::Kind::framework_added, framework);
   const Duration timeout = report.info.failover_timeout.value_or(Duration());
   wait_for(framework, std::max(timeout, options_.framework_reregister_timeout));
   return framework;
@@ -193,7 +194,10 @@ void Core::on(const Subscribe& event) {
       effects_->push_back(CloseStream{known->stream, "the framework failed over"});
     }
   }
-  connect(known != nullptr ? *known : add_framework(id, info), event, info);
+  Framework& framework = known != nullptr ? *known : add_framework(id, info);
+  connect(framework, event, info);
+  log_change(known != nullptr ? Change::Kind::framework_updated : Change::Kind::framework_added,
+             framework);
 }
 
 void Core::connect(Framework& framework, const Subscribe& event, const FrameworkInfo& info) {
@@ -278,6 +282,7 @@ void Core::on(const ChangeFramework& event) {
       allocator::UpdateFramework{for_allocator(framework, framework.state == State::connected)});
   record(framework);
   tell_agents(framework);
+  log_change(Change::Kind::framework_updated, framework);
 }
 
 void Core::disconnect(Framework& framework, bool revoked) {
@@ -372,6 +377,7 @@ void Core::remove_framework(FrameworkKey key, const std::string& why) {
   view->unregistered_at = wall_;
   FrameworkRecord kept{framework.id, FrameworkRecord::State::completed, wall_, framework.info};
   ask_registry(PutFramework{std::move(kept)}, {});
+  log_change(Change::Kind::framework_removed, framework);
   framework_keys_.erase(framework.id);
   frameworks_.erase(key);
   remember_completed(std::move(view));

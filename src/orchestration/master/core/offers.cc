@@ -305,6 +305,7 @@ void Core::book_task(Framework& framework, Agent& agent, const Accept& event, co
   charge(framework, task, spec.job);
   framework.tasks[spec.id] = agent.key;
   ++counters_.tasks_launched;
+  log_added(task);
   changed(framework);
   changed(agent);
 }

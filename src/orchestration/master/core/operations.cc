@@ -10,17 +10,16 @@
 namespace synod::master::core {
 namespace {
 
-using resources::Change;
 using resources::Conversion;
 
-std::optional<Change> change_of(OperationType type) {
+std::optional<resources::Change> change_of(OperationType type) {
   switch (type) {
-    case OperationType::reserve: return Change::reserve;
-    case OperationType::unreserve: return Change::unreserve;
-    case OperationType::create: return Change::create;
-    case OperationType::destroy: return Change::destroy;
-    case OperationType::grow_volume: return Change::grow;
-    case OperationType::shrink_volume: return Change::shrink;
+    case OperationType::reserve: return resources::Change::reserve;
+    case OperationType::unreserve: return resources::Change::unreserve;
+    case OperationType::create: return resources::Change::create;
+    case OperationType::destroy: return resources::Change::destroy;
+    case OperationType::grow_volume: return resources::Change::grow;
+    case OperationType::shrink_volume: return resources::Change::shrink;
     default: return std::nullopt;
   }
 }
@@ -48,7 +47,7 @@ constexpr char too_old[] =
 // Why the framework may not have the operation carried out on what its offers still hold.
 Violation Core::operation_violation(const Agent& agent, const std::string& role,
                                     const Operation& operation, const Resources& remaining) const {
-  const std::optional<Change> change = change_of(operation.type);
+  const std::optional<resources::Change> change = change_of(operation.type);
   if (!change) {
     return std::string(to_string(operation.type)) + " is not supported";
   }
@@ -60,7 +59,7 @@ Violation Core::operation_violation(const Agent& agent, const std::string& role,
       return "resource '" + item.name + "' is allocated to role '" + item.allocation_role +
              "', the offer to '" + role + "'";
     }
-    if (*change == Change::reserve && item.reserved_role() != role) {
+    if (*change == resources::Change::reserve && item.reserved_role() != role) {
       return "resource '" + item.name + "' is to be reserved for role '" +
              std::string(item.reserved_role()) + "', the offer is to '" + role + "'";
     }
@@ -79,7 +78,7 @@ Violation Core::operation_violation(const Agent& agent, const std::string& role,
     return "it needs " + to_string(from) + ", but the offer has only " +
            (remaining.empty() ? "nothing" : to_string(remaining));
   }
-  return *change == Change::create ? volume_taken(total, named) : std::nullopt;
+  return *change == resources::Change::create ? volume_taken(total, named) : std::nullopt;
 }
 
 // What it makes is added to `made`.
@@ -138,8 +137,8 @@ std::optional<Core::OperatorError> Core::change_refusal(const ChangeResources& e
   if (!agent->keeps_resources) {
     return OperatorError{409, too_old};
   }
-  if (event.change != Change::reserve && event.change != Change::unreserve &&
-      event.change != Change::create) {
+  if (event.change != resources::Change::reserve && event.change != resources::Change::unreserve &&
+      event.change != resources::Change::create) {
     const Resources volumes = event.resources.unallocated();
     if (!account->total.contains(volumes)) {
       return OperatorError{400, "No such volume: " + to_string(volumes)};
@@ -148,7 +147,7 @@ std::optional<Core::OperatorError> Core::change_refusal(const ChangeResources& e
       return OperatorError{400, "A task uses it: " + to_string(volumes)};
     }
   }
-  if (event.change == Change::create) {
+  if (event.change == resources::Change::create) {
     if (Violation broken = volume_taken(account->total, conversion->to)) {
       return OperatorError{400, *broken};
     }

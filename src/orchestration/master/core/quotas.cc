@@ -106,9 +106,11 @@ std::optional<Core::OperatorError> Core::quota_refusal(const UpdateQuotas& event
     const auto used = use.of_role.find(role);
     for (const auto& [name, limit] : quota.limits) {
       if (used != use.of_role.end() && used->second.of(name) > limit) {
-        return OperatorError{400, "role '" + role + "' uses " +
-                                      resources::milli_to_string(used->second.of(name)) + " " +
-                                      name + ", which is above the limit; 'force' sets it anyway"};
+        return OperatorError{400,
+                             "role '" + role + "' uses " +
+                                 resources::milli_to_string(used->second.of(name)) + " " + name +
+                                 ", which is above the limit; 'force' sets it anyway",
+                             "LimitBelowUsage"};
       }
     }
     for (const auto& [name, amount] : quota.guarantees) {
@@ -119,7 +121,8 @@ std::optional<Core::OperatorError> Core::quota_refusal(const UpdateQuotas& event
     return OperatorError{event.how == UpdateQuotas::How::first ? 409 : 400,
                          "all quotas together guarantee " + to_string(promised) +
                              ", the agents have " + to_string(use.total) +
-                             "; 'force' sets them anyway"};
+                             "; 'force' sets them anyway",
+                         "GuaranteesExceedCapacity"};
   }
   return std::nullopt;
 }

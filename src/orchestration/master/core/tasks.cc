@@ -100,6 +100,12 @@ void Core::on(const AgentUpdate& event) {
 void Core::take_status(Agent& agent, Task& task, const TaskStatus& status, TaskState latest) {
   task.shown.reset();
   auto& statuses = task.view.statuses;
+  const TaskState state = is_terminal(task.view.state) ? task.view.state : latest;
+  // Agents repeat an update until it is acknowledged.
+  if (logs_changes_ &&
+      (state != task.view.state || statuses.empty() || statuses.back() != status)) {
+    log_update(task, status, state);
+  }
   std::erase_if(statuses, [&](const TaskStatus& known) { return known.state == status.state; });
   statuses.push_back(status);
   take_state(agent, task, latest);

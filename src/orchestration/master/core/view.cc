@@ -63,7 +63,7 @@ Resources scalars(const resources::Quantities& quantities) {
 
 }  // namespace
 
-std::shared_ptr<const FrameworkView> Core::make_piece(const Framework& framework) const {
+std::shared_ptr<FrameworkView> Core::outline_of(const Framework& framework) {
   auto piece = std::make_shared<FrameworkView>();
   piece->id = framework.id;
   piece->state = framework.state;
@@ -73,6 +73,11 @@ std::shared_ptr<const FrameworkView> Core::make_piece(const Framework& framework
   piece->reregistered_at = framework.reregistered_at;
   piece->offered = scalars(framework.offered);
   piece->allocated = scalars(framework.allocated);
+  return piece;
+}
+
+std::shared_ptr<const FrameworkView> Core::make_piece(const Framework& framework) const {
+  auto piece = outline_of(framework);
   for (const Task& task : framework.completed) {
     piece->completed_tasks.push_back(shown(task));
   }

@@ -203,4 +203,22 @@ struct View {
   Counters counters;
 };
 
+// One entry of the log that operators subscribe to.
+struct Change {
+  enum class Kind : std::uint8_t {
+    framework_added,
+    framework_updated,
+    framework_removed,
+    agent_added,
+    agent_removed,
+    task_added,
+    task_updated,
+  };
+
+  Kind kind = Kind::task_updated;
+  // Its subject alone, so that it is filtered like any view: a framework without its tasks, an
+  // agent, or both with one task. That of task_updated has the new status as its only one.
+  std::shared_ptr<const View> view;
+};
+
 }  // namespace synod::master::core

@@ -70,6 +70,11 @@ struct Explain {
   allocator::Shape shape;
 };
 struct WantPicture {};
+// An operator has subscribed to events: ChangesBegin answers with the same number, and Changes
+// follow. 0: the last subscriber has left.
+struct FollowChanges {
+  std::uint64_t subscriber = 0;
+};
 
 // The things that happened, for the page.
 struct Happening {
@@ -83,7 +88,7 @@ struct Noticed {
 };
 
 SYNOD_ONE_OF(ToController, Opened, Closed, FrameworkCall, AgentCall, OperatorCall, Explain,
-             WantPicture, Noticed);
+             WantPicture, Noticed, FollowChanges);
 
 // ---- Controller to ApiServer
 
@@ -91,6 +96,8 @@ struct Answer {
   Exchange exchange;
   int status = 202;
   std::string body;
+  std::string code = {};         // of an error, for the field Synod-Error-Code
+  bool changes_picture = false;  // whoever reads after this must not get an earlier picture
 };
 // Effects toward frameworks and agents, in order.
 struct Say {
@@ -158,12 +165,20 @@ struct NewPicture {
   std::shared_ptr<const Picture> picture;  // shared by all that render it
 };
 
+struct ChangesBegin {
+  std::uint64_t subscriber = 0;
+  std::shared_ptr<const core::View> view;  // the state before all Changes that follow
+};
+struct Changes {
+  std::vector<core::Change> changes;
+};
+
 // Who may do what; nullptr: it is being read for the first time.
 struct RightsKnown {
   std::shared_ptr<const access::Book> book;  // shared with the Keeper; never changed
 };
 
 using ToApiServer = std::variant<Answer, Say, LeaderStatus, Fresh, AppsLeaderStatus, NewPicture,
-                                 RightsKnown, FrameworkStands>;
+                                 RightsKnown, FrameworkStands, ChangesBegin, Changes>;
 
 }  // namespace synod::master

@@ -25,8 +25,7 @@ bool reads(const ::mesos::v1::master::Call& call);
 
 // The first event of a subscription: all there is.
 ::mesos::v1::master::Event first_event(const core::View& view);
-// What happened between two pictures, causes first.
-std::vector<::mesos::v1::master::Event> events_between(const core::View& before,
-                                                       const core::View& now);
+// nullopt if its subject was filtered out of its view (visible.h).
+std::optional<::mesos::v1::master::Event> operator_event(const core::Change& change);
 
 }  // namespace synod::master

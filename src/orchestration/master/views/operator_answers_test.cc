@@ -1,4 +1,4 @@
-// What operators are told of two pictures of a small cluster: an agent, a framework and a task.
+// What operators are told of a small cluster: an agent, a framework and a task.
 #include "orchestration/master/views/operator_answers.h"
 
 #include <gmock/gmock.h>
@@ -8,8 +8,6 @@
 
 namespace synod::master {
 namespace {
-
-using testing::ElementsAre;
 
 core::TaskStatus status(core::TaskState state, std::int64_t at) {
   core::TaskStatus status;
@@ -56,34 +54,22 @@ core::View cluster(const std::vector<core::TaskStatus>& statuses) {
   return view;
 }
 
-std::vector<std::string> names_of(const std::vector<OperatorEvent>& events) {
-  std::vector<std::string> names;
-  for (const OperatorEvent& event : events) {
-    EXPECT_TRUE(event.IsInitialized()) << event.InitializationErrorString();
-    names.push_back(OperatorEvent::Type_Name(event.type()));
-  }
-  return names;
-}
-
-TEST(OperatorEvents, are_what_differs_between_two_pictures) {
-  const core::TaskStatus started = status(core::TaskState::running, 1);
-  const core::TaskStatus ended = status(core::TaskState::finished, 2);
-  const core::View nothing;
-  const core::View idle = cluster({});
-  const core::View busy = cluster({started});
-  const core::View done = cluster({started, ended});
-  EXPECT_THAT(names_of(events_between(nothing, idle)),
-              ElementsAre("FRAMEWORK_ADDED", "AGENT_ADDED"));
-  const auto first = events_between(idle, busy);
-  ASSERT_THAT(names_of(first), ElementsAre("TASK_ADDED", "TASK_UPDATED"));
-  EXPECT_EQ(first[0].task_added().task().state(), mesos::v1::TASK_STAGING);
-  EXPECT_EQ(first[1].task_updated().state(), mesos::v1::TASK_RUNNING);
-  EXPECT_THAT(names_of(events_between(busy, busy)), ElementsAre());
-  const auto last = events_between(busy, done);
-  ASSERT_THAT(names_of(last), ElementsAre("TASK_UPDATED"));
-  EXPECT_EQ(last.front().task_updated().state(), mesos::v1::TASK_FINISHED);
-  EXPECT_THAT(names_of(events_between(busy, nothing)),
-              ElementsAre("AGENT_REMOVED", "FRAMEWORK_REMOVED"));
+TEST(OperatorEvents, a_change_whose_subject_is_hidden_makes_none) {
+  using Kind = core::Change::Kind;
+  const auto type_of = [](Kind kind, const core::View& view) {
+    const auto event = operator_event({kind, std::make_shared<const core::View>(view)});
+    EXPECT_TRUE(!event || event->IsInitialized());
+    return event ? OperatorEvent::Type_Name(event->type()) : "none";
+  };
+  core::View view = cluster({status(core::TaskState::running, 1)});
+  EXPECT_EQ(type_of(Kind::task_added, view), "TASK_ADDED");
+  EXPECT_EQ(type_of(Kind::task_updated, view), "TASK_UPDATED");
+  view = cluster({});
+  EXPECT_EQ(type_of(Kind::task_updated, view), "none");
+  EXPECT_EQ(type_of(Kind::framework_removed, view), "FRAMEWORK_REMOVED");
+  view.frameworks.clear();
+  EXPECT_EQ(type_of(Kind::framework_removed, view), "none");
+  EXPECT_EQ(type_of(Kind::agent_added, view), "AGENT_ADDED");
 }
 
 TEST(OperatorAnswers, tell_what_the_picture_shows) {

@@ -284,12 +284,19 @@ std::shared_ptr<const Picture> as_seen(const access::Pass& pass,
     return picture;
   }
   auto seen = std::make_shared<Picture>(*picture);
-  auto view = std::make_shared<const core::View>(Filter(pass, *picture->view).seen(*picture->view));
+  auto view = as_seen(pass, picture->view);
   std::erase_if(seen->happenings,
                 [&view](const Happening& happening) { return !is_told(happening, *view); });
   seen->view = std::move(view);
   seen->is_part = !pass.may_everywhere(Right::read) || !pass.passes(Action::view_flags, "");
   return seen;
+}
+
+std::shared_ptr<const core::View> as_seen(const access::Pass& pass,
+                                          const std::shared_ptr<const core::View>& view) {
+  return pass.sees_everything()
+             ? view
+             : std::make_shared<const core::View>(Filter(pass, *view).seen(*view));
 }
 
 Moment as_seen(const access::Pass& pass, Moment moment) {

@@ -28,6 +28,8 @@ std::shared_ptr<const Picture> as_seen(const access::Pass& pass,
                                        const std::shared_ptr<const Picture>& picture);
 
 Moment as_seen(const access::Pass& pass, Moment moment);
+std::shared_ptr<const core::View> as_seen(const access::Pass& pass,
+                                          const std::shared_ptr<const core::View>& view);
 
 // Where tasks and frameworks lie.
 class Places {
