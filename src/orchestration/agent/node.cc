@@ -47,6 +47,7 @@ void Node::perform(const core::Effect& effect) {
   if (const auto* persist = std::get_if<core::Persist>(&effect)) {
     append(*persist);
     history_.take(persist->record);
+    counters_.take(persist->record);
     if (const auto* added = std::get_if<core::TaskAdded>(&persist->record)) {
       if (const core::Executor* executor = core_->find(added->container)) {
         warden_->adjust(*executor);

@@ -15,6 +15,7 @@
 #include <string>
 
 #include "orchestration/agent/core/core.h"
+#include "orchestration/agent/counters.h"
 #include "orchestration/agent/executor_api.h"
 #include "orchestration/agent/executor_socket.h"
 #include "orchestration/agent/fence.h"
@@ -170,6 +171,8 @@ class Node {
   std::unique_ptr<Warden> warden_;
   std::unique_ptr<LoadWatch> load_watch_;
   History history_;
+  Counters counters_;
+  Duration recovery_time_;
   std::unique_ptr<ExecutorApi> executor_api_;
   std::unique_ptr<MasterLink> link_;
   std::unique_ptr<MasterSource> source_;

@@ -388,6 +388,7 @@ void Node::checked(const std::vector<core::ContainerFound>& found) {
     }
   }
   step(core::RecoveryChecked{boot_id_, found});
+  recovery_time_ = ports_.lane.now() - started_at_;
   images_->start(launcher_->containers());
   secrets_->start(launcher_->containers());
   identities_->start(launcher_->containers());

@@ -8,7 +8,6 @@
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/translate/amounts.h"
-#include "orchestration/translate/resources.h"
 #include "platform/http/members.h"
 #include "platform/http/own_address.h"
 
@@ -23,18 +22,6 @@ constexpr char about_path[] = "/synod/v1/agent";
 
 double seconds_of(Duration duration) { return static_cast<double>(duration.nanos()) / 1e9; }
 double seconds_of(WallTime at) { return static_cast<double>(at.millis) / 1000.0; }
-
-void add_amounts(const char* kind, const resources::Resources& all,
-                 const resources::Resources& used, std::map<std::string, double>& metrics) {
-  for (const char* name : {"cpus", "mem", "disk", "gpus"}) {
-    const double total = translate::milli_to_double(all.scalar(name));
-    const double in_use = translate::milli_to_double(used.scalar(name));
-    const std::string base = std::string("slave/") + name + kind;
-    metrics[base + "_total"] = total;
-    metrics[base + "_used"] = in_use;
-    metrics[base + "_percent"] = total > 0 ? in_use / total : 0;
-  }
-}
 
 }  // namespace
 
@@ -159,6 +146,10 @@ void Views::add_routes() {
   tell("/state", Where::root,
        [this](const http::Request& request) { return state(node_.fence(request.pass)); });
   tell("/metrics/snapshot", Where::root, [this](const http::Request&) { return metrics(); });
+  router_.add("GET", "/metrics", {Right::see, Where::root},
+              [this](const http::Request& request, http::Responder responder) {
+                responder.respond(prometheus_metrics(request));
+              });
   tell("/containers", Where::root,
        [this](const http::Request& request) { return containers(node_.fence(request.pass)); });
   // As in Mesos, who may have these at all has them of every container.
@@ -185,55 +176,6 @@ void Views::add_routes() {
   route("/files/read", &Views::files_read);
   route("/files/browse", &Views::files_browse);
   route("/files/download", &Views::files_download);
-}
-
-Json Views::metrics() const {
-  const core::Core& core = *node_.core_;
-  std::map<std::string, double> values;
-  const auto count = [&values](const std::string& name) { values[name] += 1; };
-  for (const char* name : {"staging", "starting", "running", "killing"}) {
-    values[std::string("slave/tasks_") + name] = 0;
-  }
-  for (const char* name : {"registering", "running", "terminating"}) {
-    values[std::string("slave/executors_") + name] = 0;
-  }
-  resources::Resources used;
-  for (const auto& [key, task] : core.tasks()) {
-    std::string state = core::to_string(task.state);
-    std::transform(state.begin(), state.end(), state.begin(),
-                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-    count("slave/tasks_" + state.substr(state.find('_') + 1));
-    if (!is_terminal(task.state)) {
-      v1::TaskInfo info;
-      info.ParsePartialFromString(task.spec.info);
-      if (auto bag = translate::resources_from(info.resources()); bag.ok()) {
-        used.add(bag->unallocated());
-      }
-    }
-  }
-  for (const auto& [key, executor] : core.executors()) {
-    count(executor.state == core::ExecutorState::running  ? "slave/executors_running"
-          : executor.state == core::ExecutorState::ending ? "slave/executors_terminating"
-                                                          : "slave/executors_registering");
-  }
-  add_amounts("", node_.given_, used.nonrevocable(), values);
-  add_amounts("_revocable", node_.options_.oversubscription.revocable, used.revocable(), values);
-  values["slave/executors_preempted"] = static_cast<double>(node_.load_watch_->executors_ended());
-  values["slave/registered"] = core.registered() ? 1 : 0;
-  values["slave/frameworks_active"] = static_cast<double>(core.frameworks().size());
-  values["slave/uptime_secs"] = seconds_of(node_.ports_.lane.now() - node_.started_at_);
-  values["system/cpus_total"] = static_cast<double>(node_.ports_.host.cpus_milli()) / 1000;
-  values["system/mem_total_bytes"] = static_cast<double>(node_.ports_.host.memory_bytes());
-  if (node_.last_.machine) {
-    values["system/load_1min"] = node_.last_.machine->load_one_minute;
-    values["system/mem_free_bytes"] =
-        static_cast<double>(node_.last_.machine->memory_available_bytes);
-  }
-  Json out = Json::object();
-  for (const auto& [name, value] : values) {
-    out.set(name, value);
-  }
-  return out;
 }
 
 Json Views::containers(const Fence& fence) const {

@@ -40,7 +40,10 @@ class Views {
   json::Value executor_state(const Fence& fence, const core::Executor& executor) const;
   json::Value ended_tasks(const Fence& fence, const History::PastExecutor& executor) const;
   json::Value ended_executors(const Fence& fence, const std::string& framework) const;
+  // views_metrics.cc
   json::Value metrics() const;
+  http::Response prometheus_metrics(const http::Request& request) const;
+
   json::Value containers(const Fence& fence) const;
   // `only`: of what runs here that executor's tasks.
   json::Value agent(const Fence& fence, const std::optional<access::AtTask>& only) const;

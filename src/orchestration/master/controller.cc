@@ -64,6 +64,31 @@ allocator::Explanation::Verdict verdict_for_anybody(const allocator::Explanation
   return explanation.agents_fit_free == 0 ? Verdict::waits : Verdict::offered;
 }
 
+// Calls back with the name of each of Mesos' message counters, and whether the event is one.
+template <typename Count>
+void each_message_counter(const core::EventBody& body, const Count& count) {
+  const auto* framework = std::get_if<core::Subscribe>(&body);
+  const auto* agent = std::get_if<core::AgentSubscribe>(&body);
+  count("register_framework", framework != nullptr && framework->id.empty());
+  count("reregister_framework", framework != nullptr && !framework->id.empty());
+  count("register_slave", agent != nullptr && agent->id.empty());
+  count("reregister_slave", agent != nullptr && !agent->id.empty());
+  count("unregister_framework", std::holds_alternative<core::Teardown>(body));
+  count("unregister_slave", std::holds_alternative<core::AgentGoodbye>(body));
+  count("kill_task", std::holds_alternative<core::Kill>(body));
+  count("status_update", std::holds_alternative<core::AgentUpdate>(body));
+  count("status_update_acknowledgement", std::holds_alternative<core::Acknowledge>(body));
+  count("revive_offers", std::holds_alternative<core::Revive>(body));
+  count("suppress_offers", std::holds_alternative<core::Suppress>(body));
+  count("reconcile_tasks", std::holds_alternative<core::Reconcile>(body));
+  count("reconcile_operations", std::holds_alternative<core::ReconcileOperations>(body));
+  count("operation_status_update_acknowledgement",
+        std::holds_alternative<core::AcknowledgeOperation>(body));
+  count("framework_to_executor", std::holds_alternative<core::MessageExecutor>(body));
+  count("executor_to_framework", std::holds_alternative<core::AgentMessage>(body));
+  count("exited_executor", std::holds_alternative<core::AgentExecutorExited>(body));
+}
+
 // What the ApiServer says in one piece of work.
 constexpr std::size_t said_at_once_max = 100;
 
@@ -166,6 +191,9 @@ void Controller::lead(const core::Leadership& leadership, const std::string& can
 void Controller::taken(const std::optional<ReignRecord>& before) {
   const core::Leadership& leadership = leader_status_.leadership;
   leader_status_.role = LeaderStatus::Role::leading;
+  statistics_.registry_read = lane_.now() - elected_at_;
+  each_message_counter(core::Wake{},
+                       [this](std::string_view name, bool) { statistics_.messages[name] = 0; });
   core_ = std::make_unique<core::Core>(core_options(options_, identity_.id, leadership));
   const core::RegistrySnapshot snapshot = registry_->records().snapshot();
   std::string after;
@@ -240,6 +268,14 @@ void Controller::step(core::EventBody body) {
   const core::Event event{lane_.now(), lane_.wall(), std::move(body)};
   trace(lane_.log(), "master", ">", event);
   core_->step(event, effects);
+  if (std::holds_alternative<core::Turn>(event.body)) {
+    statistics_.allocation_runs.add(lane_.now() - event.now);
+  }
+  each_message_counter(event.body, [this](std::string_view name, bool is_one) {
+    if (is_one) {
+      ++statistics_.messages[name];
+    }
+  });
   perform(std::move(effects));
   tell_changes();
 }
@@ -345,6 +381,7 @@ void Controller::chronicle(const core::Effect& effect) {
     }
   } else if (const auto* change = std::get_if<core::ToRegistry>(&effect)) {
     if (const auto* lost = std::get_if<core::MarkUnreachable>(&change->body)) {
+      ++statistics_.unreachable_scheduled;
       happen("agent_unreachable", fmt::format("agent {} is unreachable", lost->agent.value));
     } else if (const auto* gone = std::get_if<core::MarkGone>(&change->body)) {
       happen("agent_gone", fmt::format("agent {} is gone", gone->agent.value));
@@ -590,6 +627,9 @@ void Controller::tell_picture() {
   picture.happenings.assign(happenings.begin(), happenings.end());
   picture.failover = failover_;
   picture.registry_trouble = registry_->trouble();
+  picture.statistics = statistics_;
+  picture.statistics.registry_writes = registry_->write_times();
+  picture.statistics.registry_queued = registry_->queued();
   picture.steps = lane_.steps(ports::steps_span);
   say(NewPicture{std::make_shared<const Picture>(std::move(picture))});
 }

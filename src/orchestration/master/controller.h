@@ -124,6 +124,7 @@ class Controller {
   std::map<core::OperationKey, Exchange> operators_;
   std::optional<Failover> failover_;
   Instant failover_start_;
+  Statistics statistics_;
   ports::TimerId wake_;
   ports::Turns turns_;
   ports::Scope scope_;

@@ -78,6 +78,11 @@ void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Reque
     responder.respond(http::text_response(403, *why));
     return;
   }
+  if (call.type() == mesos::v1::master::Call::LIST_FILES) {
+    // Like a master of Mesos without --log_dir, this one serves no files.
+    responder.respond(http::text_response(404, "Failed to find path " + call.list_files().path()));
+    return;
+  }
   if (call.type() == mesos::v1::master::Call::SUBSCRIBE) {
     operator_streams_.add(request.pass, *encoding, std::move(responder));
     return;
@@ -85,12 +90,12 @@ void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Reque
   auto to = std::make_shared<http::Responder>(std::move(responder));  // callbacks are copyable
   with_exact_picture([this, call, encoding = *encoding, pass = request.pass, to] {
     const auto make = [call, encoding, pass, whole = moment(), options = readers_options_,
-                       now = lane_.wall()] {
+                       now = lane_.wall(), logs_debug = lane_.log().enabled(LogLevel::debug)] {
       if (call.type() == mesos::v1::master::Call::GET_OPERATIONS) {
         return mesos::encode(encoding, operations_seen(pass, *whole.picture->view));
       }
       const Moment moment = as_seen(pass, whole);
-      const Facts facts{*moment.picture, moment.self, *options, now};
+      const Facts facts{*moment.picture, moment.self, *options, now, {}, logs_debug};
       return mesos::encode(encoding, answer_to(call, facts));
     };
     render(make, [encoding, to](std::string text) {

@@ -9,6 +9,7 @@
 #include "orchestration/master/views/role_use.h"
 #include "orchestration/master/views/visible.h"
 #include "platform/http/members.h"
+#include "platform/http/prometheus.h"
 #include "platform/json/writer.h"
 
 namespace synod::master {
@@ -98,13 +99,9 @@ std::optional<std::string> document(const std::string& path, const http::Request
 
 std::string ApiServer::version_page() const {
   json::Writer out;
-  out.begin_object()
-      .field("version", version_text())
-      .field("build_date", "")
-      .field("build_time", 0.0)
-      .field("build_user", "")
-      .end_object();
-  return out.take();
+  out.begin_object().field("version", version_text());
+  write_build(out, options_);
+  return out.end_object().take();
 }
 
 std::string ApiServer::flags_page() const {
@@ -156,8 +153,10 @@ void ApiServer::tell_metrics_as_text(const http::Request& request, http::Respond
     return;
   }
   if (leader_status_.role != LeaderStatus::Role::leading) {
-    responder.respond(http::text_response(200, "# TYPE master_elected gauge\nmaster_elected 0\n" +
-                                                   steps_text(lane_.steps(ports::steps_span))));
+    http::MetricsWriter out;
+    out.gauge("master_elected").add(0);
+    out.add_steps(lane_.steps(ports::steps_span));
+    responder.respond(http::metrics_response(out.take()));
     return;
   }
   http::Request page = request;
@@ -329,7 +328,7 @@ void ApiServer::answer_long_pages(std::vector<LeaderPage> pages, std::string tex
 
 void ApiServer::answer_page(LeaderPage& page, std::string body, Instant made_at) {
   http::Response response = page.request.path == "/metrics"
-                                ? http::text_response(200, std::move(body))
+                                ? http::metrics_response(std::move(body))
                                 : json_as_asked(page.request, std::move(body));
   response.headers.set("X-Synod-Age-Ms", std::to_string((lane_.now() - made_at).millis()));
   const std::string origin(page.request.headers.get("Origin"));

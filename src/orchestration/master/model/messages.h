@@ -20,6 +20,7 @@
 #include "orchestration/master/core/effects.h"
 #include "orchestration/master/core/events.h"
 #include "orchestration/master/model/identity.h"
+#include "orchestration/master/model/statistics.h"
 #include "platform/access/pass.h"
 #include "platform/access/rights.h"
 #include "platform/base/one_of.h"
@@ -159,6 +160,7 @@ struct Picture {
   std::optional<RegistryTrouble> registry_trouble;
   ports::Steps steps;                                           // of the Controller's Lane
   std::map<core::AgentId, std::string> unverified_agents = {};  // as in core::RegistrySnapshot
+  Statistics statistics = {};
   bool is_part = false;  // of what there is: as somebody sees it who may not see all
 };
 struct NewPicture {

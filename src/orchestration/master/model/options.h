@@ -22,6 +22,7 @@
 #include "platform/http/audit.h"
 #include "platform/http/guests.h"
 #include "platform/ports/address.h"
+#include "platform/ports/host.h"
 #include "platform/ports/signatures.h"
 #include "platform/ports/tls.h"
 
@@ -113,6 +114,9 @@ struct Options {
   std::map<std::string, Asset> assets;
   // As given, for /flags and /state.
   std::map<std::string, std::string> flags;
+
+  WallTime built_at;
+  const ports::Host* host = nullptr;  // for the metrics system/*; read on the readers' Lane
 
   PlantedBug planted = PlantedBug::none;
   PlantedTaskBug planted_task_bug = PlantedTaskBug::none;

@@ -29,6 +29,7 @@
 #include <variant>
 #include <vector>
 
+#include "orchestration/master/model/statistics.h"
 #include "orchestration/master/registry/records.h"
 #include "orchestration/master/registry/store.h"
 #include "platform/base/backoff.h"
@@ -74,6 +75,8 @@ class Registry {
   const Records& records() const { return records_; }
   // While the service refuses what must be written.
   const std::optional<RegistryTrouble>& trouble() const { return trouble_; }
+  const Timings& write_times() const { return write_times_; }
+  std::size_t queued() const { return waiting_.size(); }
   // After taken().
   void change(core::ToRegistry change);
   void note(Happening happening);
@@ -135,6 +138,8 @@ class Registry {
   std::deque<Waiting> waiting_;
   bool writing_ = false;
   std::uint64_t writes_made_ = 0;
+  Instant write_begun_;
+  Timings write_times_;
   std::vector<StoreChange> write_;     // under way, with its number
   std::set<std::string> write_paths_;  // nodes it touches
   std::set<std::string> lost_paths_;   // deleted by somebody, to be written again

@@ -30,6 +30,7 @@ void Registry::write_next() {
   writing_ = true;
   take_waiting();
   ++writes_made_;
+  write_begun_ = lane_.now();
   build_write();
   expect_answer();
   send();
@@ -149,6 +150,7 @@ void Registry::settle() {
 void Registry::finished() {
   lane_.cancel(deadline_);
   accepted();
+  write_times_.add(lane_.now() - write_begun_);
   last_change_exists_ = true;
   records_.written(write_paths_);
   const std::vector<core::OperationKey> keys = std::move(write_keys_);

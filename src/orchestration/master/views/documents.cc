@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "orchestration/master/protocol/document_parts.h"
+#include "platform/base/text/utc.h"
 
 namespace synod::master {
 
@@ -226,9 +227,19 @@ void write_names(JsonWriter& out, const char* name, const std::set<std::string>&
 
 }  // namespace
 
+void write_build(json::Writer& out, const Options& options) {
+  std::string date = text::utc_seconds(options.built_at);  // Mesos writes "2024-05-01 10:00:00"
+  date[date.find('T')] = ' ';
+  date.pop_back();
+  out.field("build_date", date)
+      .field("build_time", seconds_of(options.built_at))
+      .field("build_user", "");
+}
+
 std::string state_page(const Facts& facts) {
   JsonWriter out;
   out.begin_object();
+  write_build(out, facts.options);
   write_master(out, facts);
   write_slaves(out, *facts.picture.view, "");
   write_frameworks(out, *facts.picture.view, "");

@@ -9,6 +9,7 @@
 
 #include "orchestration/master/model/messages.h"
 #include "orchestration/master/model/options.h"
+#include "platform/json/writer.h"
 #include "platform/ports/steps.h"
 
 namespace synod::master {
@@ -27,6 +28,7 @@ struct Facts {  // what pages tell beside the picture; borrowed for the call
   const Options& options;
   WallTime now;
   ports::Steps steps = {};
+  bool logs_debug = false;
 };
 
 std::string state_page(const Facts& facts);
@@ -40,6 +42,7 @@ std::string roles_page(const Facts& facts);
 std::string metrics_page(const Facts& facts);
 // The same numbers as Prometheus reads them.
 std::string metrics_text(const Facts& facts);
-std::string steps_text(const ports::Steps& steps);
+// build_date, build_time and build_user, as members of an open object.
+void write_build(json::Writer& out, const Options& options);
 
 }  // namespace synod::master

@@ -1,12 +1,11 @@
 // /metrics/snapshot: a flat object of numbers.
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 
 #include "orchestration/master/views/documents.h"
 #include "orchestration/translate/amounts.h"
+#include "platform/http/prometheus.h"
 #include "platform/json/writer.h"
 
 namespace synod::master {
@@ -18,9 +17,11 @@ using Numbers = std::map<std::string, double>;
 void count_resources(const core::View& view, Numbers& out) {
   resources::Resources total;
   resources::Resources used;
+  resources::Resources offered;
   for (const auto& agent : view.agents) {
     total.add(agent->total);
     used.add(agent->allocated);
+    offered.add(agent->offered);
   }
   for (const std::string name : {"cpus", "gpus", "mem", "disk"}) {
     const double all = translate::milli_to_double(total.nonrevocable().scalar(name));
@@ -28,6 +29,9 @@ void count_resources(const core::View& view, Numbers& out) {
     out["master/" + name + "_total"] = all;
     out["master/" + name + "_used"] = taken;
     out["master/" + name + "_percent"] = all > 0 ? taken / all : 0.0;
+    out["allocator/mesos/resources/" + name + "/total"] = all;
+    out["allocator/mesos/resources/" + name + "/offered_or_allocated"] =
+        taken + translate::milli_to_double(offered.nonrevocable().scalar(name));
     const double revocable = translate::milli_to_double(total.revocable().scalar(name));
     const double taken_back = translate::milli_to_double(used.revocable().scalar(name));
     out["master/" + name + "_revocable_total"] = revocable;
@@ -61,6 +65,44 @@ void count_tasks(const core::View& view, Numbers& out) {
 }
 
 double milliseconds(Duration duration) { return static_cast<double>(duration.micros()) / 1000.0; }
+
+// As Mesos' timers: the last value under the name itself, and nothing before there is one.
+void put_timings(const std::string& name, const Timings& timings, Numbers& out) {
+  if (timings.last.empty()) {
+    return;
+  }
+  std::vector<Duration> sorted(timings.last.begin(), timings.last.end());
+  std::sort(sorted.begin(), sorted.end());
+  out[name] = milliseconds(timings.last.back());
+  out[name + "/count"] = static_cast<double>(timings.count);
+  constexpr std::pair<const char*, std::size_t> ranks[] = {
+      {"/min", 0},    {"/p50", 5000},  {"/p90", 9000},   {"/p95", 9500},
+      {"/p99", 9900}, {"/p999", 9990}, {"/p9999", 9999}, {"/max", 10'000}};
+  for (const auto& [suffix, rank] : ranks) {
+    out[name + suffix] =
+        milliseconds(sorted[std::min(sorted.size() * rank / 10'000, sorted.size() - 1)]);
+  }
+}
+
+void put_statistics(const Statistics& statistics, Numbers& out) {
+  for (const auto& [name, count] : statistics.messages) {
+    out[std::string("master/messages_").append(name)] = static_cast<double>(count);
+  }
+  out["master/slave_unreachable_scheduled"] = static_cast<double>(statistics.unreachable_scheduled);
+  out["registrar/queued_operations"] = static_cast<double>(statistics.registry_queued);
+  out["registrar/state_fetch_ms"] = milliseconds(statistics.registry_read);
+  put_timings("registrar/state_store_ms", statistics.registry_writes, out);
+  put_timings("allocator/mesos/allocation_run_ms", statistics.allocation_runs, out);
+}
+
+void put_system(const ports::Host& host, Numbers& out) {
+  out["system/cpus_total"] = static_cast<double>(host.cpus_milli()) / 1000;
+  out["system/mem_total_bytes"] = static_cast<double>(host.memory_bytes());
+  if (const auto usage = host.usage(); usage.ok()) {
+    out["system/load_1min"] = usage->load_one_minute;
+    out["system/mem_free_bytes"] = static_cast<double>(usage->memory_available_bytes);
+  }
+}
 
 Numbers numbers_of(const Facts& facts) {
   const core::View& view = *facts.picture.view;
@@ -98,23 +140,14 @@ Numbers numbers_of(const Facts& facts) {
   put("synod/tasks_launched", counters.tasks_launched);
   put("synod/longest_step_ms", milliseconds(facts.steps.longest.took));
   put("synod/busiest_step_ms", milliseconds(facts.steps.busiest.worked));
+  put("synod/state_write_failing", facts.picture.registry_trouble.has_value());
+  put_statistics(facts.picture.statistics, out);
+  if (facts.options.host != nullptr) {
+    put_system(*facts.options.host, out);
+  }
   count_resources(view, out);
   count_tasks(view, out);
   return out;
-}
-
-// What it was comes from requests.
-std::string in_label(const std::string& text) {
-  std::string out;
-  for (const char c : text) {
-    out += c == '"' || c == '\\' || static_cast<unsigned char>(c) < ' ' ? '_' : c;
-  }
-  return out;
-}
-
-std::string step_line(const char* name, const std::string& what, Duration took) {
-  return fmt::format("# TYPE {} gauge\n{}{{what=\"{}\"}} {:.6f}\n", name, name, in_label(what),
-                     static_cast<double>(took.micros()) / 1e6);
 }
 
 }  // namespace
@@ -129,19 +162,13 @@ std::string metrics_page(const Facts& facts) {
   return json.take();
 }
 
-std::string steps_text(const ports::Steps& steps) {
-  return step_line("synod_longest_step_seconds", steps.longest.what, steps.longest.took) +
-         step_line("synod_busiest_step_seconds", steps.busiest.what, steps.busiest.worked);
-}
-
 std::string metrics_text(const Facts& facts) {
-  std::string text;
+  http::MetricsWriter out;
   for (const auto& [name, value] : numbers_of(facts)) {
-    std::string flat = name;
-    std::replace(flat.begin(), flat.end(), '/', '_');
-    text += fmt::format("# TYPE {} gauge\n{} {}\n", flat, flat, value);
+    out.gauge(name).add(value);
   }
-  return text + steps_text(facts.steps);
+  out.add_steps(facts.steps);
+  return out.take();
 }
 
 }  // namespace synod::master

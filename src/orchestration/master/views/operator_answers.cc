@@ -179,6 +179,8 @@ bool reads(const OperatorRequest& call) {
     case OperatorRequest::GET_FLAGS:
     case OperatorRequest::GET_VERSION:
     case OperatorRequest::GET_METRICS:
+    case OperatorRequest::GET_LOGGING_LEVEL:
+    case OperatorRequest::LIST_FILES:
     case OperatorRequest::GET_STATE:
     case OperatorRequest::GET_AGENTS:
     case OperatorRequest::GET_FRAMEWORKS:
@@ -216,6 +218,9 @@ OperatorResponse answer_to(const OperatorRequest& call, const Facts& facts) {
       out.mutable_get_version()->mutable_version_info()->set_version(version_text());
       break;
     case OperatorResponse::GET_METRICS: add_metrics(facts, *out.mutable_get_metrics()); break;
+    case OperatorResponse::GET_LOGGING_LEVEL:
+      out.mutable_get_logging_level()->set_level(facts.logs_debug ? 1 : 0);
+      break;
     case OperatorResponse::GET_STATE: add_state(view, *out.mutable_get_state()); break;
     case OperatorResponse::GET_AGENTS: add_agents(view, *out.mutable_get_agents()); break;
     case OperatorResponse::GET_FRAMEWORKS:

@@ -1,0 +1,26 @@
+// Mesos' counters of an agent, made of what it writes to its journal. They start at 0 with it.
+//
+// Threads  Confined to the main Lane.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "orchestration/agent/core/record.h"
+
+namespace synod::agent {
+
+class Counters {
+ public:
+  Counters();
+
+  void take(const core::Record& record);
+  // By the metric's name.
+  const std::map<std::string, std::uint64_t>& all() const { return counts_; }
+
+ private:
+  std::map<std::string, std::uint64_t> counts_;
+};
+
+}  // namespace synod::agent
