@@ -11,7 +11,7 @@ constexpr Duration look_again = Duration::seconds(1);
 }
 
 Candidates::Candidates(ports::Lane& lane, zkclient::Client& client, std::string path,
-                       std::function<void(std::vector<Identity>)> changed)
+                       Changed changed)
     : lane_(lane), client_(client), path_(std::move(path)), changed_(std::move(changed)) {}
 
 void Candidates::look() {
@@ -19,47 +19,67 @@ void Candidates::look() {
                        scope_.wrap([this](zkclient::Answer<zkclient::Children> answer) {
                          if (answer.ok()) {
                            listed(std::move(answer->names));
+                         } else if (answer.error().code == zkwire::Code::no_node) {
+                           await_path();
                          } else {
-                           lane_.after(look_again, scope_.wrap([this] { look(); }));
+                           look_later();
                          }
                        }));
 }
 
+void Candidates::look_later() {
+  lane_.after(look_again, scope_.wrap([this] { look(); }));
+}
+
+// Nobody has ever stood here.
+void Candidates::await_path() {
+  listed({});
+  client_.exists(path_, scope_.wrap([this](const zkwire::WatcherEvent&) { look(); }),
+                 scope_.wrap([this](const zkclient::Answer<std::optional<zkwire::Stat>>& answer) {
+                   if (!answer.ok()) {
+                     look_later();
+                   } else if (answer->has_value()) {
+                     look();  // made in between
+                   }
+                 }));
+}
+
 void Candidates::listed(std::vector<std::string> names) {
   std::erase_if(names, [](const std::string& name) { return !election::candidate_sequence(name); });
-  std::erase_if(known_, [&names](const auto& entry) {
-    return std::find(names.begin(), names.end(), entry.first) == names.end();
+  std::sort(names.begin(), names.end(), [](const std::string& a, const std::string& b) {
+    return election::candidate_sequence(a) < election::candidate_sequence(b);
   });
-  for (const std::string& name : names) {
-    if (known_.count(name) > 0) {
+  names_ = std::move(names);
+  std::erase_if(known_, [this](const auto& entry) {
+    return std::find(names_.begin(), names_.end(), entry.first) == names_.end();
+  });
+  for (const std::string& name : names_) {
+    if (known_.contains(name)) {
       continue;
     }
-    ++reading_;
     client_.get_data(path_ + '/' + name, nullptr,
                      scope_.wrap([this, name](zkclient::Answer<zkclient::Data> answer) {
-                       --reading_;
-                       const auto identity =
-                           answer.ok() ? read_candidate_data(answer->data) : std::nullopt;
-                       if (identity) {
-                         known_[name] = *identity;
+                       if (answer.ok()) {
+                         known_[name] = std::move(answer->data);
+                         tell();
+                       } else if (answer.error().code != zkwire::Code::no_node) {
+                         look_later();  // one that is gone is told by the watch
                        }
-                       tell();
                      }));
   }
   tell();
 }
 
 void Candidates::tell() {
-  if (reading_ > 0) {
-    return;
+  std::vector<Bytes> all;
+  for (const std::string& name : names_) {
+    const auto data = known_.find(name);
+    if (data == known_.end()) {
+      return;  // it is being read
+    }
+    all.push_back(data->second);
   }
-  std::vector<Identity> all;
-  for (const auto& entry : known_) {
-    all.push_back(entry.second);
-  }
-  std::sort(all.begin(), all.end(),
-            [](const auto& a, const auto& b) { return address_of(a) < address_of(b); });
-  changed_(std::move(all));
+  changed_(all);
 }
 
 }  // namespace synod::master

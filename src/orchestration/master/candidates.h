@@ -1,16 +1,18 @@
-// All masters that stand, for people: the children of the election path, watched.
+// All candidates of an election, watched: the masters, or the app schedulers.
 //
+// Source   docs/formats/services.md: `P.services.election`.
 // Threads  Confined to the Controller's Lane.
 // Memory   Borrows the client, which outlives it.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "coordination/zkclient/client.h"
-#include "orchestration/master/model/identity.h"
+#include "platform/base/bytes.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
@@ -18,22 +20,26 @@ namespace synod::master {
 
 class Candidates {
  public:
-  Candidates(ports::Lane& lane, zkclient::Client& client, std::string path,
-             std::function<void(std::vector<Identity>)> changed);
+  // The data of their nodes, the leader's first.
+  using Changed = std::function<void(const std::vector<Bytes>&)>;
+
+  Candidates(ports::Lane& lane, zkclient::Client& client, std::string path, Changed changed);
 
   void start() { look(); }
 
  private:
   void look();
+  void look_later();
+  void await_path();
   void listed(std::vector<std::string> names);
   void tell();
 
   ports::Lane& lane_;
   zkclient::Client& client_;
   std::string path_;
-  std::function<void(std::vector<Identity>)> changed_;
-  std::map<std::string, Identity> known_;  // by node
-  std::size_t reading_ = 0;
+  Changed changed_;
+  std::vector<std::string> names_;      // of their nodes, the leader's first
+  std::map<std::string, Bytes> known_;  // by node
   ports::Scope scope_;
 };
 

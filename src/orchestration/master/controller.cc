@@ -139,6 +139,30 @@ void Controller::follow(std::optional<Identity> leader) {
   say(leader_status_);
 }
 
+void Controller::masters(std::vector<Identity> all) {
+  masters_ = std::move(all);
+  for (const Identity& master : masters_) {
+    see({Server::Role::master, address_of(master)});
+  }
+}
+
+void Controller::schedulers(std::vector<Server> all) {
+  schedulers_ = std::move(all);
+  for (const Server& scheduler : schedulers_) {
+    see({Server::Role::scheduler, scheduler.address});
+  }
+}
+
+void Controller::see(const Server& server) {
+  constexpr std::size_t seen_max = 64;
+  std::erase_if(seen_servers_,
+                [&server](const Server& seen) { return seen.address == server.address; });
+  seen_servers_.push_back(server);
+  if (seen_servers_.size() > seen_max) {
+    seen_servers_.pop_front();
+  }
+}
+
 void Controller::refused(const std::string& why) {
   if (leader_status_.role == LeaderStatus::Role::following) {
     leader_status_.trouble = why;
@@ -623,6 +647,8 @@ void Controller::tell_picture() {
   picture.summary = core_->summary();
   picture.unverified_agents = core_->unverified_agents();
   picture.masters = masters_;
+  picture.schedulers = schedulers_;
+  picture.seen_servers.assign(seen_servers_.begin(), seen_servers_.end());
   const auto& happenings = registry_->records().happenings();
   picture.happenings.assign(happenings.begin(), happenings.end());
   picture.failover = failover_;

@@ -60,7 +60,8 @@ class Controller {
   void vouch(Instant until);
   // The right to lead is gone.
   void end(const std::string& why);
-  void masters(std::vector<Identity> all) { masters_ = std::move(all); }
+  void masters(std::vector<Identity> all);
+  void schedulers(std::vector<Server> all);
   // Who leads the schedulers of apps.
   void apps_leader(std::optional<ports::HostPort> leader) {
     say(AppsLeaderStatus{std::move(leader)});
@@ -87,6 +88,7 @@ class Controller {
   bool admit_framework(const access::Pass& caller, core::Subscribe* event);
   void tell_standing(core::Stream stream, const core::FrameworkId& framework);
   bool refuse_too_large(const Opened& message);
+  void see(const Server& server);
   void make_registry();
   void taken(const std::optional<ReignRecord>& before);
   void begin_failover(const ReignRecord& before, std::size_t agents);
@@ -113,6 +115,8 @@ class Controller {
 
   LeaderStatus leader_status_;
   std::vector<Identity> masters_;
+  std::vector<Server> schedulers_;
+  std::deque<Server> seen_servers_;  // the latest last
   std::optional<LeaderLoss> loss_;
   bool predecessor_died_ = false;
   Instant elected_at_;

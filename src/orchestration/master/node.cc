@@ -1,5 +1,8 @@
 #include "orchestration/master/node.h"
 
+#include <algorithm>
+
+#include "coordination/election/address.h"
 #include "orchestration/master/views/secrets_key_notice.h"
 #include "platform/ports/entropy.h"
 
@@ -185,14 +188,12 @@ void Node::listened(Status status, const Identity& identity) {
   controller_ = std::make_unique<Controller>(ports_.controller, *store_, *options_, identity_,
                                              std::move(to_api_server),
                                              [this](const std::string& why) { end(why); });
-  candidates_ = std::make_unique<Candidates>(
-      ports_.controller, election_->client(), options_->zk.path,
-      [this](std::vector<Identity> all) { controller_->masters(std::move(all)); });
-  apps_leader_ =
-      std::make_unique<AppsLeader>(ports_.controller, election_->client(), options_->zk.path,
-                                   [this](std::optional<ports::HostPort> leader) {
-                                     controller_->apps_leader(std::move(leader));
-                                   });
+  candidates_ =
+      std::make_unique<Candidates>(ports_.controller, election_->client(), options_->zk.path,
+                                   [this](const std::vector<Bytes>& all) { on_masters(all); });
+  schedulers_ = std::make_unique<Candidates>(
+      ports_.controller, election_->client(), options_->zk.path + ".services.election",
+      [this](const std::vector<Bytes>& all) { on_schedulers(all); });
   tick();
   if (handlers_.listening) {
     handlers_.listening({identity_.ip, identity_.port});
@@ -243,7 +244,33 @@ void Node::on_session(const zkclient::Credentials& credentials) {
     rights_->need_key();
   }
   candidates_->start();
-  apps_leader_->start();
+  schedulers_->start();
+}
+
+void Node::on_masters(const std::vector<Bytes>& candidates) {
+  std::vector<Identity> all;
+  for (const Bytes& data : candidates) {
+    if (auto identity = read_candidate_data(data)) {
+      all.push_back(std::move(*identity));
+    }
+  }
+  std::sort(all.begin(), all.end(),
+            [](const auto& a, const auto& b) { return address_of(a) < address_of(b); });
+  controller_->masters(std::move(all));
+}
+
+void Node::on_schedulers(const std::vector<Bytes>& candidates) {
+  std::vector<Server> all;
+  for (const Bytes& data : candidates) {
+    if (const auto address = election::candidate_address(data)) {
+      all.push_back({Server::Role::scheduler, to_string(*address), &data == &candidates.front()});
+    }
+  }
+  std::sort(all.begin(), all.end(),
+            [](const Server& a, const Server& b) { return a.address < b.address; });
+  controller_->schedulers(std::move(all));
+  controller_->apps_leader(candidates.empty() ? std::nullopt
+                                              : election::candidate_address(candidates.front()));
 }
 
 void Node::on_leader(const std::optional<election::Leader>& leader) {

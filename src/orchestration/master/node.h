@@ -15,7 +15,6 @@
 #include "coordination/election/node_closer.h"
 #include "coordination/election/sentinel.h"
 #include "orchestration/master/api/api_server.h"
-#include "orchestration/master/apps_leader.h"
 #include "orchestration/master/candidates.h"
 #include "orchestration/master/controller.h"
 #include "orchestration/master/model/options.h"
@@ -78,6 +77,8 @@ class Node : private election::ElectionHandler {
   void check_secrets_key();
   void ask_predecessor(const Identity& before);
   void close_nodes();
+  void on_masters(const std::vector<Bytes>& candidates);
+  void on_schedulers(const std::vector<Bytes>& candidates);
   void end(const std::string& why);
 
   NodePorts ports_;
@@ -93,7 +94,7 @@ class Node : private election::ElectionHandler {
   std::unique_ptr<election::NodeCloser> closer_;  // while it leads, if there are credentials
   std::unique_ptr<Controller> controller_;
   std::unique_ptr<Candidates> candidates_;
-  std::unique_ptr<AppsLeader> apps_leader_;
+  std::unique_ptr<Candidates> schedulers_;
   std::unique_ptr<rights::Keeper> rights_;
   std::shared_ptr<const access::Book> book_;
   std::optional<std::shared_ptr<const access::Book>> unsent_rights_;

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "orchestration/master/api/api_server.h"
+#include "orchestration/master/views/health.h"
 #include "orchestration/master/views/history.h"
 #include "orchestration/master/views/overview_rows.h"
 #include "orchestration/master/views/part_rows.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr Duration servers_age_max = Duration::millis(900);
 constexpr Duration servers_interval = Duration::seconds(2);
+constexpr Duration app_trouble_age_max = Duration::seconds(2);
 constexpr Duration usage_age_max = Duration::seconds(5);
 constexpr Duration picture_look_again = Duration::millis(100);
 constexpr Duration rows_patience = Duration::seconds(5);
@@ -60,7 +62,41 @@ void ApiServer::with_newer_picture(std::function<void()> then) {
 // ---- texts that are made elsewhere
 
 Moment ApiServer::moment() {
-  return {picture_, reports_.now(), coordinators_.last(), identity_, names()};
+  return {picture_, reports_.now(), coordinators_.last(), identity_, names(), app_health_};
+}
+
+void ApiServer::with_app_health(Duration age_max, std::function<void()> then) {
+  if (!apps_leader_ || (app_health_at_ && lane_.now() - *app_health_at_ <= age_max)) {
+    then();
+    return;
+  }
+  const auto heard = [this, from = *apps_leader_](const Result<Bytes>& response) {
+    is_app_health_asked_ = false;
+    if (apps_leader_ == from) {
+      app_health_ = std::make_shared<const AppHealth>(app_health_from(response));
+      app_health_at_ = lane_.now();
+      rendered_.clear();
+    }
+    for (const auto& waiting : std::exchange(waiting_for_app_health_, {})) {
+      waiting();
+    }
+  };
+  // A scheduler that has just timed out does not make every reader wait for it again.
+  const bool waits = app_health_->trouble.empty() || !app_health_at_ ||
+                     lane_.now() - *app_health_at_ > app_trouble_age_max;
+  waiting_for_app_health_.push_back(std::move(then));
+  if (const auto why = why_not_ask_apps()) {
+    heard(Error{ErrorCode::unreachable, why->text});
+    return;
+  }
+  if (!std::exchange(is_app_health_asked_, true)) {
+    apps_rows_.ask(*apps_leader_, "/synod/v1/health", heard);
+  }
+  if (!waits) {
+    for (const auto& waiting : std::exchange(waiting_for_app_health_, {})) {
+      waiting();
+    }
+  }
 }
 
 void ApiServer::render(std::function<std::string()> make, std::function<void(std::string)> then) {
@@ -93,13 +129,14 @@ void ApiServer::begin_round() {
   round_ = ++rounds_;
   rows_asked_ = std::exchange(rows_wanted_, {});
   told_ = PageRows::Round();
-  auto left = std::make_shared<int>(2);  // shared by the two answers
+  auto left = std::make_shared<int>(3);  // shared by the three answers
   const std::function<void()> ready = scope_.wrap([this, left, round = round_] {
     if (--*left == 0 && round == round_) {
       with_picture([this, round] { go_round(round); });
     }
   });
   coordinators_.look(servers_age_max, ready);
+  with_app_health(servers_age_max, ready);
   if (const auto why = why_not_ask_apps()) {
     told_.apps_trouble = why->text;
     lane_.after(Duration(), ready);

@@ -19,6 +19,7 @@ namespace {
 // How old a picture may be when it is shown.
 constexpr Duration picture_age_max = Duration::millis(100);
 constexpr Duration coordinators_age_max = Duration::millis(900);
+constexpr Duration app_health_age_max = Duration::millis(250);
 // Different targets rendered of one picture that are kept.
 constexpr std::size_t rendered_max = 64;
 // What is longer takes too long to copy, and is soon out of date.
@@ -184,7 +185,13 @@ void ApiServer::tell_cluster(const http::Request& request, http::Responder respo
   // Shared because std::function wants to be copied; there is one user.
   auto page = std::make_shared<LeaderPage>(LeaderPage{request, std::move(responder)});
   page->request.path = "/synod/v1/cluster";
-  coordinators_.look(coordinators_age_max, scope_.wrap([this, page] { serve(std::move(*page)); }));
+  const std::function<void()> ready = scope_.wrap([this, page, left = std::make_shared<int>(2)] {
+    if (--*left == 0) {
+      serve(std::move(*page));
+    }
+  });
+  coordinators_.look(coordinators_age_max, ready);
+  with_app_health(app_health_age_max, ready);
 }
 
 namespace {
@@ -251,8 +258,7 @@ std::function<std::string()> ApiServer::writer_of(const http::Request& request) 
           path = request.path, query = request.query, steps] {
     const Moment moment = as_seen(pass, whole);
     if (path == "/synod/v1/cluster") {
-      return cluster_page(*moment.picture, moment.self, now, moment.coordinators, *moment.reports,
-                          moment.names);
+      return cluster_page(moment, now);
     }
     const Facts facts{*moment.picture, moment.self, *options, now, steps};
     http::Request asked;

@@ -252,6 +252,14 @@ void ApiServer::on(LeaderStatus message) {
   }
 }
 
+void ApiServer::on(AppsLeaderStatus message) {
+  if (apps_leader_ != message.leader) {
+    apps_leader_ = std::move(message.leader);
+    app_health_ = std::make_shared<const AppHealth>();
+    app_health_at_.reset();
+  }
+}
+
 void ApiServer::on(NewPicture message) {
   picture_ = std::move(message.picture);
   picture_at_ = lane_.now();

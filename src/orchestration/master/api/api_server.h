@@ -96,7 +96,7 @@ class ApiServer {
   void on(Say message);
   void on(LeaderStatus message);
   void on(const Fresh& message);
-  void on(AppsLeaderStatus message) { apps_leader_ = std::move(message.leader); }
+  void on(AppsLeaderStatus message);
   void on(NewPicture message);
   void on(RightsKnown message);
   void on(const ChangesBegin& message) { operator_streams_.begin(message); }
@@ -237,6 +237,8 @@ class ApiServer {
   // The same with one that is made from now on, unless one is on its way.
   void with_newer_picture(std::function<void()> then);
   Moment moment();
+  // Calls back, perhaps at once, when app_health_ is no older than that.
+  void with_app_health(Duration age_max, std::function<void()> then);
   // Runs `make` on the readers' Lane, where it must touch nothing of this object, and hands its
   // text to `then` here.
   void render(std::function<std::string()> make, std::function<void(std::string)> then);
@@ -328,6 +330,10 @@ class ApiServer {
   std::map<std::uint64_t, std::function<void(std::string)>> texts_;  // wanted of the readers
   std::uint64_t texts_wanted_ = 0;
   AppsRows apps_rows_;
+  std::shared_ptr<const AppHealth> app_health_ = std::make_shared<const AppHealth>();
+  std::optional<Instant> app_health_at_;
+  bool is_app_health_asked_ = false;
+  std::vector<std::function<void()>> waiting_for_app_health_;
   ports::Lane& readers_;
   std::shared_ptr<const Options> readers_options_;  // shared: a text may outlive this object
   std::shared_ptr<PageRows> rows_;                  // the readers'; shared with what runs there

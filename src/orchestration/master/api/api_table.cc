@@ -123,9 +123,9 @@ void ApiServer::add_routes() {
   };
   both("/synod/v1/quotas", Right::see, Where::behind, &ApiServer::pass_to_apps);
   both("/synod/v1/znodes", Right::read, Where::root, &ApiServer::pass_to_znodes);
-  for (const char* apps :
-       {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services", "/synod/v1/plan",
-        "/synod/v1/jobs", "/synod/v1/endpoints", "/synod/v1/calls"}) {
+  for (const char* apps : {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services",
+                           "/synod/v1/plan", "/synod/v1/jobs", "/synod/v1/endpoints",
+                           "/synod/v1/calls", "/synod/v1/deployments", "/synod/v1/health"}) {
     both(std::string(apps) + "/{rest...}", Right::see, Where::behind, &ApiServer::pass_to_apps);
   }
   add_leader_routes();

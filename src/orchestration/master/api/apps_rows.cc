@@ -30,8 +30,8 @@ void AppsRows::ask(const ports::HostPort& leader, const std::string& target, Ans
         if (!response.ok()) {
           answered(response.error());
         } else if (response->status != 200) {
-          answered(
-              Error{ErrorCode::unreachable, "HTTP status " + std::to_string(response->status)});
+          answered(Error{response->status == 404 ? ErrorCode::not_found : ErrorCode::unreachable,
+                         "HTTP status " + std::to_string(response->status)});
         } else {
           answered(std::move(response->body));
         }

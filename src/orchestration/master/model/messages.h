@@ -131,6 +131,15 @@ struct AppsLeaderStatus {
   std::optional<ports::HostPort> leader;
 };
 
+// A candidate of the masters' or the app schedulers' election.
+struct Server {
+  enum class Role : std::uint8_t { master, scheduler };
+
+  Role role = Role::master;
+  std::string address;
+  bool is_leader = false;
+};
+
 // How this reign began. A span without a value has not ended yet.
 struct Failover {
   std::string from;   // address of the leader before
@@ -155,7 +164,9 @@ struct Picture {
   std::shared_ptr<const core::View> view;  // shared: the core goes on while it is rendered
   core::Core::Summary summary;
   std::vector<Identity> masters;
-  std::vector<Happening> happenings;  // oldest first
+  std::vector<Server> schedulers = {};
+  std::vector<Server> seen_servers = {};  // since this master started, present or not
+  std::vector<Happening> happenings;      // oldest first
   std::optional<Failover> failover;
   std::optional<RegistryTrouble> registry_trouble;
   ports::Steps steps;                                           // of the Controller's Lane

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <map>
 
+#include "orchestration/master/views/health.h"
 #include "orchestration/master/views/history.h"
 #include "orchestration/master/views/overview_rows.h"
-#include "orchestration/master/views/why.h"
 #include "platform/base/text/utc.h"
 #include "platform/json/writer.h"
 
@@ -42,15 +42,13 @@ void write_span(json::Writer& out, const char* name, const std::optional<Duratio
 
 class Overview {
  public:
-  Overview(const Picture& picture, const Identity& self,
-           const std::vector<CoordinatorView>& coordinators, const Reports& reports,
-           const Names& names)
-      : picture_(picture),
-        view_(*picture.view),
-        self_(self),
-        coordinators_(coordinators),
-        names_(names),
-        rows_(view_, reports) {}
+  explicit Overview(const Moment& moment)
+      : moment_(moment),
+        picture_(*moment.picture),
+        self_(moment.self),
+        coordinators_(moment.coordinators),
+        names_(moment.names),
+        rows_(*picture_.view, *moment.reports) {}
 
   std::string page(WallTime now) const {
     json::Writer out;
@@ -59,6 +57,7 @@ class Overview {
     write_rows(out, "coordinators", servers());
     out.key("leader").raw(leader());
     write_rows(out, "masters", masters());
+    out.key("schedulers").raw(schedulers()).key("missing").raw(missing()).key("apps").raw(apps());
     write_rows(out, "agents", rows_.agents());
     write_rows(out, "frameworks", rows_.frameworks());
     write_rows(out, "tasks", rows_.tasks());
@@ -71,6 +70,8 @@ class Overview {
     to.replace("facts", {{"health", health()},
                          {"quorum", quorum()},
                          {"leader", leader()},
+                         {"schedulers", schedulers()},
+                         {"missing", missing()},
                          {"failover", failover()}});
     to.replace("coordinators", by_key(servers()));
     to.replace("masters", by_key(masters()));
@@ -87,121 +88,49 @@ class Overview {
     return it == names_.end() ? address : it->second;
   }
 
-  std::size_t alive() const {
-    return static_cast<std::size_t>(
-        std::count_if(coordinators_.begin(), coordinators_.end(), [](const auto& server) {
-          return server.state != "unreachable" && server.state != "electing";
-        }));
+  std::string health() const { return health_of(moment_); }
+
+  std::string schedulers() const {
+    json::Writer out;
+    out.begin_array();
+    for (const Server& scheduler : picture_.schedulers) {
+      out.begin_object()
+          .field("address", scheduler.address)
+          .field("name", named(scheduler.address))
+          .field("leader", scheduler.is_leader)
+          .end_object();
+    }
+    return out.end_array().take();
   }
 
-  // Agents that do not answer, and when what ran there will be started elsewhere.
-  std::string silent_agents() const {
-    constexpr std::size_t named_max = 3;
-    std::size_t silent = 0;
-    std::string names;
-    WallTime first;
-    for (const auto& agent : view_.agents) {
-      if (!is_silent(*agent)) {
-        continue;
-      }
-      names += ++silent > named_max ? "" : (silent == 1 ? "" : ", ") + name_of(*agent);
-      const WallTime end = agent->given_up_at;
-      first = first.millis == 0 || end < first ? end : first;
+  std::string missing() const {
+    json::Writer out;
+    out.begin_array();
+    for (const Server& server : missing_servers(moment_)) {
+      out.begin_object()
+          .field("role", server.role == Server::Role::master ? "master" : "scheduler")
+          .field("address", server.address)
+          .field("name", named(server.address))
+          .end_object();
     }
-    if (silent == 0) {
-      return "";
-    }
-    return fmt::format("{} of {} agents {} not answer ({}{}){}", silent, view_.agents.size(),
-                       silent == 1 ? "does" : "do", names, silent > named_max ? ", ..." : "",
-                       first.millis == 0 ? ""
-                                         : ": what ran there starts elsewhere at " +
-                                               exact_clock_text(first) + " if that goes on");
+    return out.end_array().take();
   }
 
-  // Where nothing can start, though every agent is there.
-  std::string agents_closed() const {
-    std::size_t drained = 0;
-    std::size_t open = 0;
-    for (const auto& agent : view_.agents) {
-      drained += agent->drain ? 1 : 0;
-      open += agent->drain || is_silent(*agent) || !agent->accepts_tasks ? 0 : 1;
-    }
-    const std::size_t all = view_.agents.size();
-    return open != 0 || drained == 0 ? ""
-           : drained < all
-               ? fmt::format(
-                     "{} of {} agents are drained, and no other takes tasks: nothing can start",
-                     drained, all)
-           : all == 1 ? "the only agent is drained: nothing can start"
-                      : fmt::format("all {} agents are drained: nothing can start", all);
-  }
-
-  // Who launches tasks, and replaces those that end: with none of them things look well, and stand.
-  std::string schedulers_away() const {
-    std::string away;
-    bool any = false;
-    for (const auto& framework : view_.frameworks) {
-      if (framework->state == core::FrameworkView::State::connected) {
-        any = true;
-      } else {
-        away += (away.empty() ? "" : ", ") + framework->info.name;
-      }
-    }
-    if (any || (picture_.is_part && away.empty())) {
-      return away.empty() ? "" : "no scheduler is connected for " + away;
-    }
-    return "no scheduler is connected" + (away.empty() ? "" : " (" + away + ")") +
-           ": nothing new starts, and what ends is not replaced";
-  }
-
-  std::string health() const {
-    std::string trouble;
-    auto add = [&trouble](const std::string& text) {
-      trouble += (trouble.empty() ? "" : "; ") + text;
-    };
-    const std::size_t servers = coordinators_.size();
-    if (alive() < servers) {
-      add(fmt::format("{} of {} coordinators answer{}", alive(), servers,
-                      2 * alive() > servers ? "" : ", which is no quorum"));
-    }
-    if (picture_.registry_trouble) {
-      add(fmt::format("the registry has not been written since {} ({})",
-                      clock_text(picture_.registry_trouble->since),
-                      picture_.registry_trouble->why));
-    }
-    for (const std::string& text : {silent_agents(), agents_closed()}) {
-      if (!text.empty()) {
-        add(text);
-      }
-    }
-    if (const std::size_t lost = view_.unreachable.size(); lost != 0) {
-      const std::string& name = view_.unreachable.front().name;
-      add(lost != 1 ? fmt::format("{} agents are unreachable", lost)
-                    : "1 agent is unreachable" + (name.empty() ? "" : " (" + name + ")"));
-    }
-    if (view_.agents.empty()) {
-      add(view_.unreachable.empty() ? "no agent has registered"
-                                    : "no agent is left: nothing can start");
-    }
-    for (const auto& agent : view_.agents) {
-      if (!agent->accepts_tasks) {
-        add(fmt::format("{} accepts no tasks: {}", name_of(*agent), agent->why_not));
-      }
-    }
-    if (const std::string away = schedulers_away(); !away.empty()) {
-      add(away);
-    }
-    std::string lead =
-        fmt::format("{} leads since {}", named(address_of(self_)), clock_text(picture_.elected_at));
-    if (picture_.failover) {
-      lead += fmt::format(", after {} {}", named(picture_.failover->from),
-                          picture_.failover->died ? "ended" : "was silent");
+  std::string apps() const {
+    if (!moment_.apps->is_known) {
+      return "null";
     }
     json::Writer out;
-    out.begin_object().field("ok", trouble.empty()).field("trouble", trouble);
-    out.field("text",
-              trouble.empty() ? "All well. " + lead : "Attention: " + trouble + ". " + lead);
-    return out.end_object().take();
+    out.begin_array();
+    for (const AppHealth::App& app : moment_.apps->apps) {
+      out.begin_object()
+          .field("id", app.id)
+          .field("state", app.state)
+          .field("reason", app.reason)
+          .field("message", app.message)
+          .end_object();
+    }
+    return out.end_array().take();
   }
 
   RowList servers() const {
@@ -237,7 +166,7 @@ class Overview {
     }
     json::Writer out;
     out.begin_object()
-        .field("alive", static_cast<std::uint64_t>(alive()))
+        .field("alive", static_cast<std::uint64_t>(coordinators_alive(moment_)))
         .field("of", static_cast<std::uint64_t>(coordinators_.size()))
         .field("leader", leader == &none ? "" : ports::to_string(leader->endpoint))
         .field("ballot", leader->ballot)
@@ -303,8 +232,8 @@ class Overview {
     return rows;
   }
 
+  const Moment& moment_;
   const Picture& picture_;
-  const core::View& view_;
   const Identity& self_;
   const std::vector<CoordinatorView>& coordinators_;
   const Names& names_;
@@ -313,16 +242,9 @@ class Overview {
 
 }  // namespace
 
-std::string cluster_page(const Picture& picture, const Identity& self, WallTime now,
-                         const std::vector<CoordinatorView>& coordinators, const Reports& reports,
-                         const Names& names) {
-  return Overview(picture, self, coordinators, reports, names).page(now);
-}
+std::string cluster_page(const Moment& moment, WallTime now) { return Overview(moment).page(now); }
 
-void cluster_rows(const Moment& moment, json::Rows& to) {
-  Overview(*moment.picture, moment.self, moment.coordinators, *moment.reports, moment.names)
-      .rows(to);
-}
+void cluster_rows(const Moment& moment, json::Rows& to) { Overview(moment).rows(to); }
 
 Names names_from(const std::string& text) {
   Names names;

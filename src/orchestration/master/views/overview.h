@@ -21,6 +21,19 @@ using Names = std::map<std::string, std::string>;
 // Of "m1=127.0.0.1:5050,c1=127.0.0.1:2181"; what is not of that form is left out.
 Names names_from(const std::string& text);
 
+// What the leading app scheduler reports.
+struct AppHealth {
+  struct App {
+    std::string id;
+    std::string state;  // Progressing, Degraded, Pending or Failed
+    std::string reason;
+    std::string message;
+  };
+  bool is_known = false;  // not without a scheduler, or with one of release 0.4.0
+  std::vector<App> apps;  // those that are neither Healthy nor Stopped
+  std::string trouble;    // why the scheduler could not be asked
+};
+
 // All that is shown, as it was at a moment. Nothing in it changes: any Lane may render it.
 struct Moment {
   std::shared_ptr<const Picture> picture;
@@ -28,11 +41,10 @@ struct Moment {
   std::vector<CoordinatorView> coordinators;
   Identity self;
   Names names;
+  std::shared_ptr<const AppHealth> apps = std::make_shared<const AppHealth>();
 };
 
-std::string cluster_page(const Picture& picture, const Identity& self, WallTime now,
-                         const std::vector<CoordinatorView>& coordinators, const Reports& reports,
-                         const Names& names);
+std::string cluster_page(const Moment& moment, WallTime now);
 
 // The same as rows, for those who follow what changes: all but agents and tasks.
 void cluster_rows(const Moment& moment, json::Rows& to);

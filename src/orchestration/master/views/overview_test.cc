@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "orchestration/master/views/health.h"
 #include "orchestration/mesos/internal.h"
 #include "platform/json/value.h"
 
@@ -24,8 +25,10 @@ class OverviewTest : public testing::Test {
   }
 
   json::Value page(const std::string& names) {
-    const auto json = json::parse(
-        cluster_page(picture_, self_, WallTime{60'000'000}, servers_, reports_, names_from(names)));
+    const auto json = json::parse(cluster_page(
+        {std::make_shared<const Picture>(picture_), std::make_shared<const Reports>(reports_),
+         servers_, self_, names_from(names), std::make_shared<const AppHealth>(apps_)},
+        WallTime{60'000'000}));
     EXPECT_TRUE(json.ok());
     return *json;
   }
@@ -46,9 +49,9 @@ class OverviewTest : public testing::Test {
     view_.agents.push_back(agent);
     return *agent;
   }
-  std::string trouble() {
+  std::string trouble(const std::string& names = "") {
     picture_.view = std::make_shared<core::View>(view_);
-    return std::string(page("")["health"]["trouble"].as_string());
+    return std::string(page(names)["health"]["trouble"].as_string());
   }
 
   Identity self_;
@@ -56,13 +59,15 @@ class OverviewTest : public testing::Test {
   Picture picture_;
   std::vector<CoordinatorView> servers_;
   Reports reports_;
+  AppHealth apps_;
 };
 
 TEST_F(OverviewTest, health_is_one_sentence_in_the_names_that_people_use) {
   const json::Value json = page("m1=127.0.0.1:5050,m2=127.0.0.1:5051");
   EXPECT_EQ(json["health"]["text"].as_string(),
-            "Attention: no agent has registered. m1 leads since 14:02 UTC, after m2 was silent");
-  EXPECT_EQ(json["health"]["trouble"].as_string(), "no agent has registered");
+            "Attention: no agent has registered; master m2 is down. m1 is the leader since 14:02 "
+            "UTC, after m2 became unresponsive");
+  EXPECT_EQ(json["health"]["trouble"].as_string(), "no agent has registered; master m2 is down");
   EXPECT_EQ(json["leader"]["name"].as_string(), "m1");
   EXPECT_EQ(json["masters"].items().front()["name"].as_string(), "m1");
   EXPECT_EQ(json["failover"]["from_name"].as_string(), "m2");
@@ -76,11 +81,12 @@ TEST_F(OverviewTest, health_says_when_no_scheduler_is_there) {
   view_.frameworks.erase(view_.frameworks.begin());
   EXPECT_EQ(trouble(),
             "no agent has registered; no scheduler is connected (synod-services): nothing new "
-            "starts, and what ends is not replaced");
+            "starts, and tasks that exit are not replaced");
   view_.frameworks.clear();
-  EXPECT_EQ(trouble(),
-            "no agent has registered; no scheduler is connected: nothing new starts, and what ends "
-            "is not replaced");
+  EXPECT_EQ(
+      trouble(),
+      "no agent has registered; no scheduler is connected: nothing new starts, and tasks that exit "
+      "are not replaced");
 }
 
 TEST_F(OverviewTest, health_says_when_nothing_can_start) {
@@ -93,9 +99,10 @@ TEST_F(OverviewTest, health_says_when_nothing_can_start) {
   other.drain.reset();
   other.accepts_tasks = false;
   other.why_not = "its disk is full";
-  EXPECT_EQ(trouble(),
-            "1 of 2 agents are drained, and no other takes tasks: nothing can start; a2 takes no "
-            "tasks: its disk is full");
+  EXPECT_EQ(
+      trouble(),
+      "1 of 2 agents are drained, and no other accepts tasks: nothing can start; a2 accepts no "
+      "tasks: its disk is full");
 }
 
 TEST_F(OverviewTest, health_says_when_what_ran_on_a_silent_agent_starts_elsewhere) {
@@ -103,13 +110,44 @@ TEST_F(OverviewTest, health_says_when_what_ran_on_a_silent_agent_starts_elsewher
   core::AgentView& lost = agent("a2");
   lost.silent_since = WallTime{50'520'000};
   lost.given_up_at = WallTime{50'540'000};
-  EXPECT_EQ(
-      trouble(),
-      "1 of 2 agents does not answer (a2): what ran there starts elsewhere at 14:02:20 UTC if "
-      "that goes on");
+  EXPECT_EQ(trouble(),
+            "1 of 2 agents is unresponsive (a2): tasks there are rescheduled at 14:02:20 UTC if "
+            "this continues");
   const json::Value row = page("")["agents"].items().back();
   EXPECT_EQ(row["state"].as_string(), "disconnected");
   EXPECT_EQ(row["why"]["next_at_ms"].as_int(), 50'540'000);
+}
+
+TEST_F(OverviewTest, health_is_what_the_scheduler_reports_of_apps) {
+  agent("a1");
+  const auto state = [this] { return std::string(page("")["health"]["state"].as_string()); };
+  apps_ =
+      app_health_from(Bytes(R"({"apps":[{"id":"web","state":"Degraded","reason":"CrashLoop"}]})"));
+  EXPECT_EQ(trouble(), "app web is Degraded (CrashLoop)");
+  EXPECT_FALSE(page("")["health"]["ok"].as_bool());
+  EXPECT_EQ(page("")["apps"].items().front()["reason"].as_string(), "CrashLoop");
+  apps_.apps.front().state = "Progressing";
+  EXPECT_EQ(state(), "Progressing");
+  apps_ = app_health_from(Error{ErrorCode::timed_out, "timed out"});
+  EXPECT_EQ(state(), "Degraded");
+  apps_ = app_health_from(Error{ErrorCode::not_found, "a scheduler without that route"});
+  EXPECT_EQ(state(), "Healthy");
+  EXPECT_TRUE(page("")["apps"].is_null());
+}
+
+TEST_F(OverviewTest, a_server_is_missing_if_it_is_named_or_its_node_is_still_in_the_ensemble) {
+  agent("a1");
+  picture_.schedulers = {{Server::Role::scheduler, "10.0.0.1:8080", true}};
+  EXPECT_EQ(trouble("s1=10.0.0.1:8080,s2=10.0.0.2:8080"), "app scheduler s2 is down");
+  picture_.seen_servers = {{Server::Role::scheduler, "10.0.0.1:8080"},
+                           {Server::Role::master, "10.0.0.2:5050"}};
+  EXPECT_EQ(trouble(), "");
+  for (const char* host : {"10.0.0.1", "10.0.0.2"}) {
+    servers_.emplace_back().endpoint = {host, 2181};
+    servers_.back().state = "follower";
+  }
+  EXPECT_EQ(trouble(), "master 10.0.0.2:5050 is down");
+  EXPECT_EQ(page("")["missing"].items().front()["role"].as_string(), "master");
 }
 
 TEST_F(OverviewTest, an_agent_that_gives_no_users_says_so_to_teams) {
@@ -148,9 +186,9 @@ TEST_F(OverviewTest, an_address_without_a_name_stands_for_itself) {
   picture_.failover->died = true;
   const json::Value json = page("m2=127.0.0.1:5051,,x,=");
   EXPECT_EQ(json["leader"]["name"].as_string(), "127.0.0.1:5050");
-  EXPECT_EQ(
-      json["health"]["text"].as_string(),
-      "Attention: no agent has registered. 127.0.0.1:5050 leads since 14:02 UTC, after m2 ended");
+  EXPECT_EQ(json["health"]["text"].as_string(),
+            "Attention: no agent has registered; master m2 is down. 127.0.0.1:5050 is the leader "
+            "since 14:02 UTC, after m2 exited");
 }
 
 }  // namespace

@@ -29,6 +29,9 @@ std::string app_without_output(const std::string& row) {
   }
   Json app = *read;
   app.set("last_words", Json());
+  if (const Json* status = read->find("status")) {
+    app.set("status", Json(*status).set("last_line", ""));
+  }
   if (const Json* why = read->find("why")) {
     const std::string_view text = (*why)["text"].as_string();
     Json left = *why;

@@ -301,6 +301,14 @@ std::shared_ptr<const core::View> as_seen(const access::Pass& pass,
 
 Moment as_seen(const access::Pass& pass, Moment moment) {
   moment.picture = as_seen(pass, moment.picture);
+  if (!pass.sees_everything()) {
+    const access::Area sees(pass, Right::see);
+    auto apps = std::make_shared<AppHealth>(*moment.apps);
+    std::erase_if(apps->apps, [&sees](const AppHealth::App& app) {
+      return !sees.holds(access::place_of_app(app.id));
+    });
+    moment.apps = std::move(apps);
+  }
   return moment;
 }
 

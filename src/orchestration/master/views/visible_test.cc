@@ -130,12 +130,17 @@ TEST(Visible, documents_tell_nothing_of_others) {
   Options options;
   options.flags["zk"] = "zk://secret";
   const Identity self{"m", "m1", "127.0.0.1", 5050, 1, {}};
+  const auto apps = std::make_shared<const AppHealth>(
+      AppHealth{true, {{"pay/db", "Failed", "CrashLoop", "it crashed"}}, ""});
   const auto all_for = [&](const std::string& who) {
     const auto seen = as_seen(test::pass_of(who), picture());
     const Facts facts{*seen, self, options, WallTime{5}};
     return state_page(facts) + state_summary_page(facts) + slaves_page(facts, "") +
            frameworks_page(facts, "") + tasks_page(facts, {}) + roles_page(facts) +
-           cluster_page(*seen, self, WallTime{5}, {}, Reports(), {});
+           cluster_page(
+               as_seen(test::pass_of(who),
+                       Moment{picture(), std::make_shared<const Reports>(), {}, self, {}, apps}),
+               WallTime{5});
   };
   EXPECT_THAT(all_for("ann"), AllOf(HasSubstr("shop/web.1"), HasSubstr("of-both"), HasSubstr("a1"),
                                     HasSubstr("--key 7"), Not(HasSubstr("pay")),

@@ -1,0 +1,247 @@
+#include "orchestration/master/views/health.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/master/views/overview_rows.h"
+#include "orchestration/master/views/why.h"
+#include "platform/json/value.h"
+#include "platform/json/writer.h"
+
+namespace synod::master {
+
+namespace {
+
+constexpr std::size_t named_in_health_max = 3;
+
+class Problems {
+ public:
+  // Nothing if the text is empty.
+  void add(const char* code, const std::string& text) {
+    if (!text.empty()) {
+      list_.push(json::Value::object({{"code", code}, {"text", text}}));
+      text_ += (text_.empty() ? "" : "; ") + text;
+    }
+  }
+  const json::Value& list() const { return list_; }
+  const std::string& text() const { return text_; }
+
+ private:
+  json::Value list_ = json::Value::array();
+  std::string text_;
+};
+
+std::string server_name(const Moment& moment, const std::string& address) {
+  const auto it = moment.names.find(address);
+  return it == moment.names.end() ? address : it->second;
+}
+
+std::string host_in(const std::string& address) {
+  return ports::parse_host_port(address, 0).value_or(ports::HostPort{}).host;
+}
+
+// Agents that do not answer, and when what ran there will be started elsewhere.
+std::string silent_agents(const core::View& view) {
+  std::size_t silent = 0;
+  std::string names;
+  WallTime first;
+  for (const auto& agent : view.agents) {
+    if (!is_silent(*agent)) {
+      continue;
+    }
+    names += ++silent > named_in_health_max ? "" : (silent == 1 ? "" : ", ") + name_of(*agent);
+    const WallTime end = agent->given_up_at;
+    first = first.millis == 0 || end < first ? end : first;
+  }
+  if (silent == 0) {
+    return "";
+  }
+  return fmt::format("{} of {} agents {} unresponsive ({}{}){}", silent, view.agents.size(),
+                     silent == 1 ? "is" : "are", names, silent > named_in_health_max ? ", ..." : "",
+                     first.millis == 0 ? ""
+                                       : ": tasks there are rescheduled at " +
+                                             exact_clock_text(first) + " if this continues");
+}
+
+// Where nothing can start, though every agent is there.
+std::string agents_closed(const core::View& view) {
+  std::size_t drained = 0;
+  std::size_t open = 0;
+  for (const auto& agent : view.agents) {
+    drained += agent->drain ? 1 : 0;
+    open += agent->drain || is_silent(*agent) || !agent->accepts_tasks ? 0 : 1;
+  }
+  const std::size_t all = view.agents.size();
+  return open != 0 || drained == 0 ? ""
+         : drained < all
+             ? fmt::format(
+                   "{} of {} agents are drained, and no other accepts tasks: nothing can start",
+                   drained, all)
+         : all == 1 ? "the only agent is drained: nothing can start"
+                    : fmt::format("all {} agents are drained: nothing can start", all);
+}
+
+void check_agents(const core::View& view, Problems& problems) {
+  problems.add("AgentUnresponsive", silent_agents(view));
+  problems.add("AgentsDrained", agents_closed(view));
+  if (const std::size_t lost = view.unreachable.size(); lost != 0) {
+    const std::string& name = view.unreachable.front().name;
+    problems.add("AgentUnreachable",
+                 lost != 1 ? fmt::format("{} agents are unreachable", lost)
+                           : "1 agent is unreachable" + (name.empty() ? "" : " (" + name + ")"));
+  }
+  if (view.agents.empty()) {
+    problems.add("NoAgents", view.unreachable.empty() ? "no agent has registered"
+                                                      : "no agent is left: nothing can start");
+  }
+  for (const auto& agent : view.agents) {
+    if (!agent->accepts_tasks) {
+      problems.add("AgentAcceptsNoTasks",
+                   fmt::format("{} accepts no tasks: {}", name_of(*agent), agent->why_not));
+    }
+  }
+}
+
+// Who launches tasks, and replaces those that end: with none of them things look well, and stand.
+std::string schedulers_away(const Picture& picture) {
+  std::string away;
+  bool any = false;
+  for (const auto& framework : picture.view->frameworks) {
+    if (framework->state == core::FrameworkView::State::connected) {
+      any = true;
+    } else {
+      away += (away.empty() ? "" : ", ") + framework->info.name;
+    }
+  }
+  if (any || (picture.is_part && away.empty())) {
+    return away.empty() ? "" : "no scheduler is connected for " + away;
+  }
+  return "no scheduler is connected" + (away.empty() ? "" : " (" + away + ")") +
+         ": nothing new starts, and tasks that exit are not replaced";
+}
+
+// Returns how many are progressing.
+std::size_t check_apps(const AppHealth& health, Problems& problems) {
+  problems.add("SchedulerUnresponsive", health.trouble);
+  std::size_t progressing = 0;
+  std::size_t unhealthy = 0;
+  for (const AppHealth::App& app : health.apps) {
+    if (app.state == "Progressing") {
+      ++progressing;
+    } else if (++unhealthy <= named_in_health_max) {
+      problems.add("AppUnhealthy", fmt::format("app {} is {} ({})", app.id, app.state, app.reason));
+    }
+  }
+  if (unhealthy > named_in_health_max) {
+    problems.add("AppUnhealthy", fmt::format("{} apps in all are not healthy", unhealthy));
+  }
+  return progressing;
+}
+
+}  // namespace
+
+AppHealth app_health_from(const Result<Bytes>& response) {
+  AppHealth health;
+  const auto page =
+      response.ok()
+          ? json::parse(*response, {.size_bytes_max = response->size(), .values_max = SIZE_MAX})
+          : Result<json::Value>(response.error());
+  if (!page.ok()) {
+    if (page.error().code != ErrorCode::not_found) {  // which release 0.4.0 answers
+      health.trouble =
+          "the app scheduler does not report the health of apps: " + page.error().message;
+    }
+    return health;
+  }
+  health.is_known = true;
+  for (const json::Value& app : (*page)["apps"].items()) {
+    const auto member = [&app](const char* name) { return std::string(app[name].as_string()); };
+    health.apps.push_back({member("id"), member("state"), member("reason"), member("message")});
+  }
+  return health;
+}
+
+std::size_t coordinators_alive(const Moment& moment) {
+  return static_cast<std::size_t>(
+      std::count_if(moment.coordinators.begin(), moment.coordinators.end(), [](const auto& server) {
+        return server.state != "unreachable" && server.state != "electing";
+      }));
+}
+
+std::vector<Server> missing_servers(const Moment& moment) {
+  std::vector<Server> known = moment.picture->schedulers;
+  for (const Identity& master : moment.picture->masters) {
+    known.push_back({Server::Role::master, address_of(master)});
+  }
+  std::vector<Server> missing;
+  const auto expect = [&](const Server& server, const auto& is_the_same) {
+    if (std::none_of(known.begin(), known.end(), [&](const Server& other) {
+          return other.role == server.role && is_the_same(other.address);
+        })) {
+      missing.push_back(server);
+      known.push_back(server);
+    }
+  };
+  for (const auto& named : moment.names) {
+    const std::string& name = named.second;
+    if (name.size() > 1 && (name[0] == 'm' || name[0] == 's') &&
+        name.find_first_not_of("0123456789", 1) == std::string::npos) {
+      expect({name[0] == 'm' ? Server::Role::master : Server::Role::scheduler, named.first},
+             [&named](const std::string& address) { return address == named.first; });
+    }
+  }
+  // A node that leaves on purpose leaves the ensemble too.
+  for (const Server& server : moment.picture->seen_servers) {
+    const std::string host = host_in(server.address);
+    if (std::any_of(moment.coordinators.begin(), moment.coordinators.end(),
+                    [&host](const CoordinatorView& one) { return one.endpoint.host == host; })) {
+      expect(server, [&host](const std::string& address) { return host_in(address) == host; });
+    }
+  }
+  return missing;
+}
+
+std::string health_of(const Moment& moment) {
+  const Picture& picture = *moment.picture;
+  Problems problems;
+  const std::size_t servers = moment.coordinators.size();
+  if (const std::size_t alive = coordinators_alive(moment); alive < servers) {
+    problems.add("CoordinatorDown", fmt::format("{} of {} coordinators are up{}", alive, servers,
+                                                2 * alive > servers ? "" : ", which is no quorum"));
+  }
+  if (picture.registry_trouble) {
+    problems.add(
+        "StateNotWritten",
+        fmt::format("the cluster state has not been written since {} ({})",
+                    clock_text(picture.registry_trouble->since), picture.registry_trouble->why));
+  }
+  check_agents(*picture.view, problems);
+  problems.add("FrameworkDisconnected", schedulers_away(picture));
+  for (const Server& server : missing_servers(moment)) {
+    const bool is_master = server.role == Server::Role::master;
+    problems.add(is_master ? "MasterDown" : "SchedulerDown",
+                 fmt::format("{} {} is down", is_master ? "master" : "app scheduler",
+                             server_name(moment, server.address)));
+  }
+  const std::size_t progressing = check_apps(*moment.apps, problems);
+  const bool ok = problems.text().empty();
+  const char* state = !ok ? "Degraded" : progressing > 0 ? "Progressing" : "Healthy";
+  std::string text = !ok ? "Attention: " + problems.text()
+                     : progressing > 0
+                         ? fmt::format("Progressing: {} app{} being deployed", progressing,
+                                       progressing == 1 ? " is" : "s are")
+                         : state;
+  text += fmt::format(". {} is the leader since {}", server_name(moment, address_of(moment.self)),
+                      clock_text(picture.elected_at));
+  if (picture.failover) {
+    text += fmt::format(", after {} {}", server_name(moment, picture.failover->from),
+                        picture.failover->died ? "exited" : "became unresponsive");
+  }
+  json::Writer out;
+  out.begin_object().field("ok", ok).field("trouble", problems.text()).field("text", text);
+  out.field("state", state).key("problems").raw(json::to_string(problems.list()));
+  return out.end_object().take();
+}
+
+}  // namespace synod::master
