@@ -145,7 +145,9 @@ TEST_F(AgentProcess, an_update_comes_until_it_is_acknowledged_across_restarts) {
   // Only the first is sent: the framework has acknowledged nothing.
   ASSERT_TRUE(reaches("t1", "STARTING"));
   ASSERT_TRUE(eventually([&] {
-    return ask("/synod/v1/agent")["tasks"].items().at(0)["unacknowledged"].as_int() == 3;
+    // The count includes updates that are not flushed yet. The executor exits once all are.
+    const json::Value task = ask("/synod/v1/agent")["tasks"].items().at(0);
+    return task["unacknowledged"].as_int() == 3 && task["executor_pid"].is_null();
   }));
   kill_agent();
   const int before = master_->deliveries("t1");
