@@ -119,12 +119,19 @@ WallTime Core::next_start(const std::string& job) const {
 // --- users
 
 // Empty, or what the other jobs have against it.
-std::string Core::wrong_with(const Job& job) const {
+std::string definition_error(const Job& job) {
   if (!is_id(job.id)) {
-    return "id \"" + job.id + "\" must be labels of a-z, 0-9 and -, parted by dots";
+    return "id \"" + job.id + "\" must be labels of a-z, 0-9 and -, separated by dots or slashes";
   }
   if (job.schedule && !job.dependencies.empty()) {
     return "Jobs may not have both dependencies and schedules specified";
+  }
+  return "";
+}
+
+std::string Core::wrong_with(const Job& job) const {
+  if (std::string error = definition_error(job); !error.empty()) {
+    return error;
   }
   std::vector<std::string> unknown;
   for (const std::string& dependency : job.dependencies) {

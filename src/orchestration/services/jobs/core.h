@@ -152,6 +152,9 @@ inline constexpr std::size_t history_max = 20;  // of each kind
 // Of one job, under way or waiting for room: each change of it writes all of them.
 inline constexpr std::size_t runs_max = limits::job_runs.value;
 
+// What is wrong with the job regardless of other jobs; "" if nothing is.
+std::string definition_error(const Job& job);
+
 class Core {
  public:
   // The first start that a schedule wants after a time; nullopt: none.

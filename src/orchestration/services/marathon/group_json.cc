@@ -11,6 +11,7 @@
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/time_text.h"
+#include "orchestration/services/spec/unknown_fields.h"
 #include "platform/base/service_limits.h"
 
 namespace synod::services {
@@ -147,13 +148,8 @@ class GroupReader {
 
  private:
   void refuse_others(const Json& json) {
-    for (const auto& [name, value] : json.members()) {
-      const bool known = name == "id" || name == "apps" || name == "groups" ||
-                         name == "dependencies" || name == "version" || name == "pods";
-      if (!known && !says_nothing(value)) {
-        faults_.push_back({"/" + name, "is not supported"});
-      }
-    }
+    reject_unknown_fields(json, "", {"id", "apps", "groups", "dependencies", "version", "pods"},
+                          &faults_);
     // Taken for an empty list, a wrong value would remove all that the group has.
     for (const char* name : {"apps", "pods", "groups", "dependencies"}) {
       if (const Json* list = json.find(name); list != nullptr && !list->is_array()) {
@@ -217,14 +213,20 @@ class GroupReader {
 
   void read_groups(const std::string& group, const Json& groups, std::uint64_t depth) {
     std::set<std::string> listed;
-    for (const Json& json : groups.items()) {
+    for (std::size_t i = 0; i < groups.items().size(); ++i) {
+      const Json& json = groups.items()[i];
       const std::string name = core::absolute_name(json["id"].as_string(), group);
       if (name == group || core::group_of(name) != group) {
         faults_.push_back({"/groups", "/" + name + " does not lie in /" + group});
         return;
       }
       listed.insert(name);
+      const std::size_t first = faults_.size();
       read(name, json, depth + 1);
+      for (std::size_t k = first; k < faults_.size(); ++k) {
+        std::string& path = faults_[k].path;
+        path = "/groups(" + std::to_string(i) + ")" + (path == "/" ? "" : path);
+      }
     }
     for (const std::string& name : groups_in(core_, group)) {
       if (!listed.contains(name)) {

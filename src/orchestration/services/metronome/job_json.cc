@@ -8,6 +8,8 @@
 
 #include "orchestration/services/jobs/cron.h"
 #include "orchestration/services/metronome/run_app.h"
+#include "orchestration/services/spec/quantities.h"
+#include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/output.h"
 
 namespace synod::services {
@@ -108,7 +110,7 @@ class JobReader {
   void refuse_others() {
     for (const auto& [name, value] : json_.members()) {
       if (!known_.contains(name) && !says_nothing_at_all(value)) {
-        fault(name, "is not supported");
+        fault(name, unknown_field_text(name, {known_.begin(), known_.end()}));
       }
     }
   }
@@ -140,7 +142,7 @@ Json with_defaults(const Json& run) {
   for (const auto& [name, value] : run.members()) {
     // What has no default and is empty says nothing, whatever its name.
     if (whole.find(name) != nullptr ? !value.is_null() : !says_nothing_at_all(value)) {
-      whole.set(name, value);
+      whole.set(name, plain_quantity(name, value));
     }
   }
   return whole;
@@ -186,6 +188,13 @@ void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
   (void)app_of_run(whole, "job", faults);
 }
 
+// A job may be named like an app: "shop/report" and "/shop/report" are the job "shop.report".
+std::string dotted_job_id(std::string_view written) {
+  std::string id(written.substr(written.starts_with('/') ? 1 : 0));
+  std::replace(id.begin(), id.end(), '/', '.');
+  return id;
+}
+
 Json labels_to_json(const std::map<std::string, std::string>& labels) {
   Json json = Json::object();
   for (const auto& [name, value] : labels) {
@@ -227,6 +236,7 @@ jobs::Job job_from_json(const Json& json, const CheckZone& check_zone, JobFaults
   jobs::Job job;
   JobReader reader(json, "", faults);
   reader.text("id", &job.id);
+  job.id = dotted_job_id(job.id);
   reader.text("description", &job.description);
   reader.texts("labels", &job.labels);
   const auto output = job.labels.find(translate::output_label);
@@ -236,7 +246,7 @@ jobs::Job job_from_json(const Json& json, const CheckZone& check_zone, JobFaults
   if (const Json* list = reader.take("dependencies", Json::Kind::array, "a list")) {
     std::set<std::string> before;
     for (const Json& dependency : list->items()) {
-      const std::string id(dependency["id"].as_string());
+      const std::string id = dotted_job_id(dependency["id"].as_string());
       if (id.empty() || !before.insert(id).second) {
         reader.fault("dependencies",
                      id.empty() ? "must be objects with an id" : "name " + id + " twice");

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "orchestration/mesos/v1.h"
+#include "orchestration/services/spec/unknown_fields.h"
+#include "platform/base/text/duration.h"
 
 namespace synod::services {
 namespace {
@@ -37,25 +38,12 @@ void copy_number(const Json& from, const char* name, std::int64_t otherwise,
 }
 
 Json check_from(const Json& json, std::size_t ports, const std::string& where, Faults* faults) {
-  static const std::array<std::string_view, 14> known = {"protocol",
-                                                         "path",
-                                                         "portIndex",
-                                                         "port",
-                                                         "command",
-                                                         "gracePeriodSeconds",
-                                                         "intervalSeconds",
-                                                         "timeoutSeconds",
-                                                         "maxConsecutiveFailures",
-                                                         "delaySeconds",
-                                                         "ipProtocol",
-                                                         "ignoreHttp1xx",
-                                                         "healthCheckResults",
-                                                         "type"};
-  for (const auto& [name, value] : json.members()) {
-    if (std::find(known.begin(), known.end(), name) == known.end() && !says_nothing(value)) {
-      faults->push_back({where + "/" + name, "is not supported"});
-    }
-  }
+  reject_unknown_fields(
+      json, where,
+      {"protocol", "path", "portIndex", "port", "command", "gracePeriodSeconds", "intervalSeconds",
+       "timeoutSeconds", "maxConsecutiveFailures", "delaySeconds", "ipProtocol", "ignoreHttp1xx",
+       "healthCheckResults", "type"},
+      faults);
   const std::string protocol(json.find("protocol") == nullptr ? "HTTP"
                                                               : json["protocol"].as_string());
   Json check = Json::object({{"protocol", protocol}});
@@ -173,13 +161,8 @@ std::string fetch_from(const Json& fetch, Faults* faults) {
     }
     Json kept = fetched(uri, one["extract"].as_bool(true), one["executable"].as_bool(),
                         one["cache"].as_bool());
-    for (const auto& [name, value] : one.members()) {
-      const bool known = name == "uri" || name == "extract" || name == "executable" ||
-                         name == "cache" || name == "destPath";
-      if (!known && !says_nothing(value)) {
-        faults->push_back({place("fetch", i, name), "is not supported"});
-      }
-    }
+    reject_unknown_fields(one, place("fetch", i, ""),
+                          {"uri", "extract", "executable", "cache", "destPath"}, faults);
     if (!one["destPath"].as_string().empty()) {
       kept.set("destPath", one["destPath"].as_string());
     }
@@ -208,23 +191,12 @@ std::optional<Duration> lingers_of(const core::App& app) {
 
 std::optional<Duration> labelled_time(const core::App& app, const std::string& name,
                                       Duration otherwise) {
-  constexpr std::int64_t most_ms = 3'600'000;
   const auto label = app.labels.find(name);
   if (label == app.labels.end()) {
     return otherwise;
   }
-  const std::string& text = label->second;
-  std::int64_t number = -1;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  const std::int64_t factor = unit.empty() || unit == "s" ? 1000
-                              : unit == "ms"              ? 1
-                              : unit == "m"               ? 60'000
-                                                          : 0;
-  if (error != std::errc() || factor == 0 || number < 0 || number > most_ms / factor) {
-    return std::nullopt;
-  }
-  return Duration::millis(number * factor);
+  const auto time = text::parse_duration(label->second, Duration::seconds(1));
+  return time && *time <= Duration::seconds(3600) ? time : std::nullopt;
 }
 
 void fill_health_check(const std::string& text, const std::vector<std::uint32_t>& ports,

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/unknown_fields.h"
 
 namespace synod::services {
 namespace {
@@ -104,12 +105,9 @@ class PortReader {
         form(path + "/protocol", "error.unknown.enum.literal");
       }
     }
-    for (const auto& [name, value] : json.members()) {
-      if (name != "name" && name != "labels" && name != "protocol" && !others.contains(name) &&
-          !says_nothing(value)) {
-        rule(path + "/" + name, "is not supported");
-      }
-    }
+    std::vector<std::string> known = {"name", "labels", "protocol"};
+    known.insert(known.end(), others.begin(), others.end());
+    reject_unknown_fields(json, path, known, &faults_);
     return port;
   }
 

@@ -13,7 +13,9 @@
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/field_types.h"
 #include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/readiness.h"
+#include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/services/spec/volumes.h"
 #include "orchestration/translate/output.h"
 
@@ -72,8 +74,9 @@ class AppReader {
     if (value == nullptr) {
       return;
     }
-    const double number = value->as_double(-1);
-    if (!value->is_number()) {
+    const Json plain = plain_quantity(name, *value);
+    const double number = plain.as_double(-1);
+    if (!plain.is_number()) {
       form(name, "error.expected.jsnumber");
     } else if (!(number * 1000 >= static_cast<double>(least)) || number > 1e12) {
       form(name, number > 0 ? "error.max" : "error.min");
@@ -157,12 +160,12 @@ class AppReader {
     app_.mem_max_milli = read_limit(limits, "mem");
     for (const auto& [name, value] : limits.members()) {
       if (name != "cpus" && name != "mem") {
-        rule("resourceLimits/" + name, "is not supported");
+        rule("resourceLimits/" + name, unknown_field_text(name, {"cpus", "mem"}));
       }
     }
   }
   std::int64_t read_limit(const Json& limits, const char* name) {
-    const Json& limit = limits[name];
+    const Json limit = plain_quantity(name, limits[name]);
     if (limit.is_null() || limit.as_string() == "unlimited") {
       return limit.is_null() ? 0 : core::without_limit;
     }
@@ -284,7 +287,9 @@ class AppReader {
         if (name == "canary") {
           read_canary(value, &app_, &faults_);
         } else if (name != "minimumHealthCapacity" && name != "maximumOverCapacity") {
-          rule("upgradeStrategy/" + name, "is not supported");
+          rule(
+              "upgradeStrategy/" + name,
+              unknown_field_text(name, {"minimumHealthCapacity", "maximumOverCapacity", "canary"}));
         }
       }
     }
@@ -361,8 +366,9 @@ class AppReader {
       const bool harmless = says_nothing(value) ||
                             std::find(known_.begin(), known_.end(), name) != known_.end() ||
                             is_told_only(name);
-      if (!harmless && !(name == "executor" && value.as_string() == "//cmd")) {
-        rule(name, "is not supported");
+      if (!harmless && !(name == "executor" && value.as_string() == "//cmd") &&
+          faults_.size() < faults_told_max) {
+        rule(name, unknown_field_text(name, known_));
       }
     }
   }

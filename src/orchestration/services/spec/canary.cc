@@ -1,4 +1,5 @@
 #include "orchestration/services/spec/canary.h"
+#include "orchestration/services/spec/unknown_fields.h"
 
 #include <vector>
 
@@ -37,12 +38,8 @@ void read_canary(const Json& json, core::App* app, Faults* faults) {
   if (json.is_null()) {
     return;
   }
-  for (const auto& [name, value] : json.members()) {
-    if (name != "weight" && name != "seconds" && name != "hold" && name != "failedPercent" &&
-        name != "calls") {
-      faults->push_back({std::string(canary_field) + "/" + name, "is not supported"});
-    }
-  }
+  reject_unknown_fields(json, canary_field, {"weight", "seconds", "hold", "failedPercent", "calls"},
+                        faults);
   const Json& weight = json["weight"];
   const Json::Array steps = weight.is_array() ? weight.items() : Json::Array{weight};
   std::int64_t last = 0;

@@ -7,6 +7,7 @@
 #include "orchestration/containerizer/parameters.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/unknown_fields.h"
 
 namespace synod::services {
 namespace {
@@ -19,10 +20,10 @@ Error unfit(const std::string& field, const std::string& what) {
 }
 
 Status refuse_others(const Json& json, const std::string& where,
-                     const std::set<std::string>& known) {
+                     const std::vector<std::string>& known) {
   for (const auto& [name, value] : json.members()) {
-    if (known.count(name) == 0 && !says_nothing(value)) {
-      return unfit(where + "." + name, "is not supported");
+    if (std::count(known.begin(), known.end(), name) == 0 && !says_nothing(value)) {
+      return unfit(where + "." + name, unknown_field_text(name, known));
     }
   }
   return {};

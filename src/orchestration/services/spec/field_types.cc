@@ -1,10 +1,13 @@
 #include "orchestration/services/spec/field_types.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
+#include <sstream>
 #include <string_view>
 
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/unknown_fields.h"
 
 namespace synod::services {
 // Its own namespace: the names of the types are common words.
@@ -170,10 +173,9 @@ void check_field(const Json& value, const FieldRule& rule, const std::string& pa
   if (value.is_string() && !is_listed(value.as_string())) {
     faults->push_back({path, "error.unknown.enum.literal", true});
   }
-  for (const auto& [name, member] : value.members()) {
-    if (!is_listed(name) && !says_nothing(member) && faults->size() < faults_told_max) {
-      faults->push_back({path + "/" + name, "is not supported"});
-    }
+  if (value.is_object() && !rule.only.empty()) {
+    std::istringstream words{std::string(rule.only)};
+    reject_unknown_fields(value, path, {std::istream_iterator<std::string>(words), {}}, faults);
   }
 }
 

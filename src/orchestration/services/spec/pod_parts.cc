@@ -1,25 +1,16 @@
 #include "orchestration/services/spec/pod_parts.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <string_view>
 
 #include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/unknown_fields.h"
 
 namespace synod::services {
 namespace {
 
 using Json = json::Value;
-
-void refuse_others(const Json& json, const std::string& path,
-                   std::initializer_list<std::string_view> known, Faults* faults) {
-  for (const auto& [name, value] : json.members()) {
-    if (!says_nothing(value) && std::find(known.begin(), known.end(), name) == known.end()) {
-      faults->push_back({path + "/" + name, "is not supported"});
-    }
-  }
-}
 
 bool is_name(std::string_view text) {
   return !text.empty() && text.size() <= 63 && text.front() != '-' && text.back() != '-' &&
@@ -57,7 +48,7 @@ class ContainerReader {
     copy(json_, "labels", "labels", &app_);
     copy(parts_.pod, "user", "user", &app_);
     copy(json_, "user", "user", &app_);
-    refuse_others(
+    reject_unknown_fields(
         json_, "",
         {"name", "exec", "resources", "resourceLimits", "endpoints", "image", "environment", "user",
          "healthCheck", "volumeMounts", "artifacts", "labels", "lifecycle"},
@@ -81,8 +72,8 @@ class ContainerReader {
     if (!has_image() && says_nothing(command)) {
       fault("/exec", "a container needs a command or an image");
     }
-    refuse_others(exec, "/exec", {"command", "overrideEntrypoint"}, &faults_);
-    refuse_others(command, "/exec/command", {"shell", "argv"}, &faults_);
+    reject_unknown_fields(exec, "/exec", {"command", "overrideEntrypoint"}, &faults_);
+    reject_unknown_fields(command, "/exec/command", {"shell", "argv"}, &faults_);
   }
 
   void read_resources() {
@@ -95,7 +86,7 @@ class ContainerReader {
     for (const auto& [name, value] : resources.members()) {
       app_.set(name, value);
     }
-    refuse_others(resources, "/resources", {"cpus", "mem", "disk"}, &faults_);
+    reject_unknown_fields(resources, "/resources", {"cpus", "mem", "disk"}, &faults_);
     copy(json_, "resourceLimits", "resourceLimits", &app_);
   }
 
@@ -107,7 +98,7 @@ class ContainerReader {
     if (image["kind"].as_string() != "DOCKER") {
       fault("/image/kind", "must be DOCKER");
     }
-    refuse_others(image, "/image", {"kind", "id", "forcePull"}, &faults_);
+    reject_unknown_fields(image, "/image", {"kind", "id", "forcePull"}, &faults_);
     Json docker = Json::object({{"image", image["id"].as_string()}});
     copy(image, "forcePull", "forcePullImage", &docker);
     container_.set("type", "MESOS").set("docker", docker);
@@ -149,8 +140,8 @@ class ContainerReader {
         copy(said, "labels", "labels", &port);
         ports.push(std::move(port));
       }
-      refuse_others(said, path, {"name", "containerPort", "hostPort", "protocol", "labels"},
-                    &faults_);
+      reject_unknown_fields(said, path, {"name", "containerPort", "hostPort", "protocol", "labels"},
+                            &faults_);
       made_.endpoints.push_back(std::move(endpoint));
     }
     app_.set("portDefinitions", ports);
@@ -182,7 +173,7 @@ class ContainerReader {
     for (std::size_t i = 0; i < json_["volumeMounts"].items().size(); ++i) {
       const Json& mount = json_["volumeMounts"].items()[i];
       const std::string path = "/volumeMounts(" + std::to_string(i) + ")";
-      refuse_others(mount, path, {"name", "mountPath", "readOnly"}, &faults_);
+      reject_unknown_fields(mount, path, {"name", "mountPath", "readOnly"}, &faults_);
       const std::string target(mount["mountPath"].as_string());
       const Json* said = volume(mount["name"].as_string());
       if (said == nullptr || target.empty()) {
@@ -243,10 +234,10 @@ class ContainerReader {
     } else {
       fault("/healthCheck", "the port of its endpoint is not known to anybody");
     }
-    refuse_others(said, "/healthCheck",
-                  {"http", "tcp", "exec", "gracePeriodSeconds", "intervalSeconds",
-                   "maxConsecutiveFailures", "timeoutSeconds", "delaySeconds"},
-                  &faults_);
+    reject_unknown_fields(said, "/healthCheck",
+                          {"http", "tcp", "exec", "gracePeriodSeconds", "intervalSeconds",
+                           "maxConsecutiveFailures", "timeoutSeconds", "delaySeconds"},
+                          &faults_);
     return check;
   }
 
@@ -316,14 +307,14 @@ Json pod_as_app(const Json& pod, Faults* faults) {
   if (const auto kind = scaling["kind"].as_string(); !kind.empty() && kind != "fixed") {
     faults->push_back({"/scaling/kind", "must be fixed"});
   }
-  refuse_others(scaling, "/scaling", {"kind", "instances"}, faults);
+  reject_unknown_fields(scaling, "/scaling", {"kind", "instances"}, faults);
   const Json& scheduling = pod["scheduling"];
   const Json& backoff = scheduling["backoff"];
   copy(backoff, "backoff", "backoffSeconds", &app);
   copy(backoff, "backoffFactor", "backoffFactor", &app);
   copy(backoff, "maxLaunchDelay", "maxLaunchDelaySeconds", &app);
-  refuse_others(backoff, "/scheduling/backoff", {"backoff", "backoffFactor", "maxLaunchDelay"},
-                faults);
+  reject_unknown_fields(backoff, "/scheduling/backoff",
+                        {"backoff", "backoffFactor", "maxLaunchDelay"}, faults);
   copy(scheduling, "upgrade", "upgradeStrategy", &app);
   copy(scheduling, "killSelection", "killSelection", &app);
   copy(scheduling, "unreachableStrategy", "unreachableStrategy", &app);
@@ -339,12 +330,12 @@ Json pod_as_app(const Json& pod, Faults* faults) {
     constraints.push(std::move(one));
   }
   app.set("constraints", constraints);
-  refuse_others(placement, "/scheduling/placement", {"constraints", "acceptedResourceRoles"},
-                faults);
-  refuse_others(scheduling, "/scheduling",
-                {"backoff", "upgrade", "killSelection", "unreachableStrategy", "placement"},
-                faults);
-  refuse_others(
+  reject_unknown_fields(placement, "/scheduling/placement",
+                        {"constraints", "acceptedResourceRoles"}, faults);
+  reject_unknown_fields(scheduling, "/scheduling",
+                        {"backoff", "upgrade", "killSelection", "unreachableStrategy", "placement"},
+                        faults);
+  reject_unknown_fields(
       pod, "",
       {"id", "labels", "version", "user", "environment", "containers", "secrets", "volumes",
        "networks", "scaling", "scheduling", "executorResources", "servicePorts"},

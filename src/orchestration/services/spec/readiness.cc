@@ -1,10 +1,10 @@
 #include "orchestration/services/spec/readiness.h"
 
 #include <algorithm>
-#include <array>
 
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/unknown_fields.h"
 
 namespace synod::services {
 namespace {
@@ -57,18 +57,10 @@ void read_readiness(const Json& checks, core::App* app, Faults* faults) {
   if (text_or(json, "protocol", "HTTP") != "HTTP") {
     faults->push_back({where + "/protocol", "HTTP alone is supported"});
   }
-  for (const auto& [name, value] : json.members()) {
-    constexpr std::array<std::string_view, 7> known = {"name",
-                                                       "protocol",
-                                                       "path",
-                                                       "portName",
-                                                       "intervalSeconds",
-                                                       "timeoutSeconds",
-                                                       "httpStatusCodesForReady"};
-    if (std::find(known.begin(), known.end(), name) == known.end() && !says_nothing(value)) {
-      faults->push_back({where + "/" + name, "is not supported"});
-    }
-  }
+  reject_unknown_fields(json, where,
+                        {"name", "protocol", "path", "portName", "intervalSeconds",
+                         "timeoutSeconds", "httpStatusCodesForReady"},
+                        faults);
   const std::int64_t interval = seconds_in(json, "intervalSeconds", 30, faults);
   const std::int64_t timeout = seconds_in(json, "timeoutSeconds", 10, faults);
   if (timeout >= interval) {

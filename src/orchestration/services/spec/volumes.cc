@@ -5,6 +5,8 @@
 #include <set>
 
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/quantities.h"
+#include "orchestration/services/spec/unknown_fields.h"
 
 namespace synod::services {
 namespace {
@@ -14,15 +16,6 @@ using Json = json::Value;
 constexpr double size_most = 1e9;  // MiB
 
 bool is_persistent(const Json& volume) { return !says_nothing(volume["persistent"]); }
-
-void check_members(const Json& json, const std::string& where, const std::set<std::string>& known,
-                   Faults* faults) {
-  for (const auto& [name, value] : json.members()) {
-    if (!known.contains(name) && !says_nothing(value)) {
-      faults->push_back({where + "/" + name, "is not supported"});
-    }
-  }
-}
 
 core::Volume volume_from(const Json& json, const std::string& where, Faults* faults) {
   const Json& persistent = json["persistent"];
@@ -40,14 +33,14 @@ core::Volume volume_from(const Json& json, const std::string& where, Faults* fau
       !type.empty() && type != "root") {
     faults->push_back({where + "/persistent/type", "must be root: other disks are not supported"});
   }
-  const double size = persistent["size"].as_double(-1);
-  if (!persistent["size"].is_number() || !(size >= 1 && size <= size_most)) {
+  const double size = plain_quantity("size", persistent["size"]).as_double(-1);
+  if (!(size >= 1 && size <= size_most)) {
     faults->push_back({where + "/persistent/size", "must be a number of MiB from 1 on", true});
   } else {
     volume.size_milli = std::llround(size * 1000);
   }
-  check_members(json, where, {"containerPath", "mode", "persistent"}, faults);
-  check_members(persistent, where + "/persistent", {"type", "size"}, faults);
+  reject_unknown_fields(json, where, {"containerPath", "mode", "persistent"}, faults);
+  reject_unknown_fields(persistent, where + "/persistent", {"type", "size"}, faults);
   return volume;
 }
 
@@ -100,8 +93,8 @@ void check_residency(const Json& residency, const core::App& app, Faults* faults
     faults->push_back({"/residency/taskLostBehavior",
                        "must be WAIT_FOREVER: an instance never leaves its volume"});
   }
-  check_members(residency, "/residency", {"taskLostBehavior", "relaunchEscalationTimeoutSeconds"},
-                faults);
+  reject_unknown_fields(residency, "/residency",
+                        {"taskLostBehavior", "relaunchEscalationTimeoutSeconds"}, faults);
 }
 
 void write_volumes(const core::App& app, Json* json) {

@@ -1,0 +1,93 @@
+#include "orchestration/services/validate.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/marathon/group_json.h"
+#include "orchestration/services/metronome/job_limits.h"
+#include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/pods.h"
+
+namespace synod::services {
+namespace {
+
+// The API answers with Marathon's codes, which its clients know.
+constexpr std::pair<std::string_view, std::string_view> marathon_error_codes[] = {
+    {"error.expected.jsstring", "must be a string"},
+    {"error.expected.jsnumber", "must be a non-negative number"},
+    {"error.expected.jsboolean", "must be true or false"},
+    {"error.expected.jsarray", "must be a list"},
+    {"error.expected.jsobject", "must be an object"},
+    {"error.path.missing", "is required"},
+    {"error.min", "is too small"},
+    {"error.max", "is too large"},
+    {"error.minLength", "has too few or too many items"},
+    {"error.pattern", "has an invalid format"},
+    {"error.unknown.enum.literal", "is not one of the allowed values"},
+};
+
+Faults job_definition_faults(const json::Value& definition) {
+  JobFaults found;
+  const jobs::Job job = job_of_user(
+      definition, [](const std::string&) { return std::string(); }, &found);
+  Faults faults;
+  for (const JobFault& fault : found) {
+    faults.push_back({fault.path, fault.text});
+  }
+  if (const std::string error = faults.empty() ? jobs::definition_error(job) : ""; !error.empty()) {
+    faults.push_back({"/", error});
+  }
+  return faults;
+}
+
+Faults definition_faults(SpecKind kind, const json::Value& definition) {
+  Faults faults;
+  switch (kind) {
+    case SpecKind::app: faults = read_app("", definition).faults; break;
+    case SpecKind::pod: pod_from_json(definition, PodFrom::user, &faults); break;
+    case SpecKind::group:
+      group_change(core::Core(), core::absolute_name(definition["id"].as_string(), ""), definition,
+                   &faults);
+      break;
+    case SpecKind::job: faults = job_definition_faults(definition); break;
+  }
+  return faults;
+}
+
+}  // namespace
+
+SpecProblem spec_problem(const std::string& path, const std::string& error) {
+  SpecProblem problem{{}, "", error};
+  for (const auto& [code, message] : marathon_error_codes) {
+    if (code == error) {
+      problem.message = message;
+    }
+  }
+  for (std::size_t at = 0; at < path.size();) {
+    // A key in parentheses may hold slashes.
+    const bool is_key = path[at] == '(';
+    const std::size_t end = std::min(path.find_first_of(is_key ? ")" : "/(", at + 1), path.size());
+    const std::string step = path.substr(at + 1, end - at - 1);
+    at = end + (is_key ? 1 : 0);
+    if (step.empty()) {
+      continue;
+    }
+    const bool is_index = is_key && step.find_first_not_of("0123456789") == std::string::npos;
+    problem.field += is_index ? "[" + step + "]" : (problem.field.empty() ? "" : ".") + step;
+    problem.steps.push_back(step);
+  }
+  return problem;
+}
+
+std::vector<SpecProblem> validate_spec(SpecKind kind, const json::Value& definition) {
+  std::vector<SpecProblem> problems;
+  for (const Fault& fault : definition_faults(kind, definition)) {
+    problems.push_back(spec_problem(fault.path, fault.text));
+  }
+  return problems;
+}
+
+}  // namespace synod::services
