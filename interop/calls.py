@@ -39,7 +39,7 @@ class Calls:
 
     def demand_none_failed(self, what):
         if self.failed():
-            raise Failed(f'{what}: {len(self.failed())} of {len(self.lines())} calls failed: {self.failed()[:3]}')
+            raise Failed(f'{what}: {len(self.failed())} of {len(self.lines())} requests failed: {self.failed()[:3]}')
 
 
 def put(cluster, app):
@@ -90,7 +90,7 @@ def a_version_that_answers_badly_goes_back(cluster, caller, app):
         json.dump({**app, 'env': {**app.get('env', {}), 'EDITION': 'wrong'},
                    'upgradeStrategy': {'canary': {'weight': 25, 'seconds': 3600}}}, out)
     applied = cluster.run('apply', path, check=False, timeout=120)
-    if applied.returncode != 1 or 'calls failed' not in applied.stdout + applied.stderr:
+    if applied.returncode != 1 or 'requests failed' not in applied.stdout + applied.stderr:
         raise Failed(f'a version that answers badly: {applied.stdout}{applied.stderr}')
     print('  a version that answers badly has gone back')
 

@@ -79,7 +79,7 @@ def the_dead_are_forgotten(cluster, port, zk):
         failed += ask(port, '/call/twins')[0] != 200
         calls += 1
         time.sleep(0.05)
-    print(f' {failed} of {calls} calls failed within 15 s after a death', flush=True)
+    print(f' {failed} of {calls} requests failed within 15 s after a death', flush=True)
     # Callers remember it for a second; without help it would be for half a minute.
     if failed > calls / 10 + 2:
         raise Failed(f'{failed} of {calls} calls went to the dead one')

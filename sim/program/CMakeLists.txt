@@ -19,8 +19,8 @@ synod_precompile(synod_sim_program)
 synod_unite(synod_sim_program)
 
 if(SYNOD_TESTS)
-  synod_test(sim_program_test SOURCES deployment_test.cc lost_machine_test.cc LINKS synod_sim_parts
-    LONG "Deployment.*" "LostMachine.*")
+  synod_test(sim_program_test SOURCES app_status_test.cc deployment_test.cc lost_machine_test.cc
+    LINKS synod_sim_parts LONG "AppStatus.*" "Deployment.*" "LostMachine.*")
   synod_test(sim_names_test SOURCES many_agents_test.cc LINKS synod_sim synod_names LONG "ManyAgents.*")
   # Without optimization or under a sanitizer a seed takes ten times as long.
   set(seeds 100)

@@ -1,4 +1,4 @@
-// Somebody who wants one app, "web", and asks for a version of it until a scheduler takes that.
+// Somebody who wants one app, and asks for a version of it until a scheduler takes that.
 #pragma once
 
 #include <fmt/format.h>
@@ -19,10 +19,16 @@ class Changer {
  public:
   Changer(SimProcess& process, std::vector<ports::Address> schedulers, int command,
           std::size_t instances)
+      : Changer(process, std::move(schedulers), "web",
+                fmt::format(R"({{"cmd":"sleep 100000; exit 0; task web/{} 100 32000","cpus":0.1,)"
+                            R"("mem":32,"instances":{}}})",
+                            command, instances)) {}
+  Changer(SimProcess& process, std::vector<ports::Address> schedulers, std::string app,
+          std::string definition)
       : process_(process),
         schedulers_(std::move(schedulers)),
-        command_(command),
-        instances_(instances) {
+        app_(std::move(app)),
+        definition_(std::move(definition)) {
     ask();
   }
   bool done() const { return done_; }
@@ -33,11 +39,8 @@ class Changer {
     resources::HttpRequest request;
     request.to = schedulers_[asked_++ % schedulers_.size()];
     request.method = "PUT";
-    request.path = "/v2/apps/web?force=true";
-    request.body =
-        fmt::format(R"({{"cmd":"sleep 100000; exit 0; task web/{} 100 32000","cpus":0.1,"mem":32,)"
-                    R"("instances":{}}})",
-                    command_, instances_);
+    request.path = "/v2/apps/" + app_ + "?force=true";
+    request.body = definition_;
     resources::HttpListener listener;
     listener.on_head = [this](const resources::HttpHead& head) {
       done_ = done_ || head.status / 100 == 2;
@@ -58,8 +61,8 @@ class Changer {
 
   SimProcess& process_;
   std::vector<ports::Address> schedulers_;
-  int command_;
-  std::size_t instances_;
+  std::string app_;
+  std::string definition_;
   std::size_t asked_ = 0;
   bool done_ = false;
   std::unique_ptr<resources::RawHttp> request_;

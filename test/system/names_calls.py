@@ -115,12 +115,12 @@ class Calls:
         demand(change.returncode == 1, f'apply ends with {change.returncode}')
         wait_for('the former version',
                  lambda: self.app()['env'] == {'EDITION': 'one'} and not self.app()['deployments'])
-        demand('calls failed' in self.told('/synod/v1/services?app=shop/web'), 'the reason is told')
+        demand('requests failed' in self.told('/synod/v1/services?app=shop/web'), 'the reason is told')
 
     def and_so_does_one_that_hangs(self):
         """Its callers never give up."""
         change = put(self.c, web('hangs', weight=50, seconds=3600), wait=False)
-        wait_for('its turn', lambda: 'serves well until' in self.c.run('explain', 'shop/web', check=False).stdout)
+        wait_for('its turn', lambda: 'stays healthy until' in self.c.run('explain', 'shop/web', check=False).stdout)
         callers = []
 
         def has_ended():
@@ -136,7 +136,7 @@ class Calls:
     def a_trial_waits_for_enough_calls(self):
         change = put(self.c, web('two', weight=50, seconds=0, calls=20), wait=False)
         wait_for('a reason',
-                 lambda: 'once it has had 20 calls' in self.c.run('explain', 'shop/web', check=False).stdout)
+                 lambda: 'once it has received 20 requests' in self.c.run('explain', 'shop/web', check=False).stdout)
         wait_for('the end of the change', lambda: status_of(self.url) and change.poll() is not None, 60)
         demand(change.returncode == 0 and self.app()['env'] == {'EDITION': 'two'}, 'it has gone on')
 

@@ -129,7 +129,7 @@ def actions_are_seen_as_they_work(cluster, page):
             why['text'].endswith('it printed last: no such table') and why['next_at_ms'] > 0
     stream.until('the reason of the failure', fails)
     said = cluster.run('explain', 'asked').stdout
-    demand(' because exit status 3' in said and 'no such table; is tried again' in said, said)
+    demand(' because exit status 3' in said and 'no such table; is restarted' in said, said)
     status = cluster.run('status').stdout
     demand('asked: 0 of 1 run, after 1 failure, because exit status 3' in status, status)
     queue = page.get('/v2/queue?embed=why')['queue']

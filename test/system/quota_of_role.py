@@ -94,7 +94,7 @@ class Team(Shop):
         demand(self.app('pay/db')['tasksRunning'] == 0, 'another folder has taken of the guarantee')
         demand('guaranteed.cpus' in self.c.run('quota').stdout, 'the guarantee is not listed')
         explained = self.c.run('explain', 'pay/db', check=False).stdout
-        demand('guaranteed to other folders' in explained, explained)
+        demand('guaranteed to other namespaces' in explained, explained)
 
     def and_does_so_under_the_next_leader(self):
         before = self.app('shop/api')['tasks'][0]['id']

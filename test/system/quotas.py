@@ -62,7 +62,7 @@ class Shop:
             wait_for(f'{name} to run', lambda name=name, instances=instances: self.is_done(name, instances))
         status, answer = self.put('shop/web', instances=3)
         text = json.dumps(answer)
-        demand(status == 422 and '/shop would want 4 of its 3 instances; 3 are taken by web (2) and api (1)' in text,
+        demand(status == 422 and '/shop would need 4 of its 3 instances; 3 are taken by web (2) and api (1)' in text,
                f'{status} {answer}')
         status, answer = self.ask('PUT', '/v2/groups/shop', {'apps': [
             {'id': name, 'cmd': 'exec sleep 1000', 'cpus': 0.2, 'mem': 16} for name in ('web', 'api', 'new')]})
@@ -80,7 +80,7 @@ class Shop:
         waits = wait_for('why it waits', lambda: [
             line for line in self.c.run('explain', 'shop.report', check=False).stdout.splitlines()
             if 'instances' in line], timeout=10)
-        demand('/shop would want 4 of its 3 instances' in waits[0], waits)
+        demand('/shop would need 4 of its 3 instances' in waits[0], waits)
         self.c.run('quota', '/shop', 'instances=4')
         wait_for('the run', lambda: 'succeeded' in self.c.run('job', 'show', 'shop.report').stdout)
 

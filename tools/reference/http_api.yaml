@@ -332,6 +332,7 @@ groups:
     parameters:
       app: string Only this app, with its versions and earlier runs.
       job: string Only this job.
+      id: string A deployment's ID.
       since: string The `number` of the last change that the caller has.
       text: string Only events that contain this text.
       half: coordination|resources|apps Only events of `coordination`, `resources` or `apps`.
@@ -359,6 +360,11 @@ groups:
         query: [since]
       GET /synod/v1/history:
         {at: {master: see, scheduler: see}, does: 'List events, newest first', query: [text, half, before, limit]}
+      GET /synod/v1/deployments:
+        {at: {scheduler: see}, does: List recent deployments with their state, query: [app]}
+      GET /synod/v1/deployments/{id}:
+        {at: {scheduler: see}, does: Get the state of a deployment, note: 'See [formats/status.md](formats/status.md).'}
+      GET /synod/v1/health: {at: {scheduler: see}, does: List the apps that are neither healthy nor stopped}
       GET /synod/v1/explain:
         at: {master: see}
         does: Ask on how many agents a task would fit
@@ -396,7 +402,7 @@ groups:
       GET /metrics:
         at: {master: see /, scheduler: see /, coordinator: none}
         does: Get metrics
-        note: Prometheus text from masters and coordinators, JSON from schedulers.
+        note: Prometheus text from masters and coordinators, and from schedulers if `Accept` asks for it; else JSON.
         gives: {200: text}
       GET /metrics/prometheus: {at: {scheduler: see /}, does: Get metrics as Prometheus text, gives: {200: text}}
       GET /metrics/snapshot: {at: {master: see /, agent: see /}, does: Get metrics as Mesos' JSON}

@@ -65,7 +65,8 @@ void CallCounts::list(const http::Request& request, http::Responder responder) {
   }
   const std::string leader = sources_.leader();
   if (leader.empty() || Forward::was_forwarded(request)) {
-    return responder.respond(http::error_response(503, "no service scheduler leads at the moment"));
+    return responder.respond(
+        http::error_response(503, "no app scheduler is the leader at the moment"));
   }
   forward_.send(leader, request, std::move(responder));
 }
@@ -80,8 +81,8 @@ void CallCounts::list_here(const http::Request& request, http::Responder respond
     } else if (name == "format" && (value == "prometheus" || value == "json")) {
       format = value == "json" ? Format::json : Format::prometheus;
     } else {
-      return responder.respond(
-          http::error_response(400, "this takes app=NAME, and format=json or format=prometheus"));
+      return responder.respond(http::error_response(
+          400, "the valid parameters are app=NAME, and format=json or format=prometheus"));
     }
   }
   const char* const type =
@@ -126,7 +127,7 @@ void CallCounts::add(const calls::Key& key, const calls::Numbers& numbers) {
   // A long poll is overdue too, and no failure.
   const bool is_listed = pair.kind != calls::Kind::overdue;
   if (is_listed && !traffic_->add(pair, numbers, lane_.now()) && !std::exchange(is_full_, true)) {
-    lane_.log().warning("services", "calls of more than {} pairs of apps are not counted",
+    lane_.log().warning("services", "traffic metrics are limited to {} pairs of apps",
                         calls::pairs_max);
   }
   if (!counts_for_trial(key, entry->second)) {

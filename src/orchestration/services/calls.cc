@@ -214,6 +214,10 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
   update.unknown = update.state == core::TaskState::lost &&
                    status.reason() == v1::TaskStatus::REASON_RECONCILIATION;
   update.drained = status.reason() == v1::TaskStatus::REASON_AGENT_DRAINING;
+  update.agent_restarted = status.reason() == v1::TaskStatus::REASON_AGENT_RESTARTED;
+  if (update.healthy == false && !update.uuid.empty()) {
+    update.probe = update.message;  // all that an agent of release 0.4.0 says
+  }
   update.last_lines = mesos::last_lines_of(status);
   return update;
 }

@@ -177,7 +177,7 @@ http::Handler IngressHosts::at_leader(Work work) {
     if (status.leads) {
       (this->*work)(request, std::move(responder));
     } else if (status.leader.empty()) {
-      responder.respond(refusal(503, "no service scheduler leads at the moment"));
+      responder.respond(refusal(503, "no app scheduler is the leader at the moment"));
     } else {
       responder.respond(http::redirect_response(status.scheme + status.leader + request.target));
     }
@@ -236,8 +236,8 @@ void IngressHosts::assign(const http::Request& request, http::Responder responde
     return responder.respond(refusal(422, "\"" + host + "\" is not a host name or a wildcard"));
   }
   if (owner.empty() || core::wrong_with_name(owner) || body->members().size() != 1) {
-    return responder.respond(
-        refusal(422, "the body must be {\"owner\": FOLDER}, with a folder or app such as /shop"));
+    return responder.respond(refusal(
+        422, "the body must be {\"owner\": FOLDER}, with a namespace or app such as /shop"));
   }
   if (!owners_.contains(host) && owners_.size() >= assignments_max) {
     return responder.respond(

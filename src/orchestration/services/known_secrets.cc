@@ -13,13 +13,13 @@ std::string why_no_secrets(const access::Book* book, const core::App& app,
     return "";
   }
   if (book == nullptr) {
-    return "this scheduler has just begun, and does not know yet which secrets there are";
+    return "this app scheduler has just started and has not loaded the secrets yet";
   }
   const AppSecrets secrets = secrets_of(app);
   for (const auto& [name, source] : secrets.sources) {
     const bool is_variable =
         std::any_of(secrets.variables.begin(), secrets.variables.end(),
-                    [&name = name](const auto& variable) { return variable.second == name; });
+                    [&own = name](const auto& variable) { return variable.second == own; });
     if (const auto why = access::why_no_secret(*book, place, source, is_variable)) {
       return *why;
     }

@@ -6,6 +6,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/known_secrets.h"
 #include "orchestration/services/marathon/author.h"
+#include "orchestration/services/metronome/job_metrics.h"
 #include "orchestration/services/volumes.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
@@ -63,8 +64,8 @@ const char* event_in_words(const core::Event& event) {
          : std::holds_alternative<core::Update>(event) ? "an update of a task"
          : std::holds_alternative<core::Stored>(event) ? "a record that was stored"
          : std::holds_alternative<core::Tick>(event)   ? "what is due"
-         : std::holds_alternative<core::Lead>(event)   ? "taking the lead"
-         : std::holds_alternative<core::GoOn>(event)   ? "going on with offers and records"
+         : std::holds_alternative<core::Lead>(event)   ? "becoming the leader"
+         : std::holds_alternative<core::GoOn>(event)   ? "processing offers and records"
                                                        : "an event of the core";
 }
 
@@ -89,7 +90,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
           [this] {
             // Once the answer is on its way.
             lane_.after(Duration::millis(100), scope_.wrap([this] {
-              stop(scope_.wrap([this] { fatal_("a user asked for another leader"); }));
+              stop(scope_.wrap([this] { fatal_("a user requested a leadership transfer"); }));
             }));
           }),
       jobs_(lane, core_, options_.read_zone,
@@ -150,6 +151,7 @@ Node::~Node() { lane_.cancel(timer_); }
 
 Status Node::start() {
   api_.also_show("jobs", [this] { return job_api_.rows(); });
+  api_.also_export([this](http::MetricsWriter& out) { write_job_metrics(jobs_.core(), out); });
   http::ServerOptions server;
   server.tls = http::tls_for_members(options_.tls);
   server.names = {options_.advertised.host};
@@ -239,7 +241,7 @@ void Node::on_leader(const std::optional<election::Leader>& leader) {
   const auto address = leader ? address_of(leader->data) : std::nullopt;
   leader_ = address ? ports::to_string(*address) : "";
   names_.follow(address == options_.advertised ? std::nullopt : address);
-  lane_.log().info("services", "scheduler leading: {}", leader_.empty() ? "none" : leader_);
+  lane_.log().info("services", "app scheduler leader: {}", leader_.empty() ? "none" : leader_);
 }
 
 void Node::on_elected(const election::Leadership& leadership) {
@@ -278,6 +280,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
   const std::string& path = request.path;
   const bool needs_leader =
       path.starts_with("/v0/") || path.starts_with("/v1/jobs") || path.starts_with("/v1/queue") ||
+      path.starts_with("/synod/v1/deployments") ||
       (path.starts_with("/v2/") && path != "/v2/info" && path != "/v2/leader");
   if (!needs_leader) {
     return "";
@@ -285,7 +288,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
   const Api::LeaderStatus leader = leader_status();
   if (!leader.leads) {
     return !leader.leader.empty() ? ""
-                                  : "no service scheduler leads at the moment" +
+                                  : "no app scheduler is the leader at the moment" +
                                         (store_trouble_.empty() ? "" : ": " + store_trouble_);
   }
   // Half of a change is never seen, and none is made of what another one is about to replace.
@@ -293,9 +296,13 @@ std::string Node::why_not_yet(const http::Request& request) const {
   // for long is seen as far as it is.
   const bool is_read = request.method == "GET";
   const bool lasts = between_since_ && lane_.now() - *between_since_ > between_max;
+  if (path.starts_with("/synod/v1/deployments") && between_since_) {
+    return "a deployment of many apps is being applied";  // those that it has reached may be done
+                                                          // already
+  }
   if (path.starts_with("/v2/") && ((is_read && between_since_ && !lasts) ||
                                    (!is_read && (core_.is_taking() || api_.reads_change())))) {
-    return "a change of many apps is being taken";
+    return "a deployment of many apps is being applied";
   }
   const bool lists = is_read && (path.starts_with("/v2/apps") || path.starts_with("/v2/pods") ||
                                  path.starts_with("/v2/tasks") || path.starts_with("/v2/groups"));
@@ -305,7 +312,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
           ? core_.knows_what_runs(lane_.now(), core::absolute_name(path.substr(one.size()), ""))
           : core_.knows_what_runs(lane_.now());
   return lists && !is_known
-             ? "what runs is not known yet: no master has told it to this new leading scheduler"
+             ? "task states are not known yet: the new app scheduler leader is still reconciling"
              : "";
 }
 
@@ -318,7 +325,7 @@ void Node::tell_store(const std::string& trouble) {
 // A few apps at a time: others are answered between.
 void Node::loaded(const election::Leadership& leadership, StoreContent content) {
   turns_.run([this, leadership, content = std::move(content)]() mutable {
-    lane_.working_on("what the leader before has left");
+    lane_.working_on("loading the stored state");
     constexpr std::size_t records_max = 20;
     if (!content.past.empty()) {
       auto past = content.past.extract(content.past.begin());
@@ -349,7 +356,7 @@ void Node::loaded(const election::Leadership& leadership, StoreContent content) 
 // `content`: without what was learnt already.
 void Node::lead(const election::Leadership& leadership, StoreContent content) {
   const std::string token = fmt::format("{:08x}", lane_.entropy().next() & 0xffffffff);
-  lane_.log().info("services", "leads: {} apps, framework {}", learnt_,
+  lane_.log().info("services", "became the leader: {} apps, framework {}", learnt_,
                    content.framework_id.empty() ? "new" : content.framework_id);
   leads_ = true;
   stored_framework_id_ = content.framework_id;
@@ -378,7 +385,8 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
                     std::move(content.groups),
                     history_.newest_ms(),
                     std::move(content.unreadable),
-                    std::move(content.intents)});
+                    std::move(content.intents),
+                    lane_.wall().millis});
   quotas_ = std::make_unique<QuotaFeed>(
       lane_, network_, election_->client(),
       QuotaFeedOptions{options_.zk.path + ".synod", options_.tls, doors_.voucher(),
@@ -404,7 +412,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
 void Node::on_master(const std::optional<election::Leader>& leader) {
   const auto address = leader ? address_of(leader->data) : std::nullopt;
   master_ = address ? ports::to_string(*address) : "";
-  lane_.log().info("services", "master leading: {}", address ? master_ : "none");
+  lane_.log().info("services", "leading master: {}", address ? master_ : "none");
   master_address_ = address;
   follow_master();
 }
@@ -418,7 +426,8 @@ void Node::follow_master() {
 }
 
 void Node::on_may_speak(bool may_speak) {
-  lane_.log().info("services", "{}", may_speak ? "leadership confirmed" : "silent until confirmed");
+  lane_.log().info("services", "{}",
+                   may_speak ? "leadership confirmed" : "pausing until leadership is confirmed");
   silent_ = !may_speak;
   follow_master();
 }

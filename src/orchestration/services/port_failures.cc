@@ -25,7 +25,8 @@ http::Response PortFailures::take(const http::Request& request) {
   }
   const auto json = json::parse(request.body, {.size_bytes_max = report_size_max});
   if (!json.ok() || !(*json)["failures"].is_array() || !(*json)["reporter"].is_string()) {
-    return http::error_response(400, "this takes a reporter and its failures, in at most 64 KiB");
+    return http::error_response(
+        400, "the body must have a reporter and its failures, in at most 64 KiB");
   }
   const Instant now = lane_.now();
   if (now - swept_ > names::port_report_interval) {
@@ -38,7 +39,7 @@ http::Response PortFailures::take(const http::Request& request) {
     if (report.by_app.size() < names::port_failures_max) {
       report.by_app.emplace(
           failure["app"].as_string(),
-          fmt::format("on {} calls to {} do not reach this app: {}", machine,
+          fmt::format("on {} requests to {} do not reach this app: {}", machine,
                       failure["address"].as_string(), failure["reason"].as_string()));
     }
   }

@@ -171,7 +171,7 @@ void SchedulerLink::looked(const Result<http::Response>& answer) {
   framework_id_ = told ? former_framework(answer->body, options_.framework_name) : "";
   looking_.reset();
   if (!framework_id_.empty()) {
-    lane_.log().warning("services", "no record names our framework; the master knows it as {}",
+    lane_.log().warning("services", "no stored framework id; the master knows the framework as {}",
                         framework_id_);
   }
   has_looked_ = true;
@@ -282,7 +282,7 @@ void SchedulerLink::on_record(ByteView record) {
     case Event::UPDATE: callbacks_.hear(update_from(event.update().status(), now)); return;
     case Event::ERROR: {
       const std::string why = event.error().message();
-      lane_.log().warning("services", "the master refuses us: {}", why);
+      lane_.log().warning("services", "the master reports an error: {}", why);
       if (why.find("failed over") != std::string::npos) {
         callbacks_.deposed(why);
       } else if (why.find("removed") != std::string::npos) {
@@ -417,8 +417,8 @@ void SchedulerLink::join_role(const std::string& folder) {
   const auto answered = [this, folder](const Result<http::Response>& result) {
     const std::unique_ptr<http::Call> over = std::move(joining_);
     if (result.ok() && (result->status == 400 || result->status == 403)) {
-      lane_.log().warning("services", "the guarantee of /{} does not serve its apps: {}", folder,
-                          result->body);
+      lane_.log().warning("services", "the guaranteed quota of /{} cannot be used by its apps: {}",
+                          folder, result->body);
       refused_folders_.insert(folder);
     } else if (is_taken(result)) {
       folders_.insert(folder);
@@ -479,7 +479,7 @@ bool SchedulerLink::is_taken(const Result<http::Response>& result) {
   }
   const std::string why =
       result.ok() ? std::to_string(result->status) + " " + result->body : result.error().message;
-  lane_.log().warning("services", "a call was not taken: {}", why);
+  lane_.log().warning("services", "the master rejected a call: {}", why);
   if (result.ok() && result->status == 400) {
     return true;
   }

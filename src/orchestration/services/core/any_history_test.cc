@@ -9,7 +9,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/core/remembered_for_tests.h"
+#include "orchestration/services/core/remembered_test.h"
 #include "platform/base/prng.h"
 
 namespace synod::services::core {
@@ -342,6 +342,10 @@ class World {
     for (const auto& [index, instance] : core_.apps().at(store->record.app.name).instances) {
       if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase)) {
         expected += stored_part(instance);
+      } else if (instance.crashes.count != 0) {
+        Instance without_agent = instance;
+        without_agent.agent_id.clear();
+        expected += stored_part(without_agent);
       }
     }
     EXPECT_EQ(stored, expected);
@@ -362,8 +366,9 @@ class World {
   static std::string stored_part(const Instance& i) {
     std::ostringstream out;
     out << i.index << " " << i.task_id << " " << i.agent_id << " " << i.version << " " << i.restarts
-        << " " << i.ready << " " << i.home << " " << i.lost_task << " " << i.staged_ms
-        << (is_over(i.phase) ? to_string(i.phase) : "") << "\n";
+        << " " << i.ready << " " << i.home << " " << i.lost_task << " " << i.staged_ms << " "
+        << i.must_move << " " << i.crashes.count << (is_over(i.phase) ? to_string(i.phase) : "")
+        << "\n";
     return out.str();
   }
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/core/names.h"
 
 namespace synod::services::core {
 
@@ -50,7 +49,10 @@ void Core::try_out(Entry& entry, Instant now, Effects& effects) {
         instance.phase == Phase::failed || instance.failures > 0 || instance.healthy == false;
     if (fails && instance.version == entry.app.version) {
       give_back(entry, instance,
-                instance.healthy == false ? "its health checks fail" : instance.last, now, effects);
+                instance.healthy != false ? instance.last
+                : instance.probe.empty()  ? "its health check is failing"
+                                          : "its health check is failing: " + instance.probe,
+                now, effects);
       return;
     }
     ++begun;
@@ -72,6 +74,7 @@ void Core::try_out(Entry& entry, Instant now, Effects& effects) {
   }
   if (!serves) {
     entry.canary_since.reset();
+    entry.canary_is_overdue = false;
     return;
   }
   entry.canary_since = entry.canary_since.value_or(now);
@@ -86,43 +89,47 @@ void Core::try_out(Entry& entry, Instant now, Effects& effects) {
 
 // Its time is over. More answers bring it here again.
 void Core::end_trial(Entry& entry, Instant now, Effects& effects) {
-  if (entry.trial.next().count < entry.app.canary_calls) {
-    return;
-  }
-  if (const auto why = entry.trial.seems_to_fail(entry.app.canary_failed_percent)) {
+  const App& app = entry.app;
+  std::optional<std::string> why = entry.trial.seems_to_fail(app.canary_failed_percent);
+  why = why ? why : entry.trial.is_too_slow(app.canary_latency_milli);
+  const bool has_enough = entry.trial.next().count >= app.canary_calls;
+  if (has_enough && why) {
     give_back(entry, {}, *why, now, effects);
-  } else {
+  } else if (has_enough &&
+             entry.trial.has_evidence(app.canary_failed_percent, app.canary_latency_milli)) {
     pass_canary(entry, effects);
+  } else if (!std::exchange(entry.canary_is_overdue, true)) {
+    effects.push_back(Note{app.name, 0, "canary",
+                           "the canary has received too few requests to be judged: waiting for "
+                           "more, or for a manual promotion",
+                           "", ""});
   }
 }
 
 void Core::pass_canary(Entry& entry, Effects& effects) {
   const auto plan = plans_.find(entry.deployment);
-  const bool was_passed_by = entry.trial.next().count == 0 && entry.trial.former().count != 0;
-  const std::string share = std::to_string(*canary_share(entry)) + " % of the calls" +
-                            (was_passed_by ? " (it was never called, so health and time alone have "
-                                             "decided; `calls` makes it wait for callers)"
-                                           : "");
+  const std::string share = "a weight of " + std::to_string(*canary_share(entry)) + "%";
+  entry.canary_is_overdue = false;
   if (entry.app.canary_holds && !entry.canary_passed && plan != plans_.end()) {
     entry.canary_passed = true;
     store(entry);
     effects.push_back(Note{entry.app.name, 0, "canary",
-                           "the new version serves well with " + share +
-                               ", and waits until somebody says that it goes on",
-                           "", ""});
+                           "the canary passed at " + share + " and is waiting to be promoted", "",
+                           ""});
     hold(plan->second, true, effects);
     return;
   }
   ++entry.canary_step;
+  entry.status.clock.elapsed = Duration();  // that is progress
   entry.canary_passed = false;
   entry.canary_since.reset();
   entry.trial = {};
   store(entry);
   const auto next = canary_share(entry);
   effects.push_back(Note{entry.app.name, 0, "canary",
-                         "the new version has served well with " + share + ": " +
-                             (next ? "it gets " + std::to_string(*next) + " %"
-                                   : std::string("it replaces the former one")),
+                         "the canary passed at " + share + ": " +
+                             (next ? "raising it to " + std::to_string(*next) + "%"
+                                   : std::string("replacing the old version")),
                          "", ""});
   unsettled_.insert({entry.app.name, 0});
 }
@@ -134,19 +141,9 @@ void Core::give_back(Entry& entry, const Instance& next, const std::string& why,
     return;  // that is on its way
   }
   effects.push_back(Note{entry.app.name, place_of(next.index), "went_back",
-                         "the new version failed with its share of the calls (" + why +
-                             "): the former one is wanted again",
-                         next.task_id, next.agent_id});
-  Deploy back;
-  back.now = now;
-  back.at_ms = std::max(newest_ms_ + 1, now.millis() + wall_ahead_ms_);
-  back.id = (entry.deployment.empty() ? as_word(entry.app.name) : entry.deployment) + "-back";
-  back.force = true;
-  back.by = "synod";
-  back.apps = {*entry.former};
-  back.apps.front().instances = entry.app.instances;
-  newest_ms_ = back.at_ms;
-  wishes_.emplace_back(std::move(back));
+                         "the canary failed (" + why + "): rolling back", next.task_id,
+                         next.agent_id});
+  revert(entry, *entry.former, {reasons::canary_failed, "the canary failed: " + why}, now);
 }
 
 }  // namespace synod::services::core

@@ -35,6 +35,11 @@ class CanaryAnswers {
   std::optional<std::string> surely_fails(std::uint32_t percent_max) const;
   // The same as far as anybody knows, though it may be chance.
   std::optional<std::string> seems_to_fail(std::uint32_t percent_max) const;
+  // Why its mean latency is too high: above `factor_milli` thousandths of the former version's.
+  // 0: latency is not compared.
+  std::optional<std::string> is_too_slow(std::uint32_t factor_milli) const;
+  // False while the former version has requests, and the new one too few to show that it works.
+  bool has_evidence(std::uint32_t percent_max, std::uint32_t factor_milli) const;
 
  private:
   struct Both {

@@ -43,7 +43,7 @@ TEST(CanaryAnswers, ALongGoodTimeHidesNoBadMinute) {
   answers.hear(true, {20, 20}, Instant::from_millis(3'600'000));
   answers.hear(false, {80, 0}, Instant::from_millis(3'600'000));
   EXPECT_EQ(answers.surely_fails(5),
-            "within a minute 20 of its 20 calls failed, and 0 of 80 of the former version");
+            "within a minute 20 of its 20 requests failed, and 0 of 80 of the old version");
   EXPECT_EQ(answers.surely_fails(100), std::nullopt);
 }
 

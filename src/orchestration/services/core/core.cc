@@ -66,7 +66,7 @@ void Core::step(const Event& event, Effects& effects) {
   set_timer(effects);
   const bool is_done = rounds_.empty() && ready_.empty() && unwritten_.empty() && !looked_at_ &&
                        !asked_ && !taking_ && undone_.empty() && wishes_.empty() &&
-                       unsettled_.empty();
+                       unsettled_.empty() && dirty_statuses_.empty();
   if (!continues_ && !is_done) {
     continues_ = true;
     effects.push_back(Continue{});
@@ -93,6 +93,7 @@ void Core::on(const Lead& event, Effects& effects) {
   learning_ = false;
   leading_ = true;
   token_ = event.token;
+  wall_ahead_ms_ = event.at_ms - event.now.millis();
   take_up(event, effects);
   looked_at_ = "";
 }
@@ -101,6 +102,11 @@ void Core::take_in(const Record& record, Instant now) {
   Entry& entry = apps_[record.app.name];
   entry.app = record.app;
   entry.former = record.former;
+  for (const App& app : record.overtaken) {
+    entry.overtaken.emplace(app.version, app);
+  }
+  entry.status = record.status;
+  entry.status.clock.since.reset();
   entry.removed = record.removed;
   entry.after = record.after;
   entry.held = record.held;
@@ -138,6 +144,7 @@ void Core::take_in(const Record& record, Instant now) {
       // It was launched, or its launch was cut short: only the master can tell.
       take_task(entry, instance);
       untold_.insert(instance.task_id);
+      entry.tracking.is_unconfirmed = true;
       set_phase(entry, instance, Phase::launching, now);
     } else {
       const bool stays =
@@ -265,24 +272,43 @@ void Core::answer_with(std::uint64_t serial, std::uint64_t request) {
 
 void Core::write_records(Effects& effects) {
   while (!unwritten_.empty() && work_left_ > 0) {
-    Entry& entry = apps_.at(unwritten_.extract(unwritten_.begin()).value());
-    Store store;
-    Record& record = store.record;
-    record.app = entry.app;
-    record.former = entry.former;
-    record.removed = entry.removed;
-    record.after = entry.after;
-    record.held = entry.held;
-    record.canary_step = entry.canary_step;
-    record.canary_passed = entry.canary_passed;
-    if (!entry.places.empty() && *entry.places.rbegin() != entry.places.size()) {
-      record.places = entry.places;
-    }
-    add_instances(entry, &store);
-    entry.writing = store.serial = std::exchange(entry.next_record, 0);
-    work_left_ -= record_cost + static_cast<std::int64_t>(record.instances.size()) * instance_cost;
-    effects.push_back(std::move(store));
+    effects.push_back(next_store(apps_.at(unwritten_.extract(unwritten_.begin()).value())));
   }
+  // A status goes with the next record; it gets one of its own only if none is due.
+  while (!dirty_statuses_.empty() && work_left_ > 0) {
+    Entry& entry = apps_.at(dirty_statuses_.extract(dirty_statuses_.begin()).value());
+    if (entry.tracking.is_dirty && entry.writing == 0 && entry.next_record == 0) {
+      entry.next_record = next_document();
+      writes_[entry.next_record].app = entry.app.name;
+      Store store = next_store(entry);
+      store.is_for_status = true;
+      effects.push_back(std::move(store));
+    }
+  }
+}
+
+Store Core::next_store(Entry& entry) {
+  Store store;
+  Record& record = store.record;
+  record.app = entry.app;
+  record.former = entry.former;
+  for (const auto& [version, app] : entry.overtaken) {
+    record.overtaken.push_back(app);
+  }
+  record.status = entry.status;
+  entry.tracking.is_dirty = false;
+  record.removed = entry.removed;
+  record.after = entry.after;
+  record.held = entry.held;
+  record.canary_step = entry.canary_step;
+  record.canary_passed = entry.canary_passed;
+  if (!entry.places.empty() && *entry.places.rbegin() != entry.places.size()) {
+    record.places = entry.places;
+  }
+  add_instances(entry, &store);
+  entry.writing = store.serial = std::exchange(entry.next_record, 0);
+  work_left_ -= record_cost + static_cast<std::int64_t>(record.instances.size()) * instance_cost;
+  return store;
 }
 
 // All of them, or of many those that have changed.
@@ -291,6 +317,11 @@ void Core::add_instances(Entry& entry, Store* store) const {
     if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase) ||
         instance.generation != 0) {
       store->record.instances.push_back(instance);
+    } else if (instance.crashes.count != 0) {
+      // Without its last agent, which a new leader would take for the home of its volumes.
+      Instance& stored = store->record.instances.emplace_back(instance);
+      stored.agent_id.clear();
+      stored.agent_name.clear();
     }
   };
   const bool in_blocks = entry.instances.size() > sizes_.without_blocks_max;
@@ -323,6 +354,8 @@ void Core::on(const Stored& event, Effects& effects) {
     entry->second.writing = 0;
     if (entry->second.next_record != 0) {
       unwritten_.insert(done.app);
+    } else if (entry->second.tracking.is_dirty && !entry->second.removed) {
+      dirty_statuses_.insert(done.app);
     }
   }
   for (const std::uint64_t request : done.requests) {
@@ -368,6 +401,11 @@ void Core::on(const Tick& event, Effects& effects) {
   while (!due_.empty() && due_.begin()->first <= event.now) {
     unsettled_.insert({due_.extract(due_.begin()).value().second, 0});
   }
+  while (!status_alarms_.empty() && status_alarms_.begin()->first <= event.now) {
+    Entry& entry = apps_.at(status_alarms_.begin()->second);
+    set_status_alarm(entry, std::nullopt);
+    unsettled_.insert({entry.app.name, 0});
+  }
   ask_again(event.now, effects);
   sweep(event.now, effects);
 }
@@ -383,7 +421,7 @@ void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects
     case Phase::resting:
       effects.push_back(Note{entry.app.name, place_of(instance.index), "left",
                              instance.home_name + " did not offer what is reserved there for it: " +
-                                 "its operator may release that",
+                                 "an operator can unreserve it",
                              "", ""});
       erase(entry, instance.index);
       unsettled_.insert({entry.app.name, 0});
@@ -394,16 +432,7 @@ void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects
       instance.until = now + ask_again_after;
       watch(entry, instance);
       return;
-    case Phase::running:
-      if (entry.former && !instance.proven && !has_checks(ran(entry, instance))) {
-        instance.proven = true;
-        unsettled_.insert({entry.app.name, instance.index});
-      } else {
-        instance.failures = 0;
-        machines_.recovered(instance.agent_id, entry.app.name);
-      }
-      watch(entry, instance);
-      return;
+    case Phase::running: ran_until(entry, instance, now); return;
     default: return;
   }
 }
@@ -412,6 +441,7 @@ void Core::set_timer(Effects& effects) {
   Instant next = alarms_.empty() ? Instant::max() : std::get<0>(*alarms_.begin());
   next = std::min(next, sweep_at_);
   next = due_.empty() ? next : std::min(next, due_.begin()->first);
+  next = status_alarms_.empty() ? next : std::min(next, status_alarms_.begin()->first);
   if (!questions_.empty()) {
     next = std::min(next, questions_.begin()->first);
   }

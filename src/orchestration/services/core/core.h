@@ -76,6 +76,7 @@ struct Lead {
   std::set<std::string> unreadable = {};
   // Changes that a leader before had begun.
   std::vector<Intent> intents = {};
+  std::int64_t at_ms = 0;  // WallTime
 };
 struct Subscribed {
   Instant now;
@@ -109,6 +110,8 @@ struct Update {
   std::string last_lines = {};                 // that it printed, if it failed; for people alone
   bool never_began = false;                    // failed: what comes before its program did
   bool unknown = false;                        // lost: nobody has heard of it
+  std::string probe = {};        // the result of its last health probe, if that failed
+  bool agent_restarted = false;  // failed because its machine was rebooted
 };
 // The master gave the agent up. What ran there may be lost, whoever was told of it.
 struct AgentLost {
@@ -134,6 +137,7 @@ struct Deploy {
   // The agent that has the volumes of the new apps already: id and name.
   std::pair<std::string, std::string> home = {};
   std::string undoes = {};  // the deployment that it takes back
+  bool reverts = false;     // the core's own answer to a failed deployment
 };
 // Nobody waits for the deployment any more; what it wants is wanted all the same.
 struct Abandon {
@@ -261,6 +265,7 @@ struct Store {
   bool in_blocks = false;  // it has many instances, and only some will be in the next
   // Only the instances in these blocks are in the record; the others are as they were stored.
   std::optional<std::set<std::uint32_t>> blocks = {};
+  bool is_for_status = false;  // nothing waits for it
 };
 struct Erase {
   std::uint64_t serial = 0;
@@ -312,6 +317,8 @@ struct Progress {
   Kind kind = Kind::begun;
   Plan plan;
 };
+// The kind of a Note that is no event: a new leader has learnt that a task still runs.
+inline constexpr char reconciled_note[] = "reconciled";
 // What happened to an app, in words, for `synod run` and the page.
 struct Note {
   std::string app;
@@ -341,6 +348,7 @@ struct BlockSizes {
 bool runs_the_same(App a, const App& b);
 
 class Draft;
+struct Census;
 
 class Core {
  public:
@@ -360,8 +368,7 @@ class Core {
     App app;
     // What serves while a change is rolled out, until `app` has proven itself.
     std::optional<App> former;
-    // Other versions that still run, since changes came before the last one was done. No record has
-    // them: the next leader takes their instances for some of the former one.
+    // Other versions that still run, since changes came before the last one was done.
     std::map<std::uint64_t, App> overtaken;
     bool removed = false;
     // The change waits until these apps are there; so many instances run on meanwhile.
@@ -372,6 +379,8 @@ class Core {
     std::string deployment;                       // that it is in; empty: none
     bool on_hold = false;                         // its deployment is
     Tried tried;
+    AppStatus status;
+    StatusTracking tracking;
 
     // What follows is the core's own: indices of the above, and its record on the way.
     std::set<std::uint32_t> waiting;
@@ -391,12 +400,16 @@ class Core {
     bool canary_passed = false;
     std::optional<Instant> canary_since;       // since then it serves well
     CanaryAnswers trial;                       // with this share, since this process leads
+    bool canary_is_overdue = false;            // its time is over, and it waits for requests
     bool goes_back = false;                    // the new version has failed with its share
     bool in_blocks = false;                    // the last record was written so
     std::pair<std::string, std::string> home;  // of the volumes of new instances: id, name
   };
   const std::map<std::string, Entry>& apps() const { return apps_; }
   const std::map<std::string, Plan>& plans() const { return plans_; }
+  // Of apps that this leader has deleted, with their names; the oldest first.
+  using DeletedDeployments = std::deque<std::pair<std::string, AppDeployment>>;
+  const DeletedDeployments& deleted_deployments() const { return deleted_deployments_; }
   const Past& past() const { return *past_; }
   // Those that are more than the apps in them.
   const Groups& groups() const { return groups_; }
@@ -441,6 +454,8 @@ class Core {
   static bool passes(const App& app, const Instance& instance);
   // Whether it serves, as far as anybody can tell.
   static bool is_good(const Entry& entry, const Instance& instance);
+  // When a ready instance will have been so for long enough to count; nullopt: it need not wait.
+  static std::optional<Instant> proof_due(const Entry& entry, const Instance& instance);
 
   // Whether a master has told of all tasks that the records name, since this process leads. What an
   // agent that is gone ran nobody tells: it is waited for a few seconds.
@@ -508,6 +523,7 @@ class Core {
   void answer_with(std::uint64_t serial, std::uint64_t request);
   std::uint64_t store(Entry& entry);
   void write_records(Effects& effects);
+  Store next_store(Entry& entry);
   // The instance will be in the next record.
   void mark(Entry& entry, std::uint32_t index) const {
     entry.unsaved.insert(sizes_.block_of(index));
@@ -560,6 +576,20 @@ class Core {
   void there(const std::string& app, const std::string& plan, Effects& effects);
   static bool is_there(Entry& entry);
 
+  // status.cc: health, outcomes of deployments, marks of versions
+  void begin_deployment(Entry& entry, const App* before, const Deploy& event);
+  void record_end(Entry& entry, Instance& instance, const Update& event, Duration lived);
+  void update_status(Entry& entry, Instant now, Effects& effects);
+  void set_status_alarm(Entry& entry, std::optional<Instant> at);
+  std::optional<Instant> assess(Entry& entry, Instant now, Effects& effects);
+  std::optional<Instant> assess_deployment(Entry& entry, const Census& census, Instant now,
+                                           Effects& effects);
+  std::optional<Instant> fail_deployment(Entry& entry, const Cause& cause, Instant now,
+                                         Effects& effects);
+  void revert(Entry& entry, App target, const Cause& cause, Instant now);
+  void forget_status(Entry& entry, Instant now);
+  std::int64_t wall_ms(Instant now) const { return now.millis() + wall_ahead_ms_; }
+
   // quotas.cc: what folders may want
   void on(const SetQuotas& event, Effects& effects);
   void count_wanted(const App& app, bool is_wanted);
@@ -579,8 +609,10 @@ class Core {
   void begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked, bool moves);
   void blame(const Entry& entry, const Instance& instance, const Update& event);
   void wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects& effects);
+  void hear_checks(Entry& entry, Instance& instance, const Update& event, Effects& effects);
   void hear_health(Entry& entry, Instance& instance, bool healthy, Effects& effects);
   void hear_readiness(Entry& entry, Instance& instance, std::uint32_t status, Effects& effects);
+  void ran_until(Entry& entry, Instance& instance, Instant now);
   bool waits_for_record(const Update& event);
   void after_failure(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void stop(Entry& entry, Instance& instance, Instant now, Effects& effects);
@@ -591,7 +623,7 @@ class Core {
   void look_at_next(Entry& entry, Instant now, Effects& effects);
   void settle(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void erase(Entry& entry, std::uint32_t index);
-  void finish_removal(const std::string& name, Effects& effects);
+  void finish_removal(const std::string& name, Instant now, Effects& effects);
   std::pair<Entry*, Instance*> find_task(const std::string& task_id);
 
   // rollout.cc: from one version of an app to the next, while it serves
@@ -687,7 +719,10 @@ class Core {
   std::deque<Taking> undone_;                    // by the leader before
   std::map<std::uint64_t, OpenIntent> intents_;  // by a request of our own, which waits for all
   std::uint64_t intents_made_ = 0;
-  std::set<std::pair<Instant, std::string>> due_;  // apps to be looked at then
+  std::set<std::pair<Instant, std::string>> due_;            // apps to be looked at then
+  std::set<std::pair<Instant, std::string>> status_alarms_;  // StatusTracking::alarm of each app
+  std::set<std::string> dirty_statuses_;
+  DeletedDeployments deleted_deployments_;
   // Of all that is wanted. A Trial changes it and puts it back.
   mutable Catalog catalog_;
   ServicePorts service_ports_;  // of those that are still ending, too

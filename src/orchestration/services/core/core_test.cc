@@ -9,7 +9,7 @@
 #include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
-#include "orchestration/services/core/remembered_for_tests.h"
+#include "orchestration/services/core/remembered_test.h"
 #include "platform/base/prng.h"
 #include "test/script/script.h"
 
@@ -107,6 +107,9 @@ class CoreScript : public script::Handler {
     }
     if (const auto* intent = std::get_if<StoreIntent>(&effect)) {
       return intent->serial;
+    }
+    if (const auto* store = std::get_if<Store>(&effect)) {
+      return store->is_for_status ? store->serial : 0;
     }
     const auto* past = std::get_if<StorePast>(&effect);
     return past == nullptr ? 0 : past->serial;

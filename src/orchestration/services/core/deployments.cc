@@ -87,7 +87,8 @@ void Core::remove(const std::string& name, const Deploy& event, Effects& effects
   if (!entry.removed && !name.starts_with(run_prefix)) {
     count_wanted(entry.app, false);
   }
-  entry.removed = true;
+  const bool was_removed = std::exchange(entry.removed, true);
+  begin_deployment(entry, was_removed ? nullptr : &entry.app, event);
   entry.after.clear();
   answer_with(store(entry), event.request);
   join(entry, event.id);
@@ -117,13 +118,14 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   }
   entry.removed = false;
   entry.home = event.home;
+  begin_deployment(entry, is_new ? nullptr : &before, event);
   if (!event.passing && (is_new || !(entry.app == before))) {
     remember(app.name, is_new ? nullptr : &before, event.at_ms, &entry.app, event.request, effects);
   }
   retry(entry, now);
   answer_with(store(entry), event.request);
   const std::uint32_t wanted = entry.app.instances;
-  const std::string text = wanted == 0 ? "stopped" : std::to_string(wanted) + " wanted";
+  const std::string text = wanted == 0 ? "stopped" : std::to_string(wanted) + " desired";
   effects.push_back(Note{entry.app.name, 0, "wanted", text, "", ""});
   join(entry, event.id);
   wait_anew(entry, event.chosen);
@@ -142,6 +144,7 @@ void Core::restart(const std::string& name, const Deploy& event, Instant now, Ef
   }
   entry.app.changed_ms = entry.app.configured_ms = event.at_ms;
   entry.app.changed_by = event.by;
+  begin_deployment(entry, &before, event);
   remember(name, &before, event.at_ms, &entry.app, event.request, effects);
   effects.push_back(Note{name, 0, "wanted", "restarted", "", ""});
   retry(entry, now);
@@ -255,9 +258,9 @@ void Core::take_up(const Lead& event, Effects& effects) {
     });
   }
   for (auto& [id, plan] : plans_) {
-    each_app(plan, [&left = plan.left, &id = id](const Entry& entry) {
-      if (entry.deployment == id) {
-        left.insert(entry.app.name);
+    each_app(plan, [&own = plan](const Entry& entry) {
+      if (entry.deployment == own.id) {
+        own.left.insert(entry.app.name);
       }
     });
   }
@@ -318,7 +321,8 @@ bool Core::is_there(Entry& entry) {
     return false;
   }
   const auto is_done = [&entry](const Instance& instance) {
-    return is_good(entry, instance) || instance.phase == Phase::resting ||
+    return (is_good(entry, instance) && (instance.proven || entry.app.min_healthy == Duration())) ||
+           instance.phase == Phase::resting ||
            (is_single_run(entry.app) && is_over(instance.phase));
   };
   const auto lacking = entry.instances.find(entry.lacking);
@@ -417,6 +421,13 @@ void Core::take(const Hold& event, Effects& effects) {
     effects.push_back(Reply{event.request, "DeploymentPlan " + event.id + " does not exist"});
     return;
   }
+  for (const std::string& name : it->second.left) {
+    Entry& entry = apps_.at(name);
+    // To resume what is not paused promotes a canary that is waiting for requests.
+    if (!event.on_hold && !entry.on_hold && entry.canary_is_overdue) {
+      entry.canary_passed = true;
+    }
+  }
   hold(it->second, event.on_hold, effects);
   answer_with(document_, event.request);
 }
@@ -426,9 +437,11 @@ void Core::hold(Plan& plan, bool on_hold, Effects& effects) {
   for (const std::string& name : plan.left) {
     Entry& entry = apps_.at(name);
     entry.on_hold = on_hold;
-    effects.push_back(
-        Note{name, 0, on_hold ? "held" : "goes_on",
-             on_hold ? "nothing more is replaced until it goes on" : "the change goes on", "", ""});
+    effects.push_back(Note{name, 0, on_hold ? "held" : "goes_on",
+                           on_hold
+                               ? "no more instances are replaced until the deployment is resumed"
+                               : "the deployment is resumed",
+                           "", ""});
     wait_anew(entry);
   }
   effects.push_back(StorePlan{next_document(), plan});

@@ -29,6 +29,9 @@ void Core::on(const Subscribed& event, Effects& effects) {
   (void)effects;
   subscribed_ = true;
   known_at_ = std::min(known_at_, event.now + known_after);
+  while (!status_alarms_.empty() && status_alarms_.rbegin()->first == Instant::max()) {
+    set_status_alarm(apps_.at(status_alarms_.rbegin()->second), known_at_);  // it waited for this
+  }
   suppressed_ = false;
   offered_ = false;
   refused_ = false;
@@ -178,7 +181,7 @@ void Core::found_stray(const Update& event, Effects& effects) {
     return;  // or the next sweep would mend it, and leave the simulator nothing to find
   }
   effects.push_back(Note{name, 0, "superfluous",
-                         event.task_id + " runs and is not wanted any more: it is ended",
+                         event.task_id + " is running but no longer needed: killing it",
                          event.task_id, event.agent_id});
   effects.push_back(Kill{event.task_id, event.agent_id,
                          app == apps_.end() ? Duration::seconds(3) : app->second.app.kill_grace});
@@ -194,7 +197,7 @@ bool Core::may_be_missed(const std::string& name, const Update& event, Effects& 
   const auto [found, is_new] = missed_.try_emplace(name, event.now + missed_for);
   if (is_new) {
     effects.push_back(Note{name, 0, "orphaned",
-                           "runs, and no record says that it is wanted: it is ended in " +
+                           "is running without a stored app: it will be killed in " +
                                in_words(missed_for) + ", unless its record is restored",
                            event.task_id, event.agent_id});
   }
@@ -223,8 +226,8 @@ bool Core::takes_back(const Update& event, Effects& effects) {
   set_phase(entry, instance, event.state == TaskState::running ? Phase::running : Phase::launching,
             event.now);
   store(entry);
-  effects.push_back(Note{entry.app.name, instance.index, "running", "runs on: its agent is back",
-                         instance.task_id, instance.agent_id});
+  effects.push_back(Note{entry.app.name, instance.index, "running",
+                         "still running: its agent is back", instance.task_id, instance.agent_id});
   return true;
 }
 

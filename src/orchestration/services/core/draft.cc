@@ -110,7 +110,7 @@ void Draft::judge_app(std::size_t index) {
   if (const auto wrong = validate(app)) {
     refuse(*wrong);
   } else if (core_.unreadable_.contains(app.name)) {
-    refuse("a later release of Synod keeps the app /" + app.name);
+    refuse("a newer release of Synod stored the app /" + app.name);
   } else if (const std::string why = core_.why_not_these_volumes(app); !why.empty()) {
     refuse(why);
   }

@@ -51,10 +51,12 @@ void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now)
   }
   if (phase != Phase::running) {
     instance.healthy.reset();
+    instance.probe.clear();
   }
   const App& runs = ran(entry, instance);
-  instance.proven = phase == Phase::running && has_checks(runs) && passes(runs, instance);
-  instance.since = now;
+  instance.proven = phase == Phase::running && has_checks(runs) && passes(runs, instance) &&
+                    entry.app.min_healthy == Duration();
+  instance.since = instance.passes_since = now;
   instance.until = now + ask_again_after;
   if (phase == Phase::waiting) {
     if (entry.waiting.empty()) {
@@ -88,15 +90,49 @@ void Core::watch(Entry& entry, Instance& instance) {
              !machines_.avoided(entry.app.name, instance.since).empty() &&
              machines_.has_other(entry.app.name, instance.since)) {
     instance.alarm = instance.since + elsewhere_patience;
-  } else if (instance.phase == Phase::running && entry.former && !instance.proven &&
-             !has_checks(ran(entry, instance))) {
-    instance.alarm = instance.since + proven_after;
-  } else if (instance.phase == Phase::running && instance.failures > 0) {
-    instance.alarm = instance.since + recovers_after(entry.app, instance.failures);
+  } else if (instance.phase == Phase::running) {
+    instance.alarm = proof_due(entry, instance).value_or(Instant::max());
+    if (instance.failures > 0) {
+      instance.alarm =
+          std::min(instance.alarm, instance.since + recovers_after(entry.app, instance.failures));
+    }
+    if (instance.crashes.count > 0) {
+      instance.alarm = std::min(instance.alarm, instance.since + instance.crashes.forgotten_after);
+    }
   }
   if (instance.alarm != Instant::max()) {
     alarms_.insert({instance.alarm, entry.app.name, instance.index});
   }
+}
+
+std::optional<Instant> Core::proof_due(const Entry& entry, const Instance& instance) {
+  if (instance.proven || !is_good(entry, instance)) {
+    return std::nullopt;
+  }
+  if (entry.app.min_healthy > Duration() || has_checks(ran(entry, instance))) {
+    return instance.passes_since + entry.app.min_healthy;
+  }
+  return entry.former ? std::optional(instance.passes_since + proven_after) : std::nullopt;
+}
+
+// The timer of a running instance.
+void Core::ran_until(Entry& entry, Instance& instance, Instant now) {
+  if (const auto due = proof_due(entry, instance); due && *due <= now) {
+    instance.proven = true;
+  }
+  if (instance.failures > 0 &&
+      now - instance.since >= recovers_after(entry.app, instance.failures)) {
+    instance.failures = 0;
+    machines_.recovered(instance.agent_id, entry.app.name);
+    mark(entry, instance.index);
+  }
+  if (instance.crashes.count > 0 && now - instance.since >= instance.crashes.forgotten_after) {
+    instance.crashes = {};
+    mark(entry, instance.index);
+    entry.tracking.is_dirty = true;
+  }
+  unsettled_.insert({entry.app.name, instance.index});
+  watch(entry, instance);
 }
 
 // Precondition: task_id and agent_id are set.
@@ -152,7 +188,7 @@ void Core::settle(Instant now, Effects& effects) {
     if (app == apps_.end()) {
       unsettled_.erase(unsettled_.begin());
     } else if (settle(app->second, now, effects)) {
-      finish_removal(name, effects);
+      finish_removal(name, now, effects);
     }
   }
   // Whoever is told of the others is told of what has changed of them.
@@ -190,6 +226,7 @@ bool Core::settle(Entry& entry, Instant now, Effects& effects) {
     roll_out(entry, now, effects);
   }
   look_at_progress(name, effects);
+  update_status(entry, now, effects);
   entry.revision = ++revisions_;
   return true;
 }
@@ -224,6 +261,9 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   // The next of a place is of use while a change is rolled out; what it is to replace is ended by
   // roll_out().
   work_left_ -= settle_cost;
+  if (entry.app.min_healthy > Duration() && proof_due(entry, instance)) {
+    watch(entry, instance);  // the setting may be newer than the instance
+  }
   const bool surplus = !entry.places.contains(place_of(instance.index)) ||
                        (is_next(instance.index) && (!entry.former || !entry.after.empty()));
   const bool outdated =
@@ -275,7 +315,7 @@ void Core::stop(Entry& entry, Instance& instance, Instant now, Effects& effects)
   instance.until = now + entry.app.lingers;
   watch(entry, instance);
   effects.push_back(Note{entry.app.name, place_of(instance.index), "leaving",
-                         "gets no new requests, and ends in " + in_words(entry.app.lingers),
+                         "gets no new requests, and stops in " + in_words(entry.app.lingers),
                          instance.task_id, instance.agent_id});
 }
 
@@ -300,7 +340,7 @@ void Core::erase(Entry& entry, std::uint32_t index) {
   entry.instances.erase(it);
 }
 
-void Core::finish_removal(const std::string& name, Effects& effects) {
+void Core::finish_removal(const std::string& name, Instant now, Effects& effects) {
   const auto it = apps_.find(name);
   if (it == apps_.end() || !it->second.removed || !it->second.instances.empty()) {
     return;
@@ -310,6 +350,7 @@ void Core::finish_removal(const std::string& name, Effects& effects) {
   const std::uint64_t next = it->second.next_record;
   effects.push_back(Erase{next != 0 ? next : ++serial_, name});
   unwritten_.erase(name);
+  forget_status(it->second, now);
   service_ports_.release(it->second.app);
   apps_.erase(it);
 }
@@ -362,17 +403,41 @@ void Core::on(const Update& event, Effects& effects) {
     // Whoever answers for one of the leader before does not say since when it runs.
     instance->started_ms = ran_before ? instance->staged_ms : event.at_ms;
     set_phase(*entry, *instance, Phase::running, event.now);
-    effects.push_back(Note{entry->app.name, place_of(instance->index), "running", "running",
-                           instance->task_id, instance->agent_id});
+    effects.push_back(Note{entry->app.name, place_of(instance->index),
+                           ran_before ? reconciled_note : "running", "running", instance->task_id,
+                           instance->agent_id});
   } else if (instance->phase == Phase::launching) {
     instance->until = event.now + ask_again_after;
     watch(*entry, *instance);
   }
-  if (instance != nullptr && instance->phase == Phase::running && event.healthy) {
-    hear_health(*entry, *instance, *event.healthy, effects);
+  if (instance != nullptr && instance->phase == Phase::running) {
+    hear_checks(*entry, *instance, event, effects);
   }
-  if (instance != nullptr && instance->phase == Phase::running && event.answered) {
-    hear_readiness(*entry, *instance, *event.answered, effects);
+}
+
+void Core::hear_checks(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
+  const App& app = ran(entry, instance);
+  const bool passed = passes(app, instance);
+  if (event.healthy) {
+    hear_health(entry, instance, *event.healthy, effects);
+  }
+  if (event.answered) {
+    hear_readiness(entry, instance, *event.answered, effects);
+  }
+  const bool is_passing = passes(app, instance);
+  if (is_passing != passed) {
+    instance.passes_since = event.now;
+    instance.proven = is_passing && entry.app.min_healthy == Duration();
+    watch(entry, instance);
+  }
+  std::string probe = event.probe;
+  if (probe.empty() && event.answered && !app.readiness.empty() && !instance.ready) {
+    probe = "the readiness check returned " + std::to_string(*event.answered);
+  }
+  // An update that says nothing of checks leaves the last result as it is.
+  if (probe != instance.probe && (!probe.empty() || is_passing || event.healthy == true)) {
+    instance.probe = std::move(probe);
+    unsettled_.insert({entry.app.name, instance.index});
   }
 }
 
@@ -382,12 +447,10 @@ void Core::hear_health(Entry& entry, Instance& instance, bool healthy, Effects& 
     return;
   }
   instance.healthy = healthy;
-  const App& app = ran(entry, instance);
-  instance.proven = has_checks(app) ? passes(app, instance) : instance.proven;
   unsettled_.insert({entry.app.name, instance.index});
   effects.push_back(Note{entry.app.name, place_of(instance.index),
                          healthy ? "healthy" : "unhealthy",
-                         healthy ? "its health checks succeed" : "its health checks fail",
+                         healthy ? "its health check passes" : "its health check is failing",
                          instance.task_id, instance.agent_id});
 }
 
@@ -399,12 +462,11 @@ void Core::hear_readiness(Entry& entry, Instance& instance, std::uint32_t status
     return;
   }
   instance.ready = true;
-  instance.proven = passes(app, instance);
   mark(entry, instance.index);
   store(entry);
   unsettled_.insert({entry.app.name, instance.index});
   effects.push_back(Note{entry.app.name, place_of(instance.index), "ready",
-                         "its readiness check succeeds", instance.task_id, instance.agent_id});
+                         "its readiness check passes", instance.task_id, instance.agent_id});
 }
 
 void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
@@ -425,6 +487,9 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
                          instance.agent_id});
   if (!asked && !recovered) {
     blame(entry, instance, event);
+  }
+  if (!asked) {
+    record_end(entry, instance, event, lived);
   }
   drop_task(entry, instance);
   instance.is_late = false;
@@ -539,9 +604,9 @@ void Core::wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects
   machines_.failed(instance.agent_id, entry.app.name, false, now);
   ++instance.losses;
   instance.is_late = true;
-  instance.last = "it had not begun on " + instance.agent_name + " within " + in_words(patience);
+  instance.last = "it did not start on " + instance.agent_name + " within " + in_words(patience);
   effects.push_back(Note{entry.app.name, place_of(instance.index), "late",
-                         instance.last + ": it is ended, and tried anew", instance.task_id,
+                         instance.last + ": killing it and retrying", instance.task_id,
                          instance.agent_id});
   end(entry, instance, now, effects);
 }
@@ -551,7 +616,7 @@ void Core::after_failure(Entry& entry, Instance& instance, Instant now, Effects&
     set_phase(entry, instance, Phase::failed, now);
     effects.push_back(Note{entry.app.name, place_of(instance.index), "gave_up",
                            "gave up after " + std::to_string(entry.app.restarts_max) + " restarts" +
-                               (is_next(instance.index) ? ": what ran before serves on" : ""),
+                               (is_next(instance.index) ? ": the old version keeps serving" : ""),
                            "", ""});
     return;
   }

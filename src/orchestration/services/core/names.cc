@@ -43,13 +43,13 @@ std::optional<std::string> wrong_with_name(std::string_view name) {
       if (!is_label(label)) {
         return "the name \"" + std::string(name) +
                "\" must be 1 to 63 of a-z, 0-9 and -, and begin and end with a letter or digit; "
-               "slashes part folders";
+               "slashes separate namespaces";
       }
     }
   }
   const std::string last = last_of(name);
   if (last == "restart" || last == "tasks" || last == "versions") {
-    return "the name must not end with \"" + last + "\", which means something else in addresses";
+    return "the name must not end with \"" + last + "\", which is reserved in API paths";
   }
   return std::nullopt;
 }

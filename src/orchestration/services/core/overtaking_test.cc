@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/core/remembered_for_tests.h"
+#include "orchestration/services/core/remembered_test.h"
 #include "platform/base/prng.h"
 
 namespace synod::services::core {

@@ -51,7 +51,33 @@ void bring_back(const Core& core, const std::string& name, std::int64_t at_ms, D
   }
 }
 
+std::optional<App> newest_earlier_version(const Core& core, const std::string& name, bool marked) {
+  const Core::Entry& entry = core.apps().at(name);
+  const auto suits = [&](const App& app) {
+    const VersionMark* mark = mark_of(entry.status, app.configured_ms);
+    return (marked ? mark != nullptr && mark->is_stable : mark == nullptr) &&
+           !runs_the_same(app, entry.app);
+  };
+  const Versions versions = core.past().versions(name);
+  for (auto then = versions.rbegin(); then != versions.rend(); ++then) {
+    if (then->app && suits(*then->app)) {
+      return then->app;
+    }
+  }
+  // What still serves may be older than all that are kept.
+  return entry.former && suits(*entry.former) ? entry.former : std::nullopt;
+}
+
 }  // namespace
+
+std::optional<App> last_stable_version(const Core& core, const std::string& name) {
+  return newest_earlier_version(core, name, true);
+}
+
+std::optional<App> rollback_target(const Core& core, const std::string& name) {
+  std::optional<App> stable = last_stable_version(core, name);
+  return stable ? stable : newest_earlier_version(core, name, false);
+}
 
 const Past& nothing_kept() {
   static const Nothing nothing;

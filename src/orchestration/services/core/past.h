@@ -38,6 +38,13 @@ std::int64_t newest_version_of(const Core& core, const std::string& group);
 // What the app was then; nullopt if there was none, or nobody knows.
 std::optional<App> app_at(const Core& core, const std::string& name, std::int64_t at_ms);
 
+// The newest earlier version that is marked stable and runs something else than the app does now.
+// Precondition of both: the app exists.
+std::optional<App> last_stable_version(const Core& core, const std::string& name);
+// What a rollback goes to: that one or, if there is none, the newest that is not marked failed.
+// Versions from before marks were kept have none.
+std::optional<App> rollback_target(const Core& core, const std::string& name);
+
 // Only `apps`, `removed` and `groups` of the answer say something.
 Deploy way_back(const Core& core, const std::string& group, std::int64_t at_ms);
 // What the deployment began with.

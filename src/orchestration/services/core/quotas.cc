@@ -127,7 +127,7 @@ std::string taken_in_words(std::vector<std::pair<std::int64_t, std::string>> tak
   }
   const std::size_t others = taken.size() - named;
   return text + (others == 0   ? ""
-                 : others == 1 ? " and another one"
+                 : others == 1 ? " and one other"
                                : " and " + std::to_string(others) + " others");
 }
 
@@ -220,7 +220,7 @@ std::string Core::excess_in_words(const Quotas::Excess& excess) const {
   if (const auto used = quotas_.folders().at(excess.folder).of_frameworks[excess.which]) {
     taken.emplace_back(used, "frameworks");
   }
-  return "/" + excess.folder + " would want " + in_words(excess) +
+  return "/" + excess.folder + " would need " + in_words(excess) +
          (taken.empty() ? "" : "; " + taken_in_words(std::move(taken)));
 }
 

@@ -76,6 +76,10 @@ bool runs_the_same(App a, const App& b) {
   a.canary_holds = b.canary_holds;
   a.canary_failed_percent = b.canary_failed_percent;
   a.canary_calls = b.canary_calls;
+  a.canary_latency_milli = b.canary_latency_milli;
+  a.progress_deadline = b.progress_deadline;
+  a.min_healthy = b.min_healthy;
+  a.auto_revert = b.auto_revert;
   a.backoff_first = b.backoff_first;
   a.backoff_max = b.backoff_max;
   a.backoff_factor_milli = b.backoff_factor_milli;
@@ -138,7 +142,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   entry.app.keeps_all_output = app.keeps_all_output;
   ++entry.app.version;
   entry.canary_step = 0;
-  entry.canary_passed = entry.goes_back = false;
+  entry.canary_passed = entry.canary_is_overdue = entry.goes_back = false;
   entry.canary_since.reset();
   entry.trial = {};
   if (is_new) {
@@ -172,7 +176,10 @@ void Core::take(const Leave& event, Effects& effects) {
     ++entry.app.version;
     for (auto& [index, instance] : entry.instances) {
       const bool stays = instance.task_id.empty() || instance.agent_id != event.agent_id;
-      instance.must_move = instance.must_move || !stays;
+      if (!stays) {
+        instance.must_move = true;
+        mark(entry, index);
+      }
       if (instance.version == before.version && stays) {
         instance.version = entry.app.version;
         instance.proven = is_good(entry, instance);
@@ -183,7 +190,7 @@ void Core::take(const Leave& event, Effects& effects) {
       overtake(entry, before);
     }
     answer_with(store(entry), event.request);
-    effects.push_back(Note{name, 0, "wanted", "to leave an agent that is drained", "", ""});
+    effects.push_back(Note{name, 0, "wanted", "moving off a node that is being drained", "", ""});
     wait_anew(entry);
   }
   if (!unanswered_writes_.contains(event.request)) {
@@ -311,7 +318,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
     entry.former.reset();
     entry.overtaken.clear();
     store(entry);
-    effects.push_back(Note{entry.app.name, 0, "changed", "the change is rolled out", "", ""});
+    effects.push_back(Note{entry.app.name, 0, "changed", "the rolling update is complete", "", ""});
   }
 }
 

@@ -64,6 +64,12 @@ struct Print {
     }
   }
   void operator()(const Store& e) const {
+    if (e.is_for_status) {
+      const Health& health = e.record.status.health;
+      out << "store status of " << e.record.app.name << " " << to_string(health.state) << " "
+          << health.cause.reason;
+      return;
+    }
     out << "store #" << e.serial << " " << e.record.app.name << " v" << e.record.app.version
         << " instances=" << e.record.app.instances << (e.record.removed ? " removed" : "");
     for (const Instance& instance : e.record.instances) {

@@ -39,6 +39,10 @@ bool demands_ports(const App& app) {
                      [&app](const Port& port) { return demanded_port(app, port) != 0; });
 }
 
+Duration progress_deadline_of(const App& app) {
+  return app.progress_deadline == Duration() ? default_progress_deadline : app.progress_deadline;
+}
+
 bool has_checks(const App& app) { return !app.health_checks.empty() || !app.readiness.empty(); }
 
 std::optional<std::string> validate(const App& app) {
@@ -48,10 +52,10 @@ std::optional<std::string> validate(const App& app) {
   const bool none = app.command.empty() && app.argv.empty();
   const bool has_other = !app.container.empty() || !app.pod.empty();
   if (app.command.empty() == app.argv.empty() && (!none || !has_other)) {
-    return "give either a command or arguments";
+    return "must have either cmd or args";
   }
   if (!app.argv.empty() && app.argv.front().empty()) {
-    return "the program's name is empty";
+    return "the first item of args is empty";
   }
   if (app.cpus_milli <= 0) {
     return "cpus must be more than 0";
@@ -74,7 +78,7 @@ std::optional<std::string> validate(const App& app) {
     return limits::past(limits::app_instances);
   }
   if (app.backoff_factor_milli < 1000) {
-    return "the backoff's factor must be 1 at least";
+    return "backoffFactor must be at least 1";
   }
   return std::nullopt;
 }

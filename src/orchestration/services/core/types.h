@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "orchestration/resources/task_state.h"
+#include "orchestration/services/core/status.h"
 #include "platform/base/instant.h"
 
 namespace synod::services::core {
@@ -70,6 +71,7 @@ inline constexpr std::uint32_t restarts_without_end = UINT32_MAX;
 inline constexpr std::uint32_t without_canary = UINT32_MAX;  // a step behind all
 inline constexpr std::int64_t without_limit = INT64_MAX;
 inline constexpr Duration never = Duration::nanos(INT64_MAX);
+inline constexpr Duration default_progress_deadline = Duration::seconds(600);
 
 // What is wanted. A record of it lies in the coordination service; the newest version counts.
 struct App {
@@ -130,7 +132,12 @@ struct App {
   // By so many points its share of failed calls may lie above that of the former version.
   std::uint32_t canary_failed_percent = 5;
   std::uint32_t canary_calls = 0;  // that it must have answered with each share
-  std::uint64_t version = 0;  // raised by every change; an instance of an older one is replaced
+  // Its mean latency may be so many thousandths of the former version's; 0: it is not compared.
+  std::uint32_t canary_latency_milli = 0;
+  Duration progress_deadline;  // 0: default_progress_deadline
+  Duration min_healthy;        // a new instance counts once it has been ready for so long
+  bool auto_revert = false;    // a failed deployment is rolled back
+  std::uint64_t version = 0;   // raised by every change; an instance of an older one is replaced
   // When it became what it is, as users name versions (WallTime), and of that: when anything but
   // the number of instances changed last, and when that did. 0: before times were kept.
   std::int64_t changed_ms = 0;
@@ -146,6 +153,8 @@ std::uint32_t demanded_port(const App& app, const Port& port);
 bool demands_ports(const App& app);
 // So long the next instance of a place looks for such a port while the old one holds it.
 inline constexpr Duration port_patience = Duration::seconds(3);
+
+Duration progress_deadline_of(const App& app);
 
 // Whether its instances say by checks that they serve; else they are taken to once they run.
 bool has_checks(const App& app);
@@ -177,6 +186,18 @@ bool is_over(Phase phase);
 inline constexpr std::uint32_t next_place = std::uint32_t{1} << 31;
 inline bool is_next(std::uint32_t index) { return index >= next_place; }
 inline std::uint32_t place_of(std::uint32_t index) { return index & (next_place - 1); }
+
+// Recent failures of an instance that were the app's own. Unlike Instance::failures, which sets the
+// backoff, they outlive a retry.
+struct Crashes {
+  std::uint32_t count = 0;
+  std::int64_t version_ms = 0;  // App::configured_ms of what crashed
+  Duration forgotten_after;     // of running
+  std::string cause;            // of the last one
+  std::string last_line;
+
+  friend bool operator==(const Crashes&, const Crashes&) = default;
+};
 
 // Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
 struct Instance {
@@ -216,6 +237,9 @@ struct Instance {
   std::uint64_t queued = 0;          // waiting: its number among all that ever did
   bool proven = false;               // running, and for long enough to replace another one
   Instant alarm = Instant::max();    // under which the core has its timer
+  Instant passes_since;              // running: since its checks pass
+  std::string probe;                 // running: the result of its last probe, if that failed
+  Crashes crashes;
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };
@@ -241,6 +265,8 @@ struct Record {
   // task_id, agent_id, agent_name, ports, version and restarts are stored; of one that is over its
   // phase and `last` as well; of one with a home that and the task that was lost there.
   std::vector<Instance> instances;
+  std::vector<App> overtaken;  // versions between `former` and `app` that still run
+  AppStatus status;
   bool in_blocks = false;  // these are stored in blocks, each as it stands (BlockSizes)
 };
 

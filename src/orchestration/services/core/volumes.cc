@@ -160,7 +160,7 @@ std::string Core::why_not_these_volumes(const App& app) const {
                           (!known->second.removed || !known->second.instances.empty());
   return has_others
              ? "the persistent volumes of " + app.name +
-                   " cannot be changed: take the app down first, or give the new one another name"
+                   " cannot be changed: delete the app first, or give the new one another name"
              : "";
 }
 

@@ -23,12 +23,12 @@ TEST(NotesTest, the_newest_come_first_and_an_end_says_what_followed) {
   notes.add(note_of("web", 1, "launched", "is launched"), 1000);
   notes.add(note_of("web", 1, "ended", "exit status 1"), 2000);
   notes.add(note_of("db", 1, "running", "runs"), 2000);
-  notes.add(note_of("web", 1, "restarting", "is tried again in 1 s"), 2000);
+  notes.add(note_of("web", 1, "restarting", "is restarted in 1 s"), 2000);
   notes.add(note_of("job.nightly", 1, "running", "runs"), 1500);  // the clock was set back
   const json::Value page = past_events(notes, {});
   EXPECT_EQ(texts_in(page),
             (std::vector<std::string>{"db.1: runs", "web.1: exit status 1", "web.1: is launched"}));
-  EXPECT_EQ(page["events"].items()[1]["consequence"].as_string(), "is tried again in 1 s");
+  EXPECT_EQ(page["events"].items()[1]["consequence"].as_string(), "is restarted in 1 s");
   EXPECT_EQ(page["next"].as_int(), 0);
   PastQuery query;
   query.text = "exit";

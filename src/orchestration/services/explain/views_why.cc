@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/constraints.h"
+#include "orchestration/services/core/health.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/words.h"
 
@@ -63,7 +64,7 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app,
     if (last.why == Misfit::constraint) {
       const core::Constraint* constraint = unmet(entry, app, *last.offer, matches);
       wish = constraint == nullptr ? "" : "its constraints (" + in_words(*constraint) + ")";
-    } else if (last.why == Misfit::ports && app.ports_required) {
+    } else if (last.why == Misfit::ports && core::demands_ports(app)) {
       wish = "the ports that it requires";
     }
     if (!wish.empty()) {
@@ -77,15 +78,20 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app,
   for (const auto& [wish, agents] : by_wish) {
     why.text += (why.text.empty() ? "" : "; ") + wish + " exclude " + names_in_words(agents);
   }
+  if (by_wish.size() == 1 &&
+      std::all_of(entry.tried.last().begin(), entry.tried.last().end(),
+                  [](const auto& one) { return one.second.why == Misfit::ports; })) {
+    why.text = core::required_ports_text(app) + ": " + why.text;  // as `synod plan` says it
+  }
   why.kind = "excluded";
-  why.next = "starts on another agent that suits it, or once the app asks for less";
+  why.next = "starts once a suitable agent is available, or the app's requirements change";
   why.links.resize(std::min<std::size_t>(why.links.size(), 3));
   return why;
 }
 
 // What makes the scheduler forget where the volumes are.
 std::string way_to_give_up(const core::App& app) {
-  return app.name.starts_with(core::run_prefix) ? "remove the job and make it again"
+  return app.name.starts_with(core::run_prefix) ? "delete the job and create it again"
          : !app.volumes.empty()
              ? "DELETE /v2/apps/" + app.name + "/tasks?wipe=true at the app scheduler"
              : "synod scale " + app.name + " 0, then synod scale " + app.name + " " +
@@ -95,22 +101,27 @@ std::string way_to_give_up(const core::App& app) {
 // It writes to volumes, which lie on one agent, and goes nowhere else.
 Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::Instance& instance) {
   const std::string& name = instance.home_name.empty() ? instance.home : instance.home_name;
-  Why why{
-      "no_room", true, "its volumes are on " + name + ", which takes no tasks at present",
-      "starts there once it does; if it never will, give the data up and begin anew elsewhere: " +
-          way_to_give_up(entry.app)};
+  Why why{"no_room", true, "its volumes are on " + name + ", which is not accepting tasks",
+          "starts there once it does; if it never will, discard the data and start elsewhere: " +
+              way_to_give_up(entry.app)};
   const auto last = entry.tried.last().find(instance.home);
   if (last != entry.tried.last().end()) {
     const core::Offer& offer = *last->second.offer;
-    const char* lacking = offer.cpus_milli < app.cpus_milli   ? "cpus"
-                          : offer.mem_milli < app.mem_milli   ? "memory"
-                          : offer.disk_milli < app.disk_milli ? "disk"
-                                                              : "free ports, or does not suit it";
-    why.text = "its volumes are on " + name + ", which has not enough " + lacking;
-    why.next = "starts there once there is room";
+    const char* lacking = offer.cpus_milli < app.cpus_milli ? "cpus"
+                          : offer.mem_milli < app.mem_milli ? "memory"
+                          : offer.disk_milli < app.disk_milli
+                              ? "disk"
+                              : "free ports, or does not meet its constraints";
+    why.text = "its volumes are on " + name + ", which does not have enough " + lacking;
+    why.next = "starts there once there is capacity";
   }
   why.links.push_back({"agent", instance.home, name});
   return why;
+}
+
+// Masters cut the text off at these words for callers who may not read logs.
+std::string with_last_line(const std::string& text, const std::string& line) {
+  return line.empty() ? text : text + "; it printed last: " + line;
 }
 
 // How the last task of the place ended.
@@ -120,20 +131,18 @@ std::string end_of(const Entry& entry, const core::Instance& instance, const Sur
     text += ", " + std::to_string(instance.failures) + " times in a row";
   }
   const PastRun* run = around.runs.last_failure(place_in(entry, instance));
-  if (run != nullptr && !run->last_lines.empty()) {
-    text += "; it printed last: " + run->last_lines.substr(run->last_lines.rfind('\n') + 1);
-  }
-  return text;
+  const std::string& lines = run == nullptr ? instance.crashes.last_line : run->last_lines;
+  return with_last_line(text, lines.substr(lines.rfind('\n') + 1));
 }
 
 Why why_waiting(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
   if (!around.subscribed) {
-    return {"no_scheduler", true, "no master takes the calls of the scheduler of apps",
-            "goes on once a master leads"};
+    return {"no_scheduler", true, "the app scheduler is not connected to a master",
+            "continues once a master is elected"};
   }
   if (const std::string why = around.waits_for_quota ? around.waits_for_quota(entry) : "";
       !why.empty()) {
-    return {"quota", true, why, "starts once less is wanted there, or the quota is raised"};
+    return {"quota", true, why, "starts once usage drops or the quota is raised"};
   }
   const core::App& app = core::Core::definition(entry, instance.index);
   if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
@@ -150,25 +159,25 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   if (!avoided.empty() && !instance.last.empty()) {
     return {"fails", true, end_of(entry, instance, around),
             "starts on another machine, or on " + names_in_words(avoided) +
-                " again if no other has room"};
+                " again if no other has capacity"};
   }
   if (around.is_room_kept_from && around.is_room_kept_from(entry)) {
     return {"no_offer", false,
-            "it waits for an offer, and what is guaranteed to other folders is not offered to it",
-            "starts once there is room beside their guarantees, which `synod quota` lists"};
+            "it is waiting for capacity that is not guaranteed to other namespaces",
+            "starts once there is capacity beyond their guarantees, which `synod quota` lists"};
   }
   return {"no_offer", false,
-          room == around.rooms.end() ? "it waits for an offer of room"
-                                     : room->second.text + ", and the next offer is awaited",
+          room == around.rooms.end() ? "it is waiting for a resource offer"
+                                     : room->second.text + "; waiting for the next resource offer",
           ""};
 }
 
 Why why_launching(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
   constexpr Duration usual_start = Duration::seconds(15);
-  Why why{"starting", false, "it is being started on " + instance.agent_name, ""};
+  Why why{"starting", false, "it is starting on " + instance.agent_name, ""};
   if (instance.phase == Phase::launching && around.now - instance.since > usual_start) {
     const Duration patience = core::Core::patience_with(core::Core::ran(entry, instance), instance);
-    why.next = "unless it begins, is ended and tried anew";
+    why.next = "is killed and retried unless it starts";
     why.next_at_ms = around.wall_of(instance.since + patience);
   }
   return why;
@@ -177,7 +186,7 @@ Why why_launching(const Entry& entry, const core::Instance& instance, const Surr
 // It serves, but what failed again and again is not taken to be well because it runs this moment.
 Why why_recovering(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
   const Duration span = core::recovers_after(entry.app, instance.failures);
-  Why why{"recovers", true, end_of(entry, instance, around) + "; it runs again",
+  Why why{"recovers", true, end_of(entry, instance, around) + "; it is running again",
           "counts as healthy"};
   why.next_at_ms = around.wall_of(instance.since + span);
   return why;
@@ -186,12 +195,15 @@ Why why_recovering(const Entry& entry, const core::Instance& instance, const Sur
 std::optional<Why> why_running(const Entry& entry, const core::Instance& instance,
                                const Surroundings& around) {
   const Heard* heard = heard_of(entry, instance, around);
-  const std::string said = heard == nullptr ? "" : heard->health;
+  const std::string said = heard == nullptr ? instance.probe : heard->health;
   if (instance.healthy == false) {
-    return Why{"unhealthy", true, said.empty() ? "its health checks fail" : said, ""};
+    return Why{"unhealthy", true, said.empty() ? "its health check is failing" : said, ""};
   }
   if (!core::Core::is_good(entry, instance)) {
-    return Why{"starting", false, "its health checks have not succeeded yet", ""};
+    return Why{"starting", false,
+               instance.probe.empty() ? "its health check has not passed yet"
+                                      : "its health check is failing: " + instance.probe,
+               ""};
   }
   if (core::is_recovering(instance)) {
     return why_recovering(entry, instance, around);
@@ -233,30 +245,83 @@ std::optional<Why> worst_of(const Entry& entry, const Surroundings& around) {
   }
   if (worst && !is_of_all(*worst) && entry.instances.size() > 1) {
     worst->text = name + ": " + worst->text;
-    worst->text += alike == 0 ? "" : " (" + std::to_string(alike) + " more are like it)";
+    worst->text += alike == 0 ? "" : " (" + std::to_string(alike) + " more with the same cause)";
   }
   return worst;
 }
 
 // `share`: what the new version has, in words.
 Why why_tried(const Entry& entry, const std::string& share, const Surroundings& around) {
-  Why tried{"canary", false, "a change is tried out: " + share, ""};
+  Why tried{"canary", false, "a canary is running: " + share, ""};
   const core::Answers& answers = entry.trial.next();
   if (answers.count != 0) {
-    tried.text += ", and " + std::to_string(answers.failed) + " of its " +
-                  std::to_string(answers.count) + " calls have failed (of the former version " +
-                  std::to_string(entry.trial.former().failed) + " of " +
-                  std::to_string(entry.trial.former().count) + ")";
+    tried.text +=
+        ", and " + std::to_string(answers.failed) + " of its " + std::to_string(answers.count) +
+        " requests have failed (old version: " + std::to_string(entry.trial.former().failed) +
+        " of " + std::to_string(entry.trial.former().count) + ")";
   }
   const auto end = core::Core::canary_end(entry);
   if (end && answers.count < entry.app.canary_calls) {
-    tried.next = "goes on once it has had " + std::to_string(entry.app.canary_calls) +
-                 " calls; it has had " + std::to_string(answers.count);
+    tried.next = "continues once it has received " + std::to_string(entry.app.canary_calls) +
+                 " requests; so far " + std::to_string(answers.count);
+  } else if (entry.canary_is_overdue) {
+    tried.next = "continues once it has received enough requests to be judged, or is promoted";
   } else if (end) {
-    tried.next = "goes on if it serves well until then";
+    tried.next = "continues if it stays healthy until then";
     tried.next_at_ms = around.wall_of(*end);
   }
   return tried;
+}
+
+std::optional<Why> why_at_present(const Entry& entry, const Surroundings& around) {
+  if (entry.removed) {
+    return Why{"stopping", false, "it is being deleted", ""};
+  }
+  auto why = worst_of(entry, around);
+  if (!entry.after.empty()) {
+    Why waits{"waits_for", false, "", "is updated once they are ready"};
+    std::vector<std::string> others;
+    for (const std::string& other : entry.after) {
+      others.push_back(other);
+      waits.links.push_back({"app", other, other});
+    }
+    waits.text = "it is waiting for " + names_in_words(others);
+    return why && why->is_bad ? why : waits;
+  }
+  if (!entry.former) {
+    return why;
+  }
+  if (why && why->is_bad) {
+    const bool serves =
+        std::any_of(entry.instances.begin(), entry.instances.end(), [&entry](const auto& one) {
+          return one.second.version != entry.app.version && core::Core::is_good(entry, one.second);
+        });
+    if (serves) {  // first of all: whether anybody is hit
+      why->text = std::string("the new version ") +
+                  (is_of_all(*why) ? "is waiting" : "is failing") +
+                  ", the old version keeps serving: " + why->text;
+    }
+    return why;
+  }
+  const auto changed = static_cast<std::size_t>(
+      std::count_if(entry.instances.begin(), entry.instances.end(), [&entry](const auto& one) {
+        return one.second.version == entry.app.version && core::Core::is_good(entry, one.second);
+      }));
+  const auto share = core::Core::canary_share(entry);
+  const std::string far =
+      share ? "the new version has a traffic weight of " + std::to_string(*share) + "%"
+            : std::to_string(changed) + " of " + std::to_string(entry.places.size()) +
+                  " instances updated";
+  if (share && !entry.on_hold) {
+    Why tried = why_tried(entry, far, around);
+    tried.next = why && tried.next.empty() ? why->text : tried.next;
+    return tried;
+  }
+  if (entry.on_hold) {
+    return Why{"held", false, "the deployment is paused: " + far,
+               "no more instances are replaced until the deployment is resumed"};
+  }
+  return Why{"changing", false, "a rolling update is in progress: " + far, why ? why->text : ""};
 }
 
 }  // namespace
@@ -316,25 +381,26 @@ std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
     case Phase::launching: why = why_launching(entry, instance, around); break;
     case Phase::running: why = why_running(entry, instance, around); break;
     case Phase::restarting:
-      why = Why{"fails", true, end_of(entry, instance, around), "is tried again"};
+      why = Why{"fails", true, end_of(entry, instance, around), "is restarted"};
       if (instance.until == Instant::max()) {
-        why->next = "waits for its agent to come back";
+        why->next = "waits for its agent to return";
       } else {
         why->next_at_ms = around.wall_of(instance.until);
         const std::vector<std::string> avoided = around.avoided_by(entry.app.name);
         if (!avoided.empty() && instance.home.empty()) {
-          why->next += " (on " + names_in_words(avoided) + " only if no other machine has room)";
+          why->next +=
+              " (on " + names_in_words(avoided) + " only if no other machine has capacity)";
         }
       }
       break;
     case Phase::leaving:
-      why = Why{"stopping", false, "others serve in its place", "ends"};
+      why = Why{"stopping", false, "other instances have replaced it", "stops"};
       why->next_at_ms = around.wall_of(instance.until);
       break;
-    case Phase::stopping: why = Why{"stopping", false, "it is being ended", ""}; break;
+    case Phase::stopping: why = Why{"stopping", false, "it is stopping", ""}; break;
     case Phase::failed:
       why = Why{"gave_up", true, end_of(entry, instance, around),
-                "is not tried again, unless you ask for it or change the app"};
+                "is not restarted until you retry or change the app"};
       break;
     case Phase::resting:
     case Phase::finished: return std::nullopt;
@@ -345,51 +411,25 @@ std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
   return why;
 }
 
+// What the instances do at this moment may look better than the app's status, which remembers.
 std::optional<Why> why_of(const Entry& entry, const Surroundings& around) {
-  if (entry.removed) {
-    return Why{"stopping", false, "it is being taken down", ""};
-  }
-  auto why = worst_of(entry, around);
-  if (!entry.after.empty()) {
-    Why waits{"waits_for", false, "", "changes once they serve"};
-    std::vector<std::string> others;
-    for (const std::string& other : entry.after) {
-      others.push_back(other);
-      waits.links.push_back({"app", other, other});
-    }
-    waits.text = "it waits for " + names_in_words(others);
-    return why && why->is_bad ? why : waits;
-  }
-  if (!entry.former) {
-    return why;
-  }
+  std::optional<Why> why = why_at_present(entry, around);
   if (why && why->is_bad) {
-    const bool serves =
-        std::any_of(entry.instances.begin(), entry.instances.end(), [&entry](const auto& one) {
-          return one.second.version != entry.app.version && core::Core::is_good(entry, one.second);
-        });
-    if (serves) {  // first of all: whether anybody is hit
-      why->text = std::string("the new version ") + (is_of_all(*why) ? "waits" : "fails") +
-                  ", what ran before serves on: " + why->text;
-    }
     return why;
   }
-  const auto changed = static_cast<std::size_t>(
-      std::count_if(entry.instances.begin(), entry.instances.end(), [&entry](const auto& one) {
-        return one.second.version == entry.app.version && core::Core::is_good(entry, one.second);
-      }));
-  const auto share = core::Core::canary_share(entry);
-  const std::string far =
-      share ? "the new version has " + std::to_string(*share) + " % of the calls"
-            : std::to_string(changed) + " of " + std::to_string(entry.places.size()) + " run it";
-  if (share && !entry.on_hold) {
-    return why_tried(entry, far, around);
+  const core::Health health = core::health_of(entry, core::census_of(entry));
+  const std::string& reason = health.cause.reason;
+  const std::string text = with_last_line(health.cause.message, health.last_line);
+  if (reason == core::reasons::crash_loop || reason == core::reasons::instance_failed) {
+    return Why{"recovers", true, text, ""};
   }
-  if (entry.on_hold) {
-    return Why{"held", false, "a change is held: " + far,
-               "nothing more is replaced until it goes on"};
+  if (reason == core::reasons::progress_deadline_exceeded) {
+    return Why{"stalled", true, text, "is retried until you roll back or apply a fix"};
   }
-  return Why{"changing", false, "a change is rolled out: " + far, why ? why->text : ""};
+  if (!why && health.state == core::HealthState::progressing) {
+    return Why{"starting", false, text, ""};
+  }
+  return why;
 }
 
 }  // namespace synod::services

@@ -65,13 +65,13 @@ TEST_F(WhyTest, what_is_as_wanted_needs_no_reason) { EXPECT_EQ(why(), ""); }
 
 TEST_F(WhyTest, what_waits_says_what_the_master_says_of_room) {
   wait(1);
-  EXPECT_EQ(why(), "no_offer: it waits for an offer of room | ");
+  EXPECT_EQ(why(), "no_offer: it is waiting for a resource offer | ");
   around_.rooms[need_of(entry_.app)] = {false, "no agent has 9 cpus", "it would fit with 1 cpus"};
   EXPECT_EQ(why(), "no_room: no agent has 9 cpus | it would fit with 1 cpus");
   around_.subscribed = false;
   EXPECT_EQ(why(),
-            "no_scheduler: no master takes the calls of the scheduler of apps | goes on once a "
-            "master leads");
+            "no_scheduler: the app scheduler is not connected to a master | continues once a "
+            "master is elected");
 }
 
 TEST_F(WhyTest, whoever_is_excluded_is_named_and_for_what) {
@@ -82,8 +82,8 @@ TEST_F(WhyTest, whoever_is_excluded_is_named_and_for_what) {
   offered("a2", core::Misfit::constraint);
   offered("a3", core::Misfit::cpus);
   EXPECT_EQ(why(),
-            "excluded: its constraints (hostname UNIQUE) exclude a2 | starts on another agent that "
-            "suits it, or once the app asks for less");
+            "excluded: its constraints (hostname UNIQUE) exclude a2 | starts once a suitable agent "
+            "is available, or the app's requirements change");
 }
 
 TEST_F(WhyTest, a_failure_tells_how_often_what_it_said_and_when_it_is_tried_again) {
@@ -98,7 +98,7 @@ TEST_F(WhyTest, a_failure_tells_how_often_what_it_said_and_when_it_is_tried_agai
   around_.runs.add({"web", 2}, 3, run);
   EXPECT_EQ(why(),
             "fails: web.2: exit status 3, 4 times in a row; it printed last: no such table | is "
-            "tried again");
+            "restarted");
   EXPECT_EQ(why_of(entry_, around_)->next_at_ms, 1'017'000);
   instance.phase = Phase::failed;
   EXPECT_EQ(why().substr(0, 15), "gave_up: web.2:");
@@ -143,7 +143,7 @@ TEST_F(WhyTest, health_is_told_in_the_words_of_the_check_that_failed) {
   around_.heard[{"web", 2}] = {"t2", "HTTP status 503", 5};
   EXPECT_EQ(why(), "unhealthy: web.2: HTTP status 503 | ");
   around_.heard[{"web", 2}].task_id = "former";
-  EXPECT_EQ(why(), "unhealthy: web.2: its health checks fail | ");
+  EXPECT_EQ(why(), "unhealthy: web.2: its health check is failing | ");
   around_.heard[{"web", 2 + core::next_place}] = {"t2", "no answer",
                                                   6};  // before it took the place
   EXPECT_EQ(why(), "unhealthy: web.2: no answer | ");
@@ -153,21 +153,22 @@ TEST_F(WhyTest, while_a_change_is_rolled_out_its_failures_come_first) {
   entry_.former = entry_.app;
   entry_.app.version = 3;
   run(1 + core::next_place);
-  EXPECT_EQ(why(), "changing: a change is rolled out: 1 of 2 run it | ");
+  EXPECT_EQ(why(), "changing: a rolling update is in progress: 1 of 2 run it | ");
   core::Instance& next = entry_.instances.at(1 + core::next_place);
   next.phase = Phase::failed;
   next.task_id.clear();
   next.last = "exit status 1";
   EXPECT_EQ(why(),
-            "gave_up: the new version fails, what ran before serves on: web.1: exit status 1 | is "
-            "not tried again, unless you ask for it or change the app");
+            "gave_up: the new version fails, the old version keeps serving: web.1: exit status 1 | "
+            "is not restarted until you retry or change the app");
   wait(1 + core::next_place);
   around_.rooms[need_of(entry_.app)] = {false, "no agent has 9 cpus", ""};
-  EXPECT_EQ(why(),
-            "no_room: the new version waits, what ran before serves on: no agent has 9 cpus | ");
+  EXPECT_EQ(
+      why(),
+      "no_room: the new version waits, the old version keeps serving: no agent has 9 cpus | ");
   around_.rooms.clear();
   entry_.after = {"db"};
-  EXPECT_EQ(why(), "waits_for: it waits for db | changes once they serve");
+  EXPECT_EQ(why(), "waits_for: it waits for db | is updated once they are ready");
 }
 
 TEST_F(WhyTest, a_rollout_is_told_place_by_place) {
@@ -232,28 +233,26 @@ TEST_F(WhyTest, machines_on_which_it_failed_are_named_as_long_as_there_are_other
   around_.machines = &machines;
   core::Instance& instance = wait(1);
   instance.last = "no space left on device";
-  EXPECT_EQ(why(), "no_offer: it waits for an offer of room | ");
+  EXPECT_EQ(why(), "no_offer: it is waiting for a resource offer | ");
   machines.failed("S1", "web", false, around_.now);
   EXPECT_EQ(why(),
             "fails: web.1: no space left on device | starts on another machine, or on a1 again if "
-            "no other has room");
+            "no other has capacity");
   instance.phase = Phase::restarting;
-  EXPECT_EQ(
-      why(),
-      "fails: web.1: no space left on device | is tried again (on a1 only if no other machine "
-      "has room)");
+  EXPECT_EQ(why(),
+            "fails: web.1: no space left on device | is restarted (on a1 only if no other machine "
+            "has capacity)");
   machines.failed("S2", "web", false, around_.now);
-  EXPECT_EQ(why(), "fails: web.1: no space left on device | is tried again");
+  EXPECT_EQ(why(), "fails: web.1: no space left on device | is restarted");
 }
 
 TEST_F(WhyTest, a_start_that_takes_long_says_until_when_it_is_waited_for) {
   core::Instance& instance = run(1);
   instance.phase = Phase::launching;
-  EXPECT_EQ(why(), "starting: web.1: it is being started on a1 | ");
+  EXPECT_EQ(why(), "starting: web.1: it is starting on a1 | ");
   around_.now = Instant::from_millis(20'000);
-  EXPECT_EQ(
-      why(),
-      "starting: web.1: it is being started on a1 | unless it begins, is ended and tried anew");
+  EXPECT_EQ(why(),
+            "starting: web.1: it is starting on a1 | is killed and retried unless it starts");
   EXPECT_EQ(why_of(entry_, around_)->next_at_ms, 1'090'000);
 }
 
@@ -262,16 +261,14 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
   core::Instance& instance = wait(1);
   instance.home = "S1";
   instance.home_name = "a1";
-  EXPECT_EQ(
-      why(),
-      "no_room: its volumes are on a1, which takes no tasks at present | starts there once it "
-      "does; if it never will, give the data up and begin anew elsewhere: synod scale web 0, then "
-      "synod scale web 2");
+  EXPECT_EQ(why(),
+            "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
+            "does; if it never will, discard the data and start elsewhere: synod scale web 0, then "
+            "synod scale web 2");
   offered("S1", core::Misfit::cpus);
-  EXPECT_EQ(
-      why(),
-      "no_room: its volumes are on a1, which has not enough cpus | starts there once there is "
-      "room");
+  EXPECT_EQ(why(),
+            "no_room: its volumes are on a1, which does not have enough cpus | starts there once "
+            "there is capacity");
 }
 
 TEST(ChangeWordsTest, they_name_what_changed_and_never_its_value) {

@@ -154,7 +154,7 @@ Result<Duration> span_of(std::string_view text) {
     from = unit + 1;
   }
   if (seconds == 0) {
-    return Error{ErrorCode::invalid_argument, "@every wants a time such as 90s or 1h30m"};
+    return Error{ErrorCode::invalid_argument, "@every needs a duration such as 90s or 1h30m"};
   }
   return Duration::seconds(seconds);
 }
@@ -190,7 +190,7 @@ class CronReader {
     }
     cron_.is_interval_ = fields[0].starts_with('*') || fields[1].starts_with('*');
     if (!cron_.next(0)) {
-      return Error{ErrorCode::invalid_argument, "names a day that never comes"};
+      return Error{ErrorCode::invalid_argument, "specifies a date that never occurs"};
     }
     return cron_;
   }

@@ -165,7 +165,7 @@ void Core::begin_due(Record& record, Effects& effects) {
   const Schedule schedule = *record.job.schedule;
   if (record.decided.millis > now_.millis + clocks_differ_max.millis()) {
     skip(record, record.decided,
-         "a clock was ahead when it was decided; runs begin at their times again", effects);
+         "a clock was ahead when it was scheduled; runs start on schedule again", effects);
     record.decided = now_;
     plan.changed = true;
   }
@@ -178,13 +178,15 @@ void Core::begin_due(Record& record, Effects& effects) {
   record.decided = due;
   plan.changed = true;
   if (due != *first) {
-    skip(record, *first, "missed while no scheduler led, and a later one was due", effects);
+    skip(record, *first, "missed while there was no app scheduler leader, and a later run was due",
+         effects);
   }
   if (due.millis + schedule.starting_deadline.millis() < now_.millis) {
-    skip(record, due, "missed while no scheduler led, for longer than startingDeadlineSeconds",
+    skip(record, due,
+         "missed while there was no app scheduler leader, for longer than startingDeadlineSeconds",
          effects);
   } else if (schedule.forbid && is_busy(record)) {
-    skip(record, due, "the run before was still under way (concurrencyPolicy FORBID)", effects);
+    skip(record, due, "the previous run was still in progress (concurrencyPolicy FORBID)", effects);
   } else if (record.runs.size() >= runs_max) {
     skip(record, due, limits::past(limits::job_runs), effects);
   } else {
@@ -235,7 +237,7 @@ void Core::give_up_late(Record& record, Effects& effects) {
     const Run& run = record.runs[i];
     const auto& deadline = record.job.active_deadline;
     if (!run.started && run.start_by != WallTime() && run.start_by <= now_) {
-      end(record, i, false, "no room for it within startingDeadlineSeconds", true, effects);
+      end(record, i, false, "no capacity for it within startingDeadlineSeconds", true, effects);
     } else if (deadline && idle_.contains(run.app) &&
                run.created_at.millis + deadline->millis() <= now_.millis) {
       end(record, i, false, "still failing after activeDeadlineSeconds", true, effects);

@@ -83,7 +83,7 @@ http::Handler Api::leader_only(Work work, Elsewhere elsewhere) {
     if (leader_status.leads) {
       (this->*work)(request, std::move(responder));
     } else if (leader_status.leader.empty() || Forward::was_forwarded(request)) {
-      responder.respond(refusal(503, "no service scheduler leads at the moment" +
+      responder.respond(refusal(503, "no app scheduler is the leader at the moment" +
                                          (trouble_.empty() ? "" : ": " + trouble_)));
     } else if (elsewhere == Elsewhere::forward) {
       forward_.send(leader_status.leader, request, std::move(responder));
@@ -149,6 +149,9 @@ void Api::serve(http::Router& router,
   on("DELETE", "/v2/groups/{id...}", changes, &Api::delete_group);
   on("POST", "/synod/v1/leave", {Right::change, Where::root}, &Api::leave);
   on("POST", "/synod/v1/plan", {Right::read, Where::behind}, &Api::plan_if_read);
+  on("GET", "/synod/v1/deployments", sees, &Api::deployment_status);
+  on("GET", "/synod/v1/deployments/{id}", sees, &Api::deployment_status);
+  on("GET", "/synod/v1/health", sees, &Api::app_health);
   const auto tell = [&](const char* pattern, access::Need need, Work work) {
     router.add("GET", pattern, need, leader_only(work, Elsewhere::redirect));
   };
@@ -177,7 +180,7 @@ void Api::on_store(const std::string& trouble) {
   if (trouble.empty()) {
     return;
   }
-  const http::Response later = refusal(503, "Not stored yet, and being tried again: " + trouble);
+  const http::Response later = refusal(503, "Not stored yet, retrying: " + trouble);
   for (auto& request : std::exchange(waiting_, {})) {
     request.second.responder.respond(later);
   }
@@ -376,6 +379,7 @@ void Api::on_reply(const core::Reply& reply) {
 void Api::hear(const core::Event& event) {
   if (std::holds_alternative<core::Lead>(event)) {
     around_.fares.begin(lane_.wall().millis);
+    restore_failure_notes();
   }
   const auto* update = std::get_if<core::Update>(&event);
   if (update == nullptr) {
@@ -395,8 +399,10 @@ void Api::hear(const core::Event& event) {
     heard = Heard();
     heard.task_id = update->task_id;
   }
-  if (update->healthy && !update->uuid.empty()) {  // else reconciliation speaks, not a check
-    heard.health = update->message;
+  // Without a uuid, reconciliation speaks and not a check.
+  if (!update->probe.empty() || (update->healthy && !update->uuid.empty())) {
+    heard.health =
+        update->message.empty() || update->uuid.empty() ? update->probe : update->message;
     heard.health_at_ms = update->at_ms;
   }
   const std::int64_t version_ms = core::Core::ran(*entry, *instance).changed_ms;
@@ -451,6 +457,9 @@ void Api::see(const core::Effect& effect) {
 
 void Api::on_note(const core::Note& note) {
   events_.tell_note(core_, note);
+  if (note.kind == core::reconciled_note) {
+    return;
+  }
   const auto app = core_.apps().find(note.app);
   core::Note told = note;
   if (note.kind == "wanted" && app != core_.apps().end()) {

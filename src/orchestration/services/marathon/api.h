@@ -10,6 +10,7 @@
 //   api_pods.cc     /v2/pods
 //   api_cluster.cc  deployments, queue, info, leader, metrics
 //   api_console.cc  what the page and our own commands read
+//   api_status.cc   /synod/v1/deployments, /synod/v1/health
 //   api_leave.cc    /synod/v1/leave
 //   api_plan.cc     /synod/v1/plan
 //   api_quotas.cc   /synod/v1/quotas
@@ -44,6 +45,7 @@
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/pod_instances.h"
 #include "platform/base/unique_function.h"
+#include "platform/http/prometheus.h"
 #include "platform/http/router.h"
 #include "platform/http/server.h"
 #include "platform/json/rows.h"
@@ -74,6 +76,11 @@ class Api {
   // Rows of another kind that the page follows, such as jobs.
   void also_show(std::string kind, std::function<json::Rows::Texts()> rows) {
     others_[std::move(kind)] = std::move(rows);
+  }
+
+  // Metrics of the leader that others have, such as those of jobs.
+  void also_export(std::function<void(http::MetricsWriter&)> write) {
+    other_metrics_ = std::move(write);
   }
 
   // Adds all routes. `carried_run` says why an app may not be changed by its name: it carries a run
@@ -243,6 +250,11 @@ class Api {
   void end_pod_instances(const http::Request& request, const Entry& entry, const std::string& which,
                          http::Responder responder);
 
+  // api_status.cc
+  void deployment_status(const http::Request& request, http::Responder responder);
+  void app_health(const http::Request& request, http::Responder responder);
+  void restore_failure_notes();
+
   // api_leave.cc
   void leave(const http::Request& request, http::Responder responder);
 
@@ -267,8 +279,10 @@ class Api {
   void end_delay(const http::Request& request, http::Responder responder);
   void listen(const http::Request& request, http::Responder responder);
   void metrics(const http::Request& request, http::Responder responder);
-  void tell_metrics(const http::Request& request, std::map<std::string, std::uint64_t> gauges,
-                    http::Responder responder) const;
+  using Gauges = std::map<std::string, std::uint64_t>;  // Marathon's
+  http::Response prometheus_metrics(const http::Request& request, const Gauges& gauges,
+                                    const std::string& of_apps) const;
+  http::Response json_metrics(const http::Request& request, const Gauges& gauges) const;
   void give_leadership_up(const http::Request& request, http::Responder responder);
   json::Value info() const;
 
@@ -284,7 +298,8 @@ class Api {
   Surroundings around_;
   Rooms rooms_;
   std::map<std::string, std::function<json::Rows::Texts()>> others_;  // by kind
-  std::optional<json::Rows> rows_;                                    // since somebody follows
+  std::function<void(http::MetricsWriter&)> other_metrics_;
+  std::optional<json::Rows> rows_;  // since somebody follows
   AppRows app_rows_;
   Instant rows_at_;
   std::map<std::uint64_t, Waiting> waiting_;

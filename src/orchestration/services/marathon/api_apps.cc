@@ -194,7 +194,7 @@ core::App Api::read_change(const http::Request& request, const Json& json, const
   core::App app = changed_by(std::move(base), json, "", faults);
   if (app.name != name &&
       core::absolute_name(json["id"].as_string(), core::group_of(name)) != name) {
-    faults->push_back({"/id", "is not that of the address, /" + name});
+    faults->push_back({"/id", "does not match the URL, /" + name});
   }
   app.name = name;
   if (faults->empty()) {

@@ -1,12 +1,11 @@
 // What runs at the moment, what waits, and who leads.
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <charconv>
 #include <memory>
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/explain/app_metrics.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/spec/time_text.h"
@@ -19,20 +18,12 @@ using Json = json::Value;
 // Whose API this is: clients choose by it what they may ask.
 constexpr char marathon_version[] = "1.10.0";
 
-// What kept all other requests waiting for longest lately, and what that was.
-struct LongStep {
-  const char* name;
-  const std::string& what;
-  Duration took;
-};
-
-std::string as_line(const LongStep& step) {
-  std::string what = step.what;  // it may be what a user asked for
-  std::replace_if(
-      what.begin(), what.end(),
-      [](char c) { return c == '"' || c == '\\' || static_cast<unsigned char>(c) < ' '; }, '_');
-  return fmt::format("# TYPE synod_{0}_seconds gauge\nsynod_{0}_seconds{{what=\"{1}\"}} {2:.6f}\n",
-                     step.name, what, static_cast<double>(step.took.micros()) / 1e6);
+// What kept all other requests waiting for longest lately.
+ports::Steps measured_steps(ports::Lane& lane, const http::Request& request) {
+  std::int64_t span = ports::steps_span.seconds();
+  const std::string asked = query_of(request, "seconds");  // by who measures
+  std::from_chars(asked.data(), asked.data() + asked.size(), span);
+  return lane.steps(Duration::seconds(std::clamp<std::int64_t>(span, 1, 120)));
 }
 
 }  // namespace
@@ -49,7 +40,16 @@ void Api::serve_cluster(http::Router& router) {
   on("GET", "/v2/queue", {Right::see, Where::behind}, &Api::list_queue);
   on("DELETE", "/v2/queue/{id...}", {Right::change, Where::behind}, &Api::end_delay);
   on("DELETE", "/v2/leader", {Right::own, Where::root}, &Api::give_leadership_up);
-  on("GET", "/metrics", {Right::see, Where::root}, &Api::metrics);
+  // Prometheus scrapes every scheduler, and would get each series of the leader from all of them.
+  router.add("GET", "/metrics", {Right::see, Where::root},
+             [this, at_leader = leader_only(&Api::metrics, Elsewhere::forward)](
+                 const http::Request& request, http::Responder responder) {
+               if (http::accepts_prometheus(request) && !leader_status_().leads) {
+                 responder.respond(prometheus_metrics(request, {}, ""));
+               } else {
+                 at_leader(request, std::move(responder));
+               }
+             });
   on("GET", "/metrics/prometheus", {Right::see, Where::root}, &Api::metrics);
   router.add("GET", "/v2/events", {Right::see, Where::behind},
              leader_only(&Api::listen, Elsewhere::redirect_if_alive));
@@ -151,7 +151,7 @@ void Api::hold_deployment(const http::Request& request, http::Responder responde
   }
   const Json& held = (*json)["held"];
   if (held.as_bool(true) != held.as_bool(false) || json->members().size() != 1) {  // it is neither
-    responder.respond(refusal(Faults{{"/held", "must be true or false, and all that is said"}}));
+    responder.respond(refusal(Faults{{"/held", "must be true or false, and the only field"}}));
     return;
   }
   const std::string id = request.params.at("id");
@@ -212,7 +212,7 @@ void Api::end_delay(const http::Request& request, http::Responder responder) {
 
 void Api::listen(const http::Request& request, http::Responder responder) {
   if (request.headers.get("accept").find("text/event-stream") == std::string_view::npos) {
-    responder.respond(refusal(406, "events are for those who accept text/event-stream"));
+    responder.respond(refusal(406, "the event stream needs Accept: text/event-stream"));
     return;
   }
   events_.listen(request, std::move(responder), core_.plans());
@@ -222,8 +222,9 @@ void Api::metrics(const http::Request& request, http::Responder responder) {
   struct Counted {
     http::Request request;
     http::Responder responder;
-    std::map<std::string, std::uint64_t> gauges;
-    std::string last = {};  // app
+    Gauges gauges;
+    std::string last = {};                // app
+    std::optional<AppMetrics> apps = {};  // for Prometheus
   };
   const auto counted = std::make_shared<Counted>(
       Counted{without_body(request),
@@ -233,12 +234,21 @@ void Api::metrics(const http::Request& request, http::Responder responder) {
                {"marathon.instances.staged.gauge", 0},
                {"marathon.instances.running.gauge", 0},
                {"marathon.instances.unhealthy.gauge", 0}}});
+  if (request.path.ends_with("prometheus") || http::accepts_prometheus(request)) {
+    counted->apps.emplace();
+  }
   turns_.run([this, counted] {
     lane_.working_on("metrics");
     const auto next = core_.apps().upper_bound(counted->last);
     if (next == core_.apps().end()) {
-      tell_metrics(counted->request, std::move(counted->gauges), std::move(counted->responder));
+      counted->responder.respond(
+          counted->apps
+              ? prometheus_metrics(counted->request, counted->gauges, counted->apps->text())
+              : json_metrics(counted->request, counted->gauges));
       return false;
+    }
+    if (counted->apps) {
+      counted->apps->add(next->second);
     }
     counted->last = next->first;
     std::uint64_t staged = 0;
@@ -257,42 +267,41 @@ void Api::metrics(const http::Request& request, http::Responder responder) {
   });
 }
 
-void Api::tell_metrics(const http::Request& request, std::map<std::string, std::uint64_t> gauges,
-                       http::Responder responder) const {
-  std::int64_t span = ports::steps_span.seconds();
-  const std::string asked = query_of(request, "seconds");  // by who measures
-  std::from_chars(asked.data(), asked.data() + asked.size(), span);
-  const ports::Steps steps = lane_.steps(Duration::seconds(std::clamp<std::int64_t>(span, 1, 120)));
-  const LongStep long_steps[] = {{"longest_step", steps.longest.what, steps.longest.took},
-                                 {"busiest_step", steps.busiest.what, steps.busiest.worked}};
-  if (request.path.ends_with("prometheus")) {
-    std::string text;
-    for (const auto& [name, value] : gauges) {
-      std::string flat = name;
-      std::replace(flat.begin(), flat.end(), '.', '_');
-      text += "# TYPE " + flat + " gauge\n" + flat + " " + std::to_string(value) + "\n";
-    }
-    for (const LongStep& step : long_steps) {
-      text += as_line(step);
-    }
-    responder.respond(http::text_response(200, text));
-    return;
+http::Response Api::prometheus_metrics(const http::Request& request, const Gauges& gauges,
+                                       const std::string& of_apps) const {
+  const LeaderStatus status = leader_status_();
+  http::MetricsWriter out;
+  out.gauge("synod_scheduler_leader", "1 if this app scheduler is the leader.").add(status.leads);
+  out.gauge("synod_scheduler_subscribed", "1 if this app scheduler is connected to a master.")
+      .add(status.subscribed);
+  for (const auto& [name, value] : gauges) {
+    out.gauge(name, "As in Marathon.").add(value);
   }
+  out.add_steps(measured_steps(lane_, request));
+  if (status.leads && other_metrics_) {
+    other_metrics_(out);
+  }
+  return http::metrics_response(out.take() + of_apps);
+}
+
+http::Response Api::json_metrics(const http::Request& request, const Gauges& gauges) const {
   Json told = Json::object();
   for (const auto& [name, value] : gauges) {
     told.append_member(name, Json::object({{"value", value}}));
   }
-  for (const LongStep& step : long_steps) {
-    told.append_member("synod." + std::string(step.name) + ".ms.gauge",
-                       Json::object({{"value", static_cast<double>(step.took.micros()) / 1000},
-                                     {"what", step.what}}));
-  }
-  responder.respond(answer(200, Json::object({{"version", "4.0.0"},
-                                              {"gauges", told},
-                                              {"counters", Json::object()},
-                                              {"histograms", Json::object()},
-                                              {"meters", Json::object()},
-                                              {"timers", Json::object()}})));
+  const auto add_step = [&told](const char* name, Duration took, const std::string& what) {
+    told.append_member(
+        name, Json::object({{"value", static_cast<double>(took.micros()) / 1000}, {"what", what}}));
+  };
+  const ports::Steps steps = measured_steps(lane_, request);
+  add_step("synod.longest_step.ms.gauge", steps.longest.took, steps.longest.what);
+  add_step("synod.busiest_step.ms.gauge", steps.busiest.worked, steps.busiest.what);
+  return answer(200, Json::object({{"version", "4.0.0"},
+                                   {"gauges", told},
+                                   {"counters", Json::object()},
+                                   {"histograms", Json::object()},
+                                   {"meters", Json::object()},
+                                   {"timers", Json::object()}}));
 }
 
 void Api::give_leadership_up(const http::Request& request, http::Responder responder) {

@@ -8,6 +8,7 @@
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/spec/differences.h"
+#include "orchestration/services/spec/pods.h"
 #include "platform/http/long_answer.h"
 
 namespace synod::services {
@@ -26,13 +27,22 @@ std::set<std::uint32_t> fixed_ports_of(const core::App& app) {
   return ports;
 }
 
+// Records keep part of `upgradeStrategy` beside the app.
+Json compared_form(const core::App& app) {
+  Json json = stored_app(app);
+  if (is_pod(app)) {
+    return json.set("pod", pod_to_json(app).set("servicePorts", json["pod"]["servicePorts"]));
+  }
+  return json.set("upgradeStrategy", app_to_json(app)["upgradeStrategy"]);
+}
+
 // `there`: null if there is none of that name.
 Json planned(const core::Core::Entry* there, const core::App& app) {
   const bool runs_on = there != nullptr && core::runs_the_same(app, there->app);
   const std::uint32_t before = there == nullptr ? 0 : there->app.instances;
   Json fields = Json::array();
-  const Json now = stored_app(there == nullptr ? new_app() : there->app);
-  for (const Difference& difference : differences(now, stored_app(app))) {
+  const Json now = compared_form(there == nullptr ? new_app() : there->app);
+  for (const Difference& difference : differences(now, compared_form(app))) {
     if (difference.path != "id") {  // of a new one
       fields.push(Json::object(
           {{"path", difference.path}, {"before", difference.before}, {"after", difference.after}}));

@@ -5,29 +5,28 @@
 namespace synod::services {
 
 void Api::quotas(const http::Request& request, http::Responder responder) {
-  using Json = json::Value;
   const auto number = [](std::int64_t milli) { return static_cast<double>(milli) / 1000; };
-  Json all = Json::array();
+  json::Value all = json::Value::array();
   for (const auto& [name, folder] : core_.quotas().folders()) {
     if (!request.pass.may(access::Right::see, "/" + name)) {
       continue;
     }
-    Json limits = Json::object();
+    json::Value limits = json::Value::object();
     for (const auto& [what, limit] : folder.limits) {
       limits.append_member(what, number(limit));
     }
-    Json wanted = Json::object();
-    Json used = Json::object();
+    json::Value wanted = json::Value::object();
+    json::Value used = json::Value::object();
     for (std::size_t i = 0; i < core::Quotas::names.size(); ++i) {
       wanted.append_member(core::Quotas::names[i], number(folder.wanted[i]));
       if (folder.of_frameworks[i] != 0) {
         used.append_member(core::Quotas::names[i], number(folder.of_frameworks[i]));
       }
     }
-    all.push(Json::object(
+    all.push(json::Value::object(
         {{"folder", "/" + name}, {"limits", limits}, {"wanted", wanted}, {"frameworks", used}}));
   }
-  responder.respond(answer(200, Json::object({{"quotas", all}})));
+  responder.respond(answer(200, json::Value::object({{"quotas", all}})));
 }
 
 }  // namespace synod::services

@@ -234,7 +234,7 @@ bool Events::go_round(Round& round) {
       listener.reach.reads_all() ? "" : round.text_for(listener.types, listener.reach);
   const std::string& text = listener.reach.reads_all() ? round.text_for(listener.types) : seen;
   if (stream.buffered() > unread_max()) {
-    lane_.log().warning("services", "one who follows the events and does not read them was cut");
+    lane_.log().warning("services", "disconnected an event stream client that was not reading");
     stream.cut();
   }
   const std::string missed = std::exchange(listener.missed, {});
@@ -322,7 +322,7 @@ void Events::tell_progress(const core::Progress& progress) {
   const auto given_up = [](const core::Plan& seen) {
     return Json::object({{"id", seen.id},
                          {"plan", plan_of(seen)},
-                         {"reason", "cancelled, or taken over by another"}});
+                         {"reason", "cancelled, or superseded by another deployment"}});
   };
   switch (progress.kind) {
     case Kind::begun:

@@ -49,7 +49,7 @@ void Forward::point_to(const std::string& leader, const http::Request& request,
 void Forward::ask(const std::string& leader, http::Request sent, Exchange asked) {
   const auto url = http::parse_url(scheme_ + leader + sent.target);
   if (!url.ok()) {
-    asked.responder.respond(refusal(502, "the leader's address is no address: " + leader));
+    asked.responder.respond(refusal(502, "the leader's address is invalid: " + leader));
     return;
   }
   const std::uint64_t number = ++sent_;

@@ -170,7 +170,7 @@ class GroupReader {
       auto [app, own] =
           read == read_.end() ? read_app(group, apps.items()[i]) : std::move(read->second);
       if (own.empty() && core::group_of(app.name) != group) {
-        own.push_back({"/id", "/" + app.name + " does not lie in /" + group});
+        own.push_back({"/id", "/" + app.name + " is not in group /" + group});
       }
       for (Fault& fault : own) {
         fault.path = "/apps(" + std::to_string(i) + ")" + (fault.path == "/" ? "" : fault.path);
@@ -190,7 +190,7 @@ class GroupReader {
       Faults own;
       core::App pod = pod_from_json(json.set("id", "/" + name), PodFrom::user, &own);
       if (own.empty() && core::group_of(name) != group) {
-        own.push_back({"/id", "/" + name + " does not lie in /" + group});
+        own.push_back({"/id", "/" + name + " is not in group /" + group});
       }
       for (Fault& fault : own) {
         fault.path = "/pods(" + std::to_string(i) + ")" + (fault.path == "/" ? "" : fault.path);
@@ -217,7 +217,7 @@ class GroupReader {
       const Json& json = groups.items()[i];
       const std::string name = core::absolute_name(json["id"].as_string(), group);
       if (name == group || core::group_of(name) != group) {
-        faults_.push_back({"/groups", "/" + name + " does not lie in /" + group});
+        faults_.push_back({"/groups", "/" + name + " is not in group /" + group});
         return;
       }
       listed.insert(name);

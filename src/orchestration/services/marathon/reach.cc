@@ -16,7 +16,8 @@ using Json = json::Value;
 std::string place_named(std::string_view app) { return "/" + std::string(app); }
 
 http::Response refused_some(const access::Pass& pass) {
-  return refusal(403, to_string(pass.who()) + " may not change all that this would change");
+  return refusal(403, to_string(pass.who()) +
+                          " does not have permission for everything that this would change");
 }
 
 // Why they may not make the app, or group, wait for these: whether the others serve would be told.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/differences.h"
 #include "orchestration/services/spec/pods.h"
@@ -103,9 +104,9 @@ std::string misfits_in_words(const Entry& entry) {
   if (constrained != 0) {
     text = std::to_string(constrained) + " agents do not meet its constraints";
   }
-  if (without_ports != 0 && entry.app.ports_required) {
+  if (without_ports != 0 && core::demands_ports(entry.app)) {
     text += (text.empty() ? "" : ", ") + std::to_string(without_ports) +
-            " have not the ports that it requires";
+            " do not have the ports that it requires";
   }
   return entry.waiting.empty() ? "" : text;
 }
@@ -127,7 +128,9 @@ std::int64_t since_ms(const Entry& entry, const Surroundings& around) {
   std::int64_t since = entry.app.changed_ms;
   std::optional<std::int64_t> trouble;
   for (const auto& [index, instance] : entry.instances) {
-    since = std::max(since, around.wall_of(instance.since));
+    // To a new leader every running instance has just changed its phase.
+    const bool has_start = instance.phase == Phase::running && instance.started_ms != 0;
+    since = std::max(since, has_start ? instance.started_ms : around.wall_of(instance.since));
     if (const auto fails = fails_since_ms(instance, around.runs.of(place_in(entry, instance)))) {
       trouble = std::min(trouble.value_or(*fails), *fails);
     }
@@ -207,6 +210,8 @@ Json app_row(const Entry& entry, const Surroundings& around) {
                        {"changed_at_ms", app.changed_ms},
                        {"removed", entry.removed},
                        {"changing", entry.former.has_value()},
+                       {"status", app_status_view(entry, around)},
+                       {"last_deployment", last_deployment_view(entry, around)},
                        {"why", to_json(why_of(entry, around))}});
 }
 
@@ -260,13 +265,14 @@ Json instance_row(const Entry& entry, const core::Instance& instance, const Surr
                     {"started_at_ms", instance.started_ms},
                     {"next_try_at_ms", tries_again ? around.wall_of(instance.until) : 0},
                     {"last", instance.last}});
+  add_instance_status(entry, instance, &row);
   Json health;
   if (const Heard* heard = heard_of(entry, instance, around)) {
     health = Json::object(
         {{"healthy", healthy}, {"text", heard->health}, {"at_ms", heard->health_at_ms}});
   }
   const PastRun* failed = around.runs.last_failure(place_in(entry, instance));
-  const std::string lines = failed == nullptr ? "" : failed->last_lines;
+  const std::string lines = failed == nullptr ? instance.crashes.last_line : failed->last_lines;
   return row.set("last_line", lines.substr(lines.rfind('\n') + 1))
       .set("recovers", is_recovering(instance))
       .set("health", health)
@@ -375,13 +381,18 @@ Json versions_view(const core::Core& core, const std::string& name, const Surrou
       }
     }
   }
+  const bool exists = now != core.apps().end();
+  const auto target = exists ? core::rollback_target(core, name) : std::nullopt;
   std::vector<Json> versions;  // the oldest first
   std::optional<core::App> before;
   for (std::size_t i = times.size(); i-- > 0;) {
     const std::optional<core::App> app = core::app_at(core, name, times[i]);
     if (app) {  // else it was taken down then
+      const core::VersionMark* mark =
+          exists ? core::mark_of(now->second.status, app->configured_ms) : nullptr;
       const Json fared =
-          around.fares.tell(name, times[i], i == 0 ? 0 : times[i - 1], ran.contains(app->version));
+          around.fares.tell(name, times[i], i == 0 ? 0 : times[i - 1],
+                            ran.contains(app->version) || (mark != nullptr && mark->is_stable));
       if (fared["ran"].as_bool()) {
         ran.insert(app->version);
       }
@@ -394,7 +405,9 @@ Json versions_view(const core::Core& core, const std::string& name, const Surrou
            {"runs", now != core.apps().end() && now->second.app.changed_ms == times[i]},
            {"first", !before},
            {"fared", fared},
+           {"rollback_target", target && target->changed_ms == times[i]},
            {"changes", before ? changes_between(*before, *app) : Json::array()}}));
+      add_version_mark(mark, &versions.back());
     }
     before = app;
   }

@@ -83,7 +83,7 @@ const jobs::Run* find_run(const jobs::Record& record, const std::string& id) {
 std::string JobApi::carried_run(const std::string& app) const {
   const std::string job = keeper_.job_of(app);
   return job.empty() ? ""
-                     : "'/" + app + "' carries a run of job " + job +
+                     : "'/" + app + "' is a run of job " + job +
                            ", and ends with it (synod job stop " + job + ")";
 }
 
@@ -98,7 +98,7 @@ void JobApi::serve(http::Router& router) {
       } else if (elsewhere != "?") {
         to.respond(http::redirect_response(elsewhere + request.target));
       } else {
-        to.respond(refused(503, "no service scheduler leads at the moment"));
+        to.respond(refused(503, "no app scheduler is the leader at the moment"));
       }
     };
     router.add(method, pattern, {right, access::Where::behind}, handler);
@@ -131,8 +131,7 @@ void JobApi::on_store(const std::string& trouble) {
     return;
   }
   for (auto& request : std::exchange(waiting_, {})) {
-    request.second.responder.respond(
-        refused(503, "Not stored yet, and being tried again: " + trouble));
+    request.second.responder.respond(refused(503, "Not stored yet, retrying: " + trouble));
   }
 }
 
@@ -543,8 +542,8 @@ Json JobApi::for_commands(const jobs::Record& record) const {
   if (schedule && schedule->enabled && next == WallTime()) {
     // It was accepted once: by another machine, or before its time zone was removed from this one.
     const std::string wrong = keeper_.timetable().wrong_with(schedule->timezone);
-    json.set("no_start", wrong.empty() ? "its schedule names no time that is still to come"
-                                       : "its time zone " + wrong);
+    json.set("no_start",
+             wrong.empty() ? "its schedule has no future start time" : "its time zone " + wrong);
   }
   return json;
 }

@@ -174,7 +174,7 @@ void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
   if (const Json* networks = reader.take("networks", Json::Kind::array, "a list")) {
     for (const Json& network : networks->items()) {
       if (network["mode"].as_string() != "host") {
-        reader.fault("networks", "may have the mode host alone");
+        reader.fault("networks", "must have the mode host");
       }
     }
   }
@@ -241,7 +241,8 @@ jobs::Job job_from_json(const Json& json, const CheckZone& check_zone, JobFaults
   reader.texts("labels", &job.labels);
   const auto output = job.labels.find(translate::output_label);
   if (output != job.labels.end() && !translate::kept_output_from(output->second).ok()) {
-    reader.fault("labels", "output.rotate must be as 10x10MB (files and their size), or off");
+    reader.fault("labels",
+                 "output.rotate must be like 10x10MB (number of files and their size), or off");
   }
   if (const Json* list = reader.take("dependencies", Json::Kind::array, "a list")) {
     std::set<std::string> before;

@@ -45,7 +45,7 @@ void JobKeeper::learn(const std::string& id, const Bytes& record) {
     submit(jobs::Learn{lane_.wall(), {std::move(*read)}});
   } else {
     knows_all_ = false;
-    lane_.log().error("services", "the record of job {} cannot be read and is left alone: {}", id,
+    lane_.log().error("services", "the record of job {} cannot be read and is ignored: {}", id,
                       read.error().message);
   }
 }
@@ -205,7 +205,7 @@ void JobKeeper::end_unknown_runs() {
       change.removed.push_back(app);
       unknown_.erase(known);
     } else if (is_new) {
-      lane_.log().warning("services", "no job has the run {}: it is ended in {} s", run,
+      lane_.log().warning("services", "run {} belongs to no job: it will be stopped in {} s", run,
                           unknown_run_max.seconds());
     }
   }

@@ -85,7 +85,7 @@ void check_limits(const jobs::Schedule& schedule, const std::string& path, JobFa
 
 void check_pause(const jobs::Job& job, const std::string& why, JobFaults* faults) {
   if (!why.empty() && (!job.schedule || job.schedule->enabled)) {
-    faults->push_back({"/because", "says why a schedule rests, and this one does not"});
+    faults->push_back({"/because", "is valid only for a paused schedule"});
   }
   keep_to(limits::pause_reason, why.size(), "/because", faults);
 }

@@ -58,7 +58,7 @@ Json container_of(const Json& run, JobFaults* faults) {
     faults->push_back({"/run/volumes", "need docker or ucr"});
   }
   if (!docker.is_null() && !ucr.is_null()) {
-    faults->push_back({"/run/ucr", "cannot stand beside docker"});
+    faults->push_back({"/run/ucr", "cannot be combined with docker"});
   }
   return container.set("volumes", run["volumes"]);
 }

@@ -35,7 +35,7 @@ Result<jobs::Zone> Timetable::look_up(const std::string& name) const {
   }
   return bytes ? jobs::Zone::parse(*bytes)
                : Error{ErrorCode::not_found,
-                       "is no time zone that this machine knows: \"" + name +
+                       "is not a time zone known to this machine: \"" + name +
                            "\" (such as Europe/Berlin; they come with the package tzdata)"};
 }
 
@@ -55,7 +55,7 @@ std::string Timetable::wrong_with(const std::string& zone) {
     return limits::past(limits::zone_name);
   }
   if (!is_zone_name(zone)) {
-    return "is no name of a time zone, such as Europe/Berlin: \"" + zone + "\"";
+    return "is not a time zone name such as Europe/Berlin: \"" + zone + "\"";
   }
   const auto& found = find(zone);
   return found.ok() ? "" : found.error().message;

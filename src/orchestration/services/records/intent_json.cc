@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "orchestration/services/records/record_json.h"
-#include "orchestration/services/spec/canary.h"
 
 namespace synod::services {
 namespace {
@@ -44,9 +43,7 @@ std::string intent_part_to_json(const core::Deploy& change, std::size_t part) {
     if (!app.keeps_all_output) {
       one.set("output_moved", true);
     }
-    if (!app.canary.empty()) {
-      one.set("canary", canary_to_json(app));
-    }
+    write_upgrade_beside(app, "", &one);
     apps.push(std::move(one));
   }
   return json::to_string(Json::object({{"format", 1}, {"apps", apps}}));
@@ -61,8 +58,7 @@ Result<std::vector<core::App>> intent_part_from_json(const std::string& text) {
   for (const Json& one : json["apps"].items()) {
     SYNOD_TRY_ASSIGN(core::App app, app_from_stored(one["app"]));
     app.keeps_all_output = !one["output_moved"].as_bool();
-    Faults ignored;
-    read_canary(one["canary"], &app, &ignored);
+    read_upgrade_beside(one, "", &app);
     apps.push_back(std::move(app));
   }
   return apps;

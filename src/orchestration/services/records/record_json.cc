@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "orchestration/services/records/status_json.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/canary.h"
 #include "orchestration/services/spec/pods.h"
+#include "orchestration/services/spec/upgrade_policy.h"
 #include "platform/base/service_limits.h"
 
 namespace synod::services {
@@ -39,11 +41,6 @@ Result<core::App> app_from(const Json& json, std::int64_t format) {
     app.restarts_max = core::restarts_without_end;  // 5 was all that there was
   }
   return app;
-}
-
-void read_canary_beside(const Json& json, core::App* app) {
-  Faults ignored;
-  read_canary(json, app, &ignored);
 }
 
 Json times_of(const core::App& app) {
@@ -115,6 +112,15 @@ Json instance_to_json(const core::Instance& instance) {
                                    {"next", instance.next_generation},
                                    {"left", instance.has_wiped_volumes}}));
   }
+  if (instance.must_move) {
+    json.set("must_move", true);
+  }
+  if (instance.failures != 0) {
+    json.set("failures", instance.failures);
+  }
+  if (instance.crashes.count != 0) {
+    json.set("crashes", crashes_to_json(instance.crashes));
+  }
   if (core::is_over(instance.phase) || instance.phase == core::Phase::resting) {
     json.set("phase", core::to_string(instance.phase));
     json.set("last", instance.last);
@@ -148,6 +154,10 @@ core::Instance instance_from_json(const Json& json) {
   instance.generation = json["wipe"]["generation"].as_int();
   instance.next_generation = json["wipe"]["next"].as_int();
   instance.has_wiped_volumes = json["wipe"]["left"].as_bool();
+  instance.must_move = json["must_move"].as_bool();
+  instance.failures = static_cast<std::uint32_t>(json["failures"].as_int());
+  instance.crashes = crashes_from_json(json["crashes"]);
+  instance.last = instance.crashes.cause;
   for (const core::Phase phase :
        {core::Phase::failed, core::Phase::finished, core::Phase::resting}) {
     if (json["phase"].as_string() == core::to_string(phase)) {
@@ -158,7 +168,38 @@ core::Instance instance_from_json(const Json& json) {
   return instance;
 }
 
+// The app with all that lies beside it, as members of `json`.
+void write_version(const core::App& app, Json* json) {
+  json->set("app", stored_app(app));
+  json->set("version", app.version).set("times", times_of(app)).set("by", app.changed_by);
+  write_upgrade_beside(app, "", json);
+}
+
+Result<core::App> read_version(const Json& app_json, const Json& json, std::int64_t format) {
+  SYNOD_TRY_ASSIGN(core::App app, app_from(app_json, format));
+  app.version = static_cast<std::uint64_t>(json["version"].as_int());
+  read_times(json["times"], &app);
+  app.changed_by = std::string(json["by"].as_string());
+  read_upgrade_beside(json, "", &app);
+  return app;
+}
+
 }  // namespace
+
+void write_upgrade_beside(const core::App& app, const std::string& prefix, Json* json) {
+  if (!app.canary.empty()) {
+    json->set(prefix + "canary", canary_to_json(app));
+  }
+  if (Json policy = upgrade_policy_to_json(app); !policy.members().empty()) {
+    json->set(prefix + "upgrade", std::move(policy));
+  }
+}
+
+void read_upgrade_beside(const Json& json, const std::string& prefix, core::App* app) {
+  Faults ignored;
+  read_canary(json[prefix + "canary"], app, &ignored);
+  read_upgrade_policy(json[prefix + "upgrade"], app, &ignored);
+}
 
 Json stored_app(const core::App& app) {
   if (is_pod(app)) {
@@ -166,8 +207,12 @@ Json stored_app(const core::App& app) {
     for (const core::Port& port : app.ports) {
       numbers.push(port.number);
     }
+    core::App pod = app;  // without what release 0.4.0 would reject there
+    pod.progress_deadline = pod.min_healthy = Duration();
+    pod.auto_revert = false;
+    pod.canary_latency_milli = 0;
     return Json::object(
-        {{"id", "/" + app.name}, {"pod", pod_to_json(app).set("servicePorts", numbers)}});
+        {{"id", "/" + app.name}, {"pod", pod_to_json(pod).set("servicePorts", numbers)}});
   }
   Json json = app_without_canary(app);  // earlier releases refuse one there
   json.set("restartPolicy", to_string(app.restart));
@@ -204,12 +249,24 @@ std::string record_to_json(const core::Record& record, const std::vector<std::st
     json.set("former_times", times_of(*record.former));
     json.set("former_by", record.former->changed_by);
   }
+  write_upgrade_beside(record.app, "", &json);
   if (!record.app.canary.empty()) {
-    json.set("canary", canary_to_json(record.app));
     json.set("canary_step", record.canary_step).set("canary_passed", record.canary_passed);
   }
-  if (record.former && !record.former->canary.empty()) {
-    json.set("former_canary", canary_to_json(*record.former));
+  if (record.former) {
+    write_upgrade_beside(*record.former, "former_", &json);
+  }
+  if (!record.overtaken.empty()) {
+    Json overtaken = Json::array();
+    for (const core::App& app : record.overtaken) {
+      Json one = Json::object({{"output_moved", !app.keeps_all_output}});
+      write_version(app, &one);
+      overtaken.push(std::move(one));
+    }
+    json.set("overtaken", std::move(overtaken));
+  }
+  if (!record.status.health.cause.reason.empty() || !record.status.deployments.empty()) {
+    json.set("status", status_to_json(record.status));
   }
   if (!record.after.empty()) {
     json.set("after", list(record.after));
@@ -265,10 +322,7 @@ Result<core::Record> record_from_json(const std::string& text, std::vector<std::
     return Error{ErrorCode::unsupported, "a record of format " + std::to_string(format)};
   }
   core::Record record;
-  SYNOD_TRY_ASSIGN(record.app, app_from(json["app"], format));
-  record.app.version = static_cast<std::uint64_t>(json["version"].as_int());
-  read_times(json["times"], &record.app);
-  record.app.changed_by = std::string(json["by"].as_string());
+  SYNOD_TRY_ASSIGN(record.app, read_version(json["app"], json, format));
   record.app.keeps_all_output = !json["output_moved"].as_bool();
   if (const Json* former = json.find("former")) {
     SYNOD_TRY_ASSIGN(record.former, app_from(*former, format));
@@ -277,11 +331,16 @@ Result<core::Record> record_from_json(const std::string& text, std::vector<std::
     record.former->changed_by = std::string(json["former_by"].as_string());
     record.former->keeps_all_output = !json["former_output_moved"].as_bool();
   }
-  read_canary_beside(json["canary"], &record.app);
+  for (const Json& one : json["overtaken"].items()) {
+    SYNOD_TRY_ASSIGN(core::App app, read_version(one["app"], one, format));
+    app.keeps_all_output = !one["output_moved"].as_bool();
+    record.overtaken.push_back(std::move(app));
+  }
+  record.status = status_from_json(json["status"]);
   record.canary_step = static_cast<std::uint32_t>(json["canary_step"].as_int());
   record.canary_passed = json["canary_passed"].as_bool();
   if (record.former) {
-    read_canary_beside(json["former_canary"], &*record.former);
+    read_upgrade_beside(json, "former_", &*record.former);
   }
   record.removed = json["removed"].as_bool();
   record.after = words(json["after"]);
@@ -361,13 +420,7 @@ namespace {
 Json whole(const core::Then& then) {
   Json json = Json::object({{"at", then.at_ms}});
   if (then.app) {
-    json.set("app", stored_app(*then.app));
-    json.set("version", then.app->version);
-    json.set("times", times_of(*then.app));
-    json.set("by", then.app->changed_by);
-    if (!then.app->canary.empty()) {
-      json.set("canary", canary_to_json(*then.app));
-    }
+    write_version(*then.app, &json);
   }
   return json;
 }
@@ -482,11 +535,7 @@ Result<core::Versions> past_from_json(const std::string& text) {
     core::Then then{one["at"].as_int(), std::nullopt};
     if (one.find("app") != nullptr || one.find("unlike") != nullptr) {
       app = one.find("app") != nullptr ? one["app"] : like(one, app)["app"];
-      SYNOD_TRY_ASSIGN(then.app, app_from(app, record_format));
-      then.app->version = static_cast<std::uint64_t>(one["version"].as_int());
-      read_times(one["times"], &*then.app);
-      then.app->changed_by = std::string(one["by"].as_string());
-      read_canary_beside(one["canary"], &*then.app);
+      SYNOD_TRY_ASSIGN(then.app, read_version(app, one, record_format));
     }
     versions.push_back(std::move(then));
   }

@@ -20,6 +20,10 @@ namespace synod::services {
 // All that is kept of an app but its version: Marathon's fields and our own.
 json::Value stored_app(const core::App& app);
 Result<core::App> app_from_stored(const json::Value& json);
+// What `upgradeStrategy` has beyond Marathon's lies beside the stored app, where earlier releases
+// ignore it: the members PREFIXcanary and PREFIXupgrade of `json`.
+void write_upgrade_beside(const core::App& app, const std::string& prefix, json::Value* json);
+void read_upgrade_beside(const json::Value& json, const std::string& prefix, core::App* app);
 
 // `blocks`: names of the documents in which its other instances are.
 std::string record_to_json(const core::Record& record, const std::vector<std::string>& blocks = {});

@@ -42,7 +42,7 @@ void RecordMove::again(const zkclient::Failure& failure) {
 
 void RecordMove::wait(const char* why) {
   if (!std::exchange(waits_, true)) {
-    lane_.log().warning("services", "the records at {} are ours, and {}: waiting for its end",
+    lane_.log().warning("services", "the records at {} are ours, and {}: waiting for it to exit",
                         old_path, why);
   }
   lane_.after(Duration::millis(200), scope_.wrap([this] { start(); }));

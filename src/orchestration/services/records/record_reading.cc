@@ -186,8 +186,8 @@ void RecordStore::take_blocks(std::set<std::string>* used) {
                                               : joined(there->second, used);
       auto instances = data.ok() ? instances_from_json(*data) : data.error();
       if (!instances.ok()) {
-        lane_.log().error("services", "the app {} is left alone: {} cannot be read",
-                          record.app.name, path_of(node));
+        lane_.log().error("services", "app {} is not managed: {} cannot be read", record.app.name,
+                          path_of(node));
         content_.unreadable.insert(record.app.name);
         return true;
       }
@@ -231,7 +231,7 @@ void RecordStore::take_old_groups() {
   }
   const auto groups = old_groups_from_json(std::exchange(old_groups_, {}));
   if (!groups.ok()) {
-    lane_.log().error("services", "{} cannot be read and is left alone: {}",
+    lane_.log().error("services", "{} cannot be read and is ignored: {}",
                       path_of(std::string(old_groups_node)), groups.error().message);
     return;
   }
@@ -292,7 +292,7 @@ void RecordStore::take(const std::string& node, zkclient::Data there) {
     content_.unreadable.insert(core::from_word(node));
   }
   if (!read.ok()) {
-    lane_.log().error("services", "{} cannot be read and is left alone: {}", path_of(node),
+    lane_.log().error("services", "{} cannot be read and is ignored: {}", path_of(node),
                       read.error().message);
   }
 }
@@ -318,7 +318,7 @@ Status RecordStore::take_other(const std::string& node, const Bytes& data) {
   } else if (node == old_groups_node) {
     old_groups_ = data;
   } else {
-    return Error{ErrorCode::unsupported, "nobody knows what it is"};
+    return Error{ErrorCode::unsupported, "unknown record type"};
   }
   return {};
 }
@@ -352,8 +352,7 @@ void RecordStore::take_intents() {
   for (auto& [id, intent] : intents_) {
     const auto parts = intended_.find(id);
     if (intent.parts != (parts == intended_.end() ? 0 : parts->second.size())) {
-      lane_.log().error("services", "a part of the change {} is missing: it is not gone on with",
-                        id);
+      lane_.log().error("services", "a part of deployment {} is missing: it is not resumed", id);
       remove(std::string(intent_prefix) + id, 0);
       continue;
     }

@@ -55,7 +55,7 @@ void RecordStore::retry(void (RecordStore::*step)(), const zkclient::Failure& fa
   const std::string why =
       "the coordination service answers for " + options_.path + ": " + zkclient::to_string(failure);
   if (!std::exchange(refused_, true)) {
-    lane_.log().warning("services", "{}; trying until it takes the records", why);
+    lane_.log().warning("services", "{}; retrying until it accepts the records", why);
     callbacks_.refused(why);
   }
   lane_.after(pause_, scope_.wrap([this, step] { (this->*step)(); }));
@@ -65,7 +65,7 @@ void RecordStore::retry(void (RecordStore::*step)(), const zkclient::Failure& fa
 void RecordStore::accepted() {
   pause_ = pause_least;
   if (std::exchange(refused_, false)) {
-    lane_.log().info("services", "the coordination service takes the records again");
+    lane_.log().info("services", "the coordination service accepts writes again");
     callbacks_.refused("");
   }
 }
@@ -403,7 +403,7 @@ void RecordStore::drop(const zkclient::Failure& failure) {
   const Change change = std::move(queue_[index]);
   queue_.erase(queue_.begin() + static_cast<long>(index));
   const std::string why = change.path + " cannot be stored: " + zkclient::to_string(failure);
-  lane_.log().error("services", "{}; going on without it", why);
+  lane_.log().error("services", "{}; continuing without it", why);
   if (change.serial != 0 && callbacks_.dropped) {
     callbacks_.dropped(change.serial, why);
   }
@@ -424,7 +424,7 @@ void RecordStore::doubt_size(std::size_t count) {
   node_size_max_ = std::max(std::min(node_size_max_, bytes) / 2, node_size_least);
   lane_.log().warning("services",
                       "the coordination service has closed the connection {} times when {} bytes "
-                      "were written at once; from now on it gets {} at most",
+                      "were written at once; writes are now limited to {} bytes",
                       losses_max, bytes, node_size_max_);
 }
 
@@ -489,7 +489,8 @@ void RecordStore::compare(std::vector<std::string> names) {
       return true;
     }
     if (lost > 0) {
-      lane_.log().warning("services", "somebody deleted {} records; they are written again", lost);
+      lane_.log().warning("services", "{} records were deleted externally; writing them again",
+                          lost);
     }
     writing_ = false;
     write_next();

@@ -47,7 +47,7 @@ Result<core::App> app_from_json(const json::Value& json);
 
 // As users see it, without its version and what is counted.
 json::Value app_to_json(const core::App& app);
-// The same without `upgradeStrategy.canary`, which Marathon does not know.
+// The same without the members of `upgradeStrategy` that Marathon does not know.
 json::Value app_without_canary(const core::App& app);
 
 }  // namespace synod::services

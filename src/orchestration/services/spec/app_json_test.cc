@@ -34,7 +34,7 @@ std::string faults_of(const std::string& fields) {
 TEST(AppJson, every_field_is_honoured_or_named) {
   const std::pair<const char*, const char*> cases[] = {
       {R"("acceptedResourceRoles": ["web"])",
-       "acceptedResourceRoles resources of the role * alone are offered to apps, not of web"},
+       "acceptedResourceRoles apps can only use resources of the role *, not of web"},
       {R"("constraints": [["hostname", "UNIQUE", "a"]])",
        "constraints(0) UNIQUE does not accept a value"},
       {R"("constraints": [["hostname", "NEAR"]])",
@@ -50,29 +50,27 @@ TEST(AppJson, every_field_is_honoured_or_named) {
       {R"("healthChecks": [{"portIndex": 1}])",
        "healthChecks(0).portIndex Health check port index must address an element of the ports "
        "array"},
-      {R"("healthChecks": [{}, {}])",
-       "healthChecks more than one check of an app is not supported"},
+      {R"("healthChecks": [{}, {}])", "healthChecks only one health check is supported"},
       {R"("instances": -1)", "instances error.min"},
       {R"("killSelection": "RANDOM")", "killSelection error.unknown.enum.literal"},
       {R"("networks": [{"mode": "container/bridge"}])",
        "networks(0) container/bridge needs a container with an image"},
       {R"("networks": [{"mode": "container", "name": "dcos"}])",
-       "networks(0).mode host and container/bridge are supported; networks(0).name is not "
-       "supported"},
+       "networks(0).mode must be host or container/bridge; networks(0).name is not supported"},
       {R"("ports": [80, 80])", "portDefinitions Ports and their names must be unique."},
       {R"("readinessChecks": [{"name": "a"}])",
-       "readinessChecks(0).portName no port is called http-api"},
+       "readinessChecks(0).portName no port is named http-api"},
       {R"("readinessChecks": [{"protocol": "HTTPS", "preserveLastResponse": true}])",
-       "readinessChecks(0).protocol HTTP alone is supported; "
+       "readinessChecks(0).protocol only HTTP is supported; "
        "readinessChecks(0).preserveLastResponse is not supported"},
       {R"("requirePorts": "yes")", "requirePorts error.expected.jsboolean"},
       {R"("resourceLimits": {"cpus": 0.5})", "resourceLimits.cpus is below what is requested"},
       {R"("secrets": {"a": {"sauce": "b"}})",
-       "secrets(a) must say where it comes from, as {\"source\":\"shop/db-password\"}"},
+       "secrets(a) must name its source, as {\"source\":\"shop/db-password\"}"},
       {R"("secrets": {"a": {"source": "b"}},
           "container": {"volumes": [{"containerPath": "/etc/pw", "secret": "a"}]})",
-       "container.volumes with a secret have a containerPath below the sandbox, without a slash in "
-       "front: /etc/pw"},
+       "container.volumes with a secret must have a relative containerPath in the sandbox: "
+       "/etc/pw"},
       {R"("unreachableStrategy": {"inactiveAfterSeconds": 2, "expungeAfterSeconds": 1})",
        "unreachableStrategy inactiveAfterSeconds must not be above expungeAfterSeconds"},
       {R"("upgradeStrategy": {"minimumHealthCapacity": 2})",
@@ -228,13 +226,13 @@ TEST(AppJson, the_older_form_of_networks_means_the_same) {
   EXPECT_EQ(old, app);
   EXPECT_EQ(faults_of(R"(, "container": {"docker": {"image": "a", "network": "BRIDGE"}},
                         "networks": [{"mode": "host"}])"),
-            "container.docker.network says something else than networks");
+            "container.docker.network contradicts networks");
   EXPECT_EQ(faults_of(R"(, "container": {"docker": {"image": "a"},
                                          "portMappings": [{"containerPort": 80}]})"),
             "container.portMappings need the network container/bridge");
   EXPECT_EQ(faults_of(R"(, "container": {"docker": {"image": "a", "network": "BRIDGE",
                                          "portMappings": [{"protocol": "udp"}]}})"),
-            "container.portMappings(0).protocol tcp alone leads into containers");
+            "container.portMappings(0).protocol only tcp can be mapped into a container");
   // And back to the machine's own network.
   Faults faults;
   const auto host = json::parse(R"({"networks": [{"mode": "host"}]})");

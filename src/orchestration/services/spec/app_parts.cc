@@ -58,7 +58,7 @@ Json check_from(const Json& json, std::size_t ports, const std::string& where, F
     const std::string_view text =
         command.is_string() ? command.as_string() : command["value"].as_string();
     if (text.empty()) {
-      faults->push_back({where + "/command", "a check by command needs one"});
+      faults->push_back({where + "/command", "is required for a COMMAND check"});
     }
     check.set("command", Json::object({{"value", text}}));
   } else {
@@ -141,7 +141,7 @@ std::string health_checks_from(const Json& checks, std::size_t ports, Faults* fa
     return "";
   }
   if (checks.items().size() > 1) {
-    faults->push_back({"/healthChecks", "more than one check of an app is not supported"});
+    faults->push_back({"/healthChecks", "only one health check is supported"});
     return "";
   }
   Json all = Json::array();

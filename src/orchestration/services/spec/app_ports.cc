@@ -34,7 +34,7 @@ class PortReader {
       }
     }
     if (app_.bridged && app_.ports_required) {
-      rule("/requirePorts", "is for the network host; here a hostPort says the same");
+      rule("/requirePorts", "is valid only with host networking; use hostPort instead");
     }
     check_unique();
   }
@@ -60,11 +60,11 @@ class PortReader {
     if (fields_.networks != nullptr && !fields_.networks->items().empty()) {
       const auto& all = fields_.networks->items();
       if (all.size() > 1) {
-        rule("/networks", "one network is supported");
+        rule("/networks", "only one network is supported");
       }
       bridged = all.front()["mode"].as_string() == bridge_mode;
       if (!*bridged && all.front()["mode"].as_string() != "host") {
-        rule("/networks(0)/mode", "host and container/bridge are supported");
+        rule("/networks(0)/mode", "must be host or container/bridge");
       }
       for (const auto& [name, value] : all.front().members()) {
         if (name != "mode" && !says_nothing(value)) {
@@ -75,7 +75,7 @@ class PortReader {
     const std::string_view old_form = docker()["network"].as_string();
     if (!old_form.empty()) {
       if (bridged && *bridged != (old_form == "BRIDGE")) {
-        rule("/container/docker/network", "says something else than networks");
+        rule("/container/docker/network", "contradicts networks");
       }
       bridged = old_form == "BRIDGE";
     }
@@ -156,7 +156,7 @@ class PortReader {
         const std::uint32_t told = number(*name == '\0' ? all[i] : all[i][name], "/ports");
         if (i >= app_.ports.size() || (app_.ports[i].number != 0 && app_.ports[i].number != told)) {
           rule(*name == '\0' ? "/ports" : "/portDefinitions",
-               "are for the network host; containers of their own network have portMappings");
+               "are valid only with host networking; use portMappings with container/bridge");
           return;
         }
         app_.ports[i].number = told;
@@ -169,7 +169,7 @@ class PortReader {
     port.outside = number(json["hostPort"], path + "/hostPort");
     port.inside = number(json["containerPort"], path + "/containerPort");
     if (port.protocol != "tcp") {
-      rule(path + "/protocol", "tcp alone leads into containers");
+      rule(path + "/protocol", "only tcp can be mapped into a container");
     }
     app_.ports.push_back(std::move(port));
   }

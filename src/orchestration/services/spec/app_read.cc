@@ -16,6 +16,7 @@
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/readiness.h"
 #include "orchestration/services/spec/unknown_fields.h"
+#include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
 #include "orchestration/translate/output.h"
 
@@ -224,14 +225,13 @@ class AppReader {
     if (const Json* roles = given("acceptedResourceRoles")) {
       for (const Json& role : roles->items()) {
         if (role.as_string() != "*") {
-          rule("acceptedResourceRoles",
-               "resources of the role * alone are offered to apps, not of " +
-                   std::string(role.as_string()));
+          rule("acceptedResourceRoles", "apps can only use resources of the role *, not of " +
+                                            std::string(role.as_string()));
         }
       }
     }
     if (const Json* role = given("role"); role != nullptr && role->as_string() != "*") {
-      rule("role", "apps run in the role * alone");
+      rule("role", "must be *: apps run only in that role");
     }
     if (const Json* dependencies = given("dependencies")) {
       app_.dependencies.clear();
@@ -283,15 +283,16 @@ class AppReader {
     if (const Json* strategy = given("upgradeStrategy")) {
       read_part(*strategy, "minimumHealthCapacity", &app_.serving_min_milli);
       read_part(*strategy, "maximumOverCapacity", &app_.surplus_max_milli);
+      read_upgrade_policy(*strategy, &app_, &faults_);
       for (const auto& [name, value] : strategy->members()) {
         if (name == "canary") {
           read_canary(value, &app_, &faults_);
-        } else if (name != "minimumHealthCapacity" && name != "maximumOverCapacity") {
-          rule(
-              "upgradeStrategy/" + name,
-              unknown_field_text(name, {"minimumHealthCapacity", "maximumOverCapacity", "canary"}));
         }
       }
+      reject_unknown_fields(*strategy, "/upgradeStrategy",
+                            {"minimumHealthCapacity", "maximumOverCapacity", "canary",
+                             "progressDeadlineSeconds", "minHealthySeconds", "autoRevert"},
+                            &faults_);
     }
     if (const Json* selection = given("killSelection")) {
       app_.oldest_end_first = selection->as_string() == "OLDEST_FIRST";
@@ -440,7 +441,8 @@ void check_rules(const core::App& app, Faults* faults) {
   if (const auto wrong = core::wrong_with_name(app.name)) {
     faults->push_back({"/id", *wrong});
   } else if (app.name.starts_with(core::run_prefix)) {
-    faults->push_back({"/id", "must not begin with \"job.\": so runs of jobs are called"});
+    faults->push_back(
+        {"/id", "must not begin with \"job.\": that prefix is reserved for job runs"});
   } else if (const auto problem = core::validate(app)) {
     faults->push_back({"/", *problem});
   }
@@ -449,6 +451,7 @@ void check_rules(const core::App& app, Faults* faults) {
   }
   check_readiness(app, faults);
   check_canary(app, faults);
+  check_upgrade_policy(app, faults);
   check_secrets(app, faults);
   for (const auto& [name, most, least] : {std::tuple("cpus", app.cpus_max_milli, app.cpus_milli),
                                           {"mem", app.mem_max_milli, app.mem_milli}}) {
@@ -457,19 +460,19 @@ void check_rules(const core::App& app, Faults* faults) {
     }
   }
   if (!lingers_of(app)) {
-    faults->push_back({"/labels(discovery.drain)", "must be a time of up to an hour, such as 5s"});
+    faults->push_back({"/labels(discovery.drain)", "must be a duration of at most 1h, such as 5s"});
   }
   if (!labelled_time(app, "discovery.wait", {})) {
-    faults->push_back({"/labels(discovery.wait)", "must be a time of up to an hour, such as 20s"});
+    faults->push_back({"/labels(discovery.wait)", "must be a duration of at most 1h, such as 20s"});
   }
   const auto output = app.labels.find(translate::output_label);
   if (output != app.labels.end() && !translate::kept_output_from(output->second).ok()) {
-    faults->push_back(
-        {"/labels(output.rotate)", "must be as 10x10MB (files and their size), or off"});
+    faults->push_back({"/labels(output.rotate)",
+                       "must be like 10x10MB (number of files and their size), or off"});
   }
   const auto single = app.labels.find("MARATHON_SINGLE_INSTANCE_APP");
   if (single != app.labels.end() && single->second == "true" && app.instances > 1) {
-    faults->push_back({"/instances", "a single instance app may have one at most"});
+    faults->push_back({"/instances", "must be at most 1 for a single-instance app"});
   }
 }
 

@@ -44,9 +44,8 @@ void read_files(const Json& container, AppSecrets* secrets, Faults* faults) {
     }
     const std::string path(volume["containerPath"].as_string());
     if (path.empty() || volume.members().size() != 2) {
-      faults->push_back({"/container/volumes",
-                         "with a secret have a containerPath beside it, and "
-                         "nothing else"});
+      faults->push_back(
+          {"/container/volumes", "with a secret must have a containerPath and no other field"});
     }
     secrets->files.push_back({path, std::string(volume["secret"].as_string())});
   }
@@ -142,10 +141,9 @@ void check_secrets(const core::App& app, Faults* faults) {
     if (("/" + file.path + "/").find("/../") != std::string::npos) {
       faults->push_back({"/container/volumes", "must stay in the sandbox: " + file.path});
     } else if (file.path.starts_with('/')) {
-      faults->push_back({"/container/volumes",
-                         "with a secret have a containerPath below the sandbox, without a slash in "
-                         "front: " +
-                             file.path});
+      faults->push_back(
+          {"/container/volumes",
+           "with a secret must have a relative containerPath in the sandbox: " + file.path});
     }
   }
 }

@@ -4,6 +4,7 @@
 #include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/canary.h"
+#include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
 
 namespace synod::services {
@@ -71,10 +72,15 @@ void write_restarts(const core::App& app, Json* json) {
 
 Json app_to_json(const core::App& app) {
   Json json = app_without_canary(app);
-  if (!app.canary.empty()) {
-    Json strategy = json["upgradeStrategy"];
-    json.set("upgradeStrategy", strategy.set("canary", canary_to_json(app)));
+  Json strategy = json["upgradeStrategy"];
+  const Json policy = upgrade_policy_to_json(app);
+  for (const auto& [name, value] : policy.members()) {
+    strategy.set(name, value);
   }
+  if (!app.canary.empty()) {
+    strategy.set("canary", canary_to_json(app));
+  }
+  json.set("upgradeStrategy", std::move(strategy));
   return json;
 }
 

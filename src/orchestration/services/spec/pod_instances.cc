@@ -45,6 +45,7 @@ Pods::Heard Pods::hear(const core::Update& update) {
     news.unknown = update.unknown;
     news.healthy = update.healthy ? update.healthy : is_new ? std::nullopt : news.healthy;
     news.message = update.message;
+    news.probe = update.probe;
   }
   Heard heard;
   heard.update = sum_of(task, update);
@@ -84,6 +85,9 @@ std::optional<core::Update> Pods::sum_of(const std::string& task_id,
   }
   core::Update sum = last;
   sum.task_id = task_id;
+  const auto failing = std::find_if(news.begin(), news.end(),
+                                    [](const auto& one) { return !one.second.probe.empty(); });
+  sum.probe = failing == news.end() ? "" : failing->first + ": " + failing->second.probe;
   if (over == all.size()) {
     const bool nobody_knows =
         std::all_of(news.begin(), news.end(), [](const auto& one) { return one.second.unknown; });

@@ -25,6 +25,7 @@ struct ContainerNews {
   core::TaskState state = core::TaskState::staging;
   std::optional<bool> healthy;
   std::string message;
+  std::string probe;
   std::int64_t since_ms = 0;    // in this state
   std::int64_t changed_ms = 0;  // anything
   bool unknown = false;         // its end was told to a leader before this one

@@ -32,7 +32,7 @@ class ContainerReader {
 
   Json read() {
     if (!is_name(made_.name)) {
-      fault("/name", "must be of a-z, 0-9 and -, at most 63 of them");
+      fault("/name", "must be 1 to 63 characters of a-z, 0-9 and -");
     }
     read_command();
     read_resources();
@@ -126,12 +126,12 @@ class ContainerReader {
                            static_cast<std::uint32_t>(said["hostPort"].as_int()),
                            {}};
       if (!is_name(endpoint.name)) {
-        fault(path + "/name", "must be of a-z, 0-9 and -, at most 63 of them");
+        fault(path + "/name", "must be 1 to 63 characters of a-z, 0-9 and -");
       }
       if (parts_.has_network == (said.find("containerPort") == nullptr)) {
         fault(path + "/containerPort", parts_.has_network
-                                           ? "is needed in a network of the pod's own"
-                                           : "is for a network of the pod's own alone");
+                                           ? "is required with a container/bridge network"
+                                           : "is valid only with a container/bridge network");
       }
       const std::string protocol = protocol_of(said["protocol"], path);
       if (said.find("hostPort") != nullptr) {
@@ -154,7 +154,7 @@ class ContainerReader {
       tcp = tcp || one.as_string() == "tcp";
     }
     if (udp && parts_.has_network) {
-      fault(path + "/protocol", "udp does not lead into a network of the pod's own");
+      fault(path + "/protocol", "udp is not supported with a container/bridge network");
     }
     return udp && tcp ? "udp,tcp" : udp ? "udp" : "tcp";
   }
@@ -182,7 +182,7 @@ class ContainerReader {
       }
       if (const Json* host = said->find("host")) {
         if (!has_image()) {
-          fault(path, "folders of the machine need an image");
+          fault(path, "host paths need an image");
         }
         volumes.push(Json::object({{"containerPath", target},
                                    {"hostPath", *host},
@@ -190,10 +190,10 @@ class ContainerReader {
       } else if (const Json* secret = said->find("secret")) {
         volumes.push(Json::object({{"containerPath", target}, {"secret", *secret}}));
       } else if (said->members().size() > 1) {
-        fault(path, "volumes of pods are folders of the machine, secrets, or end with the pod");
+        fault(path, "a pod's volume must be a host path, a secret or ephemeral");
       } else {
         if (!has_image() && target.find('/') != std::string::npos) {
-          fault(path + "/mountPath", "must be one name in the sandbox, unless there is an image");
+          fault(path + "/mountPath", "must be a single directory name, unless there is an image");
         }
         made_.folders.push_back(
             {std::string(mount["name"].as_string()), target, mount["readOnly"].as_bool()});
@@ -232,7 +232,7 @@ class ContainerReader {
     } else if (endpoint->place) {
       check.set("portIndex", static_cast<std::uint64_t>(*endpoint->place));
     } else {
-      fault("/healthCheck", "the port of its endpoint is not known to anybody");
+      fault("/healthCheck", "its endpoint has no port");
     }
     reject_unknown_fields(said, "/healthCheck",
                           {"http", "tcp", "exec", "gracePeriodSeconds", "intervalSeconds",

@@ -92,12 +92,12 @@ Pod read_pod(const Json& json, PodFrom from, Faults* faults) {
     Faults own;
     PodContainer container = read_container(parts, containers.items()[i], ports, from, &own);
     if (!names.insert(container.name).second) {
-      own.push_back({"/name", "is that of another container, too"});
+      own.push_back({"/name", "is already used by another container"});
     }
     for (const PodEndpoint& endpoint : container.endpoints) {
       ports += endpoint.place ? 1 : 0;
       if (!endpoints.insert(endpoint.name).second) {
-        own.push_back({"/endpoints", "two endpoints of the pod are called " + endpoint.name});
+        own.push_back({"/endpoints", "two endpoints of the pod are named " + endpoint.name});
       }
     }
     for (Fault& fault : own) {
@@ -194,7 +194,7 @@ core::App changed_pod(core::App app, const Json& json, Faults* faults) {
     if (name == "instances" && value.as_int(-1) >= 0 && value.as_int() <= UINT32_MAX) {
       app.instances = static_cast<std::uint32_t>(value.as_int());
     } else if (!is_same && !says_nothing(value) && !is_told_only(name)) {
-      faults->push_back({"/" + name, "is to be changed by /v2/pods, for this is a pod"});
+      faults->push_back({"/" + name, "belongs to a pod: change it through /v2/pods"});
     }
   }
   return app;

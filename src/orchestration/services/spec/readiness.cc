@@ -51,11 +51,11 @@ void read_readiness(const Json& checks, core::App* app, Faults* faults) {
   }
   const std::string where = "/readinessChecks(0)";
   if (checks.items().size() > 1) {
-    faults->push_back({"/readinessChecks", "one check is supported"});
+    faults->push_back({"/readinessChecks", "only one check is supported"});
   }
   const Json& json = checks.items().front();
   if (text_or(json, "protocol", "HTTP") != "HTTP") {
-    faults->push_back({where + "/protocol", "HTTP alone is supported"});
+    faults->push_back({where + "/protocol", "only HTTP is supported"});
   }
   reject_unknown_fields(json, where,
                         {"name", "protocol", "path", "portName", "intervalSeconds",
@@ -92,7 +92,7 @@ void check_readiness(const core::App& app, Faults* faults) {
   const Json check = kept_check(app);
   if (!check.is_null() && port_index(app, check) == app.ports.size()) {
     faults->push_back({"/readinessChecks(0)/portName",
-                       "no port is called " + std::string(check["portName"].as_string())});
+                       "no port is named " + std::string(check["portName"].as_string())});
   }
 }
 

@@ -24,7 +24,7 @@ core::Volume volume_from(const Json& json, const std::string& where, Faults* fau
   if (volume.path.empty() || volume.path.find('/') != std::string::npos || volume.path == "." ||
       volume.path == "..") {
     faults->push_back({where + "/containerPath",
-                       "of a persistent volume must be one name: it lies in the sandbox"});
+                       "of a persistent volume must be a single directory name in the sandbox"});
   }
   if (const std::string_view mode = json["mode"].as_string(); !mode.empty() && mode != "RW") {
     faults->push_back({where + "/mode", "of a persistent volume must be RW"});
@@ -35,7 +35,7 @@ core::Volume volume_from(const Json& json, const std::string& where, Faults* fau
   }
   const double size = plain_quantity("size", persistent["size"]).as_double(-1);
   if (!(size >= 1 && size <= size_most)) {
-    faults->push_back({where + "/persistent/size", "must be a number of MiB from 1 on", true});
+    faults->push_back({where + "/persistent/size", "must be at least 1 MiB", true});
   } else {
     volume.size_milli = std::llround(size * 1000);
   }
@@ -57,7 +57,7 @@ std::vector<core::Volume> volumes_from(const Json& container, Faults* faults) {
     const std::string where = "/container/volumes(" + std::to_string(i) + ")";
     volumes.push_back(volume_from(all[i], where, faults));
     if (!paths.insert(volumes.back().path).second) {
-      faults->push_back({where + "/containerPath", "is another volume's, too"});
+      faults->push_back({where + "/containerPath", "is already used by another volume"});
     }
   }
   return volumes;
@@ -86,7 +86,7 @@ Json without_volumes(const Json& container) {
 
 void check_residency(const Json& residency, const core::App& app, Faults* faults) {
   if (app.volumes.empty()) {
-    faults->push_back({"/residency", "is for apps with persistent volumes"});
+    faults->push_back({"/residency", "is valid only with persistent volumes"});
   }
   const std::string_view lost = residency["taskLostBehavior"].as_string();
   if (!lost.empty() && lost != "WAIT_FOREVER") {

@@ -44,14 +44,13 @@ TEST(Volumes, what_is_not_supported_is_named) {
              "]}" + more + "}");
     return app.ok() ? "" : app.error().message;
   };
-  EXPECT_EQ(
-      why(R"({"containerPath": "a/b", "persistent": {"size": 1}})"),
-      "container.volumes(0).containerPath of a persistent volume must be one name: it lies in "
-      "the sandbox");
+  EXPECT_EQ(why(R"({"containerPath": "a/b", "persistent": {"size": 1}})"),
+            "container.volumes(0).containerPath of a persistent volume must be a single directory "
+            "name in the sandbox");
   EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"size": 1, "type": "mount"}})"),
             "container.volumes(0).persistent.type must be root: other disks are not supported");
   EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"type": "root"}})"),
-            "container.volumes(0).persistent.size must be a number of MiB from 1 on");
+            "container.volumes(0).persistent.size must be at least 1 MiB");
   EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"size": 1}})",
                 R"(, "residency": {"taskLostBehavior": "RELAUNCH_AFTER_TIMEOUT"})"),
             "residency.taskLostBehavior must be WAIT_FOREVER: an instance never leaves its volume");

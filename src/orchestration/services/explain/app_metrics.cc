@@ -1,0 +1,53 @@
+#include "orchestration/services/explain/app_metrics.h"
+
+#include "orchestration/services/core/health.h"
+#include "orchestration/services/explain/status_view.h"
+#include "platform/http/prometheus.h"
+
+namespace synod::services {
+namespace {
+
+constexpr char desired_metric[] = "synod_app_instances_desired";
+constexpr char ready_metric[] = "synod_app_instances_ready";
+constexpr char restarts_metric[] = "synod_app_restarts_total";
+constexpr char status_metric[] = "synod_app_status";
+constexpr char deployment_metric[] = "synod_deployment_state";
+
+}  // namespace
+
+AppMetrics::AppMetrics() {
+  using http::MetricFamily;
+  MetricFamily(desired_, desired_metric).declare("gauge", "Instances that the app should have.");
+  MetricFamily(ready_, ready_metric).declare("gauge", "Instances that run and pass their checks.");
+  MetricFamily(restarts_, restarts_metric)
+      .declare("counter", "Instances that crashed, were killed or were lost.");
+  MetricFamily(status_, status_metric).declare("gauge", "1 for the app's current health state.");
+  MetricFamily(deployments_, deployment_metric)
+      .declare("gauge", "1 for the state of the app's newest deployment.");
+}
+
+void AppMetrics::add(const core::Core::Entry& entry) {
+  using http::MetricFamily;
+  if (!core::is_shown(entry)) {
+    return;
+  }
+  const std::string& app = entry.app.name;
+  const core::Census census = core::census_of(entry);
+  const core::Health health = core::health_of(entry, census);
+  MetricFamily(desired_, desired_metric).add({{"app", app}}, census.desired);
+  if (!entry.tracking.is_unconfirmed) {  // else a failover would look like an outage
+    MetricFamily(ready_, ready_metric).add({{"app", app}}, census.ready);
+  }
+  MetricFamily(restarts_, restarts_metric).add({{"app", app}}, entry.status.restarts);
+  MetricFamily(status_, status_metric)
+      .add(
+          {{"app", app}, {"state", core::to_string(health.state)}, {"reason", health.cause.reason}},
+          1);
+  if (!entry.status.deployments.empty()) {
+    const core::DeploymentState state = shown_state(entry, entry.status.deployments.back());
+    MetricFamily(deployments_, deployment_metric)
+        .add({{"app", app}, {"state", core::to_string(state)}}, 1);
+  }
+}
+
+}  // namespace synod::services
