@@ -4,6 +4,7 @@
 
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/last_line.h"
+#include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
 #include "orchestration/services/pod_tasks.h"
@@ -215,7 +216,8 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
                    status.reason() == v1::TaskStatus::REASON_RECONCILIATION;
   update.drained = status.reason() == v1::TaskStatus::REASON_AGENT_DRAINING;
   update.agent_restarted = status.reason() == v1::TaskStatus::REASON_AGENT_RESTARTED;
-  if (update.healthy == false && !update.uuid.empty()) {
+  update.probe = mesos::probe_result_of(status);
+  if (update.probe.empty() && update.healthy == false && !update.uuid.empty()) {
     update.probe = update.message;  // all that an agent of release 0.4.0 says
   }
   update.last_lines = mesos::last_lines_of(status);

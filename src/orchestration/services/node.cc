@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "coordination/election/address.h"
 #include "orchestration/services/beyond.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/known_secrets.h"
@@ -19,24 +20,6 @@ namespace {
 constexpr char records_path[] = ".services";
 constexpr char election_path[] = ".services.election";
 constexpr char epoch_path[] = ".services.epoch";
-
-// host:port of a MasterInfo in JSON, or of our own candidate's document.
-std::optional<ports::HostPort> address_of(const Bytes& data) {
-  const auto json = json::parse(data);
-  if (!json.ok()) {
-    return std::nullopt;
-  }
-  const json::Value& address = (*json)["address"];
-  std::string host(address["ip"].as_string());
-  if (host.empty()) {
-    host = address["hostname"].as_string();
-  }
-  const std::int64_t port = address["port"].as_int();
-  if (host.empty() || port <= 0 || port > 65535) {
-    return std::nullopt;
-  }
-  return ports::HostPort{host, static_cast<std::uint16_t>(port)};
-}
 
 // Without certificates whoever reaches the scheduler may do everything, as with Marathon.
 access::Rules rules_of(const NodeOptions& options) {
@@ -238,7 +221,7 @@ void Node::on_session(const zkclient::Credentials& credentials) {
 
 void Node::on_leader(const std::optional<election::Leader>& leader) {
   tell_store("");
-  const auto address = leader ? address_of(leader->data) : std::nullopt;
+  const auto address = leader ? election::candidate_address(leader->data) : std::nullopt;
   leader_ = address ? ports::to_string(*address) : "";
   names_.follow(address == options_.advertised ? std::nullopt : address);
   lane_.log().info("services", "app scheduler leader: {}", leader_.empty() ? "none" : leader_);
@@ -410,7 +393,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
 }
 
 void Node::on_master(const std::optional<election::Leader>& leader) {
-  const auto address = leader ? address_of(leader->data) : std::nullopt;
+  const auto address = leader ? election::candidate_address(leader->data) : std::nullopt;
   master_ = address ? ports::to_string(*address) : "";
   lane_.log().info("services", "leading master: {}", address ? master_ : "none");
   master_address_ = address;

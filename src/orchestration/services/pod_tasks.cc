@@ -9,6 +9,7 @@
 #include "orchestration/services/spec/time_text.h"
 #include "orchestration/services/task_info.h"
 #include "orchestration/translate/amounts.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -16,9 +17,8 @@ namespace {
 namespace v1 = ::mesos::v1;
 
 std::string endpoint_variable(std::string name) {
-  std::transform(name.begin(), name.end(), name.begin(), [](char c) {
-    return c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
-  });
+  std::transform(name.begin(), name.end(), name.begin(),
+                 [](char c) { return c == '-' ? '_' : text::to_upper(c); });
   return name;
 }
 

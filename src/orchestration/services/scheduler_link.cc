@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "orchestration/mesos/encoding.h"
-#include "orchestration/mesos/recordio.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
+#include "orchestration/mesosclient/errors.h"
 #include "orchestration/services/calls.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::services {
 namespace {
@@ -21,12 +22,11 @@ constexpr Duration pause_first = Duration::millis(50);
 constexpr Duration pause_max = Duration::millis(500);
 // Five missed heartbeats of fifteen seconds.
 constexpr Duration silence_max = Duration::seconds(75);
-constexpr std::size_t acknowledging_max = 8;
 // Of a call that gives many offers back: some hundreds, which a master takes in one step.
 constexpr std::size_t declined_size_max = 32 << 10;
 // Events that wait; more are left to the connection.
 constexpr std::size_t heard_max = 10'000;
-constexpr std::size_t taken_at_once_max = 16;  // pieces
+constexpr std::size_t taken_at_once_max = 16;  // events
 constexpr char scheduler_path[] = "/api/v1/scheduler";
 
 }  // namespace
@@ -47,24 +47,28 @@ std::string former_framework(const std::string& summary, const std::string& name
   return found;
 }
 
-struct SchedulerLink::Decoder {
-  mesos::RecordDecoder records;
-};
-
 SchedulerLink::SchedulerLink(ports::Lane& lane, ports::Network& network, LinkOptions options,
                              LinkCallbacks callbacks)
     : lane_(lane),
       client_(lane, network, {.tls = options.tls}),
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
-      decoder_(std::make_unique<Decoder>()),
-      pause_(pause_first),
+      subscription_(
+          lane, network,
+          {scheduler_path,
+           [this](http::Headers& headers) {
+             http::sign(&headers, options_.vouch, access::of_the_cluster());
+           },
+           options_.tls, silence_max},
+          [this](ByteView record) { on_event(record); },
+          [this](const mesosclient::Ending& ending) { on_ended(ending); }),
+      backoff_(pause_first, pause_max),
       turns_(lane) {}
 
 SchedulerLink::~SchedulerLink() { lane_.cancel(retry_timer_); }
 
 void SchedulerLink::set_master(std::optional<ports::HostPort> master) {
-  if (master == master_ && stream_ != nullptr) {
+  if (master == master_ && subscription_.is_open()) {
     return;
   }
   if (master_ && master != master_) {
@@ -72,8 +76,8 @@ void SchedulerLink::set_master(std::optional<ports::HostPort> master) {
   }
   master_ = std::move(master);
   redirected_.reset();
-  pause_ = pause_first;
-  lose("the leading master changed");
+  backoff_.reset();
+  lose();
   lane_.cancel(retry_timer_);
   if (master_) {
     subscribe();
@@ -85,8 +89,8 @@ void SchedulerLink::set_role(const std::string& role) {
     return;
   }
   role_ = role;
-  if (stream_ != nullptr) {
-    lose("the role changed");
+  if (subscription_.is_open()) {
+    lose();
     retry();
   }
 }
@@ -136,21 +140,7 @@ void SchedulerLink::subscribe() {
   if (!framework_id_.empty()) {
     call.mutable_framework_id()->set_value(framework_id_);
   }
-  http::Request request;
-  request.method = "POST";
-  request.target = scheduler_path;
-  request.headers = {{"Content-Type", mesos::protobuf_type}, {"Accept", mesos::protobuf_type}};
-  request.body = mesos::encode_protobuf(call);
-  http::sign(&request.headers, options_.vouch, access::of_the_cluster());
-  decoder_ = std::make_unique<Decoder>();
-  http::CallOptions options;
-  options.timeout = Duration::seconds(5);
-  options.silence_max = silence_max;
-  http::StreamConsumer consumer;
-  consumer.on_head = scope_.wrap([this](const http::Response& head) { on_head(head); });
-  consumer.on_body = scope_.wrap([this](ByteView piece) { on_body(piece); });
-  consumer.on_end = scope_.wrap([this](const Status& end) { on_end(end); });
-  stream_ = client_.stream(leader(), std::move(request), options, std::move(consumer));
+  subscription_.subscribe(leader(), mesos::encode_protobuf(call));
 }
 
 // The records are lost, or there never were any. Under a new id nobody would find, or end, what the
@@ -179,38 +169,11 @@ void SchedulerLink::looked(const Result<http::Response>& answer) {
   has_looked_ = told;  // else the next attempt asks again
 }
 
-void SchedulerLink::on_head(const http::Response& head) {
-  if (head.status == 200) {
-    stream_id_ = head.headers.get("Mesos-Stream-Id");
-    return;
-  }
-  if (head.status == 307) {
-    // A master that has not heard yet that it leads names the one before, which is dead or, worse,
-    // silent: an attempt there would take until its timeout.
-    const auto url = http::parse_url(std::string(head.headers.get("Location")));
-    if (url.ok() && url->endpoint != former_) {
-      follow_ = url->endpoint;
-    }
-  }
-  lane_.log().info("services", "master answers the subscription with {}", head.status);
-}
-
-void SchedulerLink::on_body(ByteView piece) {
-  if (stream_id_.empty()) {
-    return;  // the text of a refusal
-  }
-  std::vector<Bytes> records;
-  const Status fed = decoder_->records.feed(piece, records);
-  std::move(records.begin(), records.end(), std::back_inserter(heard_));
-  if (!fed.ok()) {
-    lane_.log().warning("services", "the master's stream is damaged: {}", fed.error().message);
-    lose("damaged stream");
-    retry();
-    return;
-  }
-  if (heard_.size() > heard_max && !paused_) {
-    paused_ = true;
-    stream_->pause();
+void SchedulerLink::on_event(ByteView record) {
+  has_heard_ = true;
+  heard_.emplace_back(record);
+  if (heard_.size() > heard_max && !std::exchange(paused_, true)) {
+    subscription_.pause();
   }
   take_heard();
 }
@@ -236,7 +199,7 @@ void SchedulerLink::take_in_turns() {
     if (heard_.empty()) {  // or the subscription is over
       taking_ = false;
       if (std::exchange(paused_, false)) {
-        stream_->resume();
+        subscription_.resume();
       }
       return false;
     }
@@ -257,7 +220,7 @@ void SchedulerLink::on_record(ByteView record) {
   switch (event.type()) {
     case Event::SUBSCRIBED:
       framework_id_ = event.subscribed().framework_id().value();
-      pause_ = pause_first;
+      backoff_.reset();
       lane_.log().info("services", "subscribed as {}", framework_id_);
       callbacks_.named(framework_id_);
       callbacks_.hear(core::Subscribed{now});
@@ -283,9 +246,9 @@ void SchedulerLink::on_record(ByteView record) {
     case Event::ERROR: {
       const std::string why = event.error().message();
       lane_.log().warning("services", "the master reports an error: {}", why);
-      if (why.find("failed over") != std::string::npos) {
+      if (mesosclient::error_kind(why) == mesosclient::ErrorKind::failed_over) {
         callbacks_.deposed(why);
-      } else if (why.find("removed") != std::string::npos) {
+      } else if (mesosclient::error_kind(why) == mesosclient::ErrorKind::removed) {
         framework_id_.clear();  // our framework is no more; its tasks are gone with it
       }
       return;
@@ -300,15 +263,14 @@ void SchedulerLink::on_record(ByteView record) {
   }
 }
 
-void SchedulerLink::on_end(const Status& end) {
-  const std::string why = end.ok() ? "the master ended the stream" : end.error().message;
-  lane_.log().info("services", "not subscribed: {}", why);
-  lose(why);
-  // A redirection holds for one attempt, made at once: the leader it names may be a dead one, or
-  // send us on in turn. Whoever does is asked again after a pause that grows.
-  const bool followed = redirected_.has_value();
-  redirected_ = std::exchange(follow_, std::nullopt);
-  if (redirected_ && !followed) {
+void SchedulerLink::on_ended(const mesosclient::Ending& ending) {
+  lane_.log().info("services", "not subscribed: {}", to_string(ending));
+  lose();
+  // A master that has not heard yet that it leads names the one before, which is dead or, worse,
+  // silent: an attempt there would take until its timeout. And a redirection holds for one attempt,
+  // made at once. Whoever sends us on in turn is asked again after a pause that grows.
+  if (ending.leader && ending.leader != former_ && !redirected_) {
+    redirected_ = ending.leader;
     subscribe();
   } else {
     redirected_.reset();
@@ -317,31 +279,24 @@ void SchedulerLink::on_end(const Status& end) {
 }
 
 // Forgets the subscription; the core hears of it once.
-void SchedulerLink::lose(const std::string& why) {
-  (void)why;
-  const bool was = subscribed();
-  stream_id_.clear();
-  queue_.clear();
+void SchedulerLink::lose() {
+  subscription_.cut();
   folders_.clear();
   refused_folders_.clear();
   wanted_folders_.reset();
-  joining_.reset();
-  posting_.reset();
+  joining_ = false;
   heard_.clear();
   paused_ = false;
-  acknowledgements_.clear();
-  acknowledging_.clear();
-  stream_.reset();
   looking_.reset();
-  if (was) {
+  if (std::exchange(has_heard_, false)) {
     callbacks_.hear(core::Disconnected{lane_.now()});
   }
 }
 
 void SchedulerLink::retry() {
   lane_.cancel(retry_timer_);
-  retry_timer_ = lane_.after(pause_, scope_.wrap([this] { subscribe(); }));
-  pause_ = std::min(pause_ * 2, pause_max);
+  retry_timer_ =
+      lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { subscribe(); }));
 }
 
 void SchedulerLink::perform(const core::Effect& effect) {
@@ -366,19 +321,18 @@ void SchedulerLink::perform(const core::Effect& effect) {
     return;
   }
   if (std::holds_alternative<core::Acknowledge>(effect)) {
-    acknowledgements_.push_back(std::move(*call));
-    acknowledge_next();
-  } else {
-    const auto* decline = std::get_if<core::Decline>(&effect);
-    if (decline != nullptr && !queue_.empty() && declined_for_ == decline->refuse &&
-        queue_.back().size() < declined_size_max) {
-      queue_.back() += *call;  // messages that follow one another are read as one, lists joined
-      return;
-    }
-    declined_for_ = decline == nullptr ? std::nullopt : std::optional(decline->refuse);
-    queue_.push_back(std::move(*call));
-    post_next();
+    post(std::move(*call), {.concurrent = true});
+    return;
   }
+  const auto* decline = std::get_if<core::Decline>(&effect);
+  if (Bytes* last = subscription_.last_unsent(); decline != nullptr && last != nullptr &&
+                                                 declined_for_ == decline->refuse &&
+                                                 last->size() < declined_size_max) {
+    *last += *call;  // messages that follow one another are read as one, lists joined
+    return;
+  }
+  declined_for_ = decline == nullptr ? std::nullopt : std::optional(decline->refuse);
+  post(std::move(*call));
 }
 
 // Roles that it does not name stay suppressed. One that the framework does not have would void the
@@ -399,9 +353,8 @@ void SchedulerLink::revive_roles() {
     }
   }
   declined_for_.reset();
-  queue_.push_back(mesos::encode_protobuf(call));
-  post_next();
-  if (!missing.empty() && joining_ == nullptr) {
+  post(mesos::encode_protobuf(call));
+  if (!missing.empty() && !joining_) {
     join_role(missing);
   }
 }
@@ -414,78 +367,32 @@ void SchedulerLink::join_role(const std::string& folder) {
   folders_.insert(folder);
   describe(call.mutable_update_framework());
   folders_.erase(folder);
-  const auto answered = [this, folder](const Result<http::Response>& result) {
-    const std::unique_ptr<http::Call> over = std::move(joining_);
-    if (result.ok() && (result->status == 400 || result->status == 403)) {
-      lane_.log().warning("services", "the guaranteed quota of /{} cannot be used by its apps: {}",
-                          folder, result->body);
+  const auto posted = [this, folder](mesosclient::Outcome outcome, const std::string& why) {
+    if (outcome == mesosclient::Outcome::refused) {
+      lane_.log().warning("services", "the quota guarantee of /{} does not apply to its apps: {}",
+                          folder, why);
       refused_folders_.insert(folder);
-    } else if (is_taken(result)) {
+    } else if (outcome == mesosclient::Outcome::taken) {
       folders_.insert(folder);
     } else {
       return;
     }
+    joining_ = false;
     // The update has replaced what was suppressed.
     wanted_folders_ ? revive_roles() : perform(core::Suppress{});
   };
-  joining_ = client_.request(leader(), request_of(mesos::encode_protobuf(call)), {},
-                             scope_.wrap(answered));
+  joining_ = true;
+  subscription_.post(mesos::encode_protobuf(call), posted,
+                     {.concurrent = true, .may_be_forbidden = true});
 }
 
-http::Request SchedulerLink::request_of(Bytes call) const {
-  http::Request request;
-  request.method = "POST";
-  request.target = scheduler_path;
-  request.headers = {{"Content-Type", mesos::protobuf_type}, {"Mesos-Stream-Id", stream_id_}};
-  request.body = std::move(call);
-  http::sign(&request.headers, options_.vouch, access::of_the_cluster());
-  return request;
-}
-
-void SchedulerLink::post_next() {
-  if (posting_ != nullptr || queue_.empty()) {
-    return;
-  }
-  http::Request request = request_of(std::move(queue_.front()));
-  queue_.pop_front();
-  posting_ = client_.request(leader(), std::move(request), {},
-                             scope_.wrap([this](const Result<http::Response>& result) {
-                               posting_.reset();
-                               if (is_taken(result)) {
-                                 post_next();
-                               }
-                             }));
-}
-
-void SchedulerLink::acknowledge_next() {
-  while (acknowledging_.size() < acknowledging_max && !acknowledgements_.empty()) {
-    http::Request request = request_of(std::move(acknowledgements_.front()));
-    acknowledgements_.pop_front();
-    const std::uint64_t number = ++acknowledged_;
-    acknowledging_[number] =
-        client_.request(leader(), std::move(request), {},
-                        scope_.wrap([this, number](const Result<http::Response>& result) {
-                          const auto call = acknowledging_.extract(number);
-                          if (is_taken(result)) {
-                            acknowledge_next();
-                          }
-                        }));
-  }
-}
-
-bool SchedulerLink::is_taken(const Result<http::Response>& result) {
-  if (result.ok() && result->status / 100 == 2) {
-    return true;
-  }
-  const std::string why =
-      result.ok() ? std::to_string(result->status) + " " + result->body : result.error().message;
-  lane_.log().warning("services", "the master rejected a call: {}", why);
-  if (result.ok() && result->status == 400) {
-    return true;
-  }
-  lose(why);
-  retry();
-  return false;
+void SchedulerLink::post(Bytes call, mesosclient::PostOptions options) {
+  const auto posted = [this](mesosclient::Outcome outcome, const std::string& why) {
+    if (outcome == mesosclient::Outcome::refused) {
+      lane_.log().warning("services", "the master rejected a call: {}", why);
+    }
+  };
+  subscription_.post(std::move(call), posted, std::move(options));
 }
 
 }  // namespace synod::services

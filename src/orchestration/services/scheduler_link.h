@@ -19,8 +19,10 @@
 #include <set>
 #include <string>
 
+#include "orchestration/mesosclient/subscription.h"
 #include "orchestration/services/core/core.h"
 #include "platform/access/seal.h"
+#include "platform/base/backoff.h"
 #include "platform/http/client.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/network.h"
@@ -62,37 +64,30 @@ class SchedulerLink {
   const std::string& framework_id() const { return framework_id_; }
   // Subscribes again if it is another one. Resources can be reserved for all but `*`.
   void set_role(const std::string& role);
-  bool subscribed() const { return !stream_id_.empty(); }
+  bool subscribed() const { return !subscription_.stream_id().empty(); }
 
   // Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile; others are ignored. Dropped
   // while not subscribed: the reconciliation after the next subscription makes up for it.
   void perform(const core::Effect& effect);
 
  private:
-  struct Posting;
-
   // The framework and its suppressed roles, into a SUBSCRIBE or an UPDATE_FRAMEWORK.
   template <typename Message>
   void describe(Message* message) const;
   void subscribe();
   void look_for_former();
   void looked(const Result<http::Response>& answer);
-  void on_head(const http::Response& head);
-  void on_body(ByteView piece);
+  void on_event(ByteView record);
   void take_heard();
   void take_in_turns();
   void on_record(ByteView record);
-  void on_end(const Status& end);
-  void lose(const std::string& why);
+  void on_ended(const mesosclient::Ending& ending);
+  void lose();
   void retry();
-  http::Request request_of(Bytes call) const;
   const ports::HostPort& leader() const { return redirected_ ? *redirected_ : *master_; }
   void revive_roles();
   void join_role(const std::string& folder);
-  void post_next();
-  void acknowledge_next();
-  // False, and the subscription is over, if nobody knows what became of the call.
-  bool is_taken(const Result<http::Response>& result);
+  void post(Bytes call, mesosclient::PostOptions options = {});
 
   ports::Lane& lane_;
   http::Client client_;
@@ -101,7 +96,6 @@ class SchedulerLink {
   std::optional<ports::HostPort> master_;
   std::optional<ports::HostPort> former_;      // who led before master_
   std::optional<ports::HostPort> redirected_;  // whom the present attempt goes to
-  std::optional<ports::HostPort> follow_;      // whom the next one goes to
   std::string framework_id_;
   std::string role_ = "*";
   // Roles of folders with a guarantee, during this subscription: those that the framework has,
@@ -109,25 +103,18 @@ class SchedulerLink {
   std::set<std::string> folders_;
   std::set<std::string> refused_folders_;
   std::optional<std::set<std::string>> wanted_folders_;  // nullopt: none are, in any role
-  std::unique_ptr<http::Call> joining_;
-  std::string stream_id_;
-  std::unique_ptr<http::Call> stream_;
+  bool joining_ = false;
+  bool has_heard_ = false;  // an event of this subscription
+  mesosclient::Subscription subscription_;
   std::unique_ptr<http::Call> looking_;  // for our framework of before
   bool has_looked_ = false;
-  struct Decoder;
-  std::unique_ptr<Decoder> decoder_;
   std::deque<Bytes> heard_;  // events that are still to be taken
   bool taking_ = false;
   std::size_t taken_at_once_ = 0;  // pieces, in this turn of the Lane
   bool paused_ = false;
-  std::deque<Bytes> queue_;
-  std::optional<Duration> declined_for_;  // by the last call in the queue, if that is a DECLINE
-  std::unique_ptr<http::Call> posting_;
-  std::deque<Bytes> acknowledgements_;
-  std::map<std::uint64_t, std::unique_ptr<http::Call>> acknowledging_;
-  std::uint64_t acknowledged_ = 0;
+  std::optional<Duration> declined_for_;      // by the last call in the queue, if that is a DECLINE
   std::map<std::string, std::string> hosts_;  // agent id -> hostname, for $HOST
-  Duration pause_;
+  Backoff backoff_;
   ports::Turns turns_;
   ports::TimerId retry_timer_;
   ports::Scope scope_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
@@ -15,6 +16,7 @@
 #include "orchestration/services/volumes.h"
 #include "orchestration/translate/amounts.h"
 #include "orchestration/translate/output.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -65,12 +67,10 @@ std::vector<std::uint32_t> inside_ports(const core::App& app, const core::TaskLa
 
 // HAPROXY_0_VHOST of "haproxy.0.vhost".
 std::string as_variable(std::string_view name) {
-  std::string variable(name);
-  std::transform(variable.begin(), variable.end(), variable.begin(), [](char c) {
-    const bool lower = c >= 'a' && c <= 'z';
-    const bool kept = (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    return lower ? static_cast<char>(c - 32) : kept ? c : '_';
-  });
+  std::string variable = text::to_upper(name);
+  std::replace_if(
+      variable.begin(), variable.end(),
+      [](char c) { return (c < 'A' || c > 'Z') && (c < '0' || c > '9'); }, '_');
   return variable;
 }
 
@@ -220,6 +220,9 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   }
   if (!app.readiness.empty()) {
     fill_readiness(app, listens_at, task->mutable_check());
+  }
+  if (core::has_checks(app)) {
+    mesos::request_startup_probes(startup_probe_delay(app.health_checks), task);
   }
   task->mutable_kill_policy()->mutable_grace_period()->set_nanoseconds(app.kill_grace.nanos());
 }

@@ -1,4 +1,5 @@
 #include "orchestration/services/core/constraints.h"
+#include "platform/base/text/strings.h"
 
 #include <algorithm>
 #include <array>
@@ -75,9 +76,7 @@ const char* to_string(Operator op) {
 }
 
 std::optional<Operator> operator_from(std::string_view name) {
-  std::string upper(name);
-  std::transform(upper.begin(), upper.end(), upper.begin(),
-                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
+  const std::string upper = text::to_upper(name);
   for (const auto& [op, known] : operators) {
     if (upper == known) {
       return op;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/names.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -15,11 +16,9 @@ constexpr std::size_t notes_looked_at_max = 10'000;
 // Apps that are gone and still have their notes, about.
 constexpr std::size_t forgotten_late_max = 100;
 
-char in_lower_case(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
 bool has_text(const std::string& text, const std::string& wanted) {
   return std::search(text.begin(), text.end(), wanted.begin(), wanted.end(),
-                     [](char a, char b) { return in_lower_case(a) == b; }) != text.end();
+                     [](char a, char b) { return text::to_lower(a) == b; }) != text.end();
 }
 
 std::string name_of_noted(const core::Note& note) {

@@ -1,4 +1,5 @@
 #include "orchestration/services/jobs/cron.h"
+#include "platform/base/text/strings.h"
 
 #include <chrono>
 #include <string>
@@ -131,14 +132,6 @@ Result<std::uint64_t> values_of(const Field& field, std::string_view item) {
   return values;
 }
 
-std::string upper(std::string_view text) {
-  std::string result;
-  for (const char c : text) {
-    result += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  }
-  return result;
-}
-
 // "90S", "1H30M", as Go and kubectl have it.
 Result<Duration> span_of(std::string_view text) {
   std::int64_t seconds = 0;
@@ -164,7 +157,7 @@ Result<Duration> span_of(std::string_view text) {
 class CronReader {
  public:
   Result<Cron> read(std::string_view text) {
-    const std::string loud = upper(text);
+    const std::string loud = text::to_upper(text);
     std::vector<std::string_view> fields;
     for (const std::string_view part : split(loud, " \t")) {
       if (!part.empty()) {

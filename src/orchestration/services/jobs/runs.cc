@@ -1,9 +1,9 @@
 // The begin and end of runs.
 #include <algorithm>
-#include <chrono>
 
 #include "orchestration/services/jobs/core.h"
 #include "platform/base/checksum.h"
+#include "platform/base/text/utc.h"
 
 namespace synod::services::jobs {
 namespace {
@@ -17,23 +17,9 @@ constexpr std::size_t name_in_app_max = 43;
 
 // "20240501100000", UTC.
 std::string digits_of(WallTime time) {
-  using namespace std::chrono;
-  const sys_seconds at{seconds{time.millis / 1000}};
-  const sys_days day = floor<days>(at);
-  const year_month_day date{day};
-  const hh_mm_ss clock{at - day};
-  std::string text;
-  const auto add = [&text](std::int64_t number, std::size_t size) {
-    const std::string digits = std::to_string(number);
-    text += std::string(size - std::min(size, digits.size()), '0') + digits;
-  };
-  add(static_cast<int>(date.year()), 4);
-  add(static_cast<unsigned>(date.month()), 2);
-  add(static_cast<unsigned>(date.day()), 2);
-  add(clock.hours().count(), 2);
-  add(clock.minutes().count(), 2);
-  add(clock.seconds().count(), 2);
-  return text;
+  std::string digits = text::utc_seconds(time);
+  std::erase_if(digits, [](char c) { return c < '0' || c > '9'; });
+  return digits;
 }
 
 std::string letters_of(std::uint64_t number) {

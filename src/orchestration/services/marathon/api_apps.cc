@@ -8,6 +8,7 @@
 #include "orchestration/services/marathon/label_selector.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/time_text.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -20,8 +21,7 @@ http::Response no_such_app(const std::string& name) {
 
 bool contains_any_case(const std::string& text, const std::string& part) {
   return std::search(text.begin(), text.end(), part.begin(), part.end(), [](char a, char b) {
-           const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; };
-           return lower(a) == lower(b);
+           return text::to_lower(a) == text::to_lower(b);
          }) != text.end();
 }
 

@@ -8,6 +8,7 @@
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/views_console.h"
 #include "orchestration/services/spec/pods.h"
+#include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services {
@@ -21,12 +22,6 @@ constexpr Duration rows_age_max = Duration::millis(200);
 constexpr Duration rows_patience = Duration::millis(200);
 // A clock that is set, and no more than that, moves the times that are told.
 constexpr std::int64_t clock_set_min_ms = 1000;
-
-std::string lower_case(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return text;
-}
 
 }  // namespace
 
@@ -151,7 +146,7 @@ void Api::history(const http::Request& request, http::Responder responder) {
     return otherwise;
   };
   PastQuery query;
-  query.text = lower_case(query_of(request, "text"));
+  query.text = text::to_lower(query_of(request, "text"));
   query.before = number("before", 0);
   query.limit = std::min(number("limit", query.limit), limit_max);
   const std::string half = query_of(request, "half");

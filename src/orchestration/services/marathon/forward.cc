@@ -3,7 +3,6 @@
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
 #include "orchestration/services/marathon/patience.h"
-#include "platform/http/framing.h"
 
 namespace synod::services {
 namespace {
@@ -12,8 +11,6 @@ constexpr char via[] = "X-Marathon-Via";
 // A machine that is lost refuses nothing.
 constexpr Duration connect_patience = Duration::seconds(1);
 constexpr Duration again_after = Duration::millis(100);
-// Lists are longer than any request may be: that of ten thousand apps has 16 MB.
-constexpr std::size_t handed_back_bytes_max = 256 << 20;
 
 }  // namespace
 
@@ -21,48 +18,54 @@ bool Forward::was_forwarded(const http::Request& request) { return request.heade
 
 void Forward::send(const std::string& leader, const http::Request& request,
                    http::Responder responder) {
-  http::Request sent;
-  sent.method = request.method;
-  sent.target = request.target;
-  sent.body = request.body;
-  const http::Headers fields = http::end_to_end(request.headers);
-  for (const char* name : {"content-type", "accept", "user-agent"}) {
-    if (fields.has(name)) {
-      sent.headers.set(name, std::string(fields.get(name)));
-    }
-  }
-  sent.headers.set(via, "1");
-  // The leader sees this process in the caller's place.
-  sent.headers.set(author_header, author_of(request));
-  http::sign(&sent.headers, vouch_, request.pass.who());
-  ask(leader, std::move(sent), {request, std::move(responder), nullptr});
+  ask(leader, request, std::move(responder), false);
 }
 
 void Forward::point_to(const std::string& leader, const http::Request& request,
                        http::Responder responder) {
-  http::Request ping;
-  ping.method = "GET";
-  ping.target = "/ping";
-  ask(leader, std::move(ping), {request, std::move(responder), nullptr, true});
+  ask(leader, request, std::move(responder), true);
 }
 
-void Forward::ask(const std::string& leader, http::Request sent, Exchange asked) {
-  const auto url = http::parse_url(scheme_ + leader + sent.target);
+void Forward::ask(const std::string& leader, const http::Request& request,
+                  http::Responder responder, bool redirects) {
+  const auto url = http::parse_url(scheme_ + leader);
   if (!url.ok()) {
-    asked.responder.respond(refusal(502, "the leader's address is invalid: " + leader));
+    responder.respond(refusal(502, "the leader's address is not valid: " + leader));
     return;
   }
-  const std::uint64_t number = ++sent_;
-  Exchange& exchange = exchanges_[number] = std::move(asked);
-  http::CallOptions options;
-  options.timeout = exchange.redirects ? connect_patience : Duration::seconds(30);
-  options.connect_timeout = connect_patience;
-  options.body_size_bytes_max = handed_back_bytes_max;
-  exchange.call =
-      client_.request(url->endpoint, std::move(sent), options,
-                      scope_.wrap([this, number, leader](Result<http::Response> response) {
-                        answered(number, leader, std::move(response));
-                      }));
+  std::optional<http::Response> redirect;
+  http::Relay::Upstream upstream;
+  upstream.to = url->endpoint;
+  upstream.connect_timeout = connect_patience;
+  upstream.timeout = redirects ? connect_patience : Duration::seconds(30);
+  if (redirects) {
+    redirect = http::redirect_response(scheme_ + leader + request.target);
+    upstream.target = "/ping";
+  } else {
+    // The leader sees this process in the caller's place.
+    upstream.headers = {{via, "1"}, {author_header, author_of(request)}};
+    http::sign(&upstream.headers, vouch_, request.pass.who());
+  }
+  upstream.on_head = [this, leader, redirect](http::Response& head) {
+    failing_since_.reset();
+    head.headers.set("X-Marathon-Leader", scheme_ + leader);
+    return redirect;
+  };
+  upstream.on_failure = [this, leader, redirect, request](const Error& error, http::Responder to) {
+    if (asks_again(request, error)) {
+      lane_.after(again_after, scope_.wrap([this, request, to = std::move(to)]() mutable {
+        again_(request, std::move(to));
+      }));
+      return;
+    }
+    // A redirect also if it never answered: the caller may reach it all the same. Otherwise the
+    // leader may have acted: 502, where 503 would mean that nothing happened.
+    to.respond(redirect.value_or(
+        refusal(error.code == ErrorCode::refused ? 503 : 502,
+                "the leading scheduler " + leader + " does not answer: " + error.message)));
+  };
+  const http::Request ping{};
+  relay_.forward(std::move(upstream), redirects ? ping : request, std::move(responder));
 }
 
 // What asks only does no harm twice, nor does what never left.
@@ -75,37 +78,6 @@ bool Forward::asks_again(const http::Request& request, const Error& error) {
   failed_at_ = now;
   return again_ && now - *failing_since_ < Patience::patience_max &&
          (error.code == ErrorCode::refused || request.method == "GET");
-}
-
-void Forward::answered(std::uint64_t number, const std::string& leader,
-                       Result<http::Response> response) {
-  const auto it = exchanges_.find(number);
-  if (response.ok()) {
-    failing_since_.reset();
-  } else if (asks_again(it->second.request, response.error())) {
-    lane_.after(again_after, scope_.wrap([this, number] {
-      Exchange again = std::move(exchanges_.extract(number).mapped());
-      again_(std::move(again.request), std::move(again.responder));
-    }));
-    return;
-  }
-  Exchange exchange = std::move(it->second);
-  exchanges_.erase(it);
-  if (exchange.redirects) {  // also if it never answered: the caller may reach it all the same
-    exchange.responder.respond(http::redirect_response(scheme_ + leader + exchange.request.target));
-    return;
-  }
-  if (!response.ok()) {
-    // The leader may have acted: 502, where 503 would mean that nothing happened.
-    const bool never_sent = response.error().code == ErrorCode::refused;
-    exchange.responder.respond(refusal(
-        never_sent ? 503 : 502,
-        "the leading scheduler " + leader + " does not answer: " + response.error().message));
-    return;
-  }
-  response->headers = http::end_to_end(response->headers);
-  response->headers.set("X-Marathon-Leader", scheme_ + leader);
-  exchange.responder.respond(std::move(*response));
 }
 
 }  // namespace synod::services

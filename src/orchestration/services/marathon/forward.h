@@ -4,13 +4,11 @@
 // Memory   Destroying it abandons what is under way; who waits for an answer gets 500.
 #pragma once
 
-#include <map>
-#include <memory>
 #include <optional>
 #include <string>
 
-#include "platform/http/client.h"
 #include "platform/http/members.h"
+#include "platform/http/proxy_relay.h"
 #include "platform/http/server.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
@@ -20,7 +18,7 @@ namespace synod::services {
 class Forward {
  public:
   Forward(ports::Lane& lane, ports::Network& network, const ports::Tls& tls)
-      : lane_(lane), client_(lane, network, {.tls = tls}), scheme_(http::scheme_of(tls)) {}
+      : lane_(lane), relay_(lane, network, tls), scheme_(http::scheme_of(tls)) {}
 
   // Who takes a request that the leader did not answer and that may be asked again: another one may
   // lead by now, or this one.
@@ -38,22 +36,14 @@ class Forward {
   static bool was_forwarded(const http::Request& request);
 
  private:
-  struct Exchange {
-    http::Request request;
-    http::Responder responder;
-    std::unique_ptr<http::Call> call;
-    bool redirects = false;
-  };
-
-  void ask(const std::string& leader, http::Request sent, Exchange exchange);
-  void answered(std::uint64_t number, const std::string& leader, Result<http::Response> response);
+  // With `redirects` the leader is only pinged.
+  void ask(const std::string& leader, const http::Request& request, http::Responder responder,
+           bool redirects);
   bool asks_again(const http::Request& request, const Error& error);
 
   ports::Lane& lane_;
-  http::Client client_;
+  http::Relay relay_;
   const std::string scheme_;
-  std::map<std::uint64_t, Exchange> exchanges_;
-  std::uint64_t sent_ = 0;
   http::Handler again_;
   access::Voucher vouch_;
   std::optional<Instant> failing_since_;  // no leader has answered since

@@ -4,6 +4,7 @@
 
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/time_text.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -20,12 +21,6 @@ const char* status_of(const core::App& app, const core::Instance& instance) {
     case Phase::stopping: return "TERMINAL";
     default: return "PENDING";
   }
-}
-
-std::string upper(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-  return text;
 }
 
 double amount(std::int64_t milli) { return static_cast<double>(milli) / 1000; }
@@ -46,7 +41,7 @@ Json container_view(const PodContainer& container, const core::Instance& instanc
   }
   const std::int64_t since_ms = news.since_ms != 0 ? news.since_ms : instance.staged_ms;
   Json json = Json::object({{"name", container.name},
-                            {"status", upper(to_string(news.state))},
+                            {"status", text::to_upper(to_string(news.state))},
                             {"statusSince", time_text(since_ms)},
                             {"containerId", container_task(instance.task_id, container.name)},
                             {"endpoints", endpoints},

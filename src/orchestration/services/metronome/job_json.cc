@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <set>
 
 #include "orchestration/services/jobs/cron.h"
@@ -11,6 +10,7 @@
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/output.h"
+#include "platform/base/text/utc.h"
 
 namespace synod::services {
 namespace {
@@ -22,15 +22,8 @@ Json time_of(WallTime time) {
   if (time == WallTime()) {
     return nullptr;
   }
-  using namespace std::chrono;
-  const sys_time<milliseconds> at{milliseconds{time.millis}};
-  const sys_days day = floor<days>(at);
-  const year_month_day date{day};
-  const hh_mm_ss clock{at - day};
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}+0000",
-                     static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                     static_cast<unsigned>(date.day()), clock.hours().count(),
-                     clock.minutes().count(), clock.seconds().count(), clock.subseconds().count());
+  std::string written = text::utc_millis(time);
+  return written.replace(written.size() - 1, 1, "+0000");
 }
 
 bool says_nothing_at_all(const Json& value) {

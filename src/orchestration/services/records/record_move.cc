@@ -6,6 +6,7 @@
 #include "orchestration/mesos/registry.pb.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/json/value.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::services {
 namespace {
@@ -32,12 +33,11 @@ RecordMove::RecordMove(ports::Lane& lane, zkclient::Client& client, RecordMoveOp
       client_(client),
       options_(std::move(options)),
       done_(std::move(done)),
-      pause_(move_pause_least) {}
+      backoff_(move_pause_least, move_pause_most) {}
 
 void RecordMove::again(const zkclient::Failure& failure) {
   lane_.log().info("services", "moving {}: {}", old_path, zkclient::to_string(failure));
-  lane_.after(pause_, scope_.wrap([this] { start(); }));
-  pause_ = std::min(pause_ * 2, move_pause_most);
+  lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { start(); }));
 }
 
 void RecordMove::wait(const char* why) {

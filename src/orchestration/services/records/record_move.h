@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "coordination/zkclient/client.h"
+#include "platform/base/backoff.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
@@ -66,7 +67,7 @@ class RecordMove {
   std::vector<Old> read_;
   std::size_t read_size_ = 0;
   bool waits_ = false;
-  Duration pause_;
+  Backoff backoff_;
   ports::Scope scope_;
 };
 

@@ -4,10 +4,12 @@
 #include <iterator>
 #include <memory>
 
+#include "coordination/zkclient/errors.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_nodes.h"
 #include "platform/json/value.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::services {
 namespace {
@@ -44,7 +46,7 @@ RecordStore::RecordStore(ports::Lane& lane, zkclient::Client& client, RecordStor
       options_(std::move(options)),
       callbacks_(std::move(callbacks)),
       turns_(lane),
-      pause_(pause_least),
+      backoff_(pause_least, pause_most),
       closer_(lane, client, options_.acl) {}
 
 void RecordStore::retry(void (RecordStore::*step)(), const zkclient::Failure& failure) {
@@ -58,12 +60,12 @@ void RecordStore::retry(void (RecordStore::*step)(), const zkclient::Failure& fa
     lane_.log().warning("services", "{}; retrying until it accepts the records", why);
     callbacks_.refused(why);
   }
-  lane_.after(pause_, scope_.wrap([this, step] { (this->*step)(); }));
-  pause_ = std::min(pause_ * 2, pause_most);
+  lane_.after(backoff_.next(lane_.entropy().next()),
+              scope_.wrap([this, step] { (this->*step)(); }));
 }
 
 void RecordStore::accepted() {
-  pause_ = pause_least;
+  backoff_.reset();
   if (std::exchange(refused_, false)) {
     lane_.log().info("services", "the coordination service accepts writes again");
     callbacks_.refused("");
@@ -347,7 +349,7 @@ void RecordStore::written(std::size_t count,
     } else if (failure.code == Code::node_exists || failure.code == Code::no_node) {
       writing_ = true;
       look_again();
-    } else if (failure.code == Code::session_expired) {
+    } else if (zkclient::classify(failure) == zkclient::ErrorKind::session_expired) {
       callbacks_.lost("our session expired");
     } else if (failure.code == Code::bad_arguments && failure.part != 0) {
       drop(failure);

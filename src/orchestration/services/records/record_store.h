@@ -29,6 +29,7 @@
 #include "coordination/zkclient/client.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/records/intent_json.h"
+#include "platform/base/backoff.h"
 #include "platform/base/planted_tasks.h"
 #include "platform/base/service_limits.h"
 #include "platform/ports/lane.h"
@@ -179,7 +180,7 @@ class RecordStore {
   bool writing_ = false;
   bool gathering_ = false;
   bool refused_ = false;
-  Duration pause_;
+  Backoff backoff_;
   election::NodeCloser closer_;
   ports::Scope scope_;
 };

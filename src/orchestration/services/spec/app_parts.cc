@@ -22,6 +22,13 @@ constexpr std::array<std::string_view, 12> told_only = {
     "tasksUnhealthy", "deployments",           "lastTaskFailure",
     "taskStats",      "readinessCheckResults", "taskRateLimit"};
 
+constexpr std::int64_t default_delay_seconds = 15;
+
+// Marathon's other checks ignore delaySeconds.
+bool has_own_delay(std::string_view protocol) {
+  return protocol == "COMMAND" || protocol.starts_with("MESOS");
+}
+
 std::string place(const char* list, std::size_t index, const std::string& field) {
   return "/" + std::string(list) + "(" + std::to_string(index) + ")" +
          (field.empty() ? "" : "/" + field);
@@ -83,7 +90,7 @@ Json check_from(const Json& json, std::size_t ports, const std::string& where, F
   copy_number(json, "intervalSeconds", 60, where, &check, faults);
   copy_number(json, "timeoutSeconds", 20, where, &check, faults);
   copy_number(json, "maxConsecutiveFailures", 3, where, &check, faults);
-  copy_number(json, "delaySeconds", 15, where, &check, faults);
+  copy_number(json, "delaySeconds", default_delay_seconds, where, &check, faults);
   return check;
 }
 
@@ -222,15 +229,26 @@ void fill_health_check(const std::string& text, const std::vector<std::uint32_t>
     target->mutable_http()->set_path(std::string(check["path"].as_string()));
   }
   // Marathon's own checks begin after five seconds; only those of agents have a delay of their own.
-  const bool by_agent = protocol == "COMMAND" || protocol.starts_with("MESOS");
-  target->set_delay_seconds(by_agent ? check["delaySeconds"].as_double()
-                                     : std::min(check["intervalSeconds"].as_double(), 5.0));
+  target->set_delay_seconds(has_own_delay(protocol)
+                                ? check["delaySeconds"].as_double()
+                                : std::min(check["intervalSeconds"].as_double(), 5.0));
   target->set_interval_seconds(check["intervalSeconds"].as_double());
   target->set_timeout_seconds(check["timeoutSeconds"].as_double());
   target->set_grace_period_seconds(check["gracePeriodSeconds"].as_double());
   const std::int64_t failures = check["maxConsecutiveFailures"].as_int();
   target->set_consecutive_failures(failures == 0 ? UINT32_MAX
                                                  : static_cast<std::uint32_t>(failures));
+}
+
+// Stored checks have their defaults filled in, so the default cannot be told from a 15 that was
+// set.
+Duration startup_probe_delay(const std::string& text) {
+  const auto checks = json::parse(text);
+  const Json check = checks.ok() && !checks->items().empty() ? checks->items().front() : Json();
+  const std::int64_t delay = std::min<std::int64_t>(check["delaySeconds"].as_int(), UINT32_MAX);
+  const bool is_set =
+      has_own_delay(check["protocol"].as_string()) && delay != default_delay_seconds;
+  return is_set ? Duration::seconds(delay) : Duration();
 }
 
 void fill_fetch(const std::string& text, v1::CommandInfo* target) {

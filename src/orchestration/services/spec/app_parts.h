@@ -39,6 +39,9 @@ std::optional<Duration> labelled_time(const core::App& app, const std::string& n
 // Precondition: `text` is of the above.
 void fill_health_check(const std::string& text, const std::vector<std::uint32_t>& ports,
                        ::mesos::v1::HealthCheck* target);
+// When the first startup probe is made: at once, unless the check asks for a delay. `text` may be
+// "".
+Duration startup_probe_delay(const std::string& text);
 void fill_fetch(const std::string& text, ::mesos::v1::CommandInfo* target);
 
 }  // namespace synod::services

@@ -6,10 +6,15 @@
 #include <string>
 #include <string_view>
 
+#include "platform/base/text/utc.h"
+
 namespace synod::services {
 
-std::string time_text(std::int64_t wall_ms);
+inline std::string time_text(std::int64_t wall_ms) { return text::utc_millis(WallTime{wall_ms}); }
 // With any number of decimals, or none; nullopt if it is no such time.
-std::optional<std::int64_t> time_from(std::string_view text);
+inline std::optional<std::int64_t> time_from(std::string_view written) {
+  const auto time = text::parse_utc(written);
+  return time ? std::optional(time->millis) : std::nullopt;
+}
 
 }  // namespace synod::services
