@@ -400,9 +400,9 @@ groups:
       GET /ping: {at: {scheduler: none}, does: Get `pong`, gives: {200: text}}
       GET /version: {at: {master: none, agent: none}, does: Get the version}
       GET /metrics:
-        at: {master: see /, scheduler: see /, coordinator: none}
+        at: {master: see /, scheduler: see /, agent: see /, coordinator: none}
         does: Get metrics
-        note: Prometheus text from masters and coordinators, and from schedulers if `Accept` asks for it; else JSON.
+        note: Prometheus text from masters, agents and coordinators, and from schedulers if `Accept` asks for it; else JSON.
         gives: {200: text}
       GET /metrics/prometheus: {at: {scheduler: see /}, does: Get metrics as Prometheus text, gives: {200: text}}
       GET /metrics/snapshot: {at: {master: see /, agent: see /}, does: Get metrics as Mesos' JSON}
