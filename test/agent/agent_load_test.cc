@@ -107,7 +107,7 @@ TEST_F(AgentDisk, on_a_full_disk_ends_are_told_and_starts_sent_on) {
 TEST_F(AgentDisk, a_disk_that_takes_no_more_files_is_full) {
   start_on_disk("size=100m,nr_inodes=400");
   if (!HasFatalFailure() && !IsSkipped()) {
-    fill_and_live("i=0; while true > f$i; do i=$((i+1)); done", "files");
+    fill_and_live("i=0; while true > f$i; do i=$((i+1)); done", "inodes");
   }
 }
 

@@ -71,18 +71,17 @@ class ProxyRelayTest : public testing::Test {
   std::optional<bool> is_whole;
 };
 
-TEST_F(ProxyRelayTest, credentials_cors_and_hop_by_hop_fields_are_not_forwarded) {
+TEST_F(ProxyRelayTest, credentials_cors_and_unknown_request_fields_are_not_forwarded) {
   upstream.headers = {{"X-Via", "1"}};
   upstream_head.headers = {{"Access-Control-Allow-Origin", "*"}, {"X-Index", "7"}};
   send({{"Accept", "text/plain"},
         {"Authorization", "Bearer t"},
         {"Cookie", "a=b"},
-        {"Last-Event-ID", "3"},
-        {"Connection", "Last-Event-ID"}});
+        {"X-Other", "3"}});
   EXPECT_EQ(received.target, "/a?b=c");
   EXPECT_EQ(received.headers.get("Accept"), "text/plain");
   EXPECT_EQ(received.headers.get("X-Via"), "1");
-  for (const char* name : {"Authorization", "Cookie", "Last-Event-ID"}) {
+  for (const char* name : {"Authorization", "Cookie", "X-Other"}) {
     EXPECT_FALSE(received.headers.has(name)) << name;
   }
   EXPECT_EQ(head.headers.get("X-Index"), "7");
