@@ -45,7 +45,7 @@ TEST(Limits, a_disk_without_room_for_files_is_full) {
   EXPECT_EQ(why_full(ports::Space{1000, 500, 0, 0}, 100), "");  // not counted there
   EXPECT_NE(why_full(ports::Space{1000, 99, 100'000, 50'000}, 100).find("almost full"),
             std::string::npos);
-  EXPECT_NE(why_full(ports::Space{1000, 500, 100'000, 1'999}, 100).find("files"),
+  EXPECT_NE(why_full(ports::Space{1000, 500, 100'000, 1'999}, 100).find("inodes"),
             std::string::npos);
   EXPECT_NE(why_full(ports::Space{1000, 500, 400, 19}, 100).find("inodes"), std::string::npos);
   EXPECT_EQ(why_full(ports::Space{1000, 500, 400, 20}, 100), "");
