@@ -196,7 +196,10 @@ std::vector<Server> missing_servers(const Moment& moment) {
     const std::string host = host_in(server.address);
     if (std::any_of(moment.coordinators.begin(), moment.coordinators.end(),
                     [&host](const CoordinatorView& one) { return one.endpoint.host == host; })) {
-      expect(server, [&host](const std::string& address) { return host_in(address) == host; });
+      // A node has one server of a role, on whatever port; a local cluster has several.
+      expect(server, [&](const std::string& address) {
+        return ports::is_loopback({host, 0}) ? address == server.address : host_in(address) == host;
+      });
     }
   }
   return missing;
