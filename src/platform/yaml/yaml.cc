@@ -11,6 +11,7 @@
 #include <string>
 
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
@@ -236,9 +237,7 @@ bool is_sexagesimal(std::string_view text) {
 
 // Why the word is not understood; empty: all readers agree about it.
 std::string unclear(const std::string& text) {
-  std::string lower = text;
-  std::transform(lower.begin(), lower.end(), lower.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  const std::string lower = text::to_lower(text);
   if (lower == "no" || lower == "off" || lower == "yes" || lower == "on") {
     const std::string truth = lower == "no" || lower == "off" ? "false" : "true";
     return text + " is " + truth + " to some readers of YAML and text to others: write " + truth +
@@ -308,7 +307,7 @@ class Unfolder {
   Result<Json> unfold(const Node& node, bool as_written) {
     const std::size_t bytes = value_bytes + node.text.size();
     if (bytes > bytes_left_) {
-      return wrong_at(node.mark, "its aliases unfold to too much (limit document_aliases)");
+      return wrong_at(node.mark, "its aliases expand to too much data (limit document_aliases)");
     }
     bytes_left_ -= bytes;
     switch (node.kind) {
@@ -321,7 +320,7 @@ class Unfolder {
 
  private:
   static Error strange(const Node& node) {
-    return wrong_at(node.mark, "the tag " + node.tag + " means nothing here");
+    return wrong_at(node.mark, "the tag " + node.tag + " is not supported");
   }
 
   static Result<Json> scalar(const Node& node, bool as_written) {
@@ -386,7 +385,7 @@ class Unfolder {
         continue;
       }
       if (!names.insert(key->text).second) {
-        return wrong_at(key->mark, key->text + " stands here a second time");
+        return wrong_at(key->mark, key->text + " is defined twice");
       }
       const bool holds_text = key->text == "env" || key->text == "labels" || key->text == "args";
       SYNOD_TRY_ASSIGN(Json member, unfold(*value, as_written || holds_text));
@@ -405,7 +404,7 @@ class Unfolder {
     const std::vector<NodePtr> self = {NodePtr(NodePtr(), &from)};
     for (const NodePtr& one : from.kind == Node::Kind::list ? from.items : self) {
       if (one->kind != Node::Kind::map) {
-        return wrong_at(one->mark, "<< takes the members of maps, and this is none");
+        return wrong_at(one->mark, "<< can only merge maps");
       }
       SYNOD_TRY_ASSIGN(const Json others, unfold(*one, as_written));
       for (const auto& [name, value] : others.members()) {
@@ -419,6 +418,41 @@ class Unfolder {
 
   std::size_t bytes_left_;
 };
+
+// --- lines
+
+struct Child {
+  const Node* start = nullptr;  // the key of a member, or the item
+  const Node* value = nullptr;
+};
+
+// `seen`: maps that were searched already, which aliases may name any number of times.
+Child child_of(const Node& node, const std::string& step, std::set<const Node*>* seen) {
+  if (node.kind == Node::Kind::list) {
+    std::size_t index = node.items.size();
+    std::from_chars(step.data(), step.data() + step.size(), index);
+    const Node* item = index < node.items.size() ? node.items[index].get() : nullptr;
+    return {item, item};
+  }
+  // In JSON the last of equal names takes effect.
+  for (auto member = node.members.rbegin(); member != node.members.rend(); ++member) {
+    if (member->first->text == step) {
+      return {member->first.get(), member->second.get()};
+    }
+  }
+  for (const auto& [key, value] : node.members) {
+    if (key->text != "<<") {
+      continue;
+    }
+    for (const NodePtr& map : value->kind == Node::Kind::list ? value->items : std::vector{value}) {
+      const Child child = seen->insert(map.get()).second ? child_of(*map, step, seen) : Child();
+      if (child.value != nullptr) {
+        return child;
+      }
+    }
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -436,6 +470,30 @@ Result<std::vector<Json>> parse_yaml(std::string_view text) {
     }
   }
   return values;
+}
+
+std::size_t yaml_line_of(std::string_view text, std::size_t document,
+                         std::span<const std::string> steps) {
+  auto documents = Composer(text).documents();
+  if (!documents.ok()) {
+    return 0;
+  }
+  std::erase_if(*documents, [](const NodePtr& root) {
+    return root->kind == Node::Kind::scalar && root->plain && is_null_word(root->text);
+  });
+  if (document >= documents->size()) {
+    return 0;
+  }
+  Child at{(*documents)[document].get(), (*documents)[document].get()};
+  for (const std::string& step : steps) {
+    std::set<const Node*> seen;
+    const Child next = child_of(*at.value, step, &seen);
+    if (next.value == nullptr) {
+      break;
+    }
+    at = next;
+  }
+  return at.start->mark.line + 1;
 }
 
 }  // namespace synod::cli

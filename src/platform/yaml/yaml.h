@@ -10,6 +10,8 @@
 // Threads  plain functions.
 #pragma once
 
+#include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -20,5 +22,14 @@ namespace synod::cli {
 
 // Its documents, without empty ones. Precondition: `text` is UTF-8.
 Result<std::vector<json::Value>> parse_yaml(std::string_view text);
+
+// The line, from 1, of what `steps` (member names and list indexes) lead to in one of these
+// documents; if they lead nowhere, of the last step that exists. 0 if the text cannot be read. Most
+// JSON is YAML too.
+std::size_t yaml_line_of(std::string_view text, std::size_t document,
+                         std::span<const std::string> steps);
+
+// One document in block style, which every reader of YAML takes for the same value.
+std::string to_yaml(const json::Value& value);
 
 }  // namespace synod::cli
