@@ -122,7 +122,7 @@ TEST(Flags, a_wrong_value_of_the_environment_names_the_variable) {
   testing::internal::CaptureStderr();
   EXPECT_EQ(parse({}).exit, exit_usage);
   EXPECT_NE(testing::internal::GetCapturedStderr().find(
-                "PROBE_PORT: cannot take \"tcp://10.0.0.1:5050\""),
+                "PROBE_PORT: invalid value \"tcp://10.0.0.1:5050\""),
             std::string::npos);
 }
 
@@ -140,7 +140,7 @@ TEST(Flags, masters_and_agents_take_what_mesos_takes_from_the_environment) {
   const Variable master("MESOS_MASTER", "127.0.0.1:1");
   const Variable work_dir("MESOS_WORK_DIR", "/nowhere");
   const Variable port("MESOS_PORT", "70000");
-  EXPECT_EQ(complaint_of("agent"), "synod agent: MESOS_PORT must lie between 0 and 65535\n");
+  EXPECT_EQ(complaint_of("agent"), "synod agent: MESOS_PORT must be between 0 and 65535\n");
 }
 
 TEST(Flags, an_unknown_flag_names_the_nearest) {
@@ -160,7 +160,7 @@ TEST(Flags, a_bad_value_is_blamed_on_its_own_flag) {
   testing::internal::CaptureStderr();
   EXPECT_EQ(parse({"--port=seven", "python3", "--version"}).exit, exit_usage);
   const std::string said = testing::internal::GetCapturedStderr();
-  EXPECT_NE(said.find("--port: cannot take \"seven\""), std::string::npos) << said;
+  EXPECT_NE(said.find("--port: invalid value \"seven\""), std::string::npos) << said;
   EXPECT_EQ(said.find("--version"), std::string::npos) << said;
 }
 
@@ -179,6 +179,7 @@ TEST(Flags, sizes_have_units_as_people_type_them) {
   const auto mib = [](const std::string& text) { return parse_mebibytes(text).value_or(-1); };
   EXPECT_EQ(mib("128"), 128);
   EXPECT_EQ(mib("1GB"), 1024);
+  EXPECT_EQ(mib("128Mi"), 128);
   EXPECT_EQ(mib("1.5g"), 1536);
   EXPECT_EQ(mib("512 MiB"), 512);
   EXPECT_EQ(mib("512kb"), 0.5);

@@ -68,7 +68,7 @@ class Canary:
         self.url = f'http://{wait_for("an address", lambda: ask(self.dns, "web.shop.synod")[1])[0]}:{PORT}/'
         wait_for('the app at its address', lambda: self.share('one') == 100)
         out = self.c.run('apply', self.write('two', seconds=3, hold=True), '--canary', '20')
-        demand('--go-on' in out.stdout, f'it waits, and says for what: {out.stdout}')
+        demand('synod promote' in out.stdout, f'it waits, and says for what: {out.stdout}')
         share = self.share('two')
         demand(10 <= share <= 30, f'{share} % of the calls are answered by the new version, where 20 should be')
         print(f' {share:.0f} % of {CALLS} calls went to the new version')
@@ -79,10 +79,10 @@ class Canary:
             leader = json.load(answer)['leader']
         os.kill(next(p['pid'] for p in self.c.of_role('services') if p['address'] == leader), signal.SIGKILL)
         explained = wait_for('the next leader', lambda: self.c.run('explain', 'shop/web', check=False).stdout)
-        demand('20 % of the calls' in explained, explained)
+        demand('weight of 20%' in explained, explained)
 
     def it_goes_on(self):
-        self.c.run('apply', '--go-on', 'shop/web')
+        self.c.run('promote', 'shop/web')
         wait_for('the new version alone', lambda: self.share('two') == 100)
 
     def it_goes_back(self):
@@ -92,7 +92,7 @@ class Canary:
                  not self.app()['deployments'])
         demand(self.share('two') == 100, 'it serves')
         again = self.c.run('rollback', 'shop/web', check=False)
-        demand(again.returncode != 0 and 'has gone back already' in again.stderr, again.stdout + again.stderr)
+        demand(again.returncode != 0 and 'already rolled back' in again.stderr, again.stdout + again.stderr)
 
 
 def main():

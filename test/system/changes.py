@@ -8,7 +8,6 @@ import argparse
 import http.client
 import json
 import os
-import re
 import subprocess
 import sys
 import tempfile
@@ -137,7 +136,7 @@ def plan(cluster, path, code, *words):
 
 def a_good_change(cluster, services, directory):
     green = write_app(directory, COLOUR='green')
-    plan(cluster, green, 2, 'web: 2 instances are replaced while it serves', 'blue -> green', 'room on a1')
+    plan(cluster, green, 2, 'web: 2 instances are replaced by a rolling update', 'blue -> green', 'capacity on a1')
     started = time.monotonic()
     with Visitors(services) as visitors:
         cluster.run('apply', green)
@@ -158,7 +157,7 @@ def wrong_changes(cluster, services, directory):
             json.dump({'id': '/web', **fields}, out)
         with Visitors(services) as visitors:
             out = cluster.run('apply', path, check=False)
-        if out.returncode != 1 or 'serves on' not in out.stdout or why not in out.stdout:
+        if out.returncode != 1 or 'keep serving' not in out.stdout or why not in out.stdout:
             raise Failed(f'{what}: {out.returncode}: {out.stdout}{out.stderr}')
         if visitors.refused or visitors.fewest < INSTANCES or visitors.seen != {'green'}:
             raise Failed(f'{what}: {visitors.fewest} of {INSTANCES} served, and said {visitors.seen}')
@@ -172,7 +171,7 @@ def wrong_changes(cluster, services, directory):
 
 
 def overtaken_changes(cluster, directory):
-    """`apply` says so if its version never comes to serve, and names the way back where that is longer than a step."""
+    """`apply` says so if its version never comes to serve."""
     path = os.path.join(directory, 'wrong.json')
     with open(path, 'w', encoding='utf-8') as out:
         json.dump({'id': '/web', 'cmd': 'sleep 1000', 'healthChecks': [{'protocol': 'MESOS_TCP'}]}, out)
@@ -183,12 +182,11 @@ def overtaken_changes(cluster, directory):
             json.dump({'id': '/web', 'cmd': 'exit 3'}, out)
         second = cluster.run('apply', path, check=False)
         said = first.communicate(timeout=30)[0]
-    if first.returncode != 1 or 'another change' not in said:
+    if first.returncode != 1 or 'superseded' not in said.lower():
         raise Failed(f'a change that is overtaken: {first.returncode}: {said}')
-    number = re.search(r'rollback.* web (\d+)', second.stdout)
-    if not number:
-        raise Failed(f'the way back: {second.stdout}')
-    cluster.run('rollback', 'web', number[1])
+    if second.returncode != 1:
+        raise Failed(f'a version that crashes: {second.returncode}: {second.stdout}')
+    cluster.run('rollback', 'web', '2')
     print(' a change that is overtaken says so')
 
 

@@ -42,7 +42,7 @@ class Session:
                   r'^ masters +(m\d( leader)? +){2}127\.0\.0\.1:\d+-\d+ +epoch 1$',
                   r'^ agents +a1  a2 +[\d.]+ cpus?, [\d.]+ GiB, ports \d+-\d+ \| \d+-\d+   '
                   r'\((cgroups v[12]|no cgroups: )[^,]*, (runc [\d.]+|crun [\d.]+|no runc or crun)\)$',
-                  r'^ page +http://127\.0\.0\.1:\d+ +logs +\S+/logs +ready in [\d.]+ m?s$',
+                  r'^ console +http://127\.0\.0\.1:\d+ +logs +\S+/logs +ready in [\d.]+ m?s$',
                   r"^ try:  \S*synod run (--dir=\S+ )?--name web --instances 2 --ports 1 -- 'exec python3 -m http\.server \$PORT0'$",
                   r'^ +\S*synod zk (--dir=\S+ )?set -c /config/limit 100      \S*synod status ')
         expect('up', self.c.up_output, *wanted)
@@ -51,11 +51,11 @@ class Session:
 
     def runs_a_service(self):
         out, _ = self.type("synod run --name web --instances 2 --ports 1 -- 'exec python3 -m http.server $PORT0'")
-        expect('run web', out, r'web: 2 wanted   offer \d+ ms   launched( a\d:\d+){2}   running 2/2   \d+\.\d+ s',
+        expect('run web', out, r'web: 2 desired   offer \d+ ms   launched( a\d:\d+){2}   running 2/2   \d+\.\d+ s',
                r'^ logs: synod logs -f web   why: synod explain web   stop: synod stop web$')
         out, _ = self.type('synod ps')
-        expect('ps', out, r'^ TASK +STATE +AGENT +CPU +MEM +PORTS +RESTARTS +AGE +LAST$',
-               *(rf'^ web\.{i}  running  a\d +\d+% of 0\.1  \d+/128 MiB +\d+  0 +\d+m?s +-$' for i in (1, 2)))
+        expect('ps', out, r'^ TASK +STATE +AGENT +CPU +MEM +PORTS +RESTARTS +AGE +VERSION +HEALTH +LAST$',
+               *(rf'^ web\.{i}  running  a\d +\d+% of 0\.1  \d+/128 MiB +\d+  0 +\d+m?s +1 +- +-$' for i in (1, 2)))
         port = re.search(r'web\.1 +running +a\d +\S+ of \S+ +\S+ MiB +(\d+)', out).group(1)
         body = wait_for('the service to answer', lambda: self.fetch(f'http://127.0.0.1:{port}/'))
         expect('the service', body, 'Directory listing')
@@ -88,7 +88,7 @@ class Session:
                r'^ restarting in 1 s, then 2 s, 4 s \.\.\.   '
                r'synod logs bad\.1 \| synod explain bad \| synod stop bad$')
         expect('explain bad', self.c.run('explain', 'bad').stdout, r'exit status 3')
-        expect('kill bad', self.c.run('kill', 'bad').stdout, r'^ bad ended and was deleted')
+        expect('kill bad', self.c.run('kill', 'bad').stdout, r'^ bad was deleted')
 
     def tells_why_a_task_waits(self):
         process = subprocess.Popen(['synod', 'run', '--name', 'huge', '--cpus', '99', '--', 'sleep', '1'],
@@ -111,15 +111,15 @@ class Session:
         before = self.pids()
         out, _ = self.type('kill -9 $(synod status -q leader.master.pid); synod status')
         expect('status at once', out, r'^ quorum   3/3   leader c\d   ballot \d+   zxid 0x[0-9a-f]+   .*znodes \d+   sessions \d+$',
-               r'^ masters  m\d leads, epoch 2 \(m\d ended \d+ m?s ago; elected after \d+ ms; \d/2 agents back ')
+               r'^ masters  m\d is the leader, epoch 2 \(m\d crashed \d+ m?s ago; elected after \d+ ms; \d/2 agents back ')
 
         def recovered():
             out, _ = self.type('synod status')
             # The first offer may come before the last agent is back.
             return out if all(word in out for word in ('first offer', 'follows', '2/2 agents', '2 running')) else None
         out = wait_for('the next master', recovered)
-        expect('status after the kill', out, r'^ masters  m\d leads, epoch 2 \(m\d ended .* ago; elected after \d+ ms; 2/2 agents '
-               r'back after \d+ ms; first offer \d+ ms\)$', r'^ tasks    2 running, 0 lost, pids unchanged     m\d restarted, follows$')
+        expect('status after the kill', out, r'^ masters  m\d is the leader, epoch 2 \(m\d crashed .* ago; elected after \d+ ms; 2/2 agents '
+               r'back after \d+ ms; first offer \d+ ms\)$', r'^ tasks    2 running, 0 lost, pids unchanged     m\d restarted as a standby$')
         if self.pids() != before:
             raise Failed(f'pids changed: {before} -> {self.pids()}')
         self.still_knows_when_tasks_began()
@@ -147,8 +147,8 @@ class Session:
         pid = self.c.status()['leader']['master']['pid']
         try:
             out, _ = self.type('kill -STOP $(synod status -q leader.master.pid); synod status')
-            expect('status of a silent master', out, r"^ m\d silent for \d+\.\d s \(its session's limit\): m\d leads, epoch 3; "
-                   r'on waking m\d will see that it is deposed and exit$')
+            expect('status of a silent master', out, r"^ m\d was unresponsive for \d+\.\d s \(its session timeout\): m\d is the leader, epoch 3; "
+                   r'if m\d resumes, it will exit$')
         finally:
             os.kill(pid, signal.SIGCONT)
 
@@ -159,7 +159,7 @@ class Session:
             except OSError:
                 return True
         wait_for('the deposed master to end', gone)
-        wait_for('it to follow', lambda: 'restarted, follows' in self.type('synod status')[0])
+        wait_for('it to follow', lambda: 'restarted as a standby' in self.type('synod status')[0])
 
     def wrong_commands_are_told_apart(self):
         for arguments, code, words in [
@@ -171,7 +171,7 @@ class Session:
                 (['up', '--detach', '--agents=3'], 2, 'a cluster with --agents=2 runs in'),
                 (['up', '--detach', '--base-port=20000'], 2, 'runs on other ports'),
                 (['up', '--detach', f'--dir={self.c.directory}/other', f'--base-port={self.c.base_port}'], 1,
-                 'where another program listens')]:
+                 'where another process is listening')]:
             out = self.c.run(*arguments, check=False)
             if out.returncode != code or words not in out.stdout + out.stderr:
                 raise Failed(f'synod {" ".join(arguments)}: {out.returncode}, wanted {code} and "{words}": '
@@ -184,7 +184,7 @@ class Session:
 
     def goes_down(self):
         out, _ = self.type('synod down')
-        expect('down', out, r'^ 2 tasks stopped, 9 processes ended, nothing left behind \(state kept in \S+\)$')
+        expect('down', out, r'^ 2 tasks stopped, 9 processes exited, nothing left behind \(state kept in \S+\)$')
         if self.c.processes_left():
             raise Failed('down left something behind')
         for arguments, code, words in [

@@ -85,14 +85,15 @@ def is_closed(machines: Machines) -> None:
     told = machines.on(2, 'zk', 'get', '/mesos.services/secret', '--zk', machines.zk(1, by=2), code=1)
     if 'swordfish' in told or 'NOAUTH' not in told:
         raise Failed(f'an app is shown to whoever has a certificate:\n{told}')
-    expect('an agent says how it is closed', machines.on(2, 'status', '--dir', machines.folder(2)), ' secured  by TLS')
+    expect('an agent says how it is closed', machines.on(2, 'status', '--dir', machines.folder(2)),
+           ' secured  by mutual TLS')
     print('coordinators hear only who shows a certificate, and apps are closed', flush=True)
 
 
 def run(machines: Machines) -> None:
     first = machines.switch.address(1)
     out = machines.join(1, '--first', first)
-    expect('the first', out, rf'a cluster begins here   agent {first}:5051')
+    expect('the first', out, rf'created a cluster   agent {first}:5051')
     auth = expect('how others join', out, r'--auth (digest:super:\w+)')[1]
     expect('its page', out, 'https://' if 'SYNOD_TLS' in machines.environment[1] else 'http://')
     print('one machine begins a cluster', flush=True)
@@ -103,7 +104,8 @@ def run(machines: Machines) -> None:
         machines.environment[2]['SYNOD_TLS'] = own
     out = machines.join(2, first)
     expect('an agent', out, rf'joined   agent {machines.switch.address(2)}:5051')
-    expect('a stranger', machines.join(3, first, '--coordinator', code=1), 'only its super user may add a coordinator')
+    expect('a stranger', machines.join(3, first, '--coordinator', code=1),
+           'only its super user may add or remove a coordinator')
     for number in (3, 4):
         expect('a voter', machines.join(number, first, '--coordinator', '--auth', auth), 'with a coordinator')
     config = machines.on(2, 'zk', 'config', '--zk', machines.zk(1, by=2))

@@ -131,7 +131,7 @@ class Machine:
         self.c.run('rights', 'open', '--local=everyone')
         wait_for('the others to be let in', lambda: as_stranger(
             lambda: ask(self.services, 'PUT', '/v2/apps/web', {'instances': 2}))[0] == 200)
-        demand('synod rights' in self.c.run('status').stdout, 'status does not say how to close it')
+        demand('synod acl' in self.c.run('status').stdout, 'status does not say how to close it')
         wait_for('the agent to hear of it', lambda: as_stranger(
             lambda: ask(self.agent, 'POST', '/api/v1', {'type': 'GET_CONTAINERS'}))[0] == 200)
         self.c.run('rights', 'open', '--local=owner')

@@ -130,7 +130,7 @@ def an_app_is_told_whole(marathon):
     demand({t['id'] for t in marathon.get('/v2/apps/team/web/tasks')['tasks']} == before, 'an export restarted its app')
     demand([a['id'] for a in marathon.get('/v2/apps/team/*')['*']] == ['/team/web'], 'apps of a group')
     marathon.cluster.run('scale', 'team/web', '3')
-    demand('3 wanted, 3 running' in marathon.cluster.run('explain', 'team/web').stdout, 'explain')
+    demand('3 desired, 3 running' in marathon.cluster.run('explain', 'team/web').stdout, 'explain')
     print(' an app in a folder: defaults, environment, tasks, and our own commands')
 
 

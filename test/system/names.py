@@ -136,7 +136,7 @@ def names_are_answered(cluster: Cluster, dns: tuple[str, int]) -> str:
     demand(ask(dns, 'example.com') == (5, []), 'a name that is not ours')
     listed = cluster.run('names').stdout
     demand('web.shop.synod' in listed and str(PORT) in listed, f'synod names: {listed}')
-    demand('is answered by' in cluster.run('explain', 'web.shop.synod').stdout, 'synod explain of a name')
+    demand('is served by' in cluster.run('explain', 'web.shop.synod').stdout, 'synod explain of a name')
     unknown = cluster.run('explain', 'nobody.synod', check=False)
     demand(unknown.returncode != 0 and 'has no address' in unknown.stderr, f'synod explain: {unknown.stderr}')
     return str(addresses[0])

@@ -57,7 +57,7 @@ def main():
             if 'cache.synod' not in found:
                 raise Failed(f'who enters a task does not find what the task finds: {found}')
             told = cluster.run('explain', 'db.shop.synod').stdout
-            if 'tasks find this name by themselves' not in told or f':{PLAIN_PORT} leads there' not in told:
+            if 'tasks resolve this name automatically' not in told or f':{PLAIN_PORT}' not in told:
                 raise Failed(f'synod explain: {told}')
     finally:
         registry.close()

@@ -165,7 +165,7 @@ class Output:
         self.c.run('kill', 'crash')
         self.app('fresh', 'exec sleep 1000')
         wait_for('it to run', lambda: self.sandbox('fresh.1'))
-        expect('none before', 'nothing is left of an earlier run' in self.logs('--previous', 'fresh', code=1), True)
+        expect('none before', 'there are no logs of an earlier run' in self.logs('--previous', 'fresh', code=1), True)
         self.c.run('kill', 'fresh')
 
     def ends_as_what_was_run(self):

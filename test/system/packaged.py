@@ -53,13 +53,10 @@ def look_at_texts(root: str) -> None:
     page = told('man', '--warnings', '--local-file', f'{root}/usr/share/man/man1/synod.1.gz')
     whole = 'warning' not in page and 'synod coordinator' in page and '--base-port' in page
     demand(whole, f'the manual page: {page[:2000]}')
-    script = f'. {root}/usr/share/bash-completion/completions/synod; compopt() {{ :; }}; '
-    for line, wanted in (('synod co', 'coordinator'), ('synod up --det', '--detach'), ('synod zk reco', 'reconfig'),
-                         ('synod zk --pare', '--parents')):
-        words = line.split()
-        script += f'COMP_WORDS=({line}) COMP_CWORD={len(words) - 1}; _synod; [ "${{COMPREPLY[*]}}" = "{wanted}" ] || ' \
-                  f'{{ echo "{line}: ${{COMPREPLY[*]}}"; exit 1; }}; '
-    told('bash', '-c', script)
+    for shell, path in (('bash', 'bash-completion/completions/synod'), ('zsh', 'zsh/vendor-completions/_synod'),
+                        ('fish', 'fish/vendor_completions.d/synod.fish')):
+        installed = told('cat', f'{root}/usr/share/{path}')
+        demand(installed == told(f'{root}/usr/bin/synod', 'completion', shell), f'{shell}: {installed}')
     print('the manual page and the completion say what the program does', flush=True)
 
 

@@ -3,7 +3,7 @@
 
     generate.py PROGRAM
 
-cli.md and server-flags.md come from the program's --help; app-spec.md and job-spec.md from docs/schema/; http-api.md
+cli.md and server-flags.md come from `synod help`; app-spec.md and job-spec.md from docs/schema/; http-api.md
 and openapi.json from http_api.yaml. Text outside the `generated` comments of a page is written by hand and stays.
 """
 # Debian's PyYAML comes without type stubs.

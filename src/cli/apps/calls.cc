@@ -44,7 +44,7 @@ int list_calls(Session& session, const Target& target, const json::Value& names,
   }
   json::Value pairs = json::Value::array();
   std::vector<std::vector<std::string>> rows{
-      {"FROM", "TO", "KIND", "COUNT", "FAILED", "A SECOND", "MEAN", "99 % WITHIN"}};
+      {"FROM", "TO", "KIND", "COUNT", "FAILED", "PER SECOND", "MEAN", "P99"}};
   for (const json::Value& pair : (*told)["calls"].items()) {
     if (apps.empty() || apps.contains(pair["from"].as_string()) ||
         apps.contains(pair["to"].as_string())) {
@@ -57,8 +57,8 @@ int list_calls(Session& session, const Target& target, const json::Value& names,
     std::printf("%s\n", json::to_pretty_string(told->set("calls", pairs)).c_str());
   } else if (rows.size() == 1) {
     std::printf(
-        " No calls were counted in the last %lld seconds. Those count that go to an app's own "
-        "address,\n through `synod ingress`, or by gRPC or Envoy.\n",
+        " No requests were counted in the last %lld seconds. Counted are those to an app's virtual "
+        "IP,\n through `synod ingress`, or by gRPC or Envoy.\n",
         seconds);
   } else {
     std::printf("%s in the last %lld seconds\n", table(rows).c_str(), seconds);

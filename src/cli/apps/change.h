@@ -1,6 +1,7 @@
-// Changes of an app while it serves, followed to their end.
+// Deployments, submitted and followed to their end.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,22 +14,27 @@ namespace synod::cli {
 struct ChangeOptions {
   std::string command;  // for messages: "apply"
   Duration limit;       // zero: wait for as long as it takes
+  const TargetOptions& target;
+
+  bool as_json() const { return target.output == "json"; }
 };
 
-// Prints each step of the change of an app until it is through or a new instance failed. `before`:
-// the newest note from before it. The exit code.
-int follow_change(Session& session, const Target& target, const ChangeOptions& options,
-                  const std::string& name, std::int64_t before);
-
-// Whether the note of an end says nothing of the app: its agent is gone or drained, its launch was
-// lost, or somebody ended that task.
-bool is_end_from_outside(std::string_view text);
-
-// Sends `fields` of the app, and follows.
+// Sends `fields` of the app, and follows the deployment. The exit code.
 int change_app(Session& session, const Target& target, const ChangeOptions& options,
                const std::string& name, const json::Value& fields);
 
-// The newest note of what happened to the app so far; 0 if it is not there yet.
-std::int64_t newest_note_of(Session& session, const Target& target, const std::string& name);
+// Displays the scheduler's status of a deployment until it has ended or is paused, or a new
+// instance has failed. The exit code; nullopt if the scheduler does not know the deployment.
+std::optional<int> follow_deployment(Session& session, const Target& target,
+                                     const ChangeOptions& options, const std::string& id);
+
+// The same for a scheduler of 0.4.0, which has no such status: it is inferred from the app's
+// events. `before`: the newest of them from before the deployment.
+int follow_by_events(Session& session, const Target& target, const ChangeOptions& options,
+                     const std::string& name, std::int64_t before);
+
+// Whether an "ended" event of such a scheduler says nothing about the app: its agent is gone or
+// drained, its launch was lost, or somebody killed that task.
+bool is_end_from_outside(std::string_view text);
 
 }  // namespace synod::cli

@@ -1,4 +1,5 @@
-// Follows a change of an app to its end, in the words of its scheduler.
+// Follows a deployment at a scheduler of 0.4.0, during an upgrade. The texts that are matched here
+// are those of that release.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -41,24 +42,25 @@ class ChangeFollower {
         waiting_.tell(name_, "no scheduler", app.error().message);
         continue;
       }
-      if (const Json* end = end_of_a_new_one(*app)) {
-        return tell_failure(*app, *end);
-      }
       if (const Json* back = way_back_of(*app)) {
         std::printf(" %s: %s\n", name_.c_str(), std::string((*back)["text"].as_string()).c_str());
         return exit_failed;
       }
       if (const Json* other = overtaken_by(*app)) {
-        std::printf(" %s: another change has come before this one was done, by %s: %s\n",
-                    name_.c_str(), std::string((*other)["by"].as_string()).c_str(),
+        std::printf(" %s: superseded by another deployment, by %s: %s\n", name_.c_str(),
+                    std::string((*other)["by"].as_string()).c_str(),
                     as_typed("synod history " + name_).c_str());
         return exit_failed;
+      }
+      // After the above: a crash of the version that superseded ours is not ours.
+      if (const Json* end = end_of_a_new_one(*app)) {
+        return tell_failure(*app, *end);
       }
       tell_progress(*app);
       if ((*app)["why"]["kind"].as_string() == "held") {
         std::printf(" %s: %s; %s\n", name_.c_str(),
                     std::string((*app)["why"]["text"].as_string()).c_str(),
-                    as_typed("it goes on by synod apply --go-on " + name_).c_str());
+                    as_typed("resume with: synod promote " + name_).c_str());
         return exit_success;
       }
       if (is_through(*app)) {
@@ -72,7 +74,7 @@ class ChangeFollower {
       waiting_.tell(name_, goes_on ? "" : kind,  // texts count how often something failed
                     reason_in_words(why, session_.lane().wall().millis));
     } while (waiting_.goes_on());
-    std::printf("%s %s: %s; the change goes on: %s\n", session_.interrupted() ? "\n" : "",
+    std::printf("%s %s: %s; the deployment continues: %s\n", session_.interrupted() ? "\n" : "",
                 name_.c_str(), waiting_.how_it_ended().c_str(),
                 as_typed("synod explain " + name_).c_str());
     return waiting_.exit_code();
@@ -187,14 +189,15 @@ class ChangeFollower {
     const bool old_serves = std::any_of(tasks.begin(), tasks.end(), [](const Json& task) {
       return task["old"].as_bool() && task["phase"].as_string() == "running";
     });
-    std::printf(" %s: %s ended %s\n %s\n", name_.c_str(),
-                std::string(end["task"].as_string()).c_str(),
-                std::string(end["text"].as_string()).c_str(),
-                as_typed(fmt::format("{1}why: synod explain {0}   output: synod logs {0}   back: "
-                                     "synod rollback {0}{2}",
-                                     name_, old_serves ? "what ran before serves on; " : "",
-                                     number_that_serves(app)))
-                    .c_str());
+    std::printf(
+        " %s: %s failed %s\n %s\n", name_.c_str(), std::string(end["task"].as_string()).c_str(),
+        std::string(end["text"].as_string()).c_str(),
+        as_typed(
+            fmt::format(
+                "{1}why: synod explain {0}   logs: synod logs {0}   undo: synod rollback {0}{2}",
+                name_, old_serves ? "the old instances keep serving; " : "",
+                number_that_serves(app)))
+            .c_str());
     return exit_failed;
   }
 
@@ -208,11 +211,11 @@ class ChangeFollower {
     told_ = changed;
     waiting_.moved();
     if (wanted != 0) {
-      std::printf(" %s: %lld of %lld run version %lld\n", name_.c_str(),
+      std::printf(" %s: %lld/%lld ready on version %lld\n", name_.c_str(),
                   static_cast<long long>(changed), static_cast<long long>(wanted),
                   static_cast<long long>(app["version"].as_int()));
     } else if (left != 0) {
-      std::printf(" %s: %lld instance%s still to end\n", name_.c_str(),
+      std::printf(" %s: %lld instance%s still stopping\n", name_.c_str(),
                   static_cast<long long>(left), left == 1 ? "" : "s");
     }
     std::fflush(stdout);
@@ -241,8 +244,8 @@ bool is_end_from_outside(std::string_view text) {
   });
 }
 
-int follow_change(Session& session, const Target& target, const ChangeOptions& options,
-                  const std::string& name, std::int64_t before) {
+int follow_by_events(Session& session, const Target& target, const ChangeOptions& options,
+                     const std::string& name, std::int64_t before) {
   return ChangeFollower(session, target, options, name, before).run();
 }
 

@@ -1,12 +1,17 @@
 #include "cli/apps/documents.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
+#include "cli/client/named.h"
 #include "cli/config/content.h"
 #include "cli/config/flags.h"
 #include "orchestration/services/core/names.h"
+#include "platform/base/nearest.h"
 #include "platform/base/saved_text.h"
+#include "platform/base/text/strings.h"
 #include "platform/json/utf8.h"
 #include "platform/yaml/yaml.h"
 
@@ -34,69 +39,73 @@ Status check_utf8(const std::string& text) {
 
 std::string ending_of(const std::string& name) {
   const std::size_t dot = name.rfind('.');
-  std::string ending = dot == std::string::npos ? "" : name.substr(dot);
-  std::transform(ending.begin(), ending.end(), ending.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return ending;
+  return dot == std::string::npos ? "" : text::to_lower(name.substr(dot));
 }
 
 // --- apps
 
 Error unfit(const std::string& what) { return Error{ErrorCode::invalid_argument, what}; }
 
+std::vector<std::string> group_fields() {
+  return {"id", "apps", "groups", "version", "dependencies", "enforceRole"};
+}
+
 // What an answer tells of a group beside its apps, and names that begin so are for notes and
 // anchors of YAML.
 bool may_stand_in_group(const std::string& name, const Json& value) {
-  static const std::set<std::string> known = {"id",      "apps",         "groups",
-                                              "version", "dependencies", "enforceRole"};
   const bool empty = value.is_null() || (value.is_array() && value.items().empty());
-  return known.contains(name) || empty || name.starts_with("x-");
+  return std::ranges::count(group_fields(), name) != 0 || empty || name.starts_with("x-");
 }
 
-// "1GB" -> 1024: the API counts in MiB.
-Status count_in_mebibytes(Json* fields, const char* name, const std::string& where) {
-  const Json* given = fields->find(name);
-  if (given == nullptr || !given->is_string() || given->as_string() == "unlimited") {
-    return {};
+Error unfit_at(const Spec& spec, const std::vector<std::string>& field, const std::string& what) {
+  return with_context(spec.location_of(field), unfit(what));
+}
+
+// "1GB" -> 1024: the API counts in MiB. `field` leads from the spec to `fields`.
+Status count_in_mebibytes(const Spec& spec, const std::vector<std::string>& field, Json* fields) {
+  for (const char* name : {"mem", "disk", "resourceLimits"}) {
+    Json given = (*fields)[name];
+    std::vector<std::string> below = field;
+    below.emplace_back(name);
+    if (name == std::string_view("resourceLimits")) {
+      if (given.is_object()) {
+        SYNOD_TRY(count_in_mebibytes(spec, below, &given));
+        fields->set(name, std::move(given));
+      }
+    } else if (given.is_string() && given.as_string() != "unlimited") {
+      const auto size = parse_mebibytes(std::string(given.as_string()));
+      if (!size.ok()) {
+        return unfit_at(
+            spec, below,
+            fmt::format("{}: {}: {}", spec.name(), fmt::join(below, "."), size.error().message));
+      }
+      fields->set(name, *size);
+    }
   }
-  const auto size = parse_mebibytes(std::string(given->as_string()));
-  if (!size.ok()) {
-    return unfit(where + name + ": " + size.error().message);
-  }
-  fields->set(name, *size);
   return {};
 }
 
 class Gatherer {
  public:
-  Status take(const Json& json, const std::string& group) {
-    if (json.is_array()) {
-      for (const Json& item : json.items()) {
-        SYNOD_TRY(take(item, group));
-      }
-      return {};
+  explicit Gatherer(std::shared_ptr<const SpecFile> file) { at_.file = std::move(file); }
+
+  Status take_all() {
+    for (at_.document = 0; at_.document < at_.file->documents.size(); ++at_.document) {
+      SYNOD_TRY(take(at_.file->documents[at_.document], ""));
     }
-    if (!json.is_object()) {
-      return unfit("an app was expected, not " + json::to_string(json).substr(0, 40));
-    }
-    if (json.find("app") != nullptr) {
-      return take(json["app"], group);
-    }
-    const bool is_group = json.find("apps") != nullptr || json.find("groups") != nullptr;
-    return is_group ? take_group(json, group) : take_app(json, group);
+    return {};
   }
 
   // Those first whom others wait for; where they wait for each other, as they stand.
-  std::vector<Json> in_order() {
-    std::vector<Json> sorted;
-    std::vector<Json> left = std::move(apps_);
+  std::vector<Spec> in_order() {
+    std::vector<Spec> sorted;
+    std::vector<Spec> left = std::move(apps_);
     while (!left.empty()) {
-      const auto waits = [&left](const Json& app) {
-        for (const Json& name : app["dependencies"].items()) {
+      const auto waits = [&left](const Spec& app) {
+        for (const Json& name : app.json["dependencies"].items()) {
           const std::string other = std::string(name.as_string()).substr(1);
-          for (const Json& candidate : left) {
-            const std::string id = std::string(candidate["id"].as_string()).substr(1);
-            if (&candidate != &app && services::core::is_within(id, other)) {
+          for (const Spec& candidate : left) {
+            if (&candidate != &app && services::core::is_within(candidate.name(), other)) {
               return true;
             }
           }
@@ -112,10 +121,37 @@ class Gatherer {
   }
 
  private:
+  Status take(const Json& json, const std::string& group) {
+    if (json.is_array()) {
+      for (std::size_t i = 0; i < json.items().size(); ++i) {
+        SYNOD_TRY(take_child(std::to_string(i), json.items()[i], group));
+      }
+      return {};
+    }
+    if (!json.is_object()) {
+      return unfit_at(at_, {}, "an app was expected, not " + json::to_string(json).substr(0, 40));
+    }
+    if (json.find("app") != nullptr) {
+      return take_child("app", json["app"], group);
+    }
+    const bool is_group = json.find("apps") != nullptr || json.find("groups") != nullptr;
+    return is_group ? take_group(json, group) : take_app(json, group);
+  }
+
+  Status take_child(const std::string& step, const Json& json, const std::string& group) {
+    at_.steps.push_back(step);
+    SYNOD_TRY(take(json, group));
+    at_.steps.pop_back();
+    return {};
+  }
+
   Status take_group(const Json& json, const std::string& outer) {
     for (const auto& [name, value] : json.members()) {
       if (!may_stand_in_group(name, value)) {
-        return unfit(name + " is not supported beside apps and groups");
+        const auto meant = nearest(name, group_fields());
+        return unfit_at(at_, {name},
+                        name + " is not supported beside apps and groups" +
+                            (meant ? "; did you mean \"" + *meant + "\"?" : ""));
       }
     }
     const std::string group = services::core::absolute_name(json["id"].as_string(), outer);
@@ -123,8 +159,9 @@ class Gatherer {
     for (const Json& name : json["dependencies"].items()) {
       waits_for_.push_back("/" + services::core::absolute_name(name.as_string(), group));
     }
-    SYNOD_TRY(take(json.find("apps") == nullptr ? Json::array() : json["apps"], group));
-    SYNOD_TRY(take(json.find("groups") == nullptr ? Json::array() : json["groups"], group));
+    for (const char* list : {"apps", "groups"}) {
+      SYNOD_TRY(take_child(list, json.find(list) == nullptr ? Json::array() : json[list], group));
+    }
     waits_for_.resize(before);
     return {};
   }
@@ -132,16 +169,22 @@ class Gatherer {
   Status take_app(const Json& json, const std::string& group) {
     const Json& id = json["id"];
     if (id.as_string().empty()) {
-      return unfit(id.is_null() ? "an app has no \"id\""
-                                : "the \"id\" of an app is text, not " + json::to_string(id));
+      const std::string hint =
+          json.find("name") == nullptr ? "" : "; write it in place of \"name\"";
+      return unfit_at(at_, {"id"},
+                      id.is_null()
+                          ? "an app has no \"id\"" + hint
+                          : "the \"id\" of an app must be text, not " + json::to_string(id));
     }
     Json app = json;
     const std::string name = services::core::absolute_name(id.as_string(), group);
     if (!names_.insert(name).second) {
-      return unfit(name + " stands there twice");
+      return unfit_at(at_, {"id"}, name + " is defined twice");
     }
     app.set("id", "/" + name);
-    SYNOD_TRY(read_sizes(&app, name));
+    Spec spec = at_;
+    spec.json = Json::object({{"id", name}});
+    SYNOD_TRY(count_in_mebibytes(spec, {}, &app));
     if (json.find("dependencies") != nullptr || !waits_for_.empty()) {
       Json all = Json::array();
       for (const Json& other : json["dependencies"].items()) {
@@ -155,26 +198,30 @@ class Gatherer {
       }
       app.set("dependencies", all);
     }
-    apps_.push_back(std::move(app));
+    spec.json = std::move(app);
+    apps_.push_back(std::move(spec));
     return {};
   }
 
-  std::vector<Json> apps_;
+  Spec at_;  // the position that is being read
+  std::vector<Spec> apps_;
   std::set<std::string> names_;
   std::vector<std::string> waits_for_;  // whom the groups around wait for
 };
 
 }  // namespace
 
-Status read_sizes(Json* wish, const std::string& name) {
-  SYNOD_TRY(count_in_mebibytes(wish, "mem", name + ": "));
-  SYNOD_TRY(count_in_mebibytes(wish, "disk", name + ": "));
-  if (const Json* given = wish->find("resourceLimits"); given != nullptr && given->is_object()) {
-    Json limits = *given;
-    SYNOD_TRY(count_in_mebibytes(&limits, "mem", name + ": resourceLimits."));
-    wish->set("resourceLimits", std::move(limits));
-  }
-  return {};
+std::string Spec::name() const { return plain_name(std::string(json["id"].as_string())); }
+
+std::size_t Spec::line_of(const std::vector<std::string>& field) const {
+  std::vector<std::string> all = steps;
+  all.insert(all.end(), field.begin(), field.end());
+  return yaml_line_of(file->text, document, all);
+}
+
+std::string Spec::location_of(const std::vector<std::string>& field) const {
+  const std::size_t line = line_of(field);
+  return file->path + (line == 0 ? "" : ":" + std::to_string(line));
 }
 
 Result<std::vector<Json>> parse_documents(std::string text, const std::string& name) {
@@ -200,34 +247,60 @@ Result<std::vector<Json>> parse_documents(std::string text, const std::string& n
   return json.error();
 }
 
-Result<std::vector<Json>> read_documents(const std::string& path) {
-  SYNOD_TRY_ASSIGN(std::string text, read_content(path));
-  auto documents = parse_documents(std::move(text), path);
+Result<std::shared_ptr<const SpecFile>> read_spec_file(const std::string& path) {
+  SYNOD_TRY_ASSIGN(const std::string text, read_content(path));
+  auto documents = parse_documents(text, path);
   if (!documents.ok()) {
     return with_context(path, documents.error());
   }
-  return documents;
+  return std::make_shared<const SpecFile>(SpecFile{path, to_utf8(text), std::move(*documents)});
 }
 
-Result<std::vector<Json>> apps_in(const std::vector<Json>& documents) {
-  Gatherer gatherer;
-  for (const Json& document : documents) {
-    SYNOD_TRY(gatherer.take(document, ""));
-  }
-  std::vector<Json> apps = gatherer.in_order();
+Result<std::vector<Spec>> apps_in(const std::shared_ptr<const SpecFile>& file) {
+  Gatherer gatherer(file);
+  SYNOD_TRY(gatherer.take_all());
+  std::vector<Spec> apps = gatherer.in_order();
   if (apps.empty()) {
-    return unfit("holds no app");
+    return with_context(file->path, unfit("contains no app"));
   }
   return apps;
 }
 
-Result<std::vector<Json>> read_apps(const std::string& path) {
-  SYNOD_TRY_ASSIGN(const std::vector<Json> documents, read_documents(path));
-  auto apps = apps_in(documents);
-  if (!apps.ok()) {
-    return with_context(path, apps.error());
+Result<std::vector<Spec>> jobs_in(const std::shared_ptr<const SpecFile>& file) {
+  std::vector<Spec> jobs;
+  for (std::size_t document = 0; document < file->documents.size(); ++document) {
+    Spec whole{file->documents[document], file, document, {}};
+    if (whole.json.find("jobs") != nullptr) {
+      whole = {file->documents[document]["jobs"], file, document, {"jobs"}};
+    }
+    for (std::size_t i = 0; i < whole.json.items().size(); ++i) {
+      jobs.push_back({whole.json.items()[i], file, document, whole.steps});
+      jobs.back().steps.push_back(std::to_string(i));
+    }
+    if (!whole.json.is_array()) {
+      jobs.push_back(std::move(whole));
+    }
   }
-  return apps;
+  for (Spec& job : jobs) {
+    if (job.name().empty()) {
+      return unfit_at(job, {}, "a job has no \"id\"");
+    }
+    if (Json run = job.json["run"]; run.is_object()) {
+      SYNOD_TRY(count_in_mebibytes(job, {"run"}, &run));
+      job.json.set("run", std::move(run));
+    }
+  }
+  return jobs;
+}
+
+Result<std::vector<Spec>> read_apps(const std::vector<std::string>& paths) {
+  std::vector<Spec> all;
+  for (const std::string& path : paths) {
+    SYNOD_TRY_ASSIGN(const auto file, read_spec_file(path));
+    SYNOD_TRY_ASSIGN(const std::vector<Spec> apps, apps_in(file));
+    all.insert(all.end(), apps.begin(), apps.end());
+  }
+  return all;
 }
 
 }  // namespace synod::cli

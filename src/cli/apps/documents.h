@@ -2,6 +2,7 @@
 // mark, as PowerShell writes it.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,19 +16,39 @@ namespace synod::cli {
 // else whichever of the two can be read. malformed, with line and column.
 Result<std::vector<json::Value>> parse_documents(std::string text, const std::string& name);
 
-// The same of a file; "-" is standard input. Messages begin with the path.
-Result<std::vector<json::Value>> read_documents(const std::string& path);
+struct SpecFile {
+  std::string path;
+  std::string text;  // in UTF-8
+  std::vector<json::Value> documents;
+};
+
+// "-" is standard input. Messages begin with the path.
+Result<std::shared_ptr<const SpecFile>> read_spec_file(const std::string& path);
+
+// An app or a job, and where it is written.
+struct Spec {
+  json::Value json;
+  std::shared_ptr<const SpecFile> file;
+  std::size_t document = 0;
+  std::vector<std::string> steps;  // member names and list indexes, from the document to it
+
+  // Its id, without a slash in front.
+  std::string name() const;
+  // Of one of its fields; 0 if it is not known.
+  std::size_t line_of(const std::vector<std::string>& field) const;
+  // "web.yaml:12"
+  std::string location_of(const std::vector<std::string>& field) const;
+};
 
 // The apps that the documents hold, "id" absolute in each: an app, a list, {"app": ...},
 // {"apps": [...]} or groups, as Marathon exports them. An app that depends on others of them stands
-// behind these.
-Result<std::vector<json::Value>> apps_in(const std::vector<json::Value>& documents);
+// behind these. Sizes with a unit, as `mem: 1GB`, become the MiB that the API takes. Messages begin
+// with path and line.
+Result<std::vector<Spec>> apps_in(const std::shared_ptr<const SpecFile>& file);
+// The same of jobs: one, a list, or {"jobs": [...]}, as Metronome exports them.
+Result<std::vector<Spec>> jobs_in(const std::shared_ptr<const SpecFile>& file);
 
-// Sizes that have a unit, as `mem: 1GB`, become the MiB that the API takes. `wish`: an app, or what
-// a job runs; `name` stands in messages.
-Status read_sizes(json::Value* wish, const std::string& name);
-
-// Both. Messages begin with the path.
-Result<std::vector<json::Value>> read_apps(const std::string& path);
+// The apps of all these files, in their order.
+Result<std::vector<Spec>> read_apps(const std::vector<std::string>& paths);
 
 }  // namespace synod::cli

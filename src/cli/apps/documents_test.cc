@@ -27,10 +27,10 @@ std::string read(const std::string& text, const std::string& name = "f.yaml") {
 std::string apps_of_text(const std::string& text) {
   const auto documents = parse_documents(text, "f.yaml");
   EXPECT_TRUE(documents.ok()) << documents.error().message;
-  const auto apps = apps_in(*documents);
+  const auto apps = apps_in(std::make_shared<SpecFile>(SpecFile{"f.yaml", text, *documents}));
   std::string all;
-  for (const Json& app : apps.ok() ? *apps : std::vector<Json>()) {
-    all += (all.empty() ? "" : " ") + json::to_string(app);
+  for (const Spec& app : apps.ok() ? *apps : std::vector<Spec>()) {
+    all += (all.empty() ? "" : " ") + json::to_string(app.json);
   }
   return apps.ok() ? all : apps.error().message;
 }
@@ -53,7 +53,7 @@ TEST(Yaml, plain_words_are_what_all_readers_take_them_for_or_refused) {
       {"a: 'no'", R"({"a":"no"})"},
       {"a: !!str 8080", R"({"a":"8080"})"},
       {"a: !!int x", "line 1, column 4: x is no int"},
-      {"a: !!binary eA==", "line 1, column 4: the tag tag:yaml.org,2002:binary means nothing here"},
+      {"a: !!binary eA==", "line 1, column 4: the tag tag:yaml.org,2002:binary is not supported"},
       {"a: no",
        "line 1, column 4: no is false to some readers of YAML and text to others: write false, or "
        "\"no\""},
@@ -96,7 +96,7 @@ TEST(Yaml, aliases_merge_and_are_bounded) {
     }
     bomb += "]\n";
   }
-  EXPECT_NE(read(bomb).find("its aliases unfold to too much"), std::string::npos);
+  EXPECT_NE(read(bomb).find("its aliases expand to too much"), std::string::npos);
   std::string tower = "a0: &a0 x\n";
   for (int i = 1; i < 1000; ++i) {
     tower += "a" + std::to_string(i) + ": &a" + std::to_string(i) + " [*a" + std::to_string(i - 1) +
@@ -105,13 +105,12 @@ TEST(Yaml, aliases_merge_and_are_bounded) {
   EXPECT_NE(read(tower).find("document_depth"), std::string::npos);
   EXPECT_NE(read(std::string(100'000, '[')).find("document_depth"), std::string::npos);
   EXPECT_EQ(read("a: &a [*a]"), "line 1, column 8: *a is not defined before it is used");
-  EXPECT_EQ(read("a: {<<: [[]]}"),
-            "line 1, column 10: << takes the members of maps, and this is none");
+  EXPECT_EQ(read("a: {<<: [[]]}"), "line 1, column 10: << can only merge maps");
 }
 
 TEST(Yaml, mistakes_are_shown_where_they_are) {
   const std::pair<const char*, const char*> cases[] = {
-      {"a: 1\nb: 2\na: 3", "line 3, column 1: a stands here a second time"},
+      {"a: 1\nb: 2\na: 3", "line 3, column 1: a is defined twice"},
       {"a:\n\tb: 1", "line 2, column 1: a tab; YAML is indented by spaces"},
       {"cmd: echo a: b",
        "line 1, column 12: mapping values are not allowed in this context; text with such "
@@ -161,12 +160,12 @@ TEST(Documents, apps_are_found_wherever_marathon_puts_them) {
                          "- {id: db, apps: [{id: mongo}]}\n"),
             R"({"id":"/shop/db/mongo"} {"id":"/shop/web/front","dependencies":["/shop/db"]})");
   EXPECT_EQ(apps_of_text("apps: [{id: a}]\npods: [{id: p}]"),
-            "pods is not supported beside apps and groups");
-  EXPECT_EQ(apps_of_text("id: 7"), "the \"id\" of an app is text, not 7");
-  EXPECT_EQ(apps_of_text("cmd: x"), "an app has no \"id\"");
-  EXPECT_EQ(apps_of_text("id: a\n---\nid: /a"), "a stands there twice");
-  EXPECT_EQ(apps_of_text(""), "holds no app");
-  EXPECT_EQ(apps_of_text("just text"), "an app was expected, not \"just text\"");
+            "f.yaml:2: pods is not supported beside apps and groups");
+  EXPECT_EQ(apps_of_text("id: 7"), "f.yaml:1: the \"id\" of an app must be text, not 7");
+  EXPECT_EQ(apps_of_text("cmd: x"), "f.yaml:1: an app has no \"id\"");
+  EXPECT_EQ(apps_of_text("id: a\n---\nid: /a"), "f.yaml:3: a is defined twice");
+  EXPECT_EQ(apps_of_text(""), "f.yaml: contains no app");
+  EXPECT_EQ(apps_of_text("just text"), "f.yaml:1: an app was expected, not \"just text\"");
 }
 
 Json random_value(std::mt19937& random, int depth) {
@@ -219,13 +218,25 @@ TEST(Yaml, json_is_yaml_and_nonsense_is_survived) {
   }
 }
 
+TEST(Apps, know_their_lines_whatever_their_order) {
+  const std::string text =
+      "id: shop\napps:\n- id: web\n  dependencies: [db]\n  cpu: 1\n- id: db\n\n  memory: 1\n";
+  const auto apps = apps_in(
+      std::make_shared<SpecFile>(SpecFile{"f.yaml", text, *parse_documents(text, "f.yaml")}));
+  ASSERT_EQ(apps->front().name(), "shop/db");
+  EXPECT_EQ(apps->front().location_of({"memory"}), "f.yaml:8");
+  EXPECT_EQ(apps->back().location_of({"cpu"}), "f.yaml:5");
+  EXPECT_EQ(apps_of_text("id: shop\napps: []\ngrups: [1]"),
+            "f.yaml:3: grups is not supported beside apps and groups; did you mean \"groups\"?");
+}
+
 TEST(Apps, sizes_may_have_units) {
   EXPECT_EQ(apps_of_text("id: /a\nmem: 1GB\ndisk: 512 MB\nresourceLimits: {mem: 2GiB}"),
             R"({"id":"/a","mem":1024.0,"disk":512.0,"resourceLimits":{"mem":2048.0}})");
   EXPECT_EQ(apps_of_text("id: /a\nmem: 64\nresourceLimits: {mem: unlimited}"),
             R"({"id":"/a","mem":64,"resourceLimits":{"mem":"unlimited"}})");
   EXPECT_EQ(apps_of_text("id: /a\nmem: 1XB"),
-            "a: mem: \"1XB\" is no size such as 128 (MiB), 512MB or 2GB");
+            "f.yaml:2: a: mem: \"1XB\" is not a size such as 128 (MiB), 512MB or 2GB");
 }
 
 }  // namespace

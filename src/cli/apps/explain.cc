@@ -6,7 +6,6 @@
 #include <cstdio>
 
 #include "cli/apps/explain.h"
-#include "cli/apps/ingress_hosts.h"
 #include "cli/apps/job.h"
 #include "cli/apps/names.h"
 #include "cli/client/cluster_view.h"
@@ -17,10 +16,14 @@
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
+#include "platform/http/printable.h"
 
 namespace synod::cli {
+namespace {
 
 using Json = json::Value;
+
+}  // namespace
 
 std::string reason_in_words(const Json& why, std::int64_t now_ms) {
   std::string text(why["text"].as_string());
@@ -43,36 +46,82 @@ std::string after_failures(const Json& app) {
                        : fmt::format(", after {} failure{}", failures, failures == 1 ? "" : "s");
 }
 
-std::string failing_apps(Session& session, const Target& target, const ClusterView& view) {
-  constexpr int apps_max = 5;
-  if (!view.subscribed("synod-services")) {
-    return "";
+// "Degraded (CrashLoop)"
+std::string state_in_words(const Json& status) {
+  return fmt::format("{} ({})", status["state"].as_string(), status["reason"].as_string());
+}
+
+// A scheduler of 0.4.0 has no status, only `why`.
+std::string state_or_guess(const Json& app) {
+  if (const Json* status = app.find("status")) {
+    return std::string((*status)["state"].as_string());
   }
-  const auto services = ask_services(session, target, "");
-  int told = 0;
-  std::string text;
-  for (const Json& app : services.ok() ? (*services)["apps"].items() : Json::Array()) {
-    if (app["why"]["level"].as_string() != "bad") {
-      continue;
-    }
-    if (++told > apps_max) {
-      return text + as_typed("          more: synod ps") + "\n";
-    }
-    const std::string failures = after_failures(app);
-    const bool all = app["running"].as_int() >= app["instances"].as_int() && failures.empty();
-    text += fmt::format(" app      {}: {} of {} run{}, {} {}\n", app["name"].as_string(),
-                        app["running"].as_int(), app["instances"].as_int(), failures,
-                        all ? "but" : "because",
-                        reason_in_words(app["why"], session.lane().wall().millis));
-  }
-  return text;
+  return app["why"]["level"].as_string() == "bad" ? "Degraded" : "Healthy";
+}
+
+std::string app_status_line(const Json& app, std::int64_t now_ms) {
+  const Json* status = app.find("status");
+  const std::string counts =
+      status != nullptr
+          ? fmt::format("{}, {}/{} ready", state_in_words(*status), (*status)["ready"].as_int(),
+                        (*status)["desired"].as_int())
+          : fmt::format("{}/{} running", app["running"].as_int(), app["instances"].as_int());
+  return fmt::format(" app      {}: {}{}: {}\n", app["name"].as_string(), counts,
+                     after_failures(app), cause_of(app, now_ms));
 }
 
 }  // namespace
 
-std::string apps_in_trouble(Session& session, const Target& target, const ClusterView& view) {
-  return failing_apps(session, target, view) +
-         (view.subscribed("synod-services") ? ingress_notices(session, target) : "");
+std::string cause_of(const Json& app, std::int64_t now_ms) {
+  const Json& status = app["status"];
+  const std::string_view reason = status["reason"].as_string();
+  // For placement, `why` has the figures and what would help.
+  const bool placement = reason == "Unschedulable" || reason == "WaitingForOffer";
+  if (status.is_null() || (placement && !app["why"].is_null())) {
+    return reason_in_words(app["why"], now_ms);
+  }
+  const std::string last(status["last_line"].as_string());
+  return std::string(status["message"].as_string()) +
+         (last.empty() ? "" : "; last log line: " + http::printable(last));
+}
+
+AppsHealth apps_health(Session& session, const Target& target, const ClusterView& view) {
+  constexpr std::size_t apps_max = 5;
+  if (!view.subscribed("synod-services")) {
+    return {};
+  }
+  const auto services = ask_services(session, target, "");
+  if (!services.ok()) {
+    return services.error().code == ErrorCode::permission_denied
+               ? AppsHealth()
+               : AppsHealth{false, " apps     status unknown: " + services.error().message + "\n"};
+  }
+  std::vector<const Json*> listed;
+  for (const Json& app : (*services)["apps"].items()) {
+    if (const std::string state = state_or_guess(app); state != "Healthy" && state != "Stopped") {
+      listed.push_back(&app);
+    }
+  }
+  const auto progressing = std::stable_partition(listed.begin(), listed.end(), [](const Json* app) {
+    return state_or_guess(*app) != "Progressing";
+  });
+  AppsHealth health{progressing == listed.begin(), ""};
+  for (std::size_t i = 0; i < std::min(listed.size(), apps_max); ++i) {
+    health.lines += app_status_line(*listed[i], session.lane().wall().millis);
+  }
+  if (listed.size() > apps_max) {
+    health.lines +=
+        as_typed(fmt::format("          {} more: synod ps\n", listed.size() - apps_max));
+  }
+  return health;
+}
+
+Json cluster_health(const ClusterView& view, const AppsHealth& apps) {
+  Json health = view.json["health"];
+  if (health["ok"].as_bool() && !apps.ok) {
+    health.set("ok", false).set("text", "Attention: not all apps are healthy");
+  }
+  return health;
 }
 
 namespace {
@@ -93,8 +142,8 @@ std::string on_silent_agents(const Json& app, const ClusterView& view) {
       }
       text += task["stays"].as_bool()
                   ? fmt::format(
-                        " {} is on {}, which does not answer, and waits for it: its volumes "
-                        "are there\n",
+                        " {} is on {}, which is unresponsive, and waits for it: its volumes are "
+                        "there\n",
                         task["name"].as_string(), agent["name"].as_string())
                   : fmt::format(" {} is on {}: {}\n", task["name"].as_string(),
                                 agent["name"].as_string(), reason_in_words(agent["why"], now_ms));
@@ -140,22 +189,15 @@ int explain_cluster(Session& session, const Target& target, bool as_json) {
   if (!view.ok()) {
     return fail("explain", view.error());
   }
-  // The masters know their half; whether apps run as they are wanted their scheduler knows.
-  const std::string apps = failing_apps(session, target, *view);
-  std::string health = view->text("health.text");
-  constexpr std::string_view well = "All well. ";
-  if (!apps.empty() && health.starts_with(well)) {
-    health = "Attention: apps do not run as wanted. " + health.substr(well.size());
-  }
+  const AppsHealth apps = apps_health(session, target, *view);
+  const Json health = cluster_health(*view, apps);
   if (as_json) {
-    Json judged = view->json["health"];
-    judged.set("text", health).set("ok", judged["ok"].as_bool() && apps.empty());
-    Json whole = Json::object({{"health", std::move(judged)}});
+    Json whole = Json::object({{"health", health}});
     whole.set("now_at_ms", view->json["now_at_ms"]).set("events", view->json["events"]);
     std::printf("%s\n", json::to_pretty_string(whole).c_str());
     return exit_success;
   }
-  std::printf(" %s\n%s", health.c_str(), apps.c_str());
+  std::printf(" %s\n%s", std::string(health["text"].as_string()).c_str(), apps.lines.c_str());
   for (const Json& event : view->json["events"].items()) {
     const std::int64_t ago = view->json["now_at_ms"].as_int() - event["at_ms"].as_int();
     std::printf(" %8s ago  %s\n", span_in_words(ago).c_str(),
@@ -191,6 +233,30 @@ void tell_notes(const Json& app, const std::string& instance) {
   }
 }
 
+// The scheduler's status of the app, of its last deployment, and of failing health checks.
+void tell_status(const Json& app) {
+  const Json& status = app["status"];
+  if (status.is_null()) {
+    return;
+  }
+  std::string text = fmt::format(" status: {}: {}\n", state_in_words(status),
+                                 cause_of(app, app["now_at_ms"].as_int()));
+  if (const Json& last = app["last_deployment"];
+      !last.is_null() && last["state"].as_string() != "succeeded") {
+    const std::string_view message = last["message"].as_string();
+    const bool repeats = message == status["message"].as_string();
+    text += fmt::format(" deployment: {}{}{}\n", state_in_words(last), repeats ? "" : ": ",
+                        repeats ? "" : message);
+  }
+  for (const Json& task : app["tasks"].items()) {
+    if (const std::string_view probe = task["probe"].as_string(); !probe.empty()) {
+      text += fmt::format(" {} (version {}) fails its health check: {}\n", task["name"].as_string(),
+                          task["version"].as_int(), http::printable(probe));
+    }
+  }
+  std::fputs(text.c_str(), stdout);
+}
+
 // How others reach it. Of schedulers that know no names nothing is said.
 void tell_name(Session& session, const Target& target, const std::string& app) {
   const auto names = ask_names(session, target);
@@ -217,9 +283,10 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
   }
   const std::string instance = named.kind == Named::Kind::instance ? named.name : "";
   const auto wanted = (*app)["instances"].as_int();
-  std::printf(" %s: %lld wanted, %lld running%s\n", named.app.c_str(),
+  std::printf(" %s: %lld desired, %lld running%s\n", named.app.c_str(),
               static_cast<long long>(wanted), static_cast<long long>((*app)["running"].as_int()),
               after_failures(*app).c_str());
+  tell_status(*app);
   tell_notes(*app, instance);
   tell_name(session, target, named.app);
   for (const Json& warning : (*app)["warnings"].items()) {
@@ -296,10 +363,11 @@ int explain_named(Session& session, const Target& target, const std::string& nam
 int explain_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> names;
-  Flags flags("explain", "why an app runs, fails or waits");
+  Flags flags("explain");
   add_target_flags(flags, &options);
   flags.rest("NAME", &names,
-             "an app (web), its name (web.synod), an instance (web.1), a job or a task id");
+             "an app (web), its name (web.synod), an instance (web.1), a job or a task ID; the "
+             "cluster if absent");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -14,8 +14,17 @@ namespace synod::cli {
 // (docs/formats/console.md); "" of none.
 std::string reason_in_words(const json::Value& why, std::int64_t now_ms);
 
-// A line for each app that is not as wanted, and why; then the notices of the ingress.
-// "" where all is well or nobody can say.
-std::string apps_in_trouble(Session& session, const Target& target, const ClusterView& view);
+// Why the app is in its state, by the scheduler's status: one sentence, and the last log line.
+std::string cause_of(const json::Value& app, std::int64_t now_ms);
+
+struct AppsHealth {
+  bool ok = true;     // no app is degraded, pending or failed, and the scheduler answers
+  std::string lines;  // one for each app that is neither healthy nor stopped
+};
+AppsHealth apps_health(Session& session, const Target& target, const ClusterView& view);
+
+// The master's {"ok", "text", ...}. It is never ok while `apps` is not, of which a master learns a
+// moment later, and one of 0.4.0 never.
+json::Value cluster_health(const ClusterView& view, const AppsHealth& apps);
 
 }  // namespace synod::cli

@@ -36,10 +36,10 @@ class Run {
         return ended(phase == "finished", std::string(instance["last"].as_string()));
       }
       if (!app.ok() && app.error().code == ErrorCode::not_found) {
-        return fail_ours("somebody has ended it");
+        return fail_ours("it was deleted while it ran");
       }
       if (!session_.wait(foreground_interval)) {
-        std::fprintf(stderr, "\n it runs on: %s\n",
+        std::fprintf(stderr, "\n it keeps running: %s\n",
                      as_typed("synod logs -f " + name_ + ", synod kill " + name_).c_str());
         return exit_interrupted;
       }

@@ -9,6 +9,7 @@
 #include "cli/apps/names.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
+#include "cli/config/catalog.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
@@ -94,29 +95,25 @@ std::string ingress_notices(Session& session, const Target& target) {
   }
   if (!contested.empty()) {
     text += fmt::format(" ingress  several namespaces claim {}: {}\n", first_of(contested),
-                        as_typed("synod ingress assign HOST FOLDER"));
+                        as_typed("synod ingress assign HOST NAMESPACE"));
   }
   return text;
 }
 
 std::optional<int> ingress_hosts_main(const std::vector<std::string>& arguments) {
-  const std::string verb = arguments.empty() ? "" : arguments.front();
-  if (verb != "hosts" && verb != "assign" && verb != "unassign") {
+  if (arguments.empty() || find_verb(*find_command("ingress"), arguments.front()) == nullptr) {
     return std::nullopt;
   }
   TargetOptions options;
   std::vector<std::string> words;
-  Flags flags("ingress", "list the hosts of apps, or assign a host to a namespace");
+  Flags flags("ingress");
   add_target_flags(flags, &options);
-  constexpr char usage[] = "hosts | assign HOST FOLDER | unassign HOST";
-  flags.rest("WORD", &words, usage);
+  flags.rest("VERB", &words, "");
   if (const auto exit = flags.parse(arguments)) {
-    return *exit;
+    return exit;
   }
+  const std::string verb = words.front();
   words.erase(words.begin());
-  if (words.size() != (verb == "assign" ? 2U : verb == "unassign" ? 1U : 0U)) {
-    return fail("ingress", Error{ErrorCode::invalid_argument, std::string("it takes: ") + usage});
-  }
   Session session;
   const auto target = find_target(session, options);
   if (!target.ok()) {

@@ -6,13 +6,13 @@
 
 #include "cli/apps/documents.h"
 #include "cli/apps/job.h"
+#include "cli/apps/validate.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
-#include "platform/base/nearest.h"
 #include "platform/http/message.h"
 
 namespace synod::cli {
@@ -85,7 +85,7 @@ class JobCommand {
       : session_(session),
         flags_(flags),
         target_(target),
-        name_(flags.words.size() < 2 ? "" : plain_name(flags.words[1])) {}
+        name_(flags.words.size() < 2 ? "" : job_id_of(flags.words[1])) {}
 
   // One for each verb.
   int list();
@@ -107,6 +107,10 @@ class JobCommand {
   Result<Json> whole_job() const;
   // Made, or changed, with its schedule.
   Status put(const std::string& id, const Json& job);
+  bool has_active_runs(const std::string& id) const {
+    const auto job = find_job(session_, target_, id);
+    return job.ok() && !(*job)["runs"].items().empty();
+  }
   int wait_for(const std::string& id);
   int exit_code_of_run(const Json& run);
 
@@ -172,14 +176,13 @@ int JobCommand::show() {
   std::printf(" last   %s %s   %s\n", from_now(last["created_ms"].as_int(), now).c_str(),
               state_of(last).c_str(), text_in(last, "why").c_str());
   if ((*job)["skipped_ms"].as_int() != 0) {
-    std::printf(" left out the start of %s: %s\n",
+    std::printf(" skipped the run of %s: %s\n",
                 from_now((*job)["skipped_ms"].as_int(), now).c_str(),
                 text_in(*job, "skipped_why").c_str());
   }
-  std::printf(
-      "%s\n",
-      as_typed(fmt::format(" output: synod logs {0}   earlier: synod job history {0}", name()))
-          .c_str());
+  std::printf("%s\n", as_typed(fmt::format(" logs: synod logs {0}   earlier: synod job history {0}",
+                                           name()))
+                          .c_str());
   return exit_success;
 }
 
@@ -201,7 +204,7 @@ int JobCommand::history() {
     return exit_success;
   }
   const std::int64_t now = session_.lane().wall().millis;
-  std::vector<std::vector<std::string>> rows = {{"RUN", "BEGAN", "TOOK", "STATE", "WHY"}};
+  std::vector<std::vector<std::string>> rows = {{"RUN", "STARTED", "TOOK", "STATE", "WHY"}};
   for (const Json& run : runs) {
     const std::int64_t end = run["finished_ms"].as_int();
     rows.push_back({text_in(run, "id"), from_now(run["created_ms"].as_int(), now),
@@ -237,7 +240,7 @@ Result<Json> JobCommand::whole_job() const {
   for (const std::string& assignment : flags_.env) {
     const std::size_t equals = assignment.find('=');
     if (equals == 0 || equals == std::string::npos) {
-      return Error{ErrorCode::invalid_argument, "--env wants NAME=VALUE, not " + assignment};
+      return Error{ErrorCode::invalid_argument, "--env needs NAME=VALUE, not " + assignment};
     }
     env.set(assignment.substr(0, equals), assignment.substr(equals + 1));
   }
@@ -259,7 +262,7 @@ Result<Json> JobCommand::whole_job() const {
   }
   Json dependencies = Json::array();
   for (const std::string& id : flags_.after) {
-    dependencies.push(Json::object({{"id", id}}));
+    dependencies.push(Json::object({{"id", job_id_of(id)}}));
   }
   job.set("dependencies", dependencies);
   if (flags_.cron.empty() && flags_.after.empty()) {  // when it runs was said before, or never
@@ -301,7 +304,7 @@ int JobCommand::start() {
     return told(run.error());
   }
   const std::string id = text_in(*run, "id");
-  std::printf(" %s: run %s begins\n", name().c_str(), id.c_str());
+  std::printf(" %s: run %s started\n", name().c_str(), id.c_str());
   std::fflush(stdout);
   return flags_.detach ? exit_success : wait_for(id);
 }
@@ -332,12 +335,12 @@ int JobCommand::wait_for(const std::string& id) {
         std::printf(" %s: %s after %s%s\n%s\n", name().c_str(), state_of(run).c_str(),
                     span_in_words(run["finished_ms"].as_int() - run["created_ms"].as_int()).c_str(),
                     (why.empty() ? "" : ": " + why).c_str(),
-                    as_typed(" output: synod logs " + name()).c_str());
+                    as_typed(" logs: synod logs " + name()).c_str());
         return run["succeeded"].as_bool() ? exit_success : exit_code_of_run(run);
       }
     }
   }
-  std::printf("\n it runs on: %s\n", as_typed("synod job stop " + name()).c_str());
+  std::printf("\n it keeps running: %s\n", as_typed("synod job stop " + name()).c_str());
   return exit_interrupted;
 }
 
@@ -362,19 +365,21 @@ int JobCommand::stop() {
     std::printf(" %s: run %s stopped\n", name().c_str(), id.c_str());
   }
   if (runs.empty()) {
-    std::printf(" %s: no run is under way\n", name().c_str());
+    std::printf(" %s: no run is active\n", name().c_str());
   }
   return exit_success;
 }
 
 int JobCommand::remove() {
   for (std::size_t i = 1; i < flags_.words.size(); ++i) {
-    const std::string job = plain_name(flags_.words[i]);
+    const std::string job = job_id_of(flags_.words[i]);
     const auto removed =
         change_jobs(session_, target_, "DELETE",
                     path_of(job) + (flags_.stop ? "?stopCurrentJobRuns=true" : ""), Json());
-    if (!removed.ok() && removed.error().message.find("stopCurrentJobRuns") != std::string::npos) {
-      return fail("job", removed.error(), "synod job rm --stop " + job);
+    if (!removed.ok() && removed.error().code == ErrorCode::already_exists &&
+        has_active_runs(job)) {
+      return fail("job", Error{removed.error().code, job + " has active runs"},
+                  "synod job rm --stop " + job);
     }
     if (!removed.ok()) {
       return told(removed.error());
@@ -384,38 +389,18 @@ int JobCommand::remove() {
   return exit_success;
 }
 
-// One job, a list of them, or {"jobs": [...]}, as Metronome exports them.
 int JobCommand::apply() {
   for (std::size_t i = 1; i < flags_.words.size(); ++i) {
-    const std::string& path = flags_.words[i];
-    const auto documents = read_documents(path);
-    if (!documents.ok()) {
-      return fail("job", documents.error());
+    const auto file = read_spec_file(flags_.words[i]);
+    const auto jobs = file.ok() ? jobs_in(*file) : Result<std::vector<Spec>>(file.error());
+    if (!jobs.ok()) {
+      return fail("job", jobs.error());
     }
-    Json::Array jobs;
-    for (const Json& document : *documents) {
-      const Json& list = document.find("jobs") != nullptr ? document["jobs"] : document;
-      const Json::Array alone = {list};
-      const Json::Array& all = list.is_array() ? list.items() : alone;
-      jobs.insert(jobs.end(), all.begin(), all.end());
-    }
-    for (const Json& job : jobs) {
-      const std::string id = text_in(job, "id");
-      if (id.empty()) {
-        return fail("job", Error{ErrorCode::invalid_argument, path + ": a job has no \"id\""});
+    for (const Spec& job : *jobs) {
+      if (const Status made = put(job_id_of(job.name()), job.json); !made.ok()) {
+        return fail("job", rejection_of_job(job, made.error()));
       }
-      Json wish = job;
-      if (const Json* run = job.find("run"); run != nullptr && run->is_object()) {
-        Json sized = *run;
-        if (const Status read = read_sizes(&sized, id); !read.ok()) {
-          return fail("job", with_context(path, read.error()));
-        }
-        wish.set("run", std::move(sized));
-      }
-      if (const Status made = put(id, wish); !made.ok()) {
-        return fail("job", with_context(path + ": " + id, made.error()));
-      }
-      std::printf(" %s: as in %s\n", id.c_str(), path.c_str());
+      std::printf(" %s: applied from %s\n", job.name().c_str(), job.file->path.c_str());
     }
   }
   return exit_success;
@@ -424,49 +409,29 @@ int JobCommand::apply() {
 struct JobVerb {
   const char* name;
   int (JobCommand::*run)();
-  std::size_t words_min;  // the verb included
-  const char* form;
 };
 constexpr JobVerb job_verbs[] = {
-    {"ls", &JobCommand::list, 1, "synod job ls"},
-    {"show", &JobCommand::show, 2, "synod job show NAME"},
-    {"history", &JobCommand::history, 2, "synod job history NAME"},
-    {"run", &JobCommand::start, 2, "synod job run NAME [--cron '0 3 * * *'] [-- COMMAND]"},
-    {"stop", &JobCommand::stop, 2, "synod job stop NAME [RUN]"},
-    {"rm", &JobCommand::remove, 2, "synod job rm NAME"},
-    {"apply", &JobCommand::apply, 2, "synod job apply FILE"},
+    {"ls", &JobCommand::list},     {"show", &JobCommand::show}, {"history", &JobCommand::history},
+    {"run", &JobCommand::start},   {"stop", &JobCommand::stop}, {"rm", &JobCommand::remove},
+    {"apply", &JobCommand::apply},
 };
 
 // What can be told wrong before any server is asked; nullopt if nothing is.
 std::optional<int> job_usage_error(const JobFlags& flags) {
-  if (!flags.files.empty() && (flags.words.empty() || flags.words[0] != "apply")) {
-    return fail("job", Error{ErrorCode::invalid_argument, "-f goes with apply"},
-                "synod job apply -f FILE");
+  const auto reject = [](const char* message, const char* advice) {
+    return fail("job", Error{ErrorCode::invalid_argument, message}, advice);
+  };
+  const bool applies = flags.words.front() == "apply";
+  if (applies ? flags.words.size() < 2 : !flags.files.empty()) {
+    return reject(applies ? "missing argument FILE" : "-f is only for apply",
+                  "synod job apply -f FILE");
   }
-  std::vector<std::string> verbs;
-  for (const JobVerb& verb : job_verbs) {
-    if (!flags.words.empty() && flags.words[0] == verb.name) {
-      const bool defines = !flags.command.empty() || !flags.image.empty();
-      const bool says_when = !flags.cron.empty() || !flags.after.empty();
-      if (flags.words.size() < verb.words_min || (says_when && !defines)) {
-        return fail("job",
-                    Error{ErrorCode::invalid_argument,
-                          says_when ? "--cron and --after need a command" : "which one?"},
-                    verb.form);
-      }
-      return std::nullopt;
-    }
-    verbs.emplace_back(verb.name);
+  if ((!flags.cron.empty() || !flags.after.empty()) && flags.command.empty() &&
+      flags.image.empty()) {
+    return reject("--cron and --after need a command",
+                  "synod job run NAME --cron '0 3 * * *' -- COMMAND");
   }
-  if (flags.words.empty()) {
-    return fail("job", Error{ErrorCode::invalid_argument, "what?"}, "synod job ls");
-  }
-  const auto suggestion = nearest(flags.words[0], verbs);
-  return fail("job",
-              Error{ErrorCode::invalid_argument,
-                    "unknown verb \"" + flags.words[0] + "\"" +
-                        (suggestion ? "; did you mean \"" + *suggestion + "\"?" : "")},
-              "synod job ls|show|history|run|stop|rm|apply");
+  return std::nullopt;
 }
 
 JobFlags job_flags_of(const std::string& verb, const std::string& name, bool as_json) {
@@ -489,22 +454,23 @@ int show_job_history(Session& session, const Target& target, const std::string& 
 
 int job_main(const std::vector<std::string>& arguments) {
   JobFlags job;
-  Flags flags("job",
-              "work that ends, by schedule or on demand: run, ls, show, history, stop, rm, apply");
+  Flags flags("job");
   add_target_flags(flags, &job.target);
-  flags.text("cron", &job.cron, "run: when, as '0 3 * * *', '@daily' or '@every 90s'");
-  flags.text("timezone", &job.timezone, "run: whose clock that is, as Europe/Berlin");
-  flags.list("after", &job.after, "run: whenever this job has succeeded; may be repeated");
-  flags.toggle("no-overlap", &job.no_overlap, "run: leave a start out while a run is under way");
-  flags.toggle("retry", &job.retry, "run: try again what fails");
-  flags.text("cpus", &job.cpus, "run: cpus");
-  flags.text("mem", &job.mem, "run: memory: MiB, or as 512MB, 2GB");
-  flags.list("env", &job.env, "run: NAME=VALUE; may be repeated");
-  flags.text("image", &job.image, "run: in this image");
-  flags.toggle("detach", &job.detach, "run: do not wait for its end");
-  flags.list("file,-f", &job.files, "apply: the same as a name");
-  flags.toggle("stop", &job.stop, "rm: although a run is under way");
-  flags.rest("VERB", &job.words, "VERB [NAME...]; run NAME -- COMMAND makes or changes the job");
+  flags.text("cron=SCHEDULE", &job.cron,
+             "run: the schedule, such as '0 3 * * *', '@daily' or '@every 90s'");
+  flags.text("timezone=ZONE", &job.timezone,
+             "run: the schedule's time zone, such as Europe/Berlin");
+  flags.list("after=JOB", &job.after, "run: run after each success of this job; may be repeated");
+  flags.toggle("no-overlap", &job.no_overlap, "run: skip a scheduled run while another is active");
+  flags.toggle("retry", &job.retry, "run: retry a failed run");
+  flags.text("cpus=NUMBER", &job.cpus, "run: CPUs");
+  flags.text("mem=SIZE", &job.mem, "run: memory: MiB, or with a unit such as 2GB");
+  flags.list("env=NAME=VALUE", &job.env, "run: an environment variable; may be repeated");
+  flags.text("image=IMAGE", &job.image, "run: the container image");
+  flags.toggle("detach", &job.detach, "run: do not wait for the run to finish");
+  flags.list("file,-f=FILE", &job.files, "apply: the same as FILE");
+  flags.toggle("stop", &job.stop, "rm: stop active runs first");
+  flags.rest("VERB", &job.words, "");
   const auto dashes = std::find(arguments.begin(), arguments.end(), "--");
   if (dashes != arguments.end()) {
     job.command.assign(dashes + 1, arguments.end());

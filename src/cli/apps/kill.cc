@@ -46,11 +46,10 @@ int end_app(Session& session, const Target& target, const std::string& name, con
       return fail("kill", keeps.error());
     }
     if (*keeps) {
-      return fail(
-          "kill",
-          Error{ErrorCode::permission_denied, name + " has persistent volumes: what it keeps there "
-                                                     "would be deleted with it"},
-          "synod stop " + name + "   or, with its data: synod kill --wipe " + name);
+      return fail("kill",
+                  Error{ErrorCode::permission_denied,
+                        name + " has persistent volumes: their data would be deleted with it"},
+                  "synod stop " + name + "   or, with its data: synod kill --wipe " + name);
     }
   }
   Waiting waiting(session, how.limit);
@@ -69,7 +68,7 @@ int end_app(Session& session, const Target& target, const std::string& name, con
   do {
     const auto app = find_app(session, target, name);
     if (!app.ok() && app.error().code == ErrorCode::not_found) {
-      std::printf(" %s ended and was deleted, with its version history   %s\n", name.c_str(),
+      std::printf(" %s was deleted, with its version history   %s\n", name.c_str(),
                   span_in_words(waiting.elapsed().millis()).c_str());
       return exit_success;
     }
@@ -81,9 +80,9 @@ int end_app(Session& session, const Target& target, const std::string& name, con
     const std::string count = std::to_string(left);
     waiting.tell(name, count,
                  count + (left == 1 ? " of its tasks has" : " of its tasks have") +
-                     " been told to end and still run" + (left == 1 ? "s" : ""));
+                     " been told to stop and still run" + (left == 1 ? "s" : ""));
   } while (waiting.goes_on());
-  std::printf("%s %s: %s; it is wanted no longer, and what is left ends by itself: %s\n",
+  std::printf("%s %s: %s; it is deleted, and its remaining tasks are stopping: %s\n",
               session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
               as_typed("synod ps").c_str());
   return waiting.exit_code();
@@ -103,13 +102,14 @@ int end_named(Session& session, const Target& target, const std::string& typed,
     return end_app(session, target, named->app, how);
   }
   if (named->task_id.empty()) {
-    return fail("kill",
-                Error{ErrorCode::not_found, named->name + " does not run: it waits to be started"},
-                "synod explain " + named->app);
+    return fail(
+        "kill",
+        Error{ErrorCode::not_found, named->name + " is not running: it is waiting to be started"},
+        "synod explain " + named->app);
   }
   const int exit = end_task(session, target, named->task_id);
   if (exit == exit_success && named->kind == Named::Kind::instance) {
-    std::printf(" %s starts another one; to stop them all: %s\n", named->app.c_str(),
+    std::printf(" %s starts a replacement; to stop all instances: %s\n", named->app.c_str(),
                 as_typed("synod stop " + named->app).c_str());
   }
   return exit;
@@ -122,18 +122,18 @@ int kill_main(const std::vector<std::string>& arguments) {
   HowToEnd how;
   std::vector<std::string> names;
   std::vector<std::string> tasks;
-  Flags flags("kill", "delete an app and its history; `synod stop` keeps both");
+  Flags flags("kill");
   add_target_flags(flags, &options);
   add_timeout_flag(flags, &how.limit);
-  flags.toggle("wipe", &how.wipes, "also an app with persistent volumes: its data are deleted");
-  flags.list("task", &tasks,
-             "end this one task instead, of any framework, by its id; an app starts another");
-  flags.rest("NAME", &names, "the app; or one task: an app starts another one in its place");
+  flags.toggle("wipe", &how.wipes,
+               "also delete an app that has persistent volumes, and their data");
+  flags.list("task=ID", &tasks, "kill this task, of any framework, by its ID; may be repeated");
+  flags.rest("NAME", &names, "an app to delete, or a task to kill, which its app then replaces");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (names.empty() && tasks.empty()) {
-    return fail("kill", Error{ErrorCode::invalid_argument, "which app?"}, "synod ps");
+    return fail("kill", Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
   }
   Session session;
   const auto target = find_target(session, options);

@@ -79,7 +79,7 @@ std::string answered_by(const Json& app) {
 }
 
 int list_names(const Json& names, const std::vector<std::string>& wanted) {
-  std::vector<std::vector<std::string>> rows{{"NAME", "PORT", "APP", "ANSWERED BY"}};
+  std::vector<std::vector<std::string>> rows{{"NAME", "PORT", "APP", "ENDPOINTS"}};
   for (const std::string& name : wanted) {
     if (app_of_name(names, name).empty()) {
       return fail("names", Error{ErrorCode::not_found, "no app has the name " + name},
@@ -148,8 +148,9 @@ Result<Json> ask_names(Session& session, const Target& target, const std::string
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
   if (response.status == 404) {
-    return Error{ErrorCode::unsupported,
-                 "the schedulers of this cluster cannot tell that: they are of an earlier release"};
+    return Error{
+        ErrorCode::unsupported,
+        "this cluster's app schedulers are of an earlier release, which does not support this"};
   }
   if (response.status != 200) {
     return Error{response.status == 503 ? ErrorCode::unreachable : ErrorCode::internal,
@@ -173,16 +174,18 @@ std::string name_in_words(const Json& app) {
   if (tally.serving > 0) {
     return app["ports"].items().empty()
                ? fmt::format(
-                     "{} leads to {} of its machines; it has no port: give it one by --port",
+                     "{} resolves to {} of its machines; it has no service port: add one with "
+                     "--port",
                      whole_name(app), tally.serving)
-               : fmt::format("{} is answered by {}, port {}", whole_name(app), answered_by(app),
+               : fmt::format("{} is served by {}, port {}", whole_name(app), answered_by(app),
                              ports_called(app));
   }
-  std::string why = tally.starting > 0          ? "its instances are starting"
-                    : tally.unhealthy > 0       ? "the health checks of all its instances fail"
-                    : tally.draining > 0        ? "its instances are ending"
-                    : tally.without_address > 0 ? "no master has told where its machines are"
-                                                : "no instance runs";
+  std::string why = tally.starting > 0    ? "its instances are starting"
+                    : tally.unhealthy > 0 ? "the health checks of all its instances fail"
+                    : tally.draining > 0  ? "its instances are stopping"
+                    : tally.without_address > 0
+                        ? "no master has reported the addresses of its machines"
+                        : "no instance is running";
   return fmt::format("{} has no address: {}", whole_name(app), why);
 }
 
@@ -197,7 +200,7 @@ std::string who_does_not_listen(Session& session, const Json& app) {
                             static_cast<std::uint16_t>(ports.front().as_int())};
     if (why_not_reached(session, at) == ErrorCode::refused) {
       return fmt::format(
-          "nobody listens at {}: its program must listen at the port that it finds in $PORT0",
+          "nothing is listening on {}: the process must listen on the port in $PORT0",
           ports::to_string(at));
     }
   }
@@ -227,30 +230,29 @@ std::string why_not_found_here(Session& session, const Target& target, const std
   const bool is_known = agent != nullptr &&
                         ::stat(fmt::format("/proc/{}", agent->process.pid).c_str(), &process) == 0;
   const std::string setting = fmt::format(
-      "tell this machine's resolver to ask 127.0.0.1:{} for \"synod\", as "
-      "docs/service-discovery.md "
-      "says",
+      "configure this machine's resolver to ask 127.0.0.1:{} for \"synod\" "
+      "(docs/service-discovery.md)",
       port);
   const std::string fixed = fixed_address(session, target, name);
-  const std::string besides =
-      fixed.empty() ? "" : fmt::format(". Without that, {} leads there as well", fixed);
+  const std::string besides = fixed.empty() ? "" : fmt::format(". Without that, use {}", fixed);
   if (!is_known) {
-    return "tasks find this name if their agent runs as root. For all other programs, " + setting +
-           besides;
+    return "tasks resolve this name if their agent runs as root. For all other processes, " +
+           setting + besides;
   }
-  return (process.st_uid == 0 ? "tasks find this name by themselves. For other programs, "
-                              : "tasks do not find this name, because their agent does not run as "
-                                "root: ") +
+  return (process.st_uid == 0
+              ? "tasks resolve this name automatically. For other processes, "
+              : "tasks cannot resolve this name, because their agent does not run as root: ") +
          setting + besides;
 }
 
 int names_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> wanted;
-  Flags flags("names", "by which names apps reach each other, and who answers there");
+  Flags flags("names");
   add_target_flags(flags, &options);
   bool wants_calls = false;
-  flags.toggle("calls", &wants_calls, "who has called whom in the last minute, and how that went");
+  flags.toggle("calls", &wants_calls,
+               "show the traffic metrics of the last minute: requests, errors and latency");
   flags.rest("NAME", &wanted, "an app (shop/web) or its name (web.shop.synod); all if absent");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -9,8 +9,8 @@
 
 #include "cli/apps/documents.h"
 #include "cli/apps/redact.h"
+#include "cli/apps/validate.h"
 #include "cli/client/cluster_view.h"
-#include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
@@ -28,12 +28,10 @@ constexpr int exit_unchanged = 0;
 constexpr int exit_error = 1;
 constexpr int exit_changes = 2;
 
-Result<Json> ask_for_plan(Session& session, const Target& target, const std::vector<Json>& apps) {
+Result<Json> ask_for_plan(Session& session, const Target& target, const std::vector<Spec>& apps) {
   Json list = Json::array();
-  Json sent = Json::object();  // as faults name them
-  for (const Json& app : apps) {
-    sent.set(plain_name(std::string(app["id"].as_string())), app);
-    list.push(app);
+  for (const Spec& app : apps) {
+    list.push(app.json);
   }
   http::Request request;
   request.method = "POST";
@@ -44,7 +42,7 @@ Result<Json> ask_for_plan(Session& session, const Target& target, const std::vec
                    call_services(session, target, std::move(request)));
   if (response.status != 200) {
     return Error{response.status / 100 == 4 ? ErrorCode::invalid_argument : ErrorCode::internal,
-                 message_of(response, sent)};
+                 rejection_of_list(response, apps)};
   }
   return json::parse(response.body);
 }
@@ -144,18 +142,20 @@ Json where(Session& session, const Target& target, const Json& app, const Cluste
     return Json::object({{"text", answer.error().message}, {"rooms", Json::array()}});
   }
   if ((*answer)["fits"].as_int() == 0) {
-    return Json::object({{"text", "no room now: " + std::string((*answer)["text"].as_string())},
-                         {"rooms", Json::array()}});
+    return Json::object(
+        {{"text", "insufficient capacity: " + std::string((*answer)["text"].as_string())},
+         {"rooms", Json::array()}});
   }
   const Json rooms = rooms_for(each, view);
   if (rooms.items().empty()) {
     // All that it needs is free somewhere, and the ports that it names are not.
     const std::string ports = ports_in_words(each["fixed_ports"]);
-    return Json::object({{"text", app["holds_ports"].as_bool()
-                                      ? "no other agent has " + ports +
-                                            " free: an old instance ends before the next one begins"
-                                      : "no room now: no agent has " + ports + " free"},
-                         {"rooms", rooms}});
+    return Json::object(
+        {{"text", app["holds_ports"].as_bool()
+                      ? "no other agent has " + ports +
+                            " free: each old instance stops before its replacement starts"
+                      : "insufficient capacity: no agent has " + ports + " free"},
+         {"rooms", rooms}});
   }
   constexpr std::size_t named_max = 5;
   std::string text;
@@ -169,7 +169,7 @@ Json where(Session& session, const Target& target, const Json& app, const Cluste
   if (rooms.items().size() > named_max) {
     text += fmt::format(" and {} more", rooms.items().size() - named_max);
   }
-  text = "room on " + text;
+  text = "capacity on " + text;
   if (sum < app["started"].as_int()) {
     text += fmt::format(", for {} of {} at once", sum, app["started"].as_int());
   }
@@ -193,37 +193,32 @@ std::string change_in_words(const Json& app) {
     return fmt::format("{}, {} now", count(after), before);
   }
   if (action == "update") {
-    return "changes, and what runs goes on";
+    return "is updated in place; its instances keep running";
   }
   if (action == "none") {
-    return app["changing"].as_bool() ? "nothing changes; its last change is still rolled out"
+    return app["changing"].as_bool() ? "nothing changes; its last deployment is still in progress"
                                      : "nothing changes";
   }
   const bool ends_first = app["ends_first"].as_bool();
   const std::int64_t share = app["canary"].as_int();
   const std::string how =
-      share > 0     ? fmt::format("while it serves, once they have had {} % of the calls", share)
-      : !ends_first ? "while it serves"
-      : app["replaced"].as_int() == 1
-          ? "and stops for a moment: it writes to a volume, so the old one ends "
-            "before the new one begins"
-          : "one after the other: they write to volumes, so each old one ends "
-            "before the new one begins";
+      share > 0
+          ? fmt::format("by a rolling update, after a canary with {} % of the requests", share)
+      : !ends_first                   ? "by a rolling update"
+      : app["replaced"].as_int() == 1 ? "with a short downtime: it writes to a volume, so the old "
+                                        "one stops before the new one starts"
+                                      : "one after the other: they write to volumes, so each old "
+                                        "one stops before the new one starts";
   return before == after
              ? count(after) + (after == 1 ? " is" : " are") + " replaced " + how
              : fmt::format("{}, {} now; all are replaced {}", count(after), before, how);
 }
 
 std::string value_in_words(const Json& value) {
-  constexpr std::size_t most = 60;
   std::string text = value.is_string()   ? std::string(value.as_string())
                      : value.is_number() ? fmt::format("{}", value.as_double())
                                          : json::to_string(value);
   std::replace(text.begin(), text.end(), '\n', ' ');
-  if (text.size() > most) {
-    text.resize(most);
-    text += "...";
-  }
   return text.empty() ? "\"\"" : text;
 }
 
@@ -273,20 +268,16 @@ int fail_to_plan(const Error& error, const std::string& advice = "") {
 }
 
 int plan(const TargetOptions& options, const std::vector<std::string>& files) {
-  std::vector<Json> wanted;
-  for (const std::string& file : files) {
-    auto apps = read_apps(file);
-    if (!apps.ok()) {
-      return fail_to_plan(apps.error());
-    }
-    wanted.insert(wanted.end(), apps->begin(), apps->end());
+  const auto wanted = read_apps(files);
+  if (!wanted.ok()) {
+    return fail_to_plan(wanted.error());
   }
   Session session;
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail_to_plan(target.error());
   }
-  const auto planned = ask_for_plan(session, *target, wanted);
+  const auto planned = ask_for_plan(session, *target, *wanted);
   if (!planned.ok()) {
     return fail_to_plan(planned.error());
   }
@@ -315,7 +306,7 @@ int plan(const TargetOptions& options, const std::vector<std::string>& files) {
       for (const std::string& file : files) {
         command += " " + file;
       }
-      std::printf(" to do it: %s\n", as_typed(command).c_str());
+      std::printf(" to deploy: %s\n", as_typed(command).c_str());
     }
   }
   return changes == 0 ? exit_unchanged : exit_changes;
@@ -327,17 +318,18 @@ int plan_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> files;
   std::vector<std::string> named;  // by -f
-  Flags flags("plan", "what `synod apply` would change, and where it would go; nothing is done");
+  Flags flags("plan");
   add_target_flags(flags, &options);
-  flags.list("file,-f", &named, "the same as FILE");
-  flags.rest("FILE", &files, "JSON or YAML: an app, or several; - is standard input");
+  flags.list("file,-f=FILE", &named, "the same as FILE");
+  flags.rest("FILE", &files, "JSON or YAML with one or more apps; - is standard input");
   flags.footer("Exit code: 0 nothing would change, 2 something would, 1 an error.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit == exit_success ? exit_success : exit_error;
   }
   files.insert(files.end(), named.begin(), named.end());
   if (files.empty()) {
-    return fail_to_plan(Error{ErrorCode::invalid_argument, "which file?"}, "synod plan web.yaml");
+    return fail_to_plan(Error{ErrorCode::invalid_argument, "missing argument FILE"},
+                        "synod plan web.yaml");
   }
   return plan(options, files);
 }

@@ -49,8 +49,8 @@ Result<Amount> amount_from(const std::string& word) {
   if (!is_known || value.empty()) {
     return Error{ErrorCode::invalid_argument,
                  "\"" + word +
-                     "\" is no quota: these are cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N "
-                     "and apps=N, and guaranteed.cpus=N and the like; NAME=none takes one away"};
+                     "\" is not a quota: use cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N and "
+                     "apps=N, and guaranteed.cpus=N and the like; NAME=none removes one"};
   }
   if (value == "none") {
     return amount;
@@ -75,7 +75,7 @@ Result<std::string> role_of(const std::string& folder) {
   }
   if (role.empty() || role.find('/') != std::string::npos) {
     return Error{ErrorCode::invalid_argument,
-                 "a quota is for a folder at the top, such as /shop, and for all below it"};
+                 "a quota applies to a namespace, such as /shop, and to everything in it"};
   }
   return role;
 }
@@ -166,12 +166,12 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
   for (const auto& [folder, amounts] : guarantees.members()) {
     for (const auto& [name, amount] : amounts.members()) {
       rows.push_back(
-          {folder, "guaranteed." + name, as_amount(name, amount.as_double(0)), "are kept for it"});
+          {folder, "guaranteed." + name, as_amount(name, amount.as_double(0)), "are guaranteed"});
     }
   }
   if (rows.empty()) {
-    const std::string none = only.empty() ? "no folder has a quota" : only + " has no quota";
-    std::printf(" %s that you may see; one gets it by %s\n", none.c_str(), form);
+    const std::string none = only.empty() ? "no namespace has a quota" : only + " has no quota";
+    std::printf(" %s that you may see; set one with %s\n", none.c_str(), form);
   } else {
     std::printf("%s", table(rows).c_str());
   }
@@ -206,6 +206,16 @@ Result<Json> changed(Session& session, const Target& target, const std::string& 
   return Json::object({{"role", role}, {"limits", limits}, {"guarantees", guarantees}});
 }
 
+// Masters up to 0.4.0 send no code, only these texts.
+std::string_view quota_error_code(const http::Response& answer, const std::string& text) {
+  const std::string_view code = answer.headers.get("synod-error-code");
+  if (!code.empty() || text.find("; 'force'") == std::string::npos) {
+    return code;
+  }
+  return text.find("together guarantee") == std::string::npos ? "LimitBelowUsage"
+                                                              : "GuaranteesExceedCapacity";
+}
+
 // A limit below what is wanted is always set: nothing ends for it. Guarantees that the agents
 // cannot keep would stop all other folders.
 Status send_quota(Session& session, const Target& target, const Json& quota, bool must_fit) {
@@ -221,22 +231,22 @@ Status send_quota(Session& session, const Target& target, const Json& quota, boo
     return {};
   }
   const std::string why = sentence_of(answer);
-  const std::size_t advice = why.find("; 'force'");
-  if (advice == std::string::npos) {
-    return Error{answer.status == 400 ? ErrorCode::invalid_argument : ErrorCode::refused, why};
-  }
-  if (why.find("together guarantee") == std::string::npos) {
+  const std::string_view code = quota_error_code(answer, why);
+  if (code == "LimitBelowUsage") {
     return send_quota(session, target, quota, false);
   }
-  return Error{ErrorCode::invalid_argument,
-               why.substr(0, advice) +
-                   ". No other folder could start anything; --force sets it all the same"};
+  if (code == "GuaranteesExceedCapacity") {
+    return Error{ErrorCode::invalid_argument,
+                 why.substr(0, why.rfind("; ")) +
+                     ". No other namespace could start anything; --force sets it anyway"};
+  }
+  return Error{answer.status == 400 ? ErrorCode::invalid_argument : ErrorCode::refused, why};
 }
 
 int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& target) {
   // "synod quota cpus=4" must not be read as a question about a folder of that name.
   if (flags.words.front().find('=') != std::string::npos) {
-    return fail("quota", Error{ErrorCode::invalid_argument, "name the folder first"}, form);
+    return fail("quota", Error{ErrorCode::invalid_argument, "name the namespace first"}, form);
   }
   const auto role = role_of(flags.words.front());
   std::vector<Amount> amounts;
@@ -268,7 +278,7 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
   }
   const bool has_any =
       !(*quota)["limits"].members().empty() || !(*quota)["guarantees"].members().empty();
-  std::printf(has_any ? " /%s has its quota; what runs there goes on\n" : " /%s has no quota\n",
+  std::printf(has_any ? " /%s has its quota; running tasks keep running\n" : " /%s has no quota\n",
               role->c_str());
   return exit_success;
 }
@@ -277,14 +287,17 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
 
 int quota_main(const std::vector<std::string>& arguments) {
   QuotaFlags quota;
-  Flags flags("quota", "what the apps and jobs of a folder may want, and what they want");
+  Flags flags("quota");
   add_target_flags(flags, &quota.target);
-  flags.toggle("force", &quota.force, "also a guarantee that is more than the agents have");
-  flags.rest("FOLDER", &quota.words,
-             "/shop cpus=40 mem=128GB instances=500 sets a quota; /shop alone shows it; "
-             "without a folder all quotas are shown");
+  flags.toggle("force", &quota.force, "accept a guarantee that exceeds the capacity of the agents");
+  flags.rest("NAMESPACE", &quota.words,
+             "/shop cpus=40 mem=128GB instances=500 sets a quota; /shop alone shows it; without a "
+             "namespace all quotas are shown");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
+  }
+  if (quota.words.size() == 1 && (quota.words[0] == "ls" || quota.words[0] == "list")) {
+    quota.words.clear();  // a namespace of that name is written /ls
   }
   if (quota.force && quota.words.size() < 2) {
     return fail("quota", Error{ErrorCode::invalid_argument, "--force is for setting a quota"},

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
+
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 
@@ -11,9 +12,7 @@ bool is_secret(std::string_view field) {
   if (!field.starts_with(variables)) {
     return false;
   }
-  std::string name(field.substr(variables.size()));
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+  const std::string name = text::to_upper(field.substr(variables.size()));
   constexpr std::array<std::string_view, 7> marks = {"PASS",       "SECRET", "TOKEN", "KEY",
                                                      "CREDENTIAL", "AUTH",   "PWD"};
   return std::any_of(marks.begin(), marks.end(), [&name](std::string_view mark) {

@@ -77,7 +77,7 @@ Result<Json> volume_of(const std::string& text) {
   const std::string mode = second == std::string::npos ? "rw" : text.substr(second + 1);
   if (first == 0 || first == std::string::npos || second == first + 1 || first + 1 == text.size() ||
       (mode != "ro" && mode != "rw")) {
-    return Error{ErrorCode::invalid_argument, "--volume wants HOST:CONTAINER[:ro], not " + text};
+    return Error{ErrorCode::invalid_argument, "--volume needs HOST:CONTAINER[:ro], not " + text};
   }
   return Json::object({{"hostPath", absolute_path(text.substr(0, first))},
                        {"containerPath", text.substr(first + 1, second - first - 1)},
@@ -147,7 +147,7 @@ Result<Json> labels_of(const RunOptions& options) {
   for (const std::string& assignment : options.labels) {
     const std::size_t equals = assignment.find('=');
     if (equals == 0 || equals == std::string::npos) {
-      return Error{ErrorCode::invalid_argument, "--label wants NAME=VALUE, not " + assignment};
+      return Error{ErrorCode::invalid_argument, "--label needs NAME=VALUE, not " + assignment};
     }
     labels.set(assignment.substr(0, equals), assignment.substr(equals + 1));
   }
@@ -176,7 +176,7 @@ Result<Json> app_of(const RunOptions& options) {
   for (const std::string& assignment : options.env) {
     const std::size_t equals = assignment.find('=');
     if (equals == 0 || equals == std::string::npos) {
-      return Error{ErrorCode::invalid_argument, "--env wants NAME=VALUE, not " + assignment};
+      return Error{ErrorCode::invalid_argument, "--env needs NAME=VALUE, not " + assignment};
     }
     env.set(assignment.substr(0, equals), assignment.substr(equals + 1));
   }
@@ -185,7 +185,7 @@ Result<Json> app_of(const RunOptions& options) {
     const std::size_t equals = assignment.find('=');
     if (equals == std::string::npos || equals == 0) {
       return Error{ErrorCode::invalid_argument,
-                   "--secret needs NAME=PLACE, such as --secret DB_PASSWORD=/shop/db-password"};
+                   "--secret needs NAME=PATH, such as --secret DB_PASSWORD=/shop/db-password"};
     }
     const std::string name = assignment.substr(0, equals);
     secrets.set(name, Json::object({{"source", assignment.substr(equals + 1)}}));
@@ -226,9 +226,9 @@ Status post_app(Session& session, const Target& target, const Json& app) {
     return Error{ErrorCode::invalid_argument, message_of(response)};
   }
   if (response.status == 409) {
-    return Error{ErrorCode::already_exists,
-                 "an app of that name is there already; choose another --name, or change it with "
-                 "synod apply"};
+    return Error{
+        ErrorCode::already_exists,
+        "an app of that name already exists; choose another --name, or change it with synod apply"};
   }
   if (response.status / 100 != 2) {
     return Error{response.status == 422 || response.status == 400 ? ErrorCode::invalid_argument
@@ -263,7 +263,7 @@ class Follower {
         return fail("run", app.error());
       }
       if (!session_.wait(app_poll_interval)) {
-        std::printf("\n left queued: %s takes it back\n", as_typed("synod kill " + name_).c_str());
+        std::printf("\n left queued: %s cancels it\n", as_typed("synod kill " + name_).c_str());
         return exit_success;
       }
     }
@@ -303,15 +303,18 @@ class Follower {
       if (kind == "wanted") {
         wanted_at = note["at_ms"].as_int();
         launched_at = 0;
-        places.clear();
       } else if (kind == "launched") {
         launched_at = launched_at == 0 ? note["at_ms"].as_int() : launched_at;
-        places +=
-            " " + std::string(note["text"].as_string()).substr(std::string("launched ").size());
+      }
+    }
+    for (const Json& task : app["tasks"].items()) {
+      places += " " + std::string(task["agent"].as_string());
+      for (std::size_t i = 0; i < task["ports"].items().size(); ++i) {
+        places += fmt::format(":{}", task["ports"].items()[i].as_int());
       }
     }
     const std::int64_t wanted = app["instances"].as_int();
-    std::printf(" %s: %lld wanted   offer %lld ms   launched%s   running %lld/%lld   %.2f s\n",
+    std::printf(" %s: %lld desired   offer %lld ms   launched%s   running %lld/%lld   %.2f s\n",
                 name_.c_str(), static_cast<long long>(wanted),
                 static_cast<long long>(std::max<std::int64_t>(launched_at - wanted_at, 0)),
                 places.c_str(), static_cast<long long>(app["running"].as_int()),
@@ -326,11 +329,11 @@ class Follower {
   int ended(const Json& app, const Json& note) {
     const std::string task(note["task"].as_string());
     const std::string_view how = note["text"].as_string();
-    const bool well = how.find("TASK_FINISHED") != std::string_view::npos;
-    std::string line = fmt::format(" {} {} {}", task, well ? "ended" : "failed", how);
     const Launch launch{std::string(note["task_id"].as_string()),
                         std::string(note["agent_id"].as_string())};
     AgentBook agents(session_, target_);
+    const bool well = exit_code_of(agents, launch) == 0;
+    std::string line = fmt::format(" {} {} {}", task, well ? "exited" : "failed", how);
     const std::string last = last_log_line(agents, launch, "stderr");
     if (!last.empty()) {
       line += "   last line of stderr: " + last;
@@ -375,29 +378,29 @@ class Follower {
 int run_main(const std::vector<std::string>& arguments) {
   TargetOptions target_options;
   RunOptions options;
-  Flags flags("run", "keep a command running: synod run --name web -- COMMAND");
+  Flags flags("run");
   add_target_flags(flags, &target_options);
-  flags.text("name", &options.name, "the app's name (made up if absent)");
-  flags.text("cpus", &options.cpus, "cpus of each instance");
-  flags.text("mem", &options.mem, "memory of each instance: MiB, or as 512MB, 2GB");
-  flags.text("disk", &options.disk, "disk of each instance: the same");
-  flags.list("port", &options.port,
-             "where others call it: NAME.synod:PORT. It listens at $PORT0, in an image of its own "
-             "network at PORT; may be repeated");
-  flags.number("ports", &options.ports, "how many ports each gets: $PORT0, $PORT1, ...");
-  flags.number("instances", &options.instances, "how many");
-  flags.list("env", &options.env, "NAME=VALUE; may be repeated");
-  flags.list("label", &options.labels,
-             "NAME=VALUE, such as ingress=shop.example.com; may be repeated");
-  flags.list(
-      "secret", &options.secrets,
-      "NAME=PLACE: the variable NAME has this secret's value (synod secret); may be repeated");
-  flags.text("image", &options.image,
-             "run it in this image: a registry's (alpine, host:5000/app:1.2) or ./FILE.tar");
-  flags.list("volume", &options.volumes,
-             "HOST:CONTAINER[:ro], a path of the agent's machine in the image; may be repeated");
+  flags.text("name=NAME", &options.name, "the app's name; generated if absent");
+  flags.text("cpus=NUMBER", &options.cpus, "CPUs of each instance");
+  flags.text("mem=SIZE", &options.mem, "memory of each instance: MiB, or with a unit such as 2GB");
+  flags.text("disk=SIZE", &options.disk, "disk space of each instance");
+  flags.list("port=PORT", &options.port,
+             "a service port, reached at NAME.synod:PORT. The app listens on $PORT0, or in an "
+             "image on PORT; may be repeated");
+  flags.number("ports", &options.ports,
+               "the number of host ports of each instance: $PORT0, $PORT1, ...");
+  flags.number("instances", &options.instances, "the number of instances");
+  flags.list("env=NAME=VALUE", &options.env, "an environment variable; may be repeated");
+  flags.list("label=NAME=VALUE", &options.labels,
+             "a label, such as ingress=shop.example.com; may be repeated");
+  flags.list("secret=NAME=PATH", &options.secrets,
+             "set the environment variable NAME to a secret's value; may be repeated");
+  flags.text("image=IMAGE", &options.image,
+             "the container image: from a registry (alpine, host:5000/app:1.2) or ./FILE.tar");
+  flags.list("volume=HOST:CONTAINER[:ro]", &options.volumes,
+             "mount a host path into the container; may be repeated");
   flags.toggle("foreground", &options.foreground,
-               "run once, show its output, end with its exit code");
+               "run once, stream its output and exit with its exit code");
   flags.command_line("COMMAND", &options.command,
                      "one string is run by sh -c, several words as they are");
   if (const auto exit = flags.parse(arguments)) {
@@ -408,7 +411,8 @@ int run_main(const std::vector<std::string>& arguments) {
                 "synod run --name web --ports 1 -- 'exec python3 -m http.server $PORT0'");
   }
   if (options.instances < 0 || options.ports < 0) {
-    return fail("run", Error{ErrorCode::invalid_argument, "--instances and --ports count from 0"});
+    return fail("run",
+                Error{ErrorCode::invalid_argument, "--instances and --ports cannot be negative"});
   }
   Session session;
   // The other codes are those of what it runs.

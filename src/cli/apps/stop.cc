@@ -43,8 +43,8 @@ int stop_app(Session& session, const Target& target, const ChangeOptions& change
     return exit_success;
   }
   const int exit = change_app(session, target, change, name, instances_of(0));
-  if (exit == exit_success) {
-    std::printf(" %s is stopped; its versions and history are kept   again: %s\n", name.c_str(),
+  if (exit == exit_success && !change.as_json()) {
+    std::printf(" %s is stopped; its versions and history are kept   start it: %s\n", name.c_str(),
                 as_typed("synod start " + name).c_str());
   }
   return exit;
@@ -53,35 +53,34 @@ int stop_app(Session& session, const Target& target, const ChangeOptions& change
 int start_app(Session& session, const Target& target, const ChangeOptions& change,
               const std::string& name, const Json& app) {
   if (const std::int64_t count = app["instances"].as_int(); count != 0) {
-    std::printf(" %s is not stopped: %s wanted, %lld running\n", name.c_str(),
+    std::printf(" %s is not stopped: %s desired, %lld running\n", name.c_str(),
                 count_in_words(count).c_str(), static_cast<long long>(app["running"].as_int()));
     return exit_success;
   }
   const std::int64_t count = instances_before(app);
   if (count == 0) {
     return fail("start",
-                Error{ErrorCode::not_found, "nobody knows how many instances " + name + " had"},
+                Error{ErrorCode::not_found, "it is not known how many instances " + name + " had"},
                 "synod scale " + name + " 1");
   }
   return change_app(session, target, change, name, instances_of(count));
 }
 
 int for_each_app(const std::vector<std::string>& arguments, const std::string& command,
-                 const std::string& about,
                  int (*act)(Session&, const Target&, const ChangeOptions&, const std::string&,
                             const Json&)) {
   TargetOptions options;
-  ChangeOptions change{command, {}};
+  ChangeOptions change{command, {}, options};
   std::vector<std::string> names;
-  Flags flags(command, about);
+  Flags flags(command);
   add_target_flags(flags, &options);
   add_timeout_flag(flags, &change.limit);
-  flags.rest("NAME", &names, "the app; may be repeated");
+  flags.rest("APP", &names, "one or more apps");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (names.empty()) {
-    return fail(command, Error{ErrorCode::invalid_argument, "which app?"}, "synod ps");
+    return fail(command, Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
   }
   Session session;
   const auto target = find_target(session, options);
@@ -107,14 +106,11 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
 }  // namespace
 
 int stop_main(const std::vector<std::string>& arguments) {
-  return for_each_app(arguments, "stop",
-                      "end all instances of an app, and keep the app: `synod start` starts as many",
-                      stop_app);
+  return for_each_app(arguments, "stop", stop_app);
 }
 
 int start_main(const std::vector<std::string>& arguments) {
-  return for_each_app(arguments, "start",
-                      "start a stopped app again, with as many instances as it had", start_app);
+  return for_each_app(arguments, "start", start_app);
 }
 
 }  // namespace synod::cli

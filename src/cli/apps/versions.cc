@@ -14,27 +14,11 @@
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
-#include "platform/http/message.h"
 
 namespace synod::cli {
 namespace {
 
 using Json = json::Value;
-
-Result<Json> read_version(Session& session, const Target& target, const std::string& name,
-                          std::string_view version) {
-  http::Request request;
-  request.method = "GET";
-  request.target =
-      "/v2/apps/" + http::percent_encode(name) + "/versions/" + http::percent_encode(version);
-  SYNOD_TRY_ASSIGN(const http::Response response,
-                   call_services(session, target, std::move(request)));
-  if (response.status != 200) {
-    return Error{response.status == 404 ? ErrorCode::not_found : ErrorCode::internal,
-                 message_of(response)};
-  }
-  return json::parse(response.body);
-}
 
 // Passwords are kept in variables, and histories are shown to others.
 Json without_values(Json app) {
@@ -62,21 +46,19 @@ std::string changes_in_words(const Json& version, bool with_values) {
     const bool hidden = !with_values && (field == "env" || field.starts_with("env."));
     text += (text.empty() ? "" : ", ") + field;
     if (from.empty() || to.empty()) {
-      text += to.empty() ? " is gone" : hidden ? " is new" : " " + shortened(to);
+      text += to.empty() ? " removed" : hidden ? " added" : " " + shortened(to);
     } else {
-      text += hidden ? " is another" : " " + shortened(from) + " -> " + shortened(to);
+      text += hidden ? " changed" : " " + shortened(from) + " -> " + shortened(to);
     }
   }
-  return version["first"].as_bool() ? "the first that is known"
-         : text.empty()             ? "the same, in new processes"
-                                    : text;
+  return version["first"].as_bool() ? "first recorded version" : text.empty() ? "restart" : text;
 }
 
 int print_whole_versions(Session& session, const Target& target, const std::string& name,
                          const Json& versions, bool with_values) {
   Json all = Json::array();
   for (const Json& version : versions.items()) {
-    const auto app = read_version(session, target, name, version["version"].as_string());
+    const auto app = read_app_version(session, target, name, version["version"].as_string());
     if (app.ok()) {  // else it was forgotten meanwhile
       all.push(with_values ? *app : without_values(*app));
     }
@@ -85,20 +67,38 @@ int print_whole_versions(Session& session, const Target& target, const std::stri
   return exit_success;
 }
 
-// By its time, or by the number that `apply` and `history` tell; "": the last but one.
+// "stable", "failed (CanaryFailed)"; "-" while it is not known.
+std::string mark_in_words(const Json& version) {
+  const std::string mark(version["mark"].as_string());
+  const std::string reason(version["mark_reason"].as_string());
+  return mark.empty()                          ? "-"
+         : mark == "failed" && !reason.empty() ? mark + " (" + reason + ")"
+                                               : mark;
+}
+
+// By its time, or by the number that `apply` and `history` print. "": the scheduler's choice, or,
+// with a scheduler of 0.4.0, the version before the current one.
 Result<std::string> version_of(const Json& app, const std::string& typed) {
   const auto& versions = app["versions"].items();
   const std::string name(app["name"].as_string());
   if (typed.empty() && versions.size() > 1 && versions[0]["by"].as_string() == "synod") {
-    return Error{
-        ErrorCode::invalid_argument,
-        fmt::format("{0} has gone back already, since version {1} failed with its share of "
-                    "the calls; name {1} if you want it all the same",
-                    name, versions[1]["number"].as_int())};
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("{0} was already rolled back automatically, because version {1} "
+                             "failed; name a version to deploy it anyway",
+                             name, versions[1]["number"].as_int())};
+  }
+  if (typed.empty() && app.find("status") != nullptr) {
+    for (const Json& version : versions) {
+      if (version["rollback_target"].as_bool()) {
+        return std::string(version["version"].as_string());
+      }
+    }
+    return Error{ErrorCode::not_found,
+                 name + " has no earlier stable version; name a version to deploy it anyway"};
   }
   if (typed.empty()) {
     return versions.size() < 2
-               ? Result<std::string>(Error{ErrorCode::not_found, name + " has never been another"})
+               ? Result<std::string>(Error{ErrorCode::not_found, name + " has no earlier version"})
                : std::string(versions[1]["version"].as_string());
   }
   std::string numbers;
@@ -121,15 +121,16 @@ int history_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> names;
   bool with_values = false;
-  Flags flags("history", "what an app was, the newest version first; of a job, its runs");
+  Flags flags("history");
   add_target_flags(flags, &options);
-  flags.toggle("env", &with_values, "show what variables were set to, too: passwords, perhaps");
+  flags.toggle("env", &with_values,
+               "show the values of environment variables, which may be sensitive");
   flags.rest("NAME", &names, "the app or job");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (names.size() != 1) {
-    return fail("history", Error{ErrorCode::invalid_argument, "which app?"}, "synod ps");
+    return fail("history", Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
   }
   Session session;
   const auto target = find_target(session, options);
@@ -142,10 +143,10 @@ int history_main(const std::vector<std::string>& arguments) {
     return show_job_history(session, *target, named->name, as_json);
   }
   if (!named.ok() || named->app.empty()) {
-    return fail(
-        "history",
-        named.ok() ? Error{ErrorCode::not_found, named->name + " is of no app"} : named.error(),
-        "synod ps");
+    return fail("history",
+                named.ok() ? Error{ErrorCode::not_found, named->name + " does not belong to an app"}
+                           : named.error(),
+                "synod ps");
   }
   const auto app = find_app(session, *target, named->app);
   if (!app.ok()) {
@@ -155,11 +156,13 @@ int history_main(const std::vector<std::string>& arguments) {
   if (as_json) {
     return print_whole_versions(session, *target, named->app, versions, with_values);
   }
-  std::vector<std::vector<std::string>> rows = {{"VERSION", "NUMBER", "WHAT CHANGED", "BY"}};
+  std::vector<std::vector<std::string>> rows = {
+      {"VERSION", "NUMBER", "STATUS", "WHAT CHANGED", "BY"}};
   for (const Json& version : versions.items()) {
-    rows.push_back(
-        {std::string(version["version"].as_string()), std::to_string(version["number"].as_int()),
-         changes_in_words(version, with_values), std::string(version["by"].as_string())});
+    rows.push_back({std::string(version["version"].as_string()),
+                    std::to_string(version["number"].as_int()), mark_in_words(version),
+                    changes_in_words(version, with_values),
+                    std::string(version["by"].as_string())});
   }
   std::printf("%s", table(rows).c_str());
   return exit_success;
@@ -167,19 +170,18 @@ int history_main(const std::vector<std::string>& arguments) {
 
 int rollback_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  ChangeOptions change{"rollback", {}};
+  ChangeOptions change{"rollback", {}, options};
   std::vector<std::string> words;
-  Flags flags("rollback", "make an app what it was, while it serves");
+  Flags flags("rollback");
   add_target_flags(flags, &options);
   add_timeout_flag(flags, &change.limit);
-  flags.rest("NAME", &words,
-             "NAME [VERSION]: the app; its last version but one, or one of its history, by number "
-             "or time");
+  flags.rest("APP", &words, "the app, then optionally a number or a time from `synod history`");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (words.empty() || words.size() > 2) {
-    return fail("rollback", Error{ErrorCode::invalid_argument, "expected a name, and a version"},
+    return fail("rollback",
+                Error{ErrorCode::invalid_argument, "expected an app, and optionally a version"},
                 "synod history web");
   }
   Session session;

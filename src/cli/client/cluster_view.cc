@@ -8,8 +8,11 @@
 #include "cli/client/word.h"
 
 namespace synod::cli {
+namespace {
 
 using Json = json::Value;
+
+}  // namespace
 
 std::size_t ClusterView::active_agents() const {
   const auto& agents = json["agents"].items();
@@ -63,8 +66,8 @@ ClusterView ensemble_view(Session& session, const Target& target) {
     }
   }
   const bool well = alive == static_cast<std::int64_t>(target.coordinators.size());
-  const std::string text = fmt::format("{} of {} coordinators serve; there are no masters", alive,
-                                       target.coordinators.size());
+  const std::string text = fmt::format("{} of {} coordinators are serving; there are no masters",
+                                       alive, target.coordinators.size());
   Json json = Json::object({{"health", Json::object({{"ok", well}, {"text", text}})}});
   json.set("now_at_ms", session.lane().wall().millis).set("quorum", quorum.set("alive", alive));
   for (const char* list : {"masters", "agents", "frameworks", "tasks", "events"}) {

@@ -95,7 +95,8 @@ int end_task(Session& session, const Target& target, const std::string& which) {
   const std::string id((*task)["id"].as_string());
   while (view.ok() && find_live(*view, id).ok()) {
     if (session.lane().now() - started > gone_patience) {
-      return fail("kill", Error{ErrorCode::timed_out, id + " was told to end and still runs"});
+      return fail("kill",
+                  Error{ErrorCode::timed_out, id + " was told to stop and is still running"});
     }
     if (!session.wait(gone_poll_interval)) {
       return exit_failed;
@@ -105,7 +106,7 @@ int end_task(Session& session, const Target& target, const std::string& which) {
   if (!view.ok()) {
     return fail("kill", view.error());
   }
-  std::printf(" %s ended   %s\n", id.c_str(),
+  std::printf(" %s killed   %s\n", id.c_str(),
               span_in_words((session.lane().now() - started).millis()).c_str());
   return exit_success;
 }

@@ -4,8 +4,11 @@
 #include "platform/http/message.h"
 
 namespace synod::cli {
+namespace {
 
 using Json = json::Value;
+
+}  // namespace
 
 Result<Json> ask_jobs(Session& session, const Target& target, const std::string& job) {
   http::Request request;
@@ -13,7 +16,7 @@ Result<Json> ask_jobs(Session& session, const Target& target, const std::string&
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
   if (response.status != 200) {
-    return Error{ErrorCode::unreachable, "the scheduler answered " +
+    return Error{ErrorCode::unreachable, "the scheduler returned " +
                                              std::to_string(response.status) + ": " +
                                              response.body.substr(0, 200)};
   }

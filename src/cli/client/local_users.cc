@@ -18,7 +18,7 @@ Status open_to(Session& session, const Target& target, const std::string& local)
   }
   if (now["state"].as_string() != "open") {
     return Error{ErrorCode::invalid_argument,
-                 "rights are on in this cluster: --local says to whom it is open without them"};
+                 "access control is on in this cluster; --local applies only while it is off"};
   }
   const auto changed =
       ask_rights(session, target, "POST", std::string(local_rights_path) + "/state",
@@ -29,8 +29,8 @@ Status open_to(Session& session, const Target& target, const std::string& local)
 std::string open_to_in_words(const std::string& local) {
   return local == access::for_everyone ? "open to every user of its machines"
          : local == access::for_owner
-             ? "open to root and who runs its servers"
-             : "open to root, who runs its servers, and the Unix group " + local;
+             ? "open to root and the user that runs its servers"
+             : "open to root, the user that runs its servers, and the Unix group " + local;
 }
 
 std::string open_line(Session& session, const Target& target) {
@@ -39,8 +39,8 @@ std::string open_line(Session& session, const Target& target) {
   const bool is_open = now.ok() && (*now)["state"].as_string() == "open" &&
                        (*now)["local"].as_string() == access::for_everyone;
   return is_open ? as_typed(
-                       " open     every user of its machines may do everything; only root and "
-                       "who runs it:  synod rights open --local=owner\n")
+                       " open     every user of its machines has full access; restrict it to root "
+                       "and its owner:  synod acl open --local=owner\n")
                  : "";
 }
 

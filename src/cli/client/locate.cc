@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "cli/client/cluster_view.h"
+#include "coordination/election/address.h"
 #include "coordination/election/detector.h"
 #include "coordination/zkclient/connect_string.h"
 #include "platform/ports/socket_path.h"
@@ -21,21 +22,6 @@ constexpr Duration detection_patience = Duration::seconds(8);
 constexpr Duration closing_patience = Duration::millis(200);
 constexpr Duration detection_interval = Duration::millis(2);
 constexpr char framework_name[] = "synod-services";
-
-// Of the MasterInfo in JSON that a candidate's node holds.
-Result<std::string> address_in(const Bytes& data) {
-  SYNOD_TRY_ASSIGN(const Json info, json::parse(data));
-  const Json& address = info["address"];
-  std::string host(address["ip"].as_string());
-  if (host.empty()) {
-    host = address["hostname"].as_string();
-  }
-  const std::int64_t port = address["port"].as_int();
-  if (host.empty() || port < 1 || port > UINT16_MAX) {
-    return Error{ErrorCode::corrupt, "the leading master's node names no address"};
-  }
-  return ports::to_string(ports::HostPort{host, static_cast<std::uint16_t>(port)});
-}
 
 // "http://host:port/" without what is around.
 std::string bare(std::string text) {
@@ -75,8 +61,8 @@ Result<std::string> leading_master(Session& session, const std::string& zk) {
     if (session.lane().now() >= deadline) {
       return Error{ErrorCode::unreachable,
                    detector.is_known()
-                       ? fmt::format("no master stands for election at {} in {}", path, where)
-                       : fmt::format("no coordinator of {} answers", where)};
+                       ? fmt::format("no master is registered at {} in {}", path, where)
+                       : fmt::format("no coordinator of {} responds", where)};
     }
     if (!session.wait(detection_interval)) {
       return Error{ErrorCode::closed, "interrupted"};
@@ -89,7 +75,11 @@ Result<std::string> leading_master(Session& session, const std::string& zk) {
   const Instant patient_until = session.lane().now() + closing_patience;
   while (!closed && session.lane().now() < patient_until && session.wait(detection_interval)) {
   }
-  return address_in(found);
+  const auto address = election::candidate_address(found);
+  if (!address) {
+    return Error{ErrorCode::corrupt, "the leading master's znode has no address"};
+  }
+  return ports::to_string(*address);
 }
 
 Result<std::string> leading_services(Session& session, const Target& target) {
@@ -102,7 +92,7 @@ Result<std::string> leading_services(Session& session, const Target& target) {
     }
   }
   if (id.empty()) {
-    return Error{ErrorCode::unreachable, "no scheduler of apps has registered with the master at " +
+    return Error{ErrorCode::unreachable, "no app scheduler has registered with the master at " +
                                              view.master_leader() +
                                              "; start one there: synod services --zk zk://..."};
   }
@@ -115,7 +105,7 @@ Result<std::string> leading_services(Session& session, const Target& target) {
       return address;
     }
   }
-  return Error{ErrorCode::unreachable, "the master does not know where the scheduler of apps is"};
+  return Error{ErrorCode::unreachable, "the master does not know the app scheduler's address"};
 }
 
 }  // namespace synod::cli

@@ -25,7 +25,7 @@ Error error_of_log(const http::Response& answer) {
   return Error{answer.status == 404   ? ErrorCode::not_found
                : answer.status == 403 ? ErrorCode::permission_denied
                                       : ErrorCode::unreachable,
-               words.empty() ? "the agent answered " + std::to_string(answer.status) : words};
+               words.empty() ? "the agent returned " + std::to_string(answer.status) : words};
 }
 
 std::string log_path(const Launch& launch, const std::string& stream, const std::string& more) {
@@ -111,6 +111,51 @@ Result<LogTail::Piece> LogTail::read() {
     piece.exit_code = static_cast<int>(code->as_int());
   }
   return piece;
+}
+
+std::optional<std::size_t> start_of_last_lines(std::string_view text, std::uint64_t* lines) {
+  for (std::size_t at = text.size(); at > 0; --at) {
+    if (text[at - 1] == '\n' && --*lines == 0) {
+      return at;
+    }
+  }
+  return std::nullopt;
+}
+
+Status LogTail::skip_to_last(std::uint64_t lines) {
+  constexpr std::uint64_t block_bytes = 65536;
+  const auto read_raw = [this](std::uint64_t offset, std::uint64_t length) {
+    const std::string range = fmt::format("&offset={}&length={}&format=raw", offset, length);
+    auto answer = agents_.get(launch_.agent_id, log_path(launch_, stream_, range));
+    return answer.ok() && answer->status != 200 ? Result<http::Response>(error_of_log(*answer))
+                                                : answer;
+  };
+  SYNOD_TRY_ASSIGN(const http::Response head, read_raw(0, 0));
+  const std::uint64_t size = number_in_header(head.headers.get("x-synod-size"));
+  offset_ = lines == 0 ? size : 0;
+  // The last byte belongs to the last line, whether it is a line end or not.
+  std::uint64_t end = lines == 0 || size == 0 ? 0 : size - 1;
+  while (end > 0) {
+    const std::uint64_t start = end - std::min(end, block_bytes);
+    // An answer may stop short, at the end of a rotated file, or begin later, if logs were deleted.
+    std::string block;
+    std::uint64_t next = start;
+    while (next < end) {
+      SYNOD_TRY_ASSIGN(const http::Response piece, read_raw(next, end - next));
+      const std::uint64_t from = number_in_header(piece.headers.get("x-synod-offset"));
+      if (piece.body.empty() || from >= end) {
+        return {};
+      }
+      block = (from == next ? block : "") + piece.body.substr(0, end - from);
+      next = from + piece.body.size();
+    }
+    if (const auto at = start_of_last_lines(block, &lines)) {
+      offset_ = end - block.size() + *at;
+      return {};
+    }
+    end = start;
+  }
+  return {};
 }
 
 Status LogTail::print_new(std::FILE* to) {

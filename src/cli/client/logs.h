@@ -52,6 +52,8 @@ class LogTail {
   LogTail(AgentBook& agents, Launch launch, std::string stream)
       : agents_(agents), launch_(std::move(launch)), stream_(std::move(stream)) {}
 
+  // Skips all but the last `lines` lines of what is there now. Before the first print_new().
+  Status skip_to_last(std::uint64_t lines);
   // Prints what came since the last call. not_found: nothing of the launch is on its agent (yet).
   Status print_new(std::FILE* to);
   // It has ended, and all that it said is printed.
@@ -83,6 +85,10 @@ class LogTail {
   bool over_ = false;
   std::optional<int> exit_code_;
 };
+
+// Where the last `*lines` lines of `text` begin. If it has fewer line ends: nullopt, and `*lines`
+// is what the text before it must supply.
+std::optional<std::size_t> start_of_last_lines(std::string_view text, std::uint64_t* lines);
 
 // The last line of what a launch printed; "" if it printed nothing or its agent cannot be asked.
 std::string last_log_line(AgentBook& agents, const Launch& launch, const std::string& stream);

@@ -131,7 +131,7 @@ std::optional<Result<Named>> find_task_named(const Known& known, const std::stri
         for (const Json* task : found) {
           ids += " " + std::string((*task)["id"].as_string());
         }
-        return Error{ErrorCode::invalid_argument, "\"" + name + "\" may be any of:" + ids};
+        return Error{ErrorCode::invalid_argument, "\"" + name + "\" is ambiguous:" + ids};
       }
       if (!found.empty()) {  // the last of several that are over
         return of_task(**std::max_element(found.begin(), found.end(),
@@ -154,10 +154,16 @@ std::string plain_name(const std::string& typed) {
   return first == typed.size() ? "" : typed.substr(first, last + 1 - first);
 }
 
+std::string job_id_of(const std::string& typed) {
+  std::string id = plain_name(typed);
+  std::replace(id.begin(), id.end(), '/', '.');
+  return id;
+}
+
 Result<Named> find_named(const Known& known, const std::string& typed) {
   const std::string name = plain_name(typed);
   if (name.empty()) {
-    return Error{ErrorCode::invalid_argument, "\"" + typed + "\" names nothing"};
+    return Error{ErrorCode::invalid_argument, "\"" + typed + "\" is not a valid name"};
   }
   for (const Json& app : known.apps.items()) {
     if (app["name"].as_string() == name) {
@@ -165,8 +171,8 @@ Result<Named> find_named(const Known& known, const std::string& typed) {
     }
   }
   for (const Json& job : known.jobs.items()) {
-    if (job["job"]["id"].as_string() == name) {
-      return Named{Named::Kind::job, name, "", ""};
+    if (job["job"]["id"].as_string() == job_id_of(name)) {
+      return Named{Named::Kind::job, job_id_of(name), "", ""};
     }
   }
   // While an app changes, two may have the same name: the one that stays counts.
@@ -224,11 +230,11 @@ Result<Named> find_named(Session& session, const Target& target, const std::stri
 
 Error with_nearest(Session& session, const Target& target, const std::string& typed, Error error) {
   if (error.code == ErrorCode::not_found) {
-    if (const auto found = find_named(session, target, typed); !found.ok()) {
-      const std::string& text = found.error().message;
-      const std::size_t hint = text.find("; did you mean");
-      error.message += hint == std::string::npos ? "" : text.substr(hint);
-    }
+    const auto apps = ask_services(session, target, "");
+    const auto jobs = apps.ok() ? ask_jobs(session, target, "") : apps;
+    const Known known{apps.ok() ? (*apps)["apps"] : Json(), jobs.ok() ? (*jobs)["jobs"] : Json(),
+                      Json()};
+    error.message += find_named(known, typed).ok() ? "" : suggestion(plain_name(typed), known);
   }
   return error;
 }
@@ -246,7 +252,7 @@ Result<std::string, NoApp> name_of_app(Session& session, const Target& target,
     case Named::Kind::app: return named->app;
     case Named::Kind::instance:
       return refused(named->name + " is one instance of " + named->app +
-                         ", and this command is for all of an app",
+                         ", and this command applies to a whole app",
                      "synod " + command + " " + named->app);
     case Named::Kind::job:
       return refused(named->name + " is a job, and this command is for apps",
@@ -256,7 +262,7 @@ Result<std::string, NoApp> name_of_app(Session& session, const Target& target,
                          : "synod job show " + named->name);
     case Named::Kind::task: break;
   }
-  return refused(named->name + " is a task of a framework that is not about apps",
+  return refused(named->name + " is a task of another framework, not an app",
                  "synod explain " + named->name);
 }
 

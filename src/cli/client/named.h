@@ -19,6 +19,9 @@ namespace synod::cli {
 // "/team/web/" -> "team/web".
 std::string plain_name(const std::string& typed);
 
+// Jobs may be named like apps: "shop/report" -> "shop.report".
+std::string job_id_of(const std::string& typed);
+
 struct Named {
   enum class Kind : std::uint8_t { app, job, instance, task };
 

@@ -52,7 +52,7 @@ TEST(Named, all_ways_to_write_a_name) {
 
 TEST(Named, a_beginning_counts_if_it_fits_one_task) {
   EXPECT_EQ(read("driver-7f"), "task driver-7f  driver-7f");
-  EXPECT_EQ(read("driver-7"), "\"driver-7\" may be any of: driver-7f driver-7a");
+  EXPECT_EQ(read("driver-7"), "\"driver-7\" is ambiguous: driver-7f driver-7a");
   EXPECT_EQ(read("web.1.a"), "instance web.1 web web.1.aa-2");
   // Of an app's task it tells more than the instance's name.
   EXPECT_EQ(read("we"), "there is no app, job or task \"we\"; did you mean web?");
@@ -64,7 +64,7 @@ TEST(Named, unknown_names_get_the_nearest_ones) {
   EXPECT_EQ(read("bakcup"), "there is no app, job or task \"bakcup\"; did you mean backup?");
   EXPECT_EQ(read("web.7"), "there is no app, job or task \"web.7\"; did you mean web?");
   EXPECT_EQ(read("entirely-else"), "there is no app, job or task \"entirely-else\"");
-  EXPECT_EQ(read("/"), "\"/\" names nothing");
+  EXPECT_EQ(read("/"), "\"/\" is not a valid name");
 }
 
 }  // namespace

@@ -108,7 +108,8 @@ Proof kept_proof(const std::vector<std::string>& servers) {
 Status keep_proof(const std::vector<std::string>& servers, const std::string& token) {
   const std::string folder = logins_folder();
   if (folder.empty() || servers.empty()) {
-    return Error{ErrorCode::io, "there is no folder for the login: set HOME or XDG_CONFIG_HOME"};
+    return Error{ErrorCode::io,
+                 "there is no directory to store the login in: set HOME or XDG_CONFIG_HOME"};
   }
   SYNOD_TRY(forget_proof(servers));
   Json list = Json::array();
@@ -165,10 +166,10 @@ std::optional<Error> denial_of(const http::Response& response, const Proof& show
     return Error{ErrorCode::permission_denied, text};  // it says all
   }
   if (text.empty()) {
-    text = "the server answered " + std::to_string(response.status);
+    text = "the server returned " + std::to_string(response.status);
   }
   if (response.status == forbidden && shown.token.empty() && shown.by_certificate) {
-    text += ". So says your certificate; with a token you are somebody else: synod login";
+    text += ". You are authenticated by your certificate; to use a token instead: synod login";
   }
   if (response.status == status_unauthorized) {
     text += text.ends_with('?') || text.ends_with('.') ? " " : ". ";
@@ -177,7 +178,7 @@ std::optional<Error> denial_of(const http::Response& response, const Proof& show
     } else if (shown.source == kept_source) {
       text += "Log in again: synod login";
     } else {
-      text += "That was the token of " + shown.source;
+      text += "The token came from " + shown.source;
     }
   }
   return Error{ErrorCode::permission_denied, text};

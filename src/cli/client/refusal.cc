@@ -20,14 +20,14 @@ constexpr Phrase phrases[] = {
     {"error.expected.jsstring", "must be text", true},
     {"error.expected.jsboolean", "must be true or false", true},
     {"error.expected.jsarray", "must be a list", true},
-    {"error.expected.jsobject", "must have fields of its own", true},
+    {"error.expected.jsobject", "must be an object", true},
     {"error.path.missing", "is missing", false},
     {"error.min", "is too small", true},
     {"error.max", "is too large", true},
     {"error.minLength", "is too short", true},
     {"error.maxLength", "is too long", false},
-    {"error.unknown.enum.literal", "is none of the words that are known", true},
-    {"error.pattern", "is written in a way that is not known", true},
+    {"error.unknown.enum.literal", "is not one of the allowed values", true},
+    {"error.pattern", "has an invalid format", true},
 };
 
 constexpr std::string_view subjects[] = {"the ", "a ", "an ", "its ", "there ", "no "};

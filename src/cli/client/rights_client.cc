@@ -11,8 +11,11 @@
 #include "platform/base/nearest.h"
 
 namespace synod::cli {
+namespace {
 
 using Json = json::Value;
+
+}  // namespace
 
 Result<Json> ask_rights(Session& session, const Target& target, const std::string& method,
                         const std::string& path, const Json& body) {
@@ -33,7 +36,7 @@ Result<Json> ask_rights(Session& session, const Target& target, const std::strin
                                                 : ErrorCode::internal;
   const std::string sentence = sentence_of(answer);
   return Error{code,
-               sentence.empty() ? fmt::format("the master answered {}", answer.status) : sentence};
+               sentence.empty() ? fmt::format("the master returned {}", answer.status) : sentence};
 }
 
 std::string moment_in_words(std::int64_t millis) {

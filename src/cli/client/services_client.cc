@@ -11,12 +11,12 @@
 #include "cli/client/locate.h"
 #include "cli/client/refusal.h"
 #include "orchestration/services/marathon/author.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
+namespace {
 
 using Json = json::Value;
-
-namespace {
 
 // "ann@desk": what versions of an app say of who made them.
 std::string author(Session& session) {
@@ -32,7 +32,7 @@ std::string author(Session& session) {
 void print_warnings(const http::Response& response) {
   for (const auto& [name, value] : response.headers) {
     const std::size_t first = value.find('"') + 1;
-    if (http::equals_ignoring_case(name, "Warning") && first != 0 && first < value.size()) {
+    if (text::equals_ignoring_case(name, "Warning") && first != 0 && first < value.size()) {
       std::fprintf(stderr, " warning: %s\n", value.substr(first, value.size() - 1 - first).c_str());
     }
   }
@@ -47,7 +47,7 @@ Result<http::Response> call_services(Session& session, const Target& target,
   constexpr Duration patience = Duration::seconds(5);
   constexpr Duration pause = Duration::millis(50);
   const Instant deadline = session.lane().now() + patience;
-  Error last{ErrorCode::unreachable, "no scheduler of apps runs in this cluster"};
+  Error last{ErrorCode::unreachable, "no app scheduler is running in this cluster"};
   const bool known = !target.services.empty() || (target.file.has_value() && !target.joined);
   do {
     std::vector<std::string> services = target.services;
@@ -98,7 +98,7 @@ Result<Json> ask_services(Session& session, const Target& target, const std::str
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
   if (response.status != 200) {
-    return Error{ErrorCode::unreachable, "the scheduler answered " +
+    return Error{ErrorCode::unreachable, "the scheduler returned " +
                                              std::to_string(response.status) + ": " +
                                              response.body.substr(0, 200)};
   }
@@ -115,6 +115,21 @@ Result<Json> find_app(Session& session, const Target& target, const std::string&
     }
   }
   return Error{ErrorCode::not_found, "there is no app \"" + name + "\""};
+}
+
+Result<Json> read_app_version(Session& session, const Target& target, const std::string& name,
+                              std::string_view version) {
+  http::Request request;
+  request.method = "GET";
+  request.target =
+      "/v2/apps/" + http::percent_encode(name) + "/versions/" + http::percent_encode(version);
+  SYNOD_TRY_ASSIGN(const http::Response response,
+                   call_services(session, target, std::move(request)));
+  if (response.status != 200) {
+    return Error{response.status == 404 ? ErrorCode::not_found : ErrorCode::internal,
+                 message_of(response)};
+  }
+  return json::parse(response.body);
 }
 
 std::int64_t count_of_tasks(const Json& app) {

@@ -14,6 +14,10 @@ Result<json::Value> ask_services(Session& session, const Target& target, const s
 // One app's entry with `now_at_ms` added; not_found if it is not wanted (any more).
 Result<json::Value> find_app(Session& session, const Target& target, const std::string& app);
 
+// The app's definition as of `version`, which is a time.
+Result<json::Value> read_app_version(Session& session, const Target& target,
+                                     const std::string& name, std::string_view version);
+
 // Of one app's entry: without the places whose volumes alone are kept.
 std::int64_t count_of_tasks(const json::Value& app);
 

@@ -135,8 +135,8 @@ void Session::sign(const ports::HostPort& to, http::Request* request) {
   } else if (!said_why_unsigned_) {
     said_why_unsigned_ = true;
     std::fprintf(stderr,
-                 "%s does not speak HTTPS, so it is not told who you are: others could read the "
-                 "token of %s on its way\n",
+                 "%s does not use HTTPS, so no credentials are sent: the token from %s could be "
+                 "read in transit\n",
                  ports::to_string(to).c_str(), proof_.source.c_str());
   }
 }
@@ -180,13 +180,15 @@ bool Session::wait(Duration duration) {
 }
 
 void add_target_flags(Flags& flags, TargetOptions* options) {
-  flags.text("dir", &options->directory, "the cluster's directory (SYNOD_DIR, then ./.synod)");
-  flags.text("zk", &options->zk, "coordinators: zk://host:port,.../mesos");
-  flags.text("master", &options->master, "a master: HOST, HOST:PORT or its master.sock");
-  flags.text("tls", &options->tls,
-             "certificate to show where masters speak HTTPS: key, certificate and authority in one "
-             "file (SYNOD_TLS)");
-  flags.text("output", &options->output, "text or json");
+  flags.set_common(true);
+  flags.text("dir=DIR", &options->directory,
+             "the cluster's directory; without it SYNOD_DIR, then ./.synod");
+  flags.text("zk=URL", &options->zk, "the coordinators: zk://host:port,.../mesos");
+  flags.text("master=ADDRESS", &options->master, "a master: HOST, HOST:PORT or its master.sock");
+  flags.text("tls=FILE", &options->tls,
+             "client key, certificate and CA in one file, for HTTPS; without it SYNOD_TLS");
+  flags.text("output=text|json", &options->output, "the output format");
+  flags.set_common(false);
 }
 
 std::string default_directory() {
@@ -270,11 +272,10 @@ Status check_started(Session& session) {
   const auto answer = ask_word(session, {"127.0.0.1", 2181}, "ruok", patience_here);
   return answer.ok() || answer.error().code != ErrorCode::refused
              ? Status()
-             : Status(
-                   Error{ErrorCode::not_found,
-                         "nothing of Synod was started on this machine. A cluster of this machine "
-                         "alone: systemctl enable --now synod.target; part of another one's: "
-                         "`synod join HOST`; one to try it, without systemd: `synod up`"});
+             : Status(Error{ErrorCode::not_found,
+                            "Synod is not running on this machine. Start a single-node cluster "
+                            "with `systemctl enable --now synod.target`, join one with `synod join "
+                            "HOST`, or try it without systemd with `synod up`"});
 }
 
 Result<Target> look_for_target(Session& session, const TargetOptions& options) {
@@ -318,7 +319,7 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
       }
       return Error{ErrorCode::not_found,
                    "no cluster in " + directory +
-                       "; start one with `synod up`, or name one by --dir, --zk or --master"};
+                       "; start one with `synod up`, or select one with --dir, --zk or --master"};
     }
     return std::move(file).error();
   }
@@ -337,7 +338,7 @@ bool is_passing(const http::Response& response) { return response.status > 500; 
 Result<http::Response> ask_each(Session& session, const Target& target,
                                 const http::Request& request, Duration timeout, bool* is_there) {
   *is_there = false;
-  Error last{ErrorCode::unreachable, "no master is known; name one by --master"};
+  Error last{ErrorCode::unreachable, "no master is known; give one with --master"};
   std::vector<std::string> masters = target.masters;
   if (masters.empty() && !target.zk.empty()) {
     if (target.found->master.empty()) {
@@ -376,7 +377,7 @@ Result<http::Response> ask_each(Session& session, const Target& target,
     *is_there = *is_there || response.ok() || is_unknown;
     if (is_unknown && request.method != "GET") {
       last.code = ErrorCode::timed_out;
-      last.message += "; it may have been done all the same";
+      last.message += "; the request may still have taken effect";
       return last;
     }
   }
@@ -453,7 +454,7 @@ Result<http::Response> call_master(Session& session, const Target& target,
     }
     if (!told && ::isatty(STDERR_FILENO) != 0) {
       told = true;
-      std::fprintf(stderr, " no master leads just now; waiting\n");
+      std::fprintf(stderr, " no master is the leader at the moment; waiting\n");
     }
     timeout = std::max(timeout, std::min(timeout * 2, master_timeout));
     if (!session.wait(master_pause)) {
@@ -469,13 +470,14 @@ Result<json::Value> ask_master(Session& session, const Target& target, const std
   if (response.status != 200) {
     return Error{
         response.status == 404 ? ErrorCode::not_found : ErrorCode::internal,
-        "the master answered " + std::to_string(response.status) + ": " + sentence_of(response)};
+        "the master returned " + std::to_string(response.status) + ": " + sentence_of(response)};
   }
   return json::parse(response.body, document_limits);
 }
 
 int fail(const std::string& command, const Error& error, const std::string& advice) {
-  std::fprintf(stderr, "synod %s: %s\n", command.c_str(), as_typed(error.message).c_str());
+  std::fprintf(stderr, "synod %s: %s\n", typed_command(command).c_str(),
+               as_typed(error.message).c_str());
   if (!advice.empty()) {
     std::fprintf(stderr, "try: %s\n", as_typed(advice).c_str());
   }

@@ -40,7 +40,7 @@ Error several(const std::string& typed, const std::vector<const Json*>& found) {
                          }) == 1;
     names += " " + std::string(task[by_name ? "name" : "id"].as_string());
   }
-  return Error{ErrorCode::invalid_argument, "\"" + typed + "\" may be any of:" + names +
+  return Error{ErrorCode::invalid_argument, "\"" + typed + "\" is ambiguous:" + names +
                                                 (found.size() > names_told_max ? " ..." : "")};
 }
 
@@ -117,7 +117,7 @@ Error error_of_answer(int status, const std::string& text) {
                : status == 400 ? ErrorCode::invalid_argument
                : status >= 502 ? ErrorCode::unreachable
                                : ErrorCode::internal,
-               text.empty() ? "the agent answered " + std::to_string(status) : text.substr(0, 500)};
+               text.empty() ? "the agent returned " + std::to_string(status) : text.substr(0, 500)};
 }
 
 Result<TaskAgent> TaskAgent::reach(Session& session, const Target& target, const Json& task) {
@@ -157,7 +157,7 @@ Result<TaskAgent> TaskAgent::reach(Session& session, const Target& target, const
     return by_master.error();  // the agent's reason is the same, or that it is far away
   }
   return Error{ErrorCode::unreachable,
-               by_master.error().message + "; straight: " + straight.error().message};
+               by_master.error().message + "; directly: " + straight.error().message};
 }
 
 std::string TaskAgent::path_of(const std::string& target) const {
@@ -198,7 +198,7 @@ Result<std::string> TaskAgent::container() const {
       return std::string(task["container_id"].as_string());
     }
   }
-  return Error{ErrorCode::not_found, task_ + " runs no more"};
+  return Error{ErrorCode::not_found, task_ + " is no longer running"};
 }
 
 }  // namespace synod::cli

@@ -31,8 +31,8 @@ TEST(FindTask, people_name_tasks_in_many_ways) {
   EXPECT_EQ(found(view, "web.2.c"), "web.2.cc-1");
   EXPECT_EQ(found(view, "db"), "db.1.dd-1");
   EXPECT_EQ(found(view, "d"), "db.1.dd-1");
-  EXPECT_EQ(found(view, "web"), "\"web\" may be any of: web.1 web.2");
-  EXPECT_EQ(found(view, "we"), "\"we\" may be any of: web.1 web.2");
+  EXPECT_EQ(found(view, "web"), "\"web\" is ambiguous: web.1 web.2");
+  EXPECT_EQ(found(view, "we"), "\"we\" is ambiguous: web.1 web.2");
   EXPECT_EQ(found(view, "job"), "no task \"job\" runs");
   EXPECT_EQ(found(view, "job", Living::preferred), "18");
   EXPECT_EQ(found(view, "17", Living::preferred), "17");
@@ -42,7 +42,7 @@ TEST(FindTask, people_name_tasks_in_many_ways) {
 
 TEST(FindTask, tasks_of_one_name_are_told_by_their_ids) {
   const ClusterView view = view_of(task("1", "job", "RUNNING") + "," + task("2", "job", "RUNNING"));
-  EXPECT_EQ(found(view, "job"), "\"job\" may be any of: 1 2");
+  EXPECT_EQ(found(view, "job"), "\"job\" is ambiguous: 1 2");
 }
 
 }  // namespace

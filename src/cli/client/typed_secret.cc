@@ -54,7 +54,7 @@ Result<std::string> typed_secret(Session& session, const std::string& what, std:
   }
   const Unseen unseen;
   if (unseen.is_terminal()) {
-    std::fprintf(stderr, "%s (it is not shown): ", what.c_str());
+    std::fprintf(stderr, "%s (input is hidden): ", what.c_str());
   }
   machine::Console console(session.lane());
   std::string text = *unread;

@@ -18,8 +18,7 @@ constexpr Duration silence_max = Duration::seconds(3);
 void add_timeout_flag(Flags& flags, Duration* limit) {
   flags.duration(
       "timeout", limit,
-      "stop waiting after so long, with exit code 4; what was asked for goes on. 0: wait "
-      "for as long as it takes");
+      "stop waiting after this time and exit with 4; the operation continues. 0 is no limit");
 }
 
 bool Waiting::goes_on() {
@@ -38,12 +37,16 @@ int Waiting::exit_code() const { return session_.interrupted() ? exit_failed : e
 
 void Waiting::moved() { moved_at_ = session_.lane().now(); }
 
+bool Waiting::is_due(std::string_view kind) const {
+  return !kind.empty() && kind != told_ && session_.lane().now() - moved_at_ >= silence_max;
+}
+
 void Waiting::tell(const std::string& about, std::string_view kind, const std::string& reason) {
-  if (kind.empty() || kind == told_ || session_.lane().now() - moved_at_ < silence_max) {
+  if (!is_due(kind)) {
     return;
   }
   told_ = kind;
-  std::printf(" %s: waits, because %s\n", about.c_str(), reason.c_str());
+  std::printf(" %s: waiting: %s\n", about.c_str(), reason.c_str());
   std::fflush(stdout);
 }
 

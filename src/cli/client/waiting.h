@@ -29,7 +29,9 @@ class Waiting {
 
   // Something went on: what is waited for from now on is worth a word later.
   void moved();
-  // " web: waits, because REASON", once nothing has moved for a while, and again for each `kind`.
+  // Whether tell() would print now.
+  bool is_due(std::string_view kind) const;
+  // " web: waiting: REASON", once nothing has moved for a while, and again for each `kind`.
   void tell(const std::string& about, std::string_view kind, const std::string& reason);
 
  private:

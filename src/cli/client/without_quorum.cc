@@ -78,9 +78,9 @@ std::optional<std::string> quorum_trouble(Session& session, const Target& target
   if (serving > 0) {
     return std::nullopt;  // whoever serves has a quorum, or observes one
   }
-  return silent == all ? fmt::format("none of {} coordinators answers", all)
-                       : fmt::format("{} of {} coordinators {}, which is no quorum", all - silent,
-                                     all, all - silent == 1 ? "answers" : "answer");
+  return silent == all ? fmt::format("none of {} coordinators responds", all)
+                       : fmt::format("{} of {} coordinators {}, which is not a quorum",
+                                     all - silent, all, all - silent == 1 ? "responds" : "respond");
 }
 
 std::string tasks_of_agents(Session& session, const Target& target) {
@@ -98,7 +98,7 @@ std::string tasks_of_agents(Session& session, const Target& target) {
     const auto answer = session.get(agent, "/synod/v1/agent", agent_answer_patience);
     const std::string name = name_of(target, agent);
     if (!answer.ok()) {
-      text += fmt::format(" {:<8} does not answer: {}\n", name, answer.error().message);
+      text += fmt::format(" {:<8} does not respond: {}\n", name, answer.error().message);
       continue;
     }
     std::string tasks;
@@ -119,12 +119,12 @@ std::optional<int> tell_lost_quorum(Session& session, const Target& target,
     return std::nullopt;
   }
   std::printf(
-      " Attention: %s. No master can lead: nothing new starts, and what ends is not "
-      "replaced. What runs goes on.\n",
+      " Attention: %s. No master can be elected: no task is started or replaced. Running tasks "
+      "keep running.\n",
       trouble->c_str());
   std::printf("%s", tasks_of_agents(session, target).c_str());
   if (!target.file) {
-    std::printf(" (That is this machine; ask the others there.)\n");
+    std::printf(" (This covers this machine only; run the command on the others too.)\n");
   }
   std::fflush(stdout);
   const bool may_start = !target.file && has_units(session.machine().disk());

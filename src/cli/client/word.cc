@@ -1,7 +1,8 @@
 #include "cli/client/word.h"
 
-#include <algorithm>
 #include <utility>
+
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
@@ -63,15 +64,10 @@ Result<std::string> ask_word(Session& session, const ports::HostPort& server,
 
 std::map<std::string, std::string> lines_of_mntr(const std::string& answer) {
   std::map<std::string, std::string> lines;
-  std::size_t at = 0;
-  while (at < answer.size()) {
-    const std::size_t end = std::min(answer.find('\n', at), answer.size());
-    const std::string line = answer.substr(at, end - at);
-    const std::size_t tab = line.find('\t');
-    if (tab != std::string::npos) {
-      lines[line.substr(0, tab)] = line.substr(tab + 1);
+  for (const std::string_view line : text::split(answer, '\n')) {
+    if (const std::size_t tab = line.find('\t'); tab != std::string::npos) {
+      lines[std::string(line.substr(0, tab))] = line.substr(tab + 1);
     }
-    at = end + 1;
   }
   return lines;
 }

@@ -41,7 +41,7 @@ std::optional<Error> ZkConnection::connect() {
   const auto connect = zkclient::parse_connect_string(servers);
   if (!connect.ok()) {
     return Error{ErrorCode::invalid_argument,
-                 "no coordinators are known; name them by --zk zk://host:port,..."};
+                 "no coordinators are known; give them with --zk zk://host:port,..."};
   }
   options.connect = *connect;
   if (const auto named = zkclient::parse_connect_string(target_.zk); named.ok()) {
@@ -83,7 +83,7 @@ std::optional<Error> ZkConnection::open(const std::string& servers,
     done = begin();
   }
   if (!done || client_->state() != zkclient::State::connected) {
-    return Error{ErrorCode::unreachable, fmt::format("no coordinator of {} answers within {} ms",
+    return Error{ErrorCode::unreachable, fmt::format("no coordinator of {} responds within {} ms",
                                                      servers, options_.timeout.millis())};
   }
   took_ = session_.lane().now() - started;

@@ -159,22 +159,24 @@ int take_down(Session& session, const std::string& directory) {
   if (!end_tasks(
           session, [&] { return leftovers(session, directory); }, cgroups)) {
     const auto left = leftovers(session, directory);
-    std::fprintf(stderr, "synod down: %zu processes of %s will not end (first pid %lld)\n",
+    std::fprintf(stderr, "synod down: %zu processes of %s did not exit (first pid %lld)\n",
                  left.size(), directory.c_str(),
                  left.empty() ? 0LL : static_cast<long long>(left.front().id.pid));
     return exit_failed;
   }
   forget_secrets(session, file, directory);
-  std::printf(" %lld tasks stopped, %lld processes ended, nothing left behind (state kept in %s)\n",
-              static_cast<long long>(tasks), static_cast<long long>(servers),
-              short_path(directory).c_str());
+  std::printf(
+      " %lld tasks stopped, %lld processes exited, nothing left behind (state kept in %s)\n",
+      static_cast<long long>(tasks), static_cast<long long>(servers),
+      short_path(directory).c_str());
   return exit_success;
 }
 
 int down_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  Flags flags("down", "end the cluster that `synod up` started; state is kept");
-  flags.text("dir", &options.directory, "the cluster's directory (SYNOD_DIR, then ./.synod)");
+  Flags flags("down");
+  flags.text("dir=DIR", &options.directory,
+             "the cluster's directory; without it SYNOD_DIR, then ./.synod");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

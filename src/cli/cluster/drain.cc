@@ -160,10 +160,10 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
     }
     if (left.empty()) {
       std::printf(" %s %s   %s\n %s\n", name.c_str(),
-                  state == "unreachable" ? "is unreachable, and may still run tasks" : "is empty",
+                  state == "unreachable" ? "is unreachable, and may still run tasks" : "is drained",
                   span_in_words(waiting.elapsed().millis()).c_str(),
-                  is_gone ? "it never comes back: its machine may be switched off"
-                          : as_typed("back into service: synod drain --off " + name).c_str());
+                  is_gone ? "it is removed for good: its machine may be switched off"
+                          : as_typed("return it to service: synod drain --off " + name).c_str());
       return exit_success;
     }
     if (left.size() != told) {
@@ -174,11 +174,12 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
     }
     waiting.tell(name, std::to_string(told),
                  some_of(left) + (told == 1 ? " has" : " have") +
-                     " been told to end and may take the time of their grace periods");
+                     " been told to stop and may use their whole grace period");
   } while (waiting.goes_on());
-  std::printf("%s %s: %s; still there: %s. They are told to end, and no new ones come: %s\n",
-              session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
-              some_of(left).c_str(), as_typed("synod status").c_str());
+  std::printf(
+      "%s %s: %s; still running: %s. They are being stopped, and the agent is cordoned: %s\n",
+      session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
+      some_of(left).c_str(), as_typed("synod status").c_str());
   return waiting.exit_code();
 }
 
@@ -255,19 +256,19 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
       }
     }
     if (left != told && left != 0) {
-      std::printf(" %s: %zu instance%s of apps, until others serve elsewhere\n", name.c_str(), left,
-                  left == 1 ? "" : "s");
+      std::printf(" %s: %zu instance%s of apps, until their replacements are ready\n", name.c_str(),
+                  left, left == 1 ? "" : "s");
       std::fflush(stdout);
       changed = session.lane().now();
     } else if (!why.empty()) {
-      std::printf(" they wait for room:%s\n %s\n", why.c_str(),
-                  as_typed("end them all the same: synod drain --now " + name).c_str());
+      std::printf(" waiting for capacity:%s\n %s\n", why.c_str(),
+                  as_typed("stop them anyway: synod drain --now " + name).c_str());
       std::fflush(stdout);
       changed = Instant::max();  // once is enough
     }
     told = left;
     if (!apps.empty() && !waiting.goes_on()) {
-      std::printf("%s %s: %s; apps go on leaving it, and nothing else was ended: %s\n",
+      std::printf("%s %s: %s; apps continue to move off it, and nothing else was stopped: %s\n",
                   session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
                   as_typed("synod drain " + name).c_str());
       return false;
@@ -303,9 +304,9 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
   }
   const std::string name((*agent)["name"].as_string());
   if (options.off || options.keep) {
-    std::printf(
-        " %s %s\n", name.c_str(),
-        options.off ? "may have tasks again" : "gets no new tasks; what runs there goes on");
+    std::printf(" %s %s\n", name.c_str(),
+                options.off ? "accepts tasks again"
+                            : "is cordoned: it gets no new tasks, and its tasks keep running");
     return exit_success;
   }
   return options.detach ? exit_success : follow(session, target, *agent, options.gone, waiting);
@@ -315,25 +316,23 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
 
 int drain_main(const std::vector<std::string>& arguments) {
   DrainOptions options;
-  Flags flags("drain",
-              "empty an agent and keep new tasks away, so that its machine can be worked on: apps "
-              "serve elsewhere first, then all that is left ends");
+  Flags flags("drain");
   add_target_flags(flags, &options.target);
-  flags.text("grace", &options.grace,
-             "the longest that a task may take to end, whatever its own grace period says");
-  flags.toggle("keep", &options.keep, "only keep new tasks away; what runs there goes on");
-  flags.toggle("gone", &options.gone, "once it is empty the agent never comes back");
-  flags.toggle("off", &options.off, "take the agent back into service");
+  flags.text("grace=DURATION", &options.grace,
+             "the longest time that a task gets to stop; overrides its own grace period");
+  flags.toggle("keep", &options.keep, "only cordon the agent: its tasks keep running");
+  flags.toggle("gone", &options.gone, "remove the agent for good once it is drained");
+  flags.toggle("off", &options.off, "uncordon the agent: it accepts tasks again");
   flags.toggle("now", &options.now,
-               "end apps' instances at once; others start when they have ended");
+               "stop app instances at once, without waiting for their replacements");
   add_timeout_flag(flags, &options.limit);
-  flags.toggle("detach", &options.detach, "as --now, and do not wait until it is empty");
-  flags.rest("AGENT", &options.agents, "its name, id, host or address");
+  flags.toggle("detach", &options.detach, "as --now, and do not wait until it is drained");
+  flags.rest("AGENT", &options.agents, "its name, ID, host or address");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (options.agents.empty()) {
-    return fail("drain", Error{ErrorCode::invalid_argument, "which agent?"}, "synod status");
+    return fail("drain", Error{ErrorCode::invalid_argument, "expected one agent"}, "synod status");
   }
   if (options.off + options.keep + (options.gone || !options.grace.empty()) > 1) {
     return fail("drain", Error{ErrorCode::invalid_argument,

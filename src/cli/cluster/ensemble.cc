@@ -26,11 +26,12 @@ Ensemble::Ensemble(Session& session, const std::string& zk, const std::string& a
       connection_(session, target_, {ensemble_patience, auth, false, true}) {}
 
 Error Ensemble::no_right() const {
-  return Error{ErrorCode::permission_denied,
-               has_login_ ? "this is not the password of its super user; the first machine keeps "
-                            "it in /etc/synod/joined.super, or with --dir in DIR/super"
-                          : "only its super user may add a coordinator or take one out: --auth "
-                            "digest:super:PASSWORD"};
+  return Error{
+      ErrorCode::permission_denied,
+      has_login_
+          ? "this is not the password of its super user; the first machine keeps "
+            "it in /etc/synod/joined.super, or with --dir in DIR/super"
+          : "only its super user may add or remove a coordinator: --auth digest:super:PASSWORD"};
 }
 
 Status Ensemble::connect() {
@@ -51,7 +52,7 @@ namespace {
 template <typename T>
 Result<T> result_of(const std::optional<zkclient::Answer<T>>& answer) {
   if (!answer.has_value()) {
-    return Error{ErrorCode::timed_out, "the coordinator does not answer"};
+    return Error{ErrorCode::timed_out, "the coordinator does not respond"};
   }
   if (!answer->ok()) {
     const zkclient::Failure& why = answer->error();
@@ -95,7 +96,7 @@ Result<bool> Ensemble::change(const std::string& joining, const std::string& lea
     case zkwire::Code::connection_loss: return false;
     case zkwire::Code::no_auth: return no_right();
     case zkwire::Code::reconfig_disabled:
-      return Error{ErrorCode::internal, "the servers' zoo.cfg does not say reconfigEnabled=true"};
+      return Error{ErrorCode::internal, "the servers' zoo.cfg does not set reconfigEnabled=true"};
     default: return Error{ErrorCode::internal, zkclient::to_string((*answer)->error())};
   }
 }

@@ -107,7 +107,7 @@ class Join {
       SYNOD_TRY_ASSIGN(wishes_.own_address, machine::own_address_towards(other));
     } else if (!is_own(other.host)) {
       return Error{ErrorCode::invalid_argument,
-                   other.host + " is no address of this machine, where others could join it"};
+                   other.host + " is not an address of this machine that others can reach"};
     }
     SYNOD_TRY_ASSIGN(wishes_.super, super_of(flags_.auth));
     units_ = flags_.directory.empty() && has_units(session_.machine().disk());
@@ -206,9 +206,9 @@ class Join {
     return machine::is_for(store.certificates.front().get(), own)
                ? Status()
                : Error{ErrorCode::invalid_argument,
-                       fmt::format("{} is the certificate of another machine: it does not name "
-                                   "{}, by which the others reach this one. Let SYNOD_TLS name "
-                                   "this machine's own, or make one: synod tls init {}",
+                       fmt::format("{} is the certificate of another machine: it does not name {}, "
+                                   "by which the others reach this one. Set SYNOD_TLS to this "
+                                   "machine's own, or create one: synod tls init {}",
                                    path, own, own)};
   }
 
@@ -226,8 +226,8 @@ class Join {
   // What may be wrong if nobody answers.
   Error unanswered(Error error) const {
     error.message += wishes_.tls.empty()
-                         ? "; if it speaks TLS, SYNOD_TLS must name this machine's certificate"
-                         : ", neither in clear text nor by TLS (" + without_tls_because_ + ")";
+                         ? "; if it uses TLS, SYNOD_TLS must name this machine's certificate"
+                         : ", neither in plaintext nor over TLS (" + without_tls_because_ + ")";
     return error;
   }
 
@@ -249,7 +249,7 @@ class Join {
     if (flags_.first && !wishes_.super.empty() &&
         coordinator::digest_identity(wishes_.super) != config->super_digest) {
       return Error{ErrorCode::already_exists,
-                   "a cluster began here already, and " + path + " names another super user"};
+                   "a cluster was already created here, and " + path + " names another super user"};
     }
     return {};
   }
@@ -275,8 +275,8 @@ class Join {
     SYNOD_TRY_ASSIGN(coordinator::ZooConfig members, coordinator::parse_members(text));
     if (wishes_.coordinator && members.servers.empty()) {
       return Error{ErrorCode::invalid_argument,
-                   "the coordinator there stands alone and can take in no other; a cluster that "
-                   "can grow begins with synod join --first ADDRESS"};
+                   "the coordinator there is standalone and accepts no members; create a cluster "
+                   "that can grow with synod join --first ADDRESS"};
     }
     return members;
   }
@@ -292,7 +292,7 @@ class Join {
     }
     return Error{ErrorCode::already_exists, wishes_.data_dir +
                                                 " holds a coordinator's data, and not this "
-                                                "cluster's; end that one and move the data away"};
+                                                "cluster's; stop that one and move the data away"};
   }
 
   // Before anything is started.
@@ -316,7 +316,7 @@ class Join {
       }
       if (session_.lane().now() > deadline || !session_.wait(join_pause)) {
         return Error{ErrorCode::timed_out,
-                     "this coordinator did not catch up with the others; its log says why"};
+                     "this coordinator did not catch up with the others; see its log"};
       }
     }
   }
@@ -324,7 +324,7 @@ class Join {
   // Until a master leads and this machine's agent belongs to it.
   Status await_agent(const std::string& agent) {
     const Instant deadline = session_.lane().now() + join_patience;
-    Error lacks{ErrorCode::timed_out, "nothing answers"};
+    Error lacks{ErrorCode::timed_out, "no response"};
     do {
       const Status there = ask_agent(agent);
       if (there.ok()) {
@@ -357,7 +357,7 @@ class Join {
     }
     if (!told["registered"].as_bool()) {
       return Error{ErrorCode::not_found,
-                   "the agent at " + agent + " is not registered; its log says why"};
+                   "the agent at " + agent + " is not registered; see its log"};
     }
     SYNOD_TRY_ASSIGN(const json::Value state, session_.get(agent, "/state"));
     resources_ = state["resources"];
@@ -370,18 +370,18 @@ class Join {
             ? ""
             : fmt::format(", {} cpus, {:.1f} GiB", number_in_words(resources_["cpus"].as_double()),
                           resources_["mem"].as_double() / 1024);
-    std::printf(" %s   agent %s%s%s\n", flags_.first ? "a cluster begins here" : "joined",
+    std::printf(" %s   agent %s%s%s\n", flags_.first ? "created a cluster" : "joined",
                 plan.agent.c_str(), size.c_str(),
                 plan.coordinator ? ", with a coordinator, a master and a scheduler" : "");
-    std::printf(" page     %s%s\n", http::scheme_of(session_.tls()), master_.c_str());
+    std::printf(" console  %s%s\n", http::scheme_of(session_.tls()), master_.c_str());
     if (flags_.first) {
       std::printf(
-          " others   synod join %s                 makes another machine an agent\n"
-          "          synod join %s --coordinator --auth digest:%s\n"
-          "                                     and a coordinator, too%s%s\n",
+          " others   synod join %s                 adds another machine as an agent\n          "
+          "synod join %s --coordinator --auth digest:%s\n                                     and "
+          "a coordinator, too%s%s\n",
           wishes_.own_address.c_str(), wishes_.own_address.c_str(),
           wishes_.super.empty() ? "super:PASSWORD" : wishes_.super.c_str(),
-          wishes_.super.empty() ? "; PASSWORD was told when the cluster began"
+          wishes_.super.empty() ? "; PASSWORD was printed when the cluster was created"
                                 : "; the password is kept in ",
           wishes_.super.empty() ? "" : super_path_.c_str());
       if (wishes_.closed) {
@@ -390,8 +390,8 @@ class Join {
     }
     if (!wishes_.tls.empty() && !wishes_.closed) {
       std::printf(
-          " open     the coordinators of this cluster speak clear text, as it was founded: whoever "
-          "reaches\n          them reads and writes there\n");
+          " open     the coordinators of this cluster use plaintext, as when it was created: "
+          "anyone who can reach\n          them can read and write\n");
     }
   }
 
@@ -410,25 +410,24 @@ class Join {
 
 int join_main(const std::vector<std::string>& arguments) {
   JoinFlags join;
-  Flags flags("join", "make this machine an agent of the cluster that HOST belongs to");
-  flags.rest("HOST", &join.hosts, "HOST[:PORT] of one of its coordinators [2181]");
+  Flags flags("join");
+  flags.rest("HOST", &join.hosts, "one of the cluster's coordinators; the default port is 2181");
   flags.toggle("coordinator", &join.coordinator,
-               "a coordinator that votes, a master and a service scheduler, too");
+               "also run a voting coordinator, a master and an app scheduler");
   flags.toggle("first", &join.first,
-               "begin a cluster that others can join; HOST is this machine's own address");
-  flags.text("auth", &join.auth, "digest:super:PASSWORD, for --coordinator");
-  flags.text("path", &join.path, "where the masters' election is");
-  flags.text("dir", &join.directory,
-             "keep state there and run without systemd; `synod down --dir` ends it");
+               "create a cluster that others can join; HOST is this machine's own address");
+  flags.text("auth=CREDENTIALS", &join.auth, "digest:super:PASSWORD, for --coordinator");
+  flags.text("path=ZNODE", &join.path, "the znode of the masters' election");
+  flags.text("dir=DIR", &join.directory,
+             "keep state in this directory and run without systemd; `synod down --dir` stops it");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (join.hosts.size() != 1 || !join.path.starts_with('/')) {
-    return fail(
-        "join",
-        Error{ErrorCode::invalid_argument,
-              join.hosts.size() == 1 ? "--path begins with /" : "which cluster? Name a HOST"},
-        "synod join HOST");
+    return fail("join",
+                Error{ErrorCode::invalid_argument,
+                      join.hosts.size() == 1 ? "--path begins with /" : "missing argument HOST"},
+                "synod join HOST");
   }
   Session session;
   session.reach_members_by(own_tls(session.machine().disk()));

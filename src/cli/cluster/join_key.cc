@@ -11,6 +11,7 @@
 #include "cli/config/secrets_key.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/access/digest.h"
+#include "platform/base/text/base64.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::cli {
@@ -29,11 +30,11 @@ Result<access::SecretKeys> keys_of_leader(Session& session, const KeyRequest& wa
   SYNOD_TRY_ASSIGN(const http::Response answer,
                    session.call(master, std::move(request), Duration::seconds(10)));
   if (answer.status != 200) {
-    return Error{ErrorCode::refused, "the master answered " + std::to_string(answer.status)};
+    return Error{ErrorCode::refused, "the master returned " + std::to_string(answer.status)};
   }
   SYNOD_TRY_ASSIGN(const json::Value body, json::parse(answer.body));
   return access::unwrapped_keys(login, challenge,
-                                access::from_base64url(body["keys"].as_string()).value_or(""));
+                                text::from_base64url(body["keys"].as_string()).value_or(""));
 }
 
 // The name of each encrypted value ends with the id of its key.

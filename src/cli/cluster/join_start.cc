@@ -136,7 +136,7 @@ Status start_own(Session& session, const JoinPlan& plan) {
 int keep_main(const std::vector<std::string>& arguments) {
   std::string directory;
   Flags flags("keep", "keep running what cluster.json lists (started by synod join)");
-  flags.text("dir", &directory, "where it lies");
+  flags.text("dir=DIR", &directory, "the cluster's directory");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -92,10 +92,10 @@ int end_installed_tasks(Session& session) {
     return process.argv.size() > 1 && process.argv[1] == "executor";
   });
   if (!end_tasks(session, left)) {
-    return fail("leave", Error{ErrorCode::internal, "some tasks of this machine will not end"});
+    return fail("leave", Error{ErrorCode::internal, "some tasks of this machine did not stop"});
   }
   if (tasks > 0) {
-    std::printf(" %lld task%s of this machine ended\n", static_cast<long long>(tasks),
+    std::printf(" %lld task%s of this machine stopped\n", static_cast<long long>(tasks),
                 tasks == 1 ? "" : "s");
   }
   return exit_success;
@@ -169,7 +169,7 @@ class Leave {
 
   static Error alone(const std::string& how) {
     return Error{ErrorCode::invalid_argument,
-                 "this machine is a cluster of its own and has none to leave; it ends by " + how};
+                 "this machine is a cluster of its own and has none to leave; stop it with " + how};
   }
 
   // Whether the others go on without our coordinator.
@@ -201,8 +201,8 @@ class Leave {
     }
     if (2 * answer <= voters_left_) {
       return Error{ErrorCode::permission_denied,
-                   fmt::format("without this machine {} of {} coordinators would answer, which is "
-                               "no quorum; start the others first",
+                   fmt::format("without this machine {} of {} coordinators would respond, which is "
+                               "not a quorum; start the others first",
                                answer, voters_left_)};
     }
     return check_right();
@@ -219,8 +219,8 @@ class Leave {
     return flags_.lose_data
                ? Status()
                : Status(Error{ErrorCode::permission_denied,
-                              "this machine is the last of its cluster, which ends with it; end it "
-                              "all the same: synod leave --lose-data"});
+                              "this machine is the last of its cluster, which would be destroyed; "
+                              "to leave anyway: synod leave --lose-data"});
   }
 
   std::string login() const {
@@ -362,8 +362,8 @@ class Leave {
       }
       if (session_.lane().now() > deadline || !session_.wait(change_pause)) {
         return Error{ErrorCode::timed_out,
-                     "the other coordinators did not let this one go: they are no quorum, or "
-                     "another change is under way; the agent stays empty, try again"};
+                     "the other coordinators did not remove this one: they have no quorum, or "
+                     "another reconfiguration is in progress; the agent stays drained, try again"};
       }
     }
   }
@@ -423,7 +423,7 @@ class Leave {
     if (!number_ || is_last_) {
       return "";
     }
-    return voters_left_ == 1   ? "; 1 coordinator remains, and all depends on it"
+    return voters_left_ == 1   ? "; 1 coordinator remains, a single point of failure"
            : voters_left_ == 2 ? "; 2 coordinators remain, and both are needed: let another "
                                  "machine join with --coordinator"
                                : fmt::format("; {} coordinators remain", voters_left_);
@@ -447,19 +447,16 @@ class Leave {
 
 int leave_main(const std::vector<std::string>& arguments) {
   LeaveFlags leave;
-  Flags flags("leave",
-              "take this machine out of its cluster: what runs here starts elsewhere first, then "
-              "its servers end");
-  flags.text("dir", &leave.target.directory, "the directory that `synod join --dir` was given");
-  flags.text("auth", &leave.auth,
+  Flags flags("leave");
+  flags.text("dir=DIR", &leave.target.directory, "the directory that `synod join --dir` was given");
+  flags.text("auth=CREDENTIALS", &leave.auth,
              "digest:super:PASSWORD, if this machine has a coordinator and did not keep it");
   flags.toggle("lose-data", &leave.lose_data,
-               "also if apps have data here that are nowhere else, or if it is the last machine");
-  flags.toggle(
-      "now", &leave.now,
-      "do not wait until apps serve elsewhere: they start there when they have ended here");
+               "leave even if apps have their only data here, or if this is the last machine");
+  flags.toggle("now", &leave.now,
+               "stop app instances at once, without waiting for their replacements");
   flags.toggle("tasks", &leave.tasks,
-               "only end the tasks that the package's agent has left running");
+               "only stop the tasks that the package's agent has left running");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

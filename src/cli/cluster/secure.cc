@@ -47,9 +47,9 @@ Status settle_security(const Result<ClusterFile>& earlier, const std::string& di
     return {};
   }
   if (*secure && earlier->tls.empty()) {
-    return Error{
-        ErrorCode::invalid_argument,
-        short_path(directory) + " holds a cluster that began without --secure; use another --dir"};
+    return Error{ErrorCode::invalid_argument,
+                 short_path(directory) +
+                     " holds a cluster that was created without --secure; use another --dir"};
   }
   *secure = !earlier->tls.empty();
   return {};

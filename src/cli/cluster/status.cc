@@ -1,16 +1,14 @@
-// `synod status`, `synod ps`: what the leading master and the scheduler say.
+// `synod status`: what the leading master and the scheduler say.
 #include <fmt/format.h>
 
 #include <cstdio>
-#include <set>
 
 #include "cli/apps/explain.h"
+#include "cli/apps/ingress_hosts.h"
 #include "cli/client/cluster_view.h"
-#include "cli/client/end_task.h"
 #include "cli/client/key_copy.h"
 #include "cli/client/local_users.h"
 #include "cli/client/notices.h"
-#include "cli/client/services_client.h"
 #include "cli/client/session.h"
 #include "cli/client/without_quorum.h"
 #include "cli/client/word.h"
@@ -45,7 +43,7 @@ std::string quorum_line(const ClusterView& view, const Target& target) {
 }
 
 std::string masters_line(const ClusterView& view, const Target& target) {
-  std::string line = fmt::format(" masters  {} leads, epoch {}",
+  std::string line = fmt::format(" masters  {} is the leader, epoch {}",
                                  name_of(target, view.master_leader()), view.epoch());
   const Json& failover = view.json["failover"];
   if (failover.is_null()) {
@@ -53,7 +51,7 @@ std::string masters_line(const ClusterView& view, const Target& target) {
   }
   const std::int64_t ago = view.json["now_at_ms"].as_int() - failover["at_ms"].as_int();
   line += fmt::format(" ({} {} {} ago", name_of(target, std::string(failover["from"].as_string())),
-                      failover["cause"].as_string() == "died" ? "ended" : "fell silent",
+                      failover["cause"].as_string() == "died" ? "crashed" : "became unresponsive",
                       age_in_words(ago));
   if (const Json* elected = failover.find("elected_ms"); elected != nullptr) {
     line += "; elected after " + span_in_words(elected->as_int());
@@ -88,8 +86,8 @@ std::string silent_line(const ClusterView& view, const Target& target) {
   }
   const std::string name = name_of(target, std::string(from));
   return fmt::format(
-      " {} silent for {} (its session's limit): {} leads, epoch {}; on waking {} will see that it "
-      "is deposed and exit\n",
+      " {} was unresponsive for {} (its session timeout): {} is the leader, epoch {}; if {} "
+      "resumes, it will exit\n",
       name, span_in_words(elected->as_int()), name_of(target, view.master_leader()), view.epoch(),
       name);
 }
@@ -112,7 +110,7 @@ std::string tasks_line(const ClusterView& view, const Target& target) {
   line += older ? ", pids unchanged" : "";
   const std::string from(failover["from"].as_string());
   if (follows_again(view, from)) {
-    line += "     " + name_of(target, from) + " restarted, follows";
+    line += "     " + name_of(target, from) + " restarted as a standby";
   }
   return line + "\n";
 }
@@ -131,12 +129,37 @@ std::string schedulers_line(const ClusterView& view) {
   if (any) {
     return away.empty() ? "" : fmt::format(" apps     no scheduler is connected for {}\n", away);
   }
-  return fmt::format(
-      " apps     no scheduler is connected{}: nothing new starts, and what ends is not replaced\n",
-      away.empty() ? "" : " (" + away + ")");
+  return fmt::format(" apps     no scheduler is connected{}: no task is started or replaced\n",
+                     away.empty() ? "" : " (" + away + ")");
+}
+
+// The app schedulers, and the servers that the master expects and does not see. A master of 0.4.0
+// reports neither.
+std::string servers_lines(const ClusterView& view) {
+  std::string schedulers;
+  for (const Json& one : view.json["schedulers"].items()) {
+    schedulers += fmt::format("{}{} ({})", schedulers.empty() ? "" : ", ", one["name"].as_string(),
+                              one["leader"].as_bool() ? "leader" : "standby");
+  }
+  std::string text = schedulers.empty() ? "" : " apps     schedulers " + schedulers + "\n";
+  for (const Json& one : view.json["missing"].items()) {
+    text += fmt::format(" missing  {} {} at {}\n", one["role"].as_string(), one["name"].as_string(),
+                        one["address"].as_string());
+  }
+  return text;
 }
 
 void print_agents(const ClusterView& view) {
+  constexpr std::size_t named_max = 8;
+  std::string active;
+  std::size_t count = 0;
+  for (const Json& agent : view.json["agents"].items()) {
+    if (agent["state"].as_string() == "active" && ++count <= named_max) {
+      active += (active.empty() ? "   " : ", ") + std::string(agent["name"].as_string());
+    }
+  }
+  std::printf(" agents   %zu/%zu%s%s\n", count, view.json["agents"].items().size(), active.c_str(),
+              count > named_max ? as_typed(", ...: synod nodes").c_str() : "");
   for (const Json& agent : view.json["agents"].items()) {
     const std::string state(agent["state"].as_string());
     const std::int64_t now_ms = view.json["now_at_ms"].as_int();
@@ -189,25 +212,14 @@ std::string coordinator_lines(Session& session, const Target& target) {
   return text;
 }
 
-// For a column: "12s", "4min".
-std::string short_span(std::int64_t millis) {
-  std::string text = age_in_words(millis);
-  std::erase(text, ' ');
-  return text;
-}
-
-std::string percent(double part, double whole) {
-  return fmt::format("{:.0f}% of {}", part * 100, number_in_words(whole));
-}
-
 }  // namespace
 
 int status_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::string path;
-  Flags flags("status", "the cluster in a few lines");
+  Flags flags("status");
   add_target_flags(flags, &options);
-  flags.text("q,-q", &path, "print one value, such as leader.master.pid");
+  flags.text("q,-q=FIELD", &path, "print one value, such as leader.master.pid");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -232,6 +244,9 @@ int status_main(const std::vector<std::string>& arguments) {
   if (path.empty() || path.starts_with("notices")) {  // asks every master
     merged.set("notices", gather_notices(session, *target, *view));
   }
+  const bool judges = path.empty() || path.starts_with("health");
+  const AppsHealth apps = judges ? apps_health(session, *target, *view) : AppsHealth();
+  merged.set("health", cluster_health(*view, apps));
   if (!path.empty()) {
     return print_path(merged, path);
   }
@@ -241,12 +256,10 @@ int status_main(const std::vector<std::string>& arguments) {
   }
   std::fputs(quorum_line(*view, *target).c_str(), stdout);
   if (!target->tls.empty()) {
-    std::printf(" secured  by TLS, for callers with a certificate alone; yours: %s\n",
-                short_path(target->tls).c_str());
+    std::printf(" secured  by mutual TLS; your certificate: %s\n", short_path(target->tls).c_str());
     const auto zk = zkclient::parse_connect_string(target->zk);
     if (zk.ok() && !zk->tls.enabled()) {
-      std::printf(
-          " open     the coordinators, which speak clear text: who reaches them needs none\n");
+      std::printf(" open     the coordinators use plaintext and need no certificate\n");
     }
   }
   std::fputs(coordinator_lines(session, *target).c_str(), stdout);
@@ -258,113 +271,14 @@ int status_main(const std::vector<std::string>& arguments) {
   std::fputs(masters_line(*view, *target).c_str(), stdout);
   std::fputs(silent_line(*view, *target).c_str(), stdout);
   std::fputs(tasks_line(*view, *target).c_str(), stdout);
-  std::fputs(schedulers_line(*view).c_str(), stdout);
+  std::fputs((schedulers_line(*view) + servers_lines(*view)).c_str(), stdout);
   print_agents(*view);
-  std::fputs(apps_in_trouble(session, *target, *view).c_str(), stdout);
+  std::fputs(apps.lines.c_str(), stdout);
+  if (view->subscribed("synod-services")) {
+    std::fputs(ingress_notices(session, *target).c_str(), stdout);
+  }
   std::fputs(key_copy_line(session, *target).c_str(), stdout);
-  return exit_success;
-}
-
-namespace {
-
-std::string ports_of(const Json& task) {
-  std::string text;
-  for (const Json& port : task["ports"].items()) {
-    text += (text.empty() ? "" : ",") + std::to_string(port.as_int());
-  }
-  return text.empty() ? "-" : text;
-}
-
-std::vector<std::string> row_of(const Json& instance, const Json& app, const ClusterView& view) {
-  const Json& task = task_of(view, instance["task_id"].as_string());
-  const std::string progress = progress_of(task);
-  const std::string last(progress.empty() ? instance["last"].as_string() : progress);
-  const auto dash = [](std::string text) { return text.empty() ? "-" : text; };
-  return {std::string(instance["name"].as_string()),
-          std::string(instance["phase"].as_string()),
-          dash(std::string(instance["agent"].as_string())),
-          percent(task["used"]["cpus"].as_double(), app["cpus"].as_double()),
-          fmt::format("{:.0f}/{:.0f} MiB", task["used"]["mem"].as_double(), app["mem"].as_double()),
-          ports_of(instance),
-          std::to_string(instance["restarts"].as_int()),
-          short_span(instance["age_ms"].as_int()),
-          dash(last)};
-}
-
-// Whatever else runs: tasks of other frameworks, and those of ours that no app wants (any more).
-// `listed`: ids of the tasks that have a row.
-void add_others(const ClusterView& view, const std::set<std::string>& listed,
-                std::vector<std::vector<std::string>>& rows) {
-  for (const Json& task : view.json["tasks"].items()) {
-    const std::string id(task["id"].as_string());
-    if (!is_live(task) || listed.contains(id)) {
-      continue;
-    }
-    const std::int64_t started = task["started_at_ms"].as_int();
-    const std::int64_t age = started == 0 ? 0 : view.json["now_at_ms"].as_int() - started;
-    std::string state(task["state"].as_string().substr(std::string_view("TASK_").size()));
-    for (char& c : state) {
-      c = static_cast<char>(c - 'A' + 'a');
-    }
-    const std::string name(task["name"].as_string());
-    const std::string progress = progress_of(task);
-    rows.push_back(
-        {name, state, std::string(task["agent"].as_string()),
-         percent(task["used"]["cpus"].as_double(), task["cpus"].as_double()),
-         fmt::format("{:.0f}/{:.0f} MiB", task["used"]["mem"].as_double(), task["mem"].as_double()),
-         ports_of(task), "-", short_span(age),
-         "of " + std::string(task["framework"].as_string()) + (name == id ? "" : ", id " + id) +
-             (progress.empty() ? "" : ": " + progress)});
-  }
-}
-
-}  // namespace
-
-int ps_main(const std::vector<std::string>& arguments) {
-  TargetOptions options;
-  Flags flags("ps", "what runs, where, and how it fares");
-  add_target_flags(flags, &options);
-  if (const auto exit = flags.parse(arguments)) {
-    return *exit;
-  }
-  Session session;
-  const auto target = find_target(session, options);
-  if (!target.ok()) {
-    return fail("ps", target.error());
-  }
-  const auto view = read_cluster_view(session, *target);
-  if (!view.ok()) {
-    return fail("ps", view.error());
-  }
-  const auto services = ask_services(session, *target, "");
-  if (options.output == "json") {
-    Json both = Json::object({{"tasks", view->json["tasks"]}});
-    both.set("apps", services.ok() ? (*services)["apps"] : Json());
-    std::printf("%s\n", json::to_pretty_string(both).c_str());
-    return exit_success;
-  }
-  std::vector<std::vector<std::string>> rows = {
-      {"TASK", "STATE", "AGENT", "CPU", "MEM", "PORTS", "RESTARTS", "AGE", "LAST"}};
-  std::set<std::string> listed;
-  if (services.ok()) {
-    for (const Json& app : (*services)["apps"].items()) {
-      for (const Json& instance : app["tasks"].items()) {
-        listed.emplace(instance["task_id"].as_string());
-        rows.push_back(row_of(instance, app, *view));
-      }
-      if (app["instances"].as_int() == 0 && app["tasks"].items().empty()) {
-        const std::string name(app["name"].as_string());
-        rows.push_back(
-            {name, "stopped", "-", "-", "-", "-", "-", "-", as_typed("synod start " + name)});
-      }
-    }
-  }
-  add_others(*view, listed, rows);
-  std::fputs(table(rows).c_str(), stdout);
-  if (!services.ok()) {
-    std::fprintf(stderr, "synod ps: the service scheduler does not answer: %s\n",
-                 services.error().message.c_str());
-  }
+  std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());
   return exit_success;
 }
 

@@ -10,8 +10,6 @@
 namespace synod::cli {
 namespace {
 
-constexpr Duration pause_first = Duration::millis(100);
-constexpr Duration pause_max = Duration::seconds(5);
 constexpr Duration healthy_after = Duration::seconds(10);
 constexpr Duration kill_after = Duration::seconds(3);
 
@@ -77,10 +75,10 @@ Status Supervisor::spawn(Child& child) {
 }
 
 void Supervisor::ended(Child& child, const ports::ExitStatus& status) {
-  lane_.log().warning("up", "{} pid={} ended: {}", child.plan->id, child.id.pid,
+  lane_.log().warning("up", "{} pid={} exited: {}", child.plan->id, child.id.pid,
                       ports::to_string(status));
   if (lane_.now() - child.started >= healthy_after) {
-    child.pause = pause_first;
+    child.backoff.reset();
   }
   child.id = {};
   write_file();
@@ -93,7 +91,7 @@ void Supervisor::ended(Child& child, const ports::ExitStatus& status) {
   if (!options_.restart) {
     return;
   }
-  lane_.after(child.pause, scope_.wrap([this, &child] {
+  lane_.after(child.backoff.next(lane_.entropy().next()), scope_.wrap([this, &child] {
     if (stopping_ || child.id.pid != 0) {
       return;
     }
@@ -103,7 +101,6 @@ void Supervisor::ended(Child& child, const ports::ExitStatus& status) {
     }
     write_file();
   }));
-  child.pause = std::min(child.pause * 2, pause_max);
 }
 
 // A month of ordinary use fills no disk.

@@ -16,6 +16,7 @@
 
 #include "cli/client/cluster_file.h"
 #include "cli/cluster/up_plan.h"
+#include "platform/base/backoff.h"
 #include "platform/ports/disk.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/processes.h"
@@ -53,7 +54,7 @@ class Supervisor {
     const PlannedProcess* plan = nullptr;
     ports::ProcessId id;
     std::unique_ptr<ports::ProcessWatch> watch;
-    Duration pause = Duration::millis(100);
+    Backoff backoff{Duration::millis(100), Duration::seconds(5)};
     Instant started;
   };
 

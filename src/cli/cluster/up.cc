@@ -41,22 +41,22 @@ struct UpFlags {
 };
 
 void add_flags(Flags& flags, UpFlags* up) {
-  flags.text("dir", &up->options.directory, "where state, logs and cluster.json lie");
-  flags.number("coordinators", &up->options.coordinators, "how many coordinators (1, 3 or 5)");
-  flags.number("masters", &up->options.masters, "how many masters; 0: the coordinators alone");
-  flags.number("agents", &up->options.agents, "how many agents");
-  flags.number("services", &up->options.services, "how many service schedulers");
+  flags.text("dir=DIR", &up->options.directory, "the directory for state, logs and cluster.json");
+  flags.number("coordinators", &up->options.coordinators, "the number of coordinators (1, 3 or 5)");
+  flags.number("masters", &up->options.masters,
+               "the number of masters; 0 starts only the coordinators");
+  flags.number("agents", &up->options.agents, "the number of agents");
+  flags.number("services", &up->options.services, "the number of app schedulers");
   flags.number("base-port", &up->options.base_port,
                "first of the ports to use; 0: 2181, 5050, 5061, 8080, 31000 and up");
-  flags.text("zk", &up->options.zk,
+  flags.text("zk=URL", &up->options.zk,
              "use these ZooKeeper servers (zk://host:port,.../mesos), start no coordinators");
-  flags.toggle("secure", &up->options.secure,
-               "TLS on every port, for callers with a certificate alone");
-  flags.text("local", &up->options.local,
-             "who may do everything besides root and you, of this machine's users: owner "
-             "(nobody), everyone, or a Unix group");
+  flags.toggle("secure", &up->options.secure, "use mutual TLS on every port");
+  flags.text("local=owner|everyone|GROUP", &up->options.local,
+             "which local users have full access besides root and you: owner (none), everyone, or "
+             "a Unix group");
   flags.toggle("detach", &up->detach, "return once the cluster is ready");
-  flags.toggle("no-restart", &up->no_restart, "leave dead what dies");
+  flags.toggle("no-restart", &up->no_restart, "do not restart servers that exit");
 }
 
 std::vector<std::string> supervise_command(const UpFlags& up) {
@@ -94,17 +94,18 @@ Status check_ports(Session& session, const UpPlan& plan) {
                                                              [](std::unique_ptr<ports::Stream>) {});
     if (!listener.ok()) {
       const std::string& why = listener.error().message;
-      const bool taken = why.find("Address already in use") != std::string::npos;
+      const bool taken = listener.error().code == ErrorCode::already_exists;
       if (taken && !is_listened_at(at.port)) {
-        return Error{listener.error().code,
-                     fmt::format("{} needs {}, which an outgoing connection of this machine has "
-                                 "just now; try again in a minute, or keep such connections away: "
-                                 "sysctl net.ipv4.ip_local_port_range",
-                                 process.id, process.address)};
+        return Error{
+            listener.error().code,
+            fmt::format(
+                "{} needs {}, which an outgoing connection of this machine is using; try again in "
+                "a minute, or keep such connections away: sysctl net.ipv4.ip_local_port_range",
+                process.id, process.address)};
       }
       return Error{listener.error().code,
                    fmt::format("{} needs {}, {}", process.id, process.address,
-                               taken ? "where another program listens" : "but " + why)};
+                               taken ? "where another process is listening" : "but " + why)};
     }
   }
   return {};
@@ -117,7 +118,7 @@ Status check_disk(const ports::Host& host, const std::string& directory) {
   const auto space = host.disk_space(directory);
   if (space.ok() && space->available_bytes < least_bytes) {
     return Error{ErrorCode::full,
-                 fmt::format("only {} KiB are free in {}; a cluster needs {} MiB to begin with",
+                 fmt::format("only {} KiB are free in {}; a cluster needs {} MiB to start",
                              space->available_bytes >> 10, directory, least_bytes >> 20)};
   }
   return {};
@@ -165,7 +166,7 @@ Status adopt_running(const ClusterFile& file, const UpPlan& plan, UpOptions* opt
     const auto running = static_cast<std::int64_t>(file.of_role(role).size());
     if (options->*count != running && options->*count != defaults.*count) {
       return Error{ErrorCode::invalid_argument,
-                   fmt::format("a cluster with --{}={} runs in {}; end it first", flag, running,
+                   fmt::format("a cluster with --{}={} runs in {}; stop it first", flag, running,
                                short_path(options->directory))};
     }
     options->*count = running;
@@ -180,7 +181,7 @@ Status adopt_running(const ClusterFile& file, const UpPlan& plan, UpOptions* opt
     if (options->base_port != 0 && m1 != nullptr && process.id == m1->id &&
         process.address != m1->address) {
       return Error{ErrorCode::invalid_argument,
-                   fmt::format("the cluster in {} runs on other ports (m1 at {}); end it first",
+                   fmt::format("the cluster in {} runs on other ports (m1 at {}); stop it first",
                                short_path(options->directory), m1->address)};
     }
   }
@@ -228,7 +229,7 @@ std::string missing(const ClusterView& view, const UpOptions& options) {
     return fmt::format("{} of {} agents", view.active_agents(), options.agents);
   }
   if (options.services > 0 && !view.subscribed("synod-services")) {
-    return "the service scheduler";
+    return "the app scheduler";
   }
   return "";
 }
@@ -332,7 +333,7 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
                     shares_of(view) + found_by_agents(session, target)});
   }
   std::fputs(table(rows).c_str(), stdout);
-  std::printf(" page          %s%s   logs  %s/logs    ready in %s\n",
+  std::printf(" console       %s%s   logs  %s/logs    ready in %s\n",
               http::scheme_of(session.tls()), masters.front().c_str(),
               short_path(target.directory).c_str(), span_in_words(millis).c_str());
   if (!target.tls.empty()) {
@@ -353,10 +354,10 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
 
 // Where rights are on, whoever starts the cluster need not be somebody who may look at it.
 void print_closed(Session& session, const Target& target, std::int64_t millis) {
-  std::printf(" page          %s%s   logs  %s/logs    ready in %s\n",
+  std::printf(" console       %s%s   logs  %s/logs    ready in %s\n",
               http::scheme_of(session.tls()), addresses_of(target, "master").front().c_str(),
               short_path(target.directory).c_str(), span_in_words(millis).c_str());
-  std::printf("%s\n", as_typed(" rights are on  synod login   and you see what you may").c_str());
+  std::printf("%s\n", as_typed(" access control is on: synod login").c_str());
 }
 
 // Waits until the cluster answers as it should; the view is null if it tells us nothing. Says what
@@ -381,7 +382,7 @@ Result<ClusterView> wait_ready(Session& session, const UpFlags& up, ports::Proce
     }
     if (!session.machine().processes().alive(supervisor)) {
       return Error{ErrorCode::internal,
-                   "the supervisor ended; see " + up.options.directory + "/logs/up.log"};
+                   "the supervisor exited; see " + up.options.directory + "/logs/up.log"};
     }
     if (!session.wait(ready_poll_interval)) {
       return Error{ErrorCode::closed, "interrupted while waiting for " + lacks};
@@ -461,7 +462,7 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
   if (up.detach || found) {
     return exit_success;
   }
-  std::printf(" Ctrl-C ends it all\n");
+  std::printf(" Ctrl-C stops the cluster\n");
   std::fflush(stdout);
   session.machine().run();
   return take_down(session, up.options.directory);
@@ -472,7 +473,7 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
 int up_main(const std::vector<std::string>& arguments) {
   UpFlags up;
   up.options.directory = default_directory();
-  Flags flags("up", "start a highly available cluster on this machine");
+  Flags flags("up");
   add_flags(flags, &up);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -558,7 +559,7 @@ int supervise_main(const std::vector<std::string>& arguments) {
     machine.log().error("up", "{}", started.error().message);
   }
   machine.run();
-  machine.log().info("up", "ending {} processes", supervisor.running());
+  machine.log().info("up", "stopping {} processes", supervisor.running());
   supervisor.stop([&] { machine.stop(); });
   machine.run();
   return exit_success;

@@ -56,7 +56,7 @@ Status check_counts(const UpOptions& options) {
   const std::int64_t last = options.base_port + 50 + task_ports;
   if (options.base_port < 0 || last > 65535) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("--base-port must leave room for {} ports", 50 + task_ports)};
+                 fmt::format("--base-port must be followed by {} more ports", 50 + task_ports)};
   }
   return {};
 }
@@ -158,7 +158,8 @@ class Planner {
     std::string text;
     for (const auto& [letter, port, count] :
          {std::tuple{'c', ports_.client, options_.zk.empty() ? options_.coordinators : 0},
-          std::tuple{'m', ports_.master, options_.masters}}) {
+          std::tuple{'m', ports_.master, options_.masters},
+          std::tuple{'s', ports_.services, options_.services}}) {
       for (std::int64_t i = 0; i < count; ++i) {
         text += fmt::format("{}{}{}={}", text.empty() ? "" : ",", letter, i + 1, at(port + i));
       }

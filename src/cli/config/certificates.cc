@@ -35,8 +35,8 @@ Status Certificates::open(bool may_begin) {
   if (certificate.has_value() || !may_begin) {
     return Error{ErrorCode::not_found,
                  path(certificate.has_value() ? "authority.key" : "authority.pem") +
-                     " is not there: only it can sign" +
-                     (may_begin ? "" : "; synod tls init HOST... makes one")};
+                     " is missing, and is needed to sign certificates" +
+                     (may_begin ? "" : "; synod tls init HOST... creates one")};
   }
   std::error_code error;
   std::filesystem::create_directories(directory_, error);

@@ -1,5 +1,5 @@
 // The subcommands of `synod`. Each lives in a file of its own, named after it, and is listed once
-// in commands.cc.
+// in commands.cc. catalog.h describes them.
 //
 // Exit codes, for all of them: 0 success, 1 failed, 2 usage, 3 unreachable, 4 timed out. Those that
 // run something and wait for it end as that did (128 and the number of a signal), and with 125
@@ -28,10 +28,13 @@ using CommandMain = int (*)(const std::vector<std::string>& arguments);
 
 struct Command {
   std::string_view name;
-  std::string_view summary;  // one line of `synod help`; empty: internal, not listed
   CommandMain main;
 };
 
 std::span<const Command> commands();
+// By name or alias; nullptr if there is none.
+CommandMain find_main(std::string_view name);
+// Prints the nearest name; returns exit_usage.
+int unknown_command(const std::string& name);
 
 }  // namespace synod::cli

@@ -78,7 +78,8 @@ class KeptRoster final : public zkclient::Roster {
       servers_ = servers;
     }
     if (!path_.empty()) {
-      writer_.try_post(
+      // If the queue is full the file stays as it is: it is only a hint for the next start.
+      (void)writer_.try_post(
           [path = path_, given = given_, servers] { write_servers(path, given, servers); });
     }
   }

@@ -2,7 +2,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <cstdio>
@@ -11,10 +10,14 @@
 
 #include "cli/config/commands.h"
 #include "cli/config/content.h"
+#include "cli/config/help.h"
 #include "cli/config/typed.h"
+#include "cli/config/verbs.h"
 #include "platform/base/check.h"
 #include "platform/base/nearest.h"
 #include "platform/base/saved_text.h"
+#include "platform/base/text/duration.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
@@ -26,21 +29,51 @@ std::string value_in_file(const std::string& flag, const std::string& value) {
   const std::string path = value.substr(file_scheme.size());
   const auto content = read_content(path);
   if (!content.ok()) {
-    throw CLI::ValidationError("--" + flag, content.error().message);
+    throw CLI::ValidationError(flag, content.error().message);
   }
   std::string text = to_utf8(*content);
   text.erase(text.find_last_not_of(" \t\r\n") + 1);
   return text;
 }
 
+std::string invalid_value(const FlagInfo& flag, const std::string& value) {
+  const std::string expected = flag.type.empty()         ? "true or false"
+                               : flag.type == "N"        ? "a whole number"
+                               : flag.type == "DURATION" ? "a duration such as 500ms, 10s or 2h"
+                                                         : flag.type;
+  return "invalid value \"" + value + "\": expected " + expected;
+}
+
+// A help that begins with "set, back: " declares a flag of these verbs.
+void split_off_verbs(const CommandInfo& command, FlagInfo* flag) {
+  const std::size_t colon = flag->help.find(": ");
+  if (colon == std::string::npos) {
+    return;
+  }
+  std::vector<std::string> verbs;
+  for (const std::string& word : split_words(std::string_view(flag->help).substr(0, colon))) {
+    const VerbInfo* verb = find_verb(command, word.substr(0, word.find(',')));
+    if (verb == nullptr) {
+      return;
+    }
+    verbs.push_back(first_name(verb->names));
+  }
+  flag->verbs = std::move(verbs);
+  flag->help.erase(0, colon + 2);
+}
+
+// Set while usage_of() runs a command: --help then stores its Usage here and prints nothing.
+thread_local Usage* requested_usage = nullptr;
+
 }  // namespace
 
 struct Flags::Impl {
-  explicit Impl(const std::string& name, const std::string& about)
-      : command(name), app(about, "synod " + name) {
-    app.set_help_flag("-h,--help", "print this and exit");
+  Impl(const std::string& name, const std::string& summary) : app("", "synod " + name) {
+    usage.name = name;
+    usage.command = find_command(name);
+    usage.summary = usage.command != nullptr ? std::string(usage.command->summary) : summary;
+    app.set_help_flag("-h,--help");
     app.allow_extras(false);
-    app.option_defaults()->always_capture_default(false);
   }
 
   using Take = std::function<bool(const std::string&)>;
@@ -50,26 +83,73 @@ struct Flags::Impl {
     Take take;
   };
 
-  CLI::Option* add(const std::string& name, const std::string& help, const Take& take_value) {
-    const Take take = [take_value, name](const std::string& value) {
-      return take_value(value.starts_with(file_scheme) ? value_in_file(name, value) : value);
-    };
-    names.push_back("--" + name);
+  // Records the flag for the help. `spec`: "name", "name,-n", "name=TYPE" or "name,-n=TYPE".
+  FlagInfo& declare(const std::string& spec, const std::string& type, const std::string& help) {
+    const std::size_t equals = spec.find('=');
+    const std::string names = spec.substr(0, equals);
+    const std::size_t comma = names.find(',');
+    FlagInfo& flag = usage.flags.emplace_back();
+    flag.name = "--" + names.substr(0, comma);
+    flag.short_name = comma == std::string::npos ? "" : names.substr(comma + 1);
+    flag.type = equals == std::string::npos ? type : spec.substr(equals + 1);
+    if (flag.name == "--output") {
+      flag.short_name = "-o";
+    }
+    flag.help = help;
+    flag.common = declares_common;
+    if (usage.command != nullptr) {
+      split_off_verbs(*usage.command, &flag);
+    }
+    return flag;
+  }
+
+  static std::string spellings(const FlagInfo& flag) {
+    return flag.name + (flag.short_name.empty() ? "" : "," + flag.short_name);
+  }
+
+  CLI::Option* add(const FlagInfo& flag, const Take& take) {
     CLI::Option* option = app.add_option_function<std::string>(
-        "--" + name,
-        [take, name](const std::string& value) {
+        spellings(flag), [take, flag](const std::string& value) {
           if (!take(value)) {
-            throw CLI::ValidationError("--" + name, "cannot take \"" + value + "\"");
+            throw CLI::ValidationError(flag.name, invalid_value(flag, value));
           }
-        },
-        help);
-    known.push_back({name, option, take});
+        });
+    known.push_back({flag.name.substr(2), option, take});
     return option;
+  }
+
+  // For file:///path the flag takes what that file holds.
+  CLI::Option* add_with_files(const FlagInfo& flag, const Take& take) {
+    return add(flag, [take, name = flag.name](const std::string& value) {
+      return take(value.starts_with(file_scheme) ? value_in_file(name, value) : value);
+    });
+  }
+
+  // After --help: narrowed to the verb, if one was typed.
+  Usage asked_for() const {
+    Usage narrowed = usage;
+    if (usage.command != nullptr && positional != nullptr && !positional->results().empty()) {
+      narrowed.verb = find_verb(*usage.command, positional->results().front());
+    }
+    if (narrowed.verb != nullptr) {
+      narrowed.summary = narrowed.verb->summary;
+      std::erase_if(narrowed.flags, [name = first_name(narrowed.verb->names)](const FlagInfo& f) {
+        return !f.verbs.empty() && std::find(f.verbs.begin(), f.verbs.end(), name) == f.verbs.end();
+      });
+    }
+    return narrowed;
+  }
+
+  int reject(const std::string& message, const std::string& advice) const {
+    std::fprintf(stderr, "synod %s: %s\ntry: %s\n", typed_command(usage.name).c_str(),
+                 message.c_str(), as_typed(advice).c_str());
+    return exit_usage;
   }
 
   // After the command line, which counts more.
   void take_environment() {
-    for (const Known& flag : known) {
+    for (std::size_t i = 0; i < known.size(); ++i) {
+      const Known& flag = known[i];
       if (flag.option->count() > 0) {
         const std::vector<std::string>& values = flag.option->results();
         given[flag.name] = values.empty() ? "" : values.back();
@@ -84,7 +164,7 @@ struct Flags::Impl {
         variables["--" + flag.name] = variable;
         given[flag.name] = value;
         if (!flag.take(value)) {
-          throw CLI::ValidationError(variable, "cannot take \"" + std::string(value) + "\"");
+          throw CLI::ValidationError(variable, invalid_value(usage.flags[i], value));
         }
         break;
       }
@@ -92,16 +172,16 @@ struct Flags::Impl {
   }
 
   static std::string in_capitals(std::string name) {
-    for (char& c : name) {
-      c = c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    }
-    return name;
+    std::replace(name.begin(), name.end(), '-', '_');
+    return text::to_upper(name);
   }
 
-  std::string command;
   CLI::App app;
-  std::vector<std::string> names;  // with dashes, for suggestions
-  std::vector<Known> known;
+  Usage usage;
+  bool declares_common = false;
+  std::vector<Known> known;  // in the order of usage.flags
+  CLI::Option* positional = nullptr;
+  std::vector<std::string>* words = nullptr;  // the target of `positional`
   std::vector<std::string> prefixes;
   std::map<std::string, std::string> given;
   std::map<std::string, std::string> variables;  // by --flag, of those that the environment gave
@@ -111,41 +191,26 @@ Flags::Flags(const std::string& command, const std::string& summary)
     : impl_(std::make_unique<Impl>(command, summary)) {}
 Flags::~Flags() = default;
 
-namespace {
-
-std::string with_default(const std::string& help, const std::string& value) {
-  return value.empty() ? help : help + " [" + value + "]";
-}
-
-std::string in_words(Duration d) {
-  if (d.nanos() % 1'000'000'000 == 0) {
-    return std::to_string(d.seconds()) + "secs";
-  }
-  return std::to_string(d.millis()) + "ms";
-}
-
-}  // namespace
-
 void Flags::text(const std::string& name, std::string* target, const std::string& help) {
-  impl_->add(name, with_default(help, *target), [target](const std::string& value) {
+  FlagInfo& flag = impl_->declare(name, "TEXT", help);
+  flag.default_value = *target;
+  impl_->add_with_files(flag, [target](const std::string& value) {
     *target = value;
     return true;
   });
 }
 
 void Flags::path(const std::string& name, std::string* target, const std::string& help) {
-  impl_->names.push_back("--" + name);
-  const Impl::Take take = [target](const std::string& value) {
+  impl_->add(impl_->declare(name, "FILE", help), [target](const std::string& value) {
     *target = value.substr(value.starts_with(file_scheme) ? file_scheme.size() : 0);
-    return !target->empty();
-  };
-  CLI::Option* option = impl_->app.add_option_function<std::string>(
-      "--" + name, [take](const std::string& value) { take(value); }, help);
-  impl_->known.push_back({name, option, take});
+    return true;
+  });
 }
 
 void Flags::number(const std::string& name, std::int64_t* target, const std::string& help) {
-  impl_->add(name, with_default(help, std::to_string(*target)), [target](const std::string& value) {
+  FlagInfo& flag = impl_->declare(name, "N", help);
+  flag.default_value = std::to_string(*target);
+  impl_->add_with_files(flag, [target](const std::string& value) {
     const char* last = value.data() + value.size();
     const auto [end, error] = std::from_chars(value.data(), last, *target);
     return error == std::errc() && end == last;
@@ -153,28 +218,30 @@ void Flags::number(const std::string& name, std::int64_t* target, const std::str
 }
 
 void Flags::toggle(const std::string& name, bool* target, const std::string& help) {
-  impl_->names.push_back("--" + name);
-  CLI::Option* option = impl_->app.add_flag("--" + name, *target, help);
-  impl_->known.push_back(
-      {name.substr(0, name.find(',')), option, [target](const std::string& value) {
-         *target = value == "true" || value == "1";
-         return *target || value == "false" || value == "0";
-       }});
+  FlagInfo& flag = impl_->declare(name, "", help);
+  flag.default_value = *target ? "true" : "";
+  CLI::Option* option = impl_->app.add_flag(Impl::spellings(flag), *target);
+  impl_->known.push_back({flag.name.substr(2), option, [target](const std::string& value) {
+                            *target = value == "true" || value == "1";
+                            return *target || value == "false" || value == "0";
+                          }});
 }
 
 void Flags::list(const std::string& name, std::vector<std::string>* target,
                  const std::string& help) {
-  impl_
-      ->add(name, help,
-            [target](const std::string& value) {
-              target->push_back(value);
-              return true;
-            })
-      ->trigger_on_parse();
+  const Impl::Take take = [target](const std::string& value) {
+    target->push_back(value);
+    return true;
+  };
+  impl_->add_with_files(impl_->declare(name, "TEXT", help), take)->trigger_on_parse();
 }
 
 void Flags::duration(const std::string& name, Duration* target, const std::string& help) {
-  impl_->add(name, with_default(help, in_words(*target)), [target](const std::string& value) {
+  FlagInfo& flag = impl_->declare(name, "DURATION", help);
+  flag.default_value = target->nanos() % 1'000'000'000 == 0
+                           ? std::to_string(target->seconds()) + "s"
+                           : std::to_string(target->millis()) + "ms";
+  impl_->add_with_files(flag, [target](const std::string& value) {
     const Result<Duration> parsed = parse_duration(value);
     if (parsed.ok()) {
       *target = *parsed;
@@ -184,22 +251,28 @@ void Flags::duration(const std::string& name, Duration* target, const std::strin
 }
 
 void Flags::without_meaning(const std::string& name, const std::string& why) {
-  impl_
-      ->add(name, "accepted, without effect: " + why,
-            [this, name, why](const std::string&) {
-              std::fprintf(stderr, "warning: %s has no effect here: %s\n",
-                           as_given("--" + name).c_str(), why.c_str());
-              return true;
-            })
-      ->expected(0, 1);
+  FlagInfo& flag = impl_->declare(name, "TEXT", why);
+  flag.ignored = true;
+  const Impl::Take take = [this, name = flag.name, why](const std::string&) {
+    std::fprintf(stderr, "warning: %s has no effect here: %s\n", as_given(name).c_str(),
+                 why.c_str());
+    return true;
+  };
+  impl_->add_with_files(flag, take)->expected(0, 1);
 }
+
+void Flags::set_common(bool common) { impl_->declares_common = common; }
 
 void Flags::rest(const std::string& name, std::vector<std::string>* target,
                  const std::string& help) {
   // CLI11 2.4 throws otherwise, that of Debian 12 takes anything.
   SYNOD_CHECK(
       std::all_of(name.begin(), name.end(), [](unsigned char c) { return std::isalpha(c) != 0; }));
-  impl_->app.add_option(name, *target, help);
+  impl_->positional = impl_->app.add_option(name, *target, help);
+  impl_->words = target;
+  FlagInfo& argument = impl_->usage.arguments.emplace_back();
+  argument.name = name;
+  argument.help = help;
 }
 
 void Flags::command_line(const std::string& name, std::vector<std::string>* target,
@@ -210,7 +283,7 @@ void Flags::command_line(const std::string& name, std::vector<std::string>* targ
 
 void Flags::environment_prefix(const std::string& prefix) { impl_->prefixes.push_back(prefix); }
 
-void Flags::footer(const std::string& text) { impl_->app.footer(text); }
+void Flags::footer(const std::string& text) { impl_->usage.footer = text; }
 
 namespace {
 
@@ -233,30 +306,50 @@ std::string unknown_flag(const std::vector<std::string>& arguments,
 }  // namespace
 
 std::optional<int> Flags::parse(const std::vector<std::string>& arguments) {
+  const Usage& usage = impl_->usage;
   try {
     std::vector<std::string> reversed(arguments.rbegin(), arguments.rend());
     impl_->app.parse(reversed);
     impl_->take_environment();
-    return std::nullopt;
   } catch (const CLI::CallForHelp&) {
-    std::fputs(impl_->app.help().c_str(), stdout);
+    if (requested_usage != nullptr) {
+      *requested_usage = impl_->asked_for();
+    } else {
+      std::fputs(help_text(impl_->asked_for()).c_str(), stdout);
+    }
     return exit_success;
   } catch (const CLI::ParseError& error) {
+    std::vector<std::string> names;
+    names.reserve(usage.flags.size());
+    for (const FlagInfo& flag : usage.flags) {
+      names.push_back(flag.name);
+    }
     // A value that a known flag cannot take is blamed on that flag, whatever else is there.
     const bool of_value = dynamic_cast<const CLI::ValidationError*>(&error) != nullptr ||
                           dynamic_cast<const CLI::ConversionError*>(&error) != nullptr;
-    const std::string unknown = of_value ? "" : unknown_flag(arguments, impl_->names);
-    if (unknown.empty()) {
-      std::fprintf(stderr, "synod %s: %s\n", impl_->command.c_str(), error.what());
-    } else {
-      const auto suggestion = nearest(unknown, impl_->names);
-      std::fprintf(stderr, "synod %s: unknown flag %s%s\n", impl_->command.c_str(), unknown.c_str(),
-                   suggestion ? ("; did you mean " + *suggestion + "?").c_str() : "");
-    }
-    const std::string help = as_typed("synod " + impl_->command + " --help");
-    std::fprintf(stderr, "try: %s\n", help.c_str());
-    return exit_usage;
+    const std::string unknown = of_value ? "" : unknown_flag(arguments, names);
+    const auto suggestion = nearest(unknown, names);
+    return impl_->reject(
+        unknown.empty()
+            ? std::string(error.what())
+            : "unknown flag " + unknown + (suggestion ? "; did you mean " + *suggestion + "?" : ""),
+        "synod " + typed_command(usage.name) + " --help");
   }
+  if (usage.command != nullptr && !usage.command->verbs.empty() && impl_->words != nullptr) {
+    if (const auto error = resolve_verb(*usage.command, impl_->words)) {
+      return impl_->reject(error->message, error->advice);
+    }
+  }
+  return std::nullopt;
+}
+
+Usage usage_of(CommandMain main, const std::string& verb) {
+  Usage usage;
+  requested_usage = &usage;
+  main(verb.empty() ? std::vector<std::string>{"--help"}
+                    : std::vector<std::string>{verb, "--help"});
+  requested_usage = nullptr;
+  return usage;
 }
 
 const std::map<std::string, std::string>& Flags::given() const { return impl_->given; }
@@ -279,38 +372,12 @@ std::string Flags::as_given(const std::string& message) const {
 }
 
 Result<Duration> parse_duration(const std::string& text) {
-  struct Unit {
-    const char* name;
-    std::int64_t nanos;
-  };
-  static constexpr Unit units[] = {
-      {"ns", 1},
-      {"us", 1'000},
-      {"ms", 1'000'000},
-      {"secs", 1'000'000'000},
-      {"s", 1'000'000'000},
-      {"mins", 60'000'000'000},
-      {"m", 60'000'000'000},
-      {"hrs", 3'600'000'000'000},
-      {"h", 3'600'000'000'000},
-      {"days", 86'400'000'000'000},
-      {"d", 86'400'000'000'000},
-      {"weeks", 604'800'000'000'000},
-  };
-  double value = 0;
-  const char* last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, value);
-  const std::string unit(end, last);
-  if (error == std::errc() && std::isfinite(value)) {
-    for (const Unit& u : units) {
-      const double nanos = value * static_cast<double>(u.nanos);
-      if (unit == u.name && std::fabs(nanos) < 9.2e18) {
-        return Duration::nanos(std::llround(nanos));
-      }
-    }
+  const bool negative = text.starts_with('-');
+  if (const auto span = text::parse_duration(std::string_view(text).substr(negative ? 1 : 0))) {
+    return negative ? Duration() - *span : *span;
   }
   return Error{ErrorCode::invalid_argument,
-               "\"" + text + "\" is not a duration such as 500ms, 10secs or 1mins"};
+               "\"" + text + "\" is not a duration such as 500ms, 10s or 2h"};
 }
 
 Result<double> parse_mebibytes(const std::string& text) {
@@ -327,10 +394,10 @@ Result<double> parse_mebibytes(const std::string& text) {
   std::string unit;
   for (const char* at = end; at != last; ++at) {
     if (*at != ' ') {
-      unit += static_cast<char>(std::tolower(static_cast<unsigned char>(*at)));
+      unit += text::to_lower(*at);
     }
   }
-  for (const std::string_view ending : {"ib", "b"}) {  // GB and GiB are G
+  for (const std::string_view ending : {"ib", "b", "i"}) {  // GB, GiB and Gi are G
     if (unit.size() > ending.size() && unit.ends_with(ending)) {
       unit.erase(unit.size() - ending.size());
     }
@@ -343,7 +410,7 @@ Result<double> parse_mebibytes(const std::string& text) {
     }
   }
   return Error{ErrorCode::invalid_argument,
-               "\"" + text + "\" is no size such as 128 (MiB), 512MB or 2GB"};
+               "\"" + text + "\" is not a size such as 128 (MiB), 512MB or 2GB"};
 }
 
 LogLevel log_level_of(const std::string& name) {

@@ -4,9 +4,12 @@
 // one; `--help` prints the list. Flags of Mesos that mean nothing here are accepted with one
 // warning. For a value `file:///path` stands what that file holds, as in Mesos.
 //
+// A flag's `name` may add a short form and the type of its value: "nodes,-n=N", "to=DIR",
+// "stream=stdout|stderr". `--output` always has `-o`. A `help` that begins with verbs, as in
+// "set, back: ...", is shown for these verbs only.
+//
 // Memory  Targets are borrowed and must outlive parse(). A target keeps its value if its flag is
-// absent:
-//         that value is the default, and `--help` shows it.
+//         absent: that value is the default, and `--help` shows it.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/config/commands.h"
 #include "platform/base/instant.h"
 #include "platform/base/log.h"
 #include "platform/base/result.h"
@@ -24,7 +28,8 @@ namespace synod::cli {
 
 class Flags {
  public:
-  Flags(const std::string& command, const std::string& summary);
+  // `summary`: of an internal command. Those of the others are in the catalog.
+  explicit Flags(const std::string& command, const std::string& summary = "");
   ~Flags();
   Flags(const Flags&) = delete;
   Flags& operator=(const Flags&) = delete;
@@ -41,7 +46,10 @@ class Flags {
   void duration(const std::string& name, Duration* target, const std::string& help);
   // Accepted without effect; `why` is printed once as a warning if it is given.
   void without_meaning(const std::string& name, const std::string& why);
-  // Arguments that are not flags, among flags or after `--`.
+  // While set, new flags are listed in the help as common to most commands.
+  void set_common(bool common);
+  // Arguments that are not flags, among flags or after `--`. Of a command with verbs, parse()
+  // checks them against the catalog (verbs.h).
   void rest(const std::string& name, std::vector<std::string>* target, const std::string& help);
   // The same, but from the first one on everything is taken as it is: a command with its own flags.
   void command_line(const std::string& name, std::vector<std::string>* target,
@@ -66,6 +74,10 @@ class Flags {
   struct Impl;
   std::unique_ptr<Impl> impl_;
 };
+
+struct Usage;
+// What a command, or one of its verbs, declares. Nothing is run or printed.
+Usage usage_of(CommandMain main, const std::string& verb = "");
 
 // The text form of Flags::duration. invalid_argument otherwise.
 Result<Duration> parse_duration(const std::string& text);

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
@@ -14,12 +15,7 @@ constexpr char settings_path[] = "/etc/synod/synod.conf";
 constexpr const char* unit_directories[] = {"/etc/systemd/system", "/usr/local/lib/systemd/system",
                                             "/usr/lib/systemd/system", "/lib/systemd/system"};
 
-std::string trimmed(const std::string& text) {
-  const std::size_t first = text.find_first_not_of(" \t\r");
-  return first == std::string::npos
-             ? ""
-             : text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
-}
+std::string trimmed(const std::string& line) { return std::string(text::trim(line)); }
 
 // "a b", 'a b' and a\ b, as systemd reads the files that EnvironmentFile= names.
 std::string unquoted(const std::string& value) {

@@ -6,8 +6,8 @@ namespace synod::cli {
 
 void add_tls_flag(Flags& flags, std::string* file) {
   flags.text("tls", file,
-             "speak HTTPS, and hear only who shows a certificate: a file with key, certificate "
-             "and authority (synod tls init)");
+             "serve HTTPS and require client certificates: a file with key, certificate and CA "
+             "(synod tls init)");
 }
 
 }  // namespace synod::cli

@@ -38,7 +38,7 @@ Status write_secret(const std::string& path, const std::string& secret, const st
   SYNOD_TRY(write_new_file(fresh, secret + "\n"));
   if (const passwd* entry = user.empty() ? nullptr : ::getpwnam(user.c_str())) {
     if (::chown(fresh.c_str(), entry->pw_uid, entry->pw_gid) != 0) {
-      return Error{ErrorCode::io, path + " cannot be given to the user " + user};
+      return Error{ErrorCode::io, path + " cannot be assigned to the user " + user};
     }
   }
   // A key that a power cut turns into an empty file takes all secrets with it.

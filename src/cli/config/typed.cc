@@ -1,22 +1,30 @@
 #include "cli/config/typed.h"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <filesystem>
 #include <string_view>
+
+#include "cli/config/catalog.h"
 
 namespace synod::cli {
 namespace {
 
 // Of those that look for a cluster.
-constexpr std::array<std::string_view, 29> finders = {
-    "run",   "ps",   "logs",  "kill",    "status", "explain", "zk",       "down",  "apply", "plan",
-    "scale", "stop", "start", "restart", "attach", "history", "rollback", "drain", "exec",  "top",
-    "files", "job",  "login", "logout",  "whoami", "rights",  "user",     "token", "names"};
+constexpr std::string_view finders[] = {
+    "run",      "ps",     "logs",  "kill",  "status", "explain", "zk",      "down",
+    "apply",    "plan",   "scale", "stop",  "start",  "restart", "attach",  "history",
+    "rollback", "drain",  "exec",  "top",   "files",  "job",     "login",   "logout",
+    "whoami",   "rights", "user",  "token", "names",  "nodes",   "promote", "inspect"};
+
+std::string canonical_command(const std::string& name) {
+  const CommandInfo* command = find_command(name);
+  return command == nullptr ? name : first_name(command->names);
+}
 
 struct Typed {
   std::string name = "synod";
+  std::string command;
   std::string flags;
 };
 
@@ -52,6 +60,12 @@ void set_typed_name(const std::string& name) {
   }
 }
 
+void set_typed_command(const std::string& name) { typed().command = name; }
+
+std::string typed_command(const std::string& command) {
+  return canonical_command(typed().command) == command ? typed().command : command;
+}
+
 void set_typed_flags(const std::string& flags, const std::string& more) {
   typed().flags = flags.empty() ? "" : as_word(flags);
   typed().flags += more.empty() ? "" : " " + as_word(more);
@@ -77,8 +91,7 @@ std::string as_typed(const std::string& text) {
         text.begin();
     const std::string subcommand = text.substr(at, end - at);
     out += typed().name + " " + subcommand;
-    if (!typed().flags.empty() &&
-        std::find(finders.begin(), finders.end(), subcommand) != finders.end()) {
+    if (!typed().flags.empty() && std::ranges::count(finders, canonical_command(subcommand)) != 0) {
       out += " " + typed().flags;
     }
     at = end;

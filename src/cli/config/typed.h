@@ -7,6 +7,10 @@ namespace synod::cli {
 
 // main tells argv[0], once, first.
 void set_typed_name(const std::string& name);
+// The name or alias by which the command was called.
+void set_typed_command(const std::string& name);
+// That alias, if it is one of `command`; otherwise `command`.
+std::string typed_command(const std::string& command);
 // The flags by which this command found its cluster ("--dir=/x"), if the next will need them too.
 void set_typed_flags(const std::string& flags, const std::string& more = "");
 

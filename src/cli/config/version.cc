@@ -7,7 +7,7 @@
 namespace synod::cli {
 
 int version_main(const std::vector<std::string>& arguments) {
-  Flags flags("version", "print the version");
+  Flags flags("version");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

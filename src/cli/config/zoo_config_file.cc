@@ -194,8 +194,8 @@ Status refuse_zookeeper_data(ports::Disk& disk, const coordinator::ZooConfig& co
   const std::string to = config.data_dir + ".synod";
   return Error{ErrorCode::invalid_argument,
                theirs +
-                   " holds the tree of an Apache ZooKeeper, which is not read here: clients would "
-                   "find an empty one. Once ZooKeeper has stopped: " +
+                   " holds Apache ZooKeeper data, which must be imported first: clients would find "
+                   "an empty tree. Once ZooKeeper has stopped: " +
                    import_command(config, to) + ", then dataDir=" + to +
                    (config.data_log_dir == config.data_dir ? "" : " without dataLogDir") +
                    ". While it runs: synod mirror"};

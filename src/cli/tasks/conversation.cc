@@ -155,7 +155,7 @@ void Conversation::take(ByteView piece) {
       if (!machine::Console::write(
               io.data().type() == ProcessIO::Data::STDERR ? STDERR_FILENO : STDOUT_FILENO,
               io.data().data())) {
-        failed_ = Error{ErrorCode::io, "nobody reads what it writes"};
+        failed_ = Error{ErrorCode::io, "its output is no longer being read"};
         session_.machine().stop();
         return;
       }

@@ -12,11 +12,13 @@ namespace {
 
 using Json = json::Value;
 
-int refused_to_strangers(const std::string& command, const Error& error, const ClusterView& view) {
+// Without a token or a certificate, a master accepts these requests from its own machine only.
+int refused_to_strangers(const Session& session, const std::string& command, const Error& error,
+                         const ClusterView& view) {
+  const bool anonymous = session.proof().token.empty() && !session.proof().by_certificate;
   const std::string leader = view.master_leader();
   return fail(command, error,
-              error.code == ErrorCode::permission_denied &&
-                      error.message.find("own machine") != std::string::npos
+              error.code == ErrorCode::permission_denied && anonymous
                   ? "ssh " + leader.substr(0, leader.rfind(':')) + " synod " + command + " ..."
                   : "");
 }
@@ -54,7 +56,7 @@ int exec_in(Session& session, const Target& target, const std::string& task_name
     return not_started;
   }
   const auto view = read_cluster_view(session, target);
-  return not_run(view.ok() ? refused_to_strangers("exec", code->error(), *view)
+  return not_run(view.ok() ? refused_to_strangers(session, "exec", code->error(), *view)
                            : fail("exec", code->error()));
 }
 
@@ -64,13 +66,12 @@ int exec_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   ConversationOptions wishes;
   std::vector<std::string> words;
-  Flags flags("exec", "run a command beside a task: synod exec -it web.1 -- sh");
+  Flags flags("exec");
   add_target_flags(flags, &options);
-  flags.toggle("interactive,-i", &wishes.interactive, "with your standard input");
-  flags.toggle("tty,-t", &wishes.terminal, "in a terminal, as shells and editors want it");
-  flags.command_line(
-      "TASK", &words,
-      "web.1, a task id or the beginning of one; then the command and its arguments");
+  flags.toggle("interactive,-i", &wishes.interactive, "pass standard input to the command");
+  flags.toggle("tty,-t", &wishes.terminal, "allocate a terminal, for shells and editors");
+  flags.command_line("TASK", &words,
+                     "web.1, a task ID or a prefix of one; then the command and its arguments");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -78,12 +79,12 @@ int exec_main(const std::vector<std::string>& arguments) {
     words.erase(words.begin() + 1);
   }
   if (words.size() < 2) {
-    return fail("exec", Error{ErrorCode::invalid_argument, "which command, beside which task?"},
+    return fail("exec", Error{ErrorCode::invalid_argument, "expected a task and a command"},
                 "synod exec -it web.1 -- sh");
   }
   if (wishes.terminal && wishes.interactive && !machine::Console::is_terminal(STDIN_FILENO)) {
     return fail("exec", Error{ErrorCode::invalid_argument,
-                              "-t wants a terminal, and standard input is none; leave it out"});
+                              "-t needs a terminal as standard input; leave it out"});
   }
   Session session;
   const auto target = find_target(session, options);
@@ -97,14 +98,14 @@ int exec_main(const std::vector<std::string>& arguments) {
 int attach_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> names;
-  Flags flags("attach", "what a task writes from now on, until it ends with its exit code");
+  Flags flags("attach");
   add_target_flags(flags, &options);
-  flags.rest("TASK", &names, "web.1, a task id or the beginning of one");
+  flags.rest("TASK", &names, "web.1, a task ID or a prefix of one");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   if (names.size() != 1) {
-    return fail("attach", Error{ErrorCode::invalid_argument, "to which task?"}, "synod ps");
+    return fail("attach", Error{ErrorCode::invalid_argument, "expected one task"}, "synod ps");
   }
   Session session;
   const auto target = find_target(session, options);
@@ -124,11 +125,11 @@ int attach_main(const std::vector<std::string>& arguments) {
   const auto code = conversation.listen();
   if (!code.ok()) {
     const auto view = read_cluster_view(session, *target);
-    return view.ok() ? refused_to_strangers("attach", code.error(), *view)
+    return view.ok() ? refused_to_strangers(session, "attach", code.error(), *view)
                      : fail("attach", code.error());
   }
   if (!*code) {
-    std::fprintf(stderr, "\n %s runs on\n", std::string((*task)["name"].as_string()).c_str());
+    std::fprintf(stderr, "\n %s keeps running\n", std::string((*task)["name"].as_string()).c_str());
     return exit_success;
   }
   return **code;

@@ -99,7 +99,7 @@ class Sandbox {
         return {};
       }
       if (!take(data)) {
-        return Error{ErrorCode::io, "cannot write what was read of " + path};
+        return Error{ErrorCode::io, "cannot write the content of " + path};
       }
       offset += data.size();
     }
@@ -169,7 +169,7 @@ Status copy_out(const Sandbox& sandbox, const std::string& from, const std::stri
     if (is_of_kind(file, kind_directory) || is_of_kind(file, kind_regular)) {
       SYNOD_TRY(copy_out(sandbox, from + "/" + name, to + "/" + name));
     } else {
-      std::fprintf(stderr, " left out: %s, which is no file\n", (from + "/" + name).c_str());
+      std::fprintf(stderr, " skipped %s: not a regular file\n", (from + "/" + name).c_str());
     }
   }
   return {};
@@ -202,7 +202,7 @@ int copy_main(Session& session, const Target& target, const std::vector<std::str
 int files_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> words;
-  Flags flags("files", "what lies in a task's sandbox: synod files web.1 [PATH]");
+  Flags flags("files");
   add_target_flags(flags, &options);
   flags.rest("TASK", &words,
              "web.1 or a task id, then a path: a directory is listed, a file printed; or "
@@ -212,7 +212,7 @@ int files_main(const std::vector<std::string>& arguments) {
   }
   const bool copies = words.size() > 1 && words.front() == "cp";
   if (words.empty() || words.size() > (copies ? 3U : 2U)) {
-    return fail("files", Error{ErrorCode::invalid_argument, "which task's, and which path?"},
+    return fail("files", Error{ErrorCode::invalid_argument, "expected a task and at most one path"},
                 "synod files web.1 stdout");
   }
   Session session;

@@ -161,9 +161,9 @@ Status LogSubject::find() {
   if (find_task() || (session_.wait(picture_age_max) && find_task())) {
     return {};
   }
-  if (const auto job = find_job(session_, target_, typed); job.ok()) {
+  if (const auto job = find_job(session_, target_, job_id_of(typed)); job.ok()) {
     kind_ = Kind::job;
-    name_ = typed;
+    name_ = job_id_of(typed);
     return read_job(*job, true) ? Status()
                                 : Status(Error{ErrorCode::not_found, typed + " has not run yet"});
   }
@@ -202,7 +202,7 @@ Result<std::map<Launch, std::string>> LogSubject::previous_run() const {
     }
   }
   if (last == nullptr) {
-    return Error{ErrorCode::not_found, "no run of " + name_ + " has ended yet"};
+    return Error{ErrorCode::not_found, "no run of " + name_ + " has finished yet"};
   }
   const Json& task = (*last)["tasks"].items().back();
   return std::map<Launch, std::string>{
@@ -215,7 +215,7 @@ Result<std::map<Launch, std::string>> LogSubject::previous(AgentBook& agents) co
   }
   if (kind_ == Kind::task) {
     return Error{ErrorCode::invalid_argument,
-                 typed_ + " is one run alone; name an app, one of its tasks (web.1) or a job"};
+                 typed_ + " is a single run; name an app, one of its tasks (web.1) or a job"};
   }
   struct Last {
     std::int64_t began = 0;
@@ -250,10 +250,10 @@ Result<std::map<Launch, std::string>> LogSubject::previous(AgentBook& agents) co
   }
   if (launches.empty()) {
     return Error{ErrorCode::not_found,
-                 "nothing is left of an earlier run of " + typed_ +
+                 "there are no logs of an earlier run of " + typed_ +
                      ": it has had none, or its sandbox is gone (agents keep them for a week, and "
                      "for less where the disk is full)" +
-                     (silent.empty() ? "" : "; these agents did not answer:" + silent)};
+                     (silent.empty() ? "" : "; these agents did not respond:" + silent)};
   }
   return launches;
 }

@@ -20,6 +20,7 @@ struct LogsOptions {
   bool follow = false;
   bool previous = false;
   std::string only;
+  std::int64_t tail = -1;
 
   bool as_json() const { return target.output == "json"; }
 };
@@ -32,7 +33,7 @@ class Printer {
   // Prints what is there of each. An error of one does not keep the others back.
   Status print(const std::map<Launch, std::string>& launches) {
     add(launches);
-    Status all;
+    Status all = skip_old_lines();
     for (const auto& tail : tails_) {
       if (Status printed = print(*tail); !printed.ok()) {
         all = std::move(printed);
@@ -44,6 +45,11 @@ class Printer {
   // Until all has ended and nothing comes after it.
   int follow() {
     add(subject_.launches());
+    // A task that has not started yet has no old lines.
+    if (const Status skipped = skip_old_lines();
+        !skipped.ok() && skipped.error().code == ErrorCode::permission_denied) {
+      return fail("logs", skipped.error());
+    }
     Instant looked = session_.lane().now();
     while (true) {
       bool ended = false;
@@ -74,6 +80,20 @@ class Printer {
   }
 
  private:
+  // --tail is for what exists now; tasks that start later are printed whole.
+  Status skip_old_lines() {
+    Status all;
+    for (const auto& tail : tails_) {
+      Status skipped = options_.tail < 0
+                           ? Status()
+                           : tail->skip_to_last(static_cast<std::uint64_t>(options_.tail));
+      if (!skipped.ok()) {
+        all = std::move(skipped);
+      }
+    }
+    return all;
+  }
+
   void add(const std::map<Launch, std::string>& launches) {
     for (const auto& [launch, name] : launches) {
       if (!known_.insert(launch).second) {
@@ -130,13 +150,15 @@ int print_logs(Session& session, const Target& target, const LogsOptions& option
 
 int logs_main(const std::vector<std::string>& arguments) {
   LogsOptions options;
-  Flags flags("logs", "what a task printed");
+  Flags flags("logs");
   add_target_flags(flags, &options.target);
   flags.toggle("follow,-f", &options.follow,
-               "go on as more comes, also from its next instances, until it has ended");
+               "stream new lines, also those of replacement instances");
   flags.toggle("previous,-p", &options.previous,
-               "of the last run that has ended: before a restart, a crash or a change");
-  flags.text("stream", &options.only, "stdout or stderr alone");
+               "the logs of the previous run: before a restart, a crash or a deployment");
+  flags.text("stream=stdout|stderr", &options.only, "print only this stream");
+  flags.number("tail,-n", &options.tail,
+               "only the last N lines of each stream of each task; -1 is all");
   flags.rest("NAME", &options.names,
              "an app (web), one of its tasks (web.1), a task id, or a job: its last run");
   if (const auto exit = flags.parse(arguments)) {
@@ -144,12 +166,14 @@ int logs_main(const std::vector<std::string>& arguments) {
   }
   if (options.names.size() != 1 ||
       (options.only != "" && options.only != "stdout" && options.only != "stderr")) {
-    return fail("logs", Error{ErrorCode::invalid_argument, "which task's, and of which stream?"},
-                "synod logs web.1 --stream=stderr");
+    return fail(
+        "logs",
+        Error{ErrorCode::invalid_argument, "expected one name, and stdout or stderr for --stream"},
+        "synod logs web.1 --stream=stderr");
   }
   if (options.follow && options.previous) {
-    return fail("logs", Error{ErrorCode::invalid_argument,
-                              "--previous has ended: there is nothing to follow"});
+    return fail("logs",
+                Error{ErrorCode::invalid_argument, "--previous and --follow cannot be combined"});
   }
   Session session;
   const auto target = find_target(session, options.target);

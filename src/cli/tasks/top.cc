@@ -106,10 +106,10 @@ int top_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> names;
   bool once = false;
-  Flags flags("top", "what tasks use, the busiest first; of one task, its processes");
+  Flags flags("top");
   add_target_flags(flags, &options);
-  flags.toggle("once,-1", &once, "a single time, as when the output is no terminal");
-  flags.rest("TASK", &names, "web.1, a task id or the beginning of one");
+  flags.toggle("once,-1", &once, "print once and exit, as when the output is not a terminal");
+  flags.rest("TASK", &names, "web.1, a task ID or a prefix of one");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

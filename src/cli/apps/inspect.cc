@@ -1,0 +1,124 @@
+// `synod inspect`: an app as a file that `synod apply` accepts.
+#include <cstdio>
+#include <functional>
+
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "orchestration/services/spec/app_json.h"
+#include "platform/yaml/yaml.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+Json without_member(const Json& object, std::string_view name) {
+  Json rest = Json::object();
+  for (const auto& [other, value] : object.members()) {
+    if (other != name) {
+      rest.append_member(other, value);
+    }
+  }
+  return rest;
+}
+
+// Removes each member, at any depth, without which `is_same` still holds.
+Json pruned(Json value, const std::function<bool(const Json&)>& is_same) {
+  if (value.is_array()) {
+    Json::Array items = value.items();
+    for (std::size_t i = 0; i < items.size(); ++i) {
+      items[i] = pruned(items[i], [&](const Json& item) {
+        Json::Array others = items;
+        others[i] = item;
+        return is_same(others);
+      });
+    }
+    return items;
+  }
+  const Json::Object members = value.members();
+  for (const Json::Member& member : members) {
+    const std::string& name = member.first;
+    if (Json rest = without_member(value, name); is_same(rest)) {
+      value = std::move(rest);
+    } else if (name != "env" && name != "labels") {  // they have no defaults, and may be many
+      value.set(name, pruned(member.second, [&](const Json& part) {
+                  return is_same(Json(value).set(name, part));
+                }));
+    }
+  }
+  return value;
+}
+
+// The parser itself says what a default is. An app that it rejects, from a newer scheduler, stays.
+Json without_defaults(const Json& app) {
+  const auto meaning = [](const Json& json) {
+    const auto parsed = services::app_from_json(json);
+    return parsed.ok() ? services::app_to_json(*parsed) : Json();
+  };
+  const Json whole = meaning(app);
+  if (whole.is_null()) {
+    return app;
+  }
+  const Json needed = pruned(app, [&](const Json& less) { return meaning(less) == whole; });
+  Json shown = Json::object();
+  for (const char* always : {"id", "instances", "cpus", "mem"}) {
+    shown.set(always, app[always]);
+  }
+  for (const auto& [name, value] : needed.members()) {
+    shown.set(name, value);
+  }
+  return shown;
+}
+
+Result<Json> definition_of(Session& session, const Target& target, const std::string& name) {
+  SYNOD_TRY_ASSIGN(const Json app, find_app(session, target, name));
+  const Json* version = app.at_path("versions.0.version");
+  SYNOD_TRY_ASSIGN(
+      const Json stored,
+      read_app_version(session, target, name, version == nullptr ? "" : version->as_string()));
+  return without_member(without_member(stored, "version"), "versionInfo");
+}
+
+}  // namespace
+
+int inspect_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::vector<std::string> names;
+  bool all = false;
+  Flags flags("inspect");
+  add_target_flags(flags, &options);
+  flags.toggle("defaults", &all, "include the fields that have their default value");
+  flags.rest("APP", &names, "an app; its environment variables are printed, its secrets are not");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (names.empty()) {
+    return fail("inspect", Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("inspect", target.error());
+  }
+  Json::Array apps;
+  for (const std::string& typed : names) {
+    const auto name = name_of_app(session, *target, "inspect", typed);
+    if (!name.ok()) {
+      return fail("inspect", name.error().error, name.error().advice);
+    }
+    const auto app = definition_of(session, *target, *name);
+    if (!app.ok()) {
+      return fail("inspect", app.error());
+    }
+    apps.push_back(all ? *app : without_defaults(*app));
+  }
+  const Json document = apps.size() == 1 ? apps.front() : Json(apps);
+  const std::string text =
+      options.output == "json" ? json::to_pretty_string(document) + "\n" : to_yaml(document);
+  std::fputs(text.c_str(), stdout);
+  return exit_success;
+}
+
+}  // namespace synod::cli

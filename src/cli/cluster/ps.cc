@@ -1,0 +1,205 @@
+// `synod ps`: tasks, as the app scheduler and the leading master report them.
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <set>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/end_task.h"
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/base/text/strings.h"
+#include "platform/http/printable.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+// For a column: "12s", "4min".
+std::string short_span(std::int64_t millis) {
+  std::string text = age_in_words(millis);
+  std::erase(text, ' ');
+  return text;
+}
+
+std::string percent(double part, double whole) {
+  return fmt::format("{:.0f}% of {}", part * 100, number_in_words(whole));
+}
+
+std::string ports_of(const Json& task) {
+  std::string text;
+  for (const Json& port : task["ports"].items()) {
+    text += (text.empty() ? "" : ",") + std::to_string(port.as_int());
+  }
+  return text.empty() ? "-" : text;
+}
+
+// The master hears of an exit before the scheduler does.
+std::string phase_of(const Json& instance, const Json& task) {
+  const std::string_view phase = instance["phase"].as_string();
+  const std::string_view state = task["state"].as_string();
+  const bool exited = state == "TASK_FAILED" || state == "TASK_FINISHED" || state == "TASK_KILLED";
+  return std::string(phase == "running" && exited ? "exited" : phase);
+}
+
+std::string health_of(const Json& instance) {
+  if (instance["crash_loop"].as_bool()) {
+    return "crash-loop";
+  }
+  if (const Json* state = instance.find("health_state")) {
+    return std::string(state->as_string() == "none" ? "-" : state->as_string());
+  }
+  const Json& healthy = instance["healthy"];  // all that a scheduler of 0.4.0 reports
+  return healthy.is_null() ? "-" : healthy.as_bool() ? "healthy" : "unhealthy";
+}
+
+std::vector<std::string> row_of(const Json& instance, const Json& app, const ClusterView& view) {
+  const Json& task = task_of(view, instance["task_id"].as_string());
+  const std::string progress = progress_of(task);
+  const std::string probe = http::printable(instance["probe"].as_string());
+  const std::string last = !progress.empty() ? progress
+                           : !probe.empty()  ? probe
+                                             : std::string(instance["last"].as_string());
+  const auto dash = [](std::string text) { return text.empty() ? "-" : text; };
+  return {
+      std::string(instance["name"].as_string()),
+      phase_of(instance, task),
+      dash(std::string(instance["agent"].as_string())),
+      percent(task["used"]["cpus"].as_double(), app["cpus"].as_double()),
+      fmt::format("{:.0f}/{:.0f} MiB", task["used"]["mem"].as_double(), app["mem"].as_double()),
+      ports_of(instance),
+      std::to_string(instance["restarts"].as_int()),
+      short_span(instance["age_ms"].as_int()),
+      std::to_string(instance["version"].as_int()) + (instance["old"].as_bool() ? " (old)" : ""),
+      health_of(instance),
+      dash(last)};
+}
+
+// Whatever else runs: tasks of other frameworks, and those of ours that no app wants (any more).
+// `listed`: ids of the tasks that have a row.
+void add_others(const ClusterView& view, const std::set<std::string>& listed,
+                std::vector<std::vector<std::string>>& rows) {
+  for (const Json& task : view.json["tasks"].items()) {
+    const std::string id(task["id"].as_string());
+    if (!is_live(task) || listed.contains(id)) {
+      continue;
+    }
+    const std::int64_t started = task["started_at_ms"].as_int();
+    const std::int64_t age = started == 0 ? 0 : view.json["now_at_ms"].as_int() - started;
+    const std::string state =
+        text::to_lower(task["state"].as_string().substr(std::string_view("TASK_").size()));
+    const std::string name(task["name"].as_string());
+    const std::string progress = progress_of(task);
+    rows.push_back(
+        {name, state, std::string(task["agent"].as_string()),
+         percent(task["used"]["cpus"].as_double(), task["cpus"].as_double()),
+         fmt::format("{:.0f}/{:.0f} MiB", task["used"]["mem"].as_double(), task["mem"].as_double()),
+         ports_of(task), "-", short_span(age), "-", "-",
+         "of " + std::string(task["framework"].as_string()) + (name == id ? "" : ", id " + id) +
+             (progress.empty() ? "" : ": " + progress)});
+  }
+}
+
+std::string task_table(const Json& apps, const ClusterView& view) {
+  std::vector<std::vector<std::string>> rows = {{"TASK", "STATE", "AGENT", "CPU", "MEM", "PORTS",
+                                                 "RESTARTS", "AGE", "VERSION", "HEALTH", "LAST"}};
+  std::set<std::string> listed;
+  for (const Json& app : apps.items()) {
+    for (const Json& instance : app["tasks"].items()) {
+      listed.emplace(instance["task_id"].as_string());
+      rows.push_back(row_of(instance, app, view));
+    }
+    if (app["instances"].as_int() == 0 && app["tasks"].items().empty()) {
+      const std::string name(app["name"].as_string());
+      rows.push_back({name, "stopped", "-", "-", "-", "-", "-", "-",
+                      std::to_string(app["version"].as_int()), "-",
+                      as_typed("synod start " + name)});
+    }
+  }
+  add_others(view, listed, rows);
+  return table(rows);
+}
+
+// Those that are named, or are in a namespace that is. not_found for a name that selects nothing.
+Result<Json> selected_apps(const Json& apps, const std::vector<std::string>& names) {
+  std::set<std::string> unused(names.begin(), names.end());
+  Json selected = Json::array();
+  for (const Json& app : apps.items()) {
+    const std::string path = std::string(app["name"].as_string()) + "/";
+    bool named = false;
+    for (const std::string& name : names) {
+      if (plain_name(name).empty() || path.starts_with(plain_name(name) + "/")) {
+        named = true;
+        unused.erase(name);
+      }
+    }
+    if (named) {
+      selected.push(app);
+    }
+  }
+  if (!unused.empty()) {
+    return Error{ErrorCode::not_found, "there is no app \"" + *unused.begin() + "\""};
+  }
+  return selected;
+}
+
+Json tasks_of_apps(const Json& apps, const ClusterView& view) {
+  Json tasks = Json::array();
+  for (const Json& app : apps.items()) {
+    for (const Json& instance : app["tasks"].items()) {
+      if (const Json& task = task_of(view, instance["task_id"].as_string()); !task.is_null()) {
+        tasks.push(task);
+      }
+    }
+  }
+  return tasks;
+}
+
+}  // namespace
+
+int ps_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  std::vector<std::string> names;
+  Flags flags("ps");
+  add_target_flags(flags, &options);
+  flags.rest("APP", &names, "only the tasks of these apps or namespaces");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("ps", target.error());
+  }
+  auto view = read_cluster_view(session, *target);
+  if (!view.ok()) {
+    return fail("ps", view.error());
+  }
+  const auto services = ask_services(session, *target, "");
+  Json apps = services.ok() ? (*services)["apps"] : Json();
+  if (!names.empty()) {
+    auto selected = services.ok() ? selected_apps(apps, names) : services;
+    if (!selected.ok()) {
+      return fail("ps", with_nearest(session, *target, names.front(), selected.error()));
+    }
+    apps = std::move(*selected);
+    view->json.set("tasks", tasks_of_apps(apps, *view));
+  }
+  if (options.output == "json") {
+    const Json both = Json::object({{"tasks", view->json["tasks"]}, {"apps", apps}});
+    std::printf("%s\n", json::to_pretty_string(both).c_str());
+    return exit_success;
+  }
+  std::fputs(task_table(apps, *view).c_str(), stdout);
+  if (!services.ok()) {
+    std::fprintf(stderr, "synod ps: the app scheduler does not respond: %s\n",
+                 services.error().message.c_str());
+  }
+  return exit_success;
+}
+
+}  // namespace synod::cli
