@@ -2,7 +2,7 @@
 #
 #   synod apply examples/web.yaml
 #   synod apply examples/canary.yaml
-#   synod apply --go-on shop/web        # promote it; or: synod rollback shop/web
+#   synod promote shop/web              # promote it; or: synod rollback shop/web
 id: /shop/web
 cmd: |
   mkdir site
