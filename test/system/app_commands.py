@@ -60,6 +60,8 @@ def errors_name_file_line_and_field(cluster):
     expect(cluster, 'ps fine', 'there is no app', code=1)  # all or nothing
     write('nested.json', {'id': 'a', 'cmd': 'sleep 1', 'healthChecks': [{'protocol': 'TCP', 'intervalSecond': 1}]})
     expect(cluster, 'apply nested.json', r'nested\.json:7: a: healthChecks.*"intervalSeconds"', code=2)
+    write('quoted.yaml', 'id: a\ncmd: sleep 1\ninstances: "2"\n')
+    expect(cluster, 'validate quoted.yaml', r'quoted\.yaml:3: a: instances .*quotes', code=1)
     write('job.yaml', 'id: shop/report\nrun:\n  cmd: "true"\n  cpus: lots\n  mem: 32Mi\n  disk: 0\n')
     expect(cluster, 'validate job.yaml', r'job\.yaml:4: shop/report: run\.cpus', code=1)
     expect(cluster, 'job apply job.yaml', r'job\.yaml:4: shop/report: run\.cpus', code=2)

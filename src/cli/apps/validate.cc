@@ -18,19 +18,25 @@ using Json = json::Value;
 using services::SpecKind;
 using services::SpecProblem;
 
+std::string located_error(const Spec& spec, const std::vector<std::string>& steps,
+                          const std::string& path, const Json& errors) {
+  const Json detail = Json::object({{"path", path}, {"errors", errors}});
+  return fmt::format(
+      "{}: {}: {}", spec.location_of(steps), spec.name(),
+      refusal_in_words(Json::object({{"details", Json::array().push(detail)}}), spec.json));
+}
+
 std::string problem_line(const Spec& spec, const SpecProblem& problem) {
-  return fmt::format("{}: {}: {}{}{}", spec.location_of(problem.steps), spec.name(), problem.field,
-                     problem.field.empty() ? "" : " ", problem.message);
+  const Json* value = spec.json.at_path(fmt::format("{}", fmt::join(problem.steps, ".")));
+  const auto unquoted = json::parse(value == nullptr ? "" : value->as_string());
+  return located_error(spec, problem.steps, problem.field, Json::array().push(problem.message)) +
+         (unquoted.ok() && unquoted->is_number() ? " (the quotes make this number a string)" : "");
 }
 
 // The scheduler decides what is wrong: it may be of another release, and a file may hold only some
 // fields of an existing app.
 std::string detail_line(const Spec& app, const std::string& path, const Json& errors) {
-  const std::vector<std::string> steps = services::spec_problem(path, "").steps;
-  const Json detail = Json::object({{"path", path}, {"errors", errors}});
-  return fmt::format(
-      "{}: {}: {}", app.location_of(steps), app.name(),
-      refusal_in_words(Json::object({{"details", Json::array().push(detail)}}), app.json));
+  return located_error(app, services::spec_problem(path, "").steps, path, errors);
 }
 
 Json details_of(const http::Response& response) {

@@ -112,22 +112,22 @@ class Composer {
       return wrong_at({lines, before.size() - (before.rfind('\n') + 1)}, problem);
     }
     const Mark mark{parser_.problem_mark.line, parser_.problem_mark.column};
-    if (is_tab_at(mark)) {
+    const std::vector<std::string_view> lines = text::split(text_, '\n');
+    const std::string_view line = mark.line < lines.size() ? lines[mark.line] : "";
+    if (mark.column < line.size() && line[mark.column] == '\t') {
       return wrong_at(mark, "a tab; YAML is indented by spaces");
+    }
+    // It comes with text that is copied from a web page. The parser may notice a line later.
+    for (std::size_t at = mark.line == 0 ? 0 : mark.line - 1; at <= mark.line && at < lines.size();
+         ++at) {
+      if (const std::size_t column = lines[at].find("\xc2\xa0"); column != std::string::npos) {
+        return wrong_at({at, column}, "a no-break space (U+00A0); replace it by a normal space");
+      }
     }
     const bool may_be_text = problem.find("cannot start any token") != std::string::npos ||
                              problem.find("values are not allowed") != std::string::npos;
     return wrong_at(mark,
                     problem + (may_be_text ? "; text with such characters needs quotes" : ""));
-  }
-  bool is_tab_at(const Mark& mark) const {
-    std::size_t start = 0;
-    for (std::size_t line = 0; line < mark.line && start != std::string_view::npos; ++line) {
-      start = text_.find('\n', start);
-      start = start == std::string_view::npos ? start : start + 1;
-    }
-    return start != std::string_view::npos && start + mark.column < text_.size() &&
-           text_[start + mark.column] == '\t';
   }
 
   Result<NodePtr> compose(Event& event, std::size_t depth) {

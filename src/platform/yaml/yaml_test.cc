@@ -36,6 +36,11 @@ TEST(YamlLines, json_has_lines_too) {
   EXPECT_EQ(line_at("{\"id\": ", {"id"}), 0U);
 }
 
+TEST(YamlErrors, a_no_break_space_is_named) {
+  EXPECT_EQ(parse_yaml("id:\xc2\xa0web\ninstances: 2\n").error().message,
+            "line 1, column 4: a no-break space (U+00A0); replace it by a normal space");
+}
+
 TEST(YamlWriter, quotes_only_what_needs_it) {
   const auto app = json::parse(R"({"id":"/web","mem":64.0,"env":{"A":"no","B":"1"},"l":[]})");
   EXPECT_EQ(to_yaml(*app), "id: /web\nmem: 64\nenv:\n  A: \"no\"\n  B: \"1\"\nl: []\n");
