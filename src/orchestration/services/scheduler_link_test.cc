@@ -36,7 +36,7 @@ TEST(SchedulerLink, masters_that_send_it_in_circles_are_asked_ever_more_seldom) 
   EXPECT_TRUE(real.eventually([&] { return asked.size() >= 5; }));
   real.on_lane([&] {
     // 50, 100, 200 and 400 ms, however fast the machine.
-    EXPECT_GE(asked[4] - asked[0], Duration::millis(750));
+    EXPECT_GE(asked[4] - asked[0], Duration::millis(375));  // jitter may halve each
     link.reset();
     masters[0].reset();
     masters[1].reset();

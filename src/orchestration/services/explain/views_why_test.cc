@@ -109,8 +109,9 @@ TEST_F(WhyTest, what_runs_again_after_failures_is_not_well_at_once) {
   instance.last = "exit status 1";
   instance.failures = 13;
   instance.since = Instant::from_millis(4'000);
-  EXPECT_EQ(why(),
-            "recovers: web.2: exit status 1, 13 times in a row; it runs again | counts as healthy");
+  EXPECT_EQ(
+      why(),
+      "recovers: web.2: exit status 1, 13 times in a row; it is running again | counts as healthy");
   EXPECT_EQ(why_of(entry_, around_)->next_at_ms, 1'064'000);
   EXPECT_TRUE(why_of(entry_, around_)->is_bad);
   instance.failures = 0;
@@ -153,22 +154,23 @@ TEST_F(WhyTest, while_a_change_is_rolled_out_its_failures_come_first) {
   entry_.former = entry_.app;
   entry_.app.version = 3;
   run(1 + core::next_place);
-  EXPECT_EQ(why(), "changing: a rolling update is in progress: 1 of 2 run it | ");
+  EXPECT_EQ(why(), "changing: a rolling update is in progress: 1 of 2 instances updated | ");
   core::Instance& next = entry_.instances.at(1 + core::next_place);
   next.phase = Phase::failed;
   next.task_id.clear();
   next.last = "exit status 1";
-  EXPECT_EQ(why(),
-            "gave_up: the new version fails, the old version keeps serving: web.1: exit status 1 | "
-            "is not restarted until you retry or change the app");
+  EXPECT_EQ(
+      why(),
+      "gave_up: the new version is failing, the old version keeps serving: web.1: exit status 1 | "
+      "is not restarted until you retry or change the app");
   wait(1 + core::next_place);
   around_.rooms[need_of(entry_.app)] = {false, "no agent has 9 cpus", ""};
   EXPECT_EQ(
       why(),
-      "no_room: the new version waits, the old version keeps serving: no agent has 9 cpus | ");
+      "no_room: the new version is waiting, the old version keeps serving: no agent has 9 cpus | ");
   around_.rooms.clear();
   entry_.after = {"db"};
-  EXPECT_EQ(why(), "waits_for: it waits for db | is updated once they are ready");
+  EXPECT_EQ(why(), "waits_for: it is waiting for db | is updated once they are ready");
 }
 
 TEST_F(WhyTest, a_rollout_is_told_place_by_place) {

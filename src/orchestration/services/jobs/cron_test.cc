@@ -73,7 +73,7 @@ TEST(Cron, what_is_wrong_is_named) {
       {"0 0 * * * * *", "has 7 fields"},
       {"0 0 1 1 * 1969", "year \"1969\" is not from 1970 to 2099"},
       {"0 0 L-31 * *", "needs 1 to 30 after the L-"},
-      {"0 0 29 2 * 2026", "never comes"},
+      {"0 0 29 2 * 2026", "never occurs"},
       {"60 * * * *", "minute \"60\" is not from 0 to 59"},
       {"* 7-5 * * *", "hour \"7-5\" goes backwards"},
       {"* * 0 * *", "day of month \"0\" is not from 1 to 31"},
@@ -81,10 +81,10 @@ TEST(Cron, what_is_wrong_is_named) {
       {"* * * * 1#6", "day of week \"1#6\" needs 1 to 5"},
       {"*/0 * * * *", "minute \"*/0\" needs a number from 1"},
       {"1, * * * *", "minute \"\" is not a number"},
-      {"0 0 31 2 *", "never comes"},
+      {"0 0 31 2 *", "never occurs"},
       {"@nightly", "may be @hourly"},
       {"@every", "may be @hourly"},
-      {"@every 5", "wants a time such as 90s"},
+      {"@every 5", "needs a duration such as 90s"},
   };
   for (const auto& [text, message] : cases) {
     const auto cron = Cron::parse(text);
@@ -142,7 +142,7 @@ TEST(Cron, agrees_with_trying_every_minute) {
                 "L-" + std::to_string(before_last) + ",");
     const auto cron = Cron::parse(text);
     if (!cron.ok()) {
-      EXPECT_NE(cron.error().message.find("never comes"), std::string::npos) << text;
+      EXPECT_NE(cron.error().message.find("never occurs"), std::string::npos) << text;
       continue;
     }
     const std::int64_t from = prng.between(0, 4'000'000'000);

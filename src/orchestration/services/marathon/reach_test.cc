@@ -178,7 +178,8 @@ TEST_F(ReachTest, a_call_that_touches_several_apps_needs_the_right_at_each) {
                     R"(]},{"id":"/pay","apps":[)" + definition("pay/y") + "]}]}"),
             refused);
   // What it would end counts too, and is not named to those who cannot see it.
-  const std::string some = R"(403 {"message":"ci may not change all that this would change"})";
+  const std::string some =
+      R"(403 {"message":"ci does not have permission for everything that this would change"})";
   EXPECT_EQ(ask("ci", "DELETE", "/v2/groups/shop"), some);
   EXPECT_EQ(ask("ci", "PUT", "/v2/groups/shop", R"({"apps":[)" + definition("shop/web") + "]}"),
             some);

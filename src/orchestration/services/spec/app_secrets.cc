@@ -29,8 +29,8 @@ void read_sources(const Json& json, AppSecrets* secrets, Faults* faults) {
   for (const auto& [name, secret] : json.members()) {
     const std::string_view source = secret["source"].as_string();
     if (source.empty() || secret.members().size() != 1) {
-      faults->push_back({"/secrets(" + name + ")",
-                         R"(must say where it comes from, as {"source":"shop/db-password"})"});
+      faults->push_back(
+          {"/secrets(" + name + ")", R"(must name its source, as {"source":"shop/db-password"})"});
     }
     secrets->sources[name] = std::string(source);
   }
