@@ -63,6 +63,19 @@ TEST(Validate, amounts_and_durations_may_have_units) {
   }
 }
 
+TEST(Validate, the_upgrade_strategy_is_checked) {
+  const auto problems = [](const std::string& strategy) {
+    return app_problems(R"("upgradeStrategy":{)" + strategy + "}");
+  };
+  EXPECT_EQ(problems(R"("progressDeadlineSeconds":20,"minHealthySeconds":19,"autoRevert":true)"),
+            "");
+  EXPECT_EQ(problems(R"("minHealthySeconds":600)"),
+            "upgradeStrategy.minHealthySeconds must be less than progressDeadlineSeconds (600)");
+  EXPECT_EQ(problems(R"("autoRevert":"yes")"), "upgradeStrategy.autoRevert must be true or false");
+  EXPECT_NE(problems(R"("progressDeadlineSeconds":-1)"), "");
+  EXPECT_NE(problems(R"("canary":{"weight":5,"latencyFactor":0.5})"), "");
+}
+
 TEST(Validate, a_job_may_be_named_like_an_app) {
   JobFaults faults;
   const jobs::Job job = job_of_user(

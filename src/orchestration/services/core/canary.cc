@@ -93,10 +93,11 @@ void Core::end_trial(Entry& entry, Instant now, Effects& effects) {
   std::optional<std::string> why = entry.trial.seems_to_fail(app.canary_failed_percent);
   why = why ? why : entry.trial.is_too_slow(app.canary_latency_milli);
   const bool has_enough = entry.trial.next().count >= app.canary_calls;
+  const bool person_decides = app.canary_holds && plans_.contains(entry.deployment);
   if (has_enough && why) {
     give_back(entry, {}, *why, now, effects);
-  } else if (has_enough &&
-             entry.trial.has_evidence(app.canary_failed_percent, app.canary_latency_milli)) {
+  } else if (has_enough && (person_decides || entry.trial.has_evidence(app.canary_failed_percent,
+                                                                       app.canary_latency_milli))) {
     pass_canary(entry, effects);
   } else if (!std::exchange(entry.canary_is_overdue, true)) {
     effects.push_back(Note{app.name, 0, "canary",
@@ -113,9 +114,10 @@ void Core::pass_canary(Entry& entry, Effects& effects) {
   if (entry.app.canary_holds && !entry.canary_passed && plan != plans_.end()) {
     entry.canary_passed = true;
     store(entry);
-    effects.push_back(Note{entry.app.name, 0, "canary",
-                           "the canary passed at " + share + " and is waiting to be promoted", "",
-                           ""});
+    effects.push_back(
+        Note{entry.app.name, 0, "canary",
+             "the canary has completed its step at " + share + " and is waiting to be promoted", "",
+             ""});
     hold(plan->second, true, effects);
     return;
   }

@@ -89,14 +89,16 @@ std::optional<Cause> unready_cause(const Core::Entry& entry, const Census& censu
 }
 
 Cause canary_cause(const Core::Entry& entry, std::uint32_t share) {
-  const std::string weight = "the canary has a weight of " + std::to_string(share) + "%";
-  const std::string received =
-      " and has received " + std::to_string(entry.trial.next().count) +
-      " requests (old version: " + std::to_string(entry.trial.former().count) + ")";
-  return entry.canary_is_overdue
-             ? Cause{reasons::canary_no_traffic,
-                     weight + received + "; waiting for more requests or a manual promotion"}
-             : Cause{reasons::canary, weight + received};
+  const std::string text = "the canary has a weight of " + std::to_string(share) +
+                           "% and has received " + std::to_string(entry.trial.next().count) +
+                           " requests (old version: " + std::to_string(entry.trial.former().count) +
+                           ")";
+  if (entry.on_hold) {
+    return {reasons::awaiting_promotion, text + "; waiting to be promoted"};
+  }
+  return entry.canary_is_overdue ? Cause{reasons::canary_no_traffic,
+                                         text + "; waiting for more requests or a manual promotion"}
+                                 : Cause{reasons::canary, text};
 }
 
 // What has gone wrong with instances, the worst first.
@@ -136,7 +138,12 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
   if (auto failure = failure_of(entry, census)) {
     return *failure;
   }
-  const bool is_changing = is_deploying(entry.status) || entry.former || !entry.after.empty();
+  // A deployment ends a moment after its instances are ready, if they have no checks.
+  const bool has_converged = census.stopping == 0 &&
+                             census.counted + census.finished == census.desired &&
+                             census.counted == census.ready;
+  const bool is_changing =
+      (is_deploying(entry.status) && !has_converged) || entry.former || !entry.after.empty();
   if (!is_changing && census.unready == 0) {
     return census.desired == 0
                ? Health{HealthState::stopped, {reasons::scaled_to_zero, "scaled to 0 instances"}}
@@ -227,12 +234,9 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
   }
   const auto share = Core::canary_share(entry);
   if (entry.on_hold) {
-    return share && entry.canary_passed
-               ? Cause{reasons::awaiting_promotion, "the canary passed at a weight of " +
-                                                        std::to_string(*share) +
-                                                        "% and is waiting to be promoted"}
-               : Cause{reasons::paused,
-                       "the deployment is paused: " + progress_text(entry, census)};
+    return share && entry.canary_passed ? canary_cause(entry, *share)
+                                        : Cause{reasons::paused, "the deployment is paused: " +
+                                                                     progress_text(entry, census)};
   }
   if (!entry.after.empty()) {
     const std::size_t others = entry.after.size() - 1;

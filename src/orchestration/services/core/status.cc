@@ -235,10 +235,11 @@ void Core::record_end(Entry& entry, Instance& instance, const Update& event, Dur
 }
 
 void Core::update_status(Entry& entry, Instant now, Effects& effects) {
+  StatusTracking& tracking = entry.tracking;
   if (!is_tracked(entry)) {
+    tracking.is_unconfirmed = false;  // nothing is stored that could stand in
     return;
   }
-  StatusTracking& tracking = entry.tracking;
   if (entry.status.deployments.empty() && plans_.contains(entry.deployment)) {
     // Begun by an earlier release.
     entry.status.deployments.push_back(
@@ -287,7 +288,9 @@ std::optional<Instant> Core::assess(Entry& entry, Instant now, Effects& effects)
     next = assess_deployment(entry, census, now, effects);
   }
   Health health = health_of(entry, census);
-  if (health.state == HealthState::healthy || health.cause.reason == reasons::completed) {
+  const bool serves =
+      health.state == HealthState::healthy || health.cause.reason == reasons::completed;
+  if (serves && !is_deploying(entry.status)) {
     mark_stable(entry, now_ms);
   } else if (health.cause.reason == reasons::crash_loop) {
     mark_failed(entry, census.crashed->crashes.version_ms, health.cause, now_ms);

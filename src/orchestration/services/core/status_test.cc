@@ -409,6 +409,20 @@ TEST_F(AppStatusTest, a_canary_needs_evidence_while_the_old_version_has_traffic)
   EXPECT_EQ(outcome(promoted), "succeeded Ready");
 }
 
+TEST_F(AppStatusTest, a_canary_with_hold_is_left_to_a_person_without_evidence) {
+  serve();
+  App held = canary("ok 2");
+  held.canary_holds = true;
+  const std::string id = deploy(held);
+  pass(1);
+  requests(false, {1, 0});
+  pass(12);
+  EXPECT_EQ(state(), "Progressing AwaitingPromotion");
+  step(Hold{now, 0, id, false});
+  pass(2);
+  EXPECT_EQ(outcome(id), "succeeded Ready");
+}
+
 TEST_F(AppStatusTest, a_canary_can_be_judged_by_latency) {
   serve();
   for (const auto& [micros, expected] :

@@ -49,6 +49,47 @@ TEST(RecordJson, what_is_stored_is_read_back) {
   EXPECT_EQ(read->instances, record.instances);
 }
 
+TEST(RecordJson, a_deployment_in_progress_is_read_back_with_its_status) {
+  core::Record record;
+  record.app = an_app();
+  record.app.progress_deadline = Duration::seconds(30);
+  record.app.min_healthy = Duration::seconds(5);
+  record.app.auto_revert = true;
+  record.app.canary = {20};
+  record.app.canary_latency_milli = 1500;
+  record.former = record.app;
+  record.former->version = 5;
+  record.overtaken = {record.app};
+  record.overtaken.front().version = 6;
+  core::Instance drained;
+  drained.index = 1;
+  drained.must_move = true;
+  drained.failures = 2;
+  drained.last = "exit status 3";
+  drained.crashes = {2, 1000, Duration::seconds(60), "exit status 3", "no database"};
+  record.instances = {drained};
+  core::AppStatus& status = record.status;
+  status.health = {core::HealthState::degraded, {"CrashLoop", "why"}, "no database"};
+  status.restarts = 9;
+  status.deployments = {
+      {"d1", 1, 2, 6, core::DeploymentState::rolled_back, {"CanaryFailed", "5xx"}},
+      {"d2", 3, 0, 7}};
+  status.marks = {{1000, true, 2000}, {3000, false, 4000, {"NeverReady", "why"}}};
+  status.clock = {1, Duration::seconds(4), 5000, {}};
+  const std::string text = record_to_json(record);
+  const auto read = record_from_json(text);
+  ASSERT_TRUE(read.ok()) << to_string(read.error());
+  EXPECT_EQ(read->app, record.app);
+  EXPECT_EQ(read->former, record.former);
+  EXPECT_EQ(read->overtaken, record.overtaken);
+  EXPECT_EQ(read->instances, record.instances);
+  EXPECT_EQ(read->status.deployments.at(0).cause.message, "5xx");
+  EXPECT_EQ(read->status.clock.elapsed, Duration::seconds(4));
+  EXPECT_EQ(record_to_json(*read), text);
+  // Release 0.4.0 rejects an app with any other member there.
+  EXPECT_EQ((*json::parse(text))["app"]["upgradeStrategy"].members().size(), 2U);
+}
+
 Result<core::App> parse(const std::string& text) {
   const auto json = json::parse(text);
   EXPECT_TRUE(json.ok());
