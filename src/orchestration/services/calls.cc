@@ -220,6 +220,13 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
   if (update.probe.empty() && update.healthy == false && !update.uuid.empty()) {
     update.probe = update.message;  // all that an agent of release 0.4.0 says
   }
+  for (const v1::NetworkInfo& network : status.container_status().network_infos()) {
+    for (const v1::NetworkInfo::IPAddress& address : network.ip_addresses()) {
+      if (update.address.empty() && address.protocol() != v1::NetworkInfo::IPv6) {
+        update.address = address.ip_address();
+      }
+    }
+  }
   update.last_lines = mesos::last_lines_of(status);
   return update;
 }

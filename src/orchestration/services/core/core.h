@@ -112,6 +112,7 @@ struct Update {
   bool unknown = false;                        // lost: nobody has heard of it
   std::string probe = {};        // the result of its last health probe, if that failed
   bool agent_restarted = false;  // failed because its machine was rebooted
+  std::string address = {};      // IPv4, of its container
 };
 // The master gave the agent up. What ran there may be lost, whoever was told of it.
 struct AgentLost {

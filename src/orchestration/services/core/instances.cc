@@ -166,6 +166,8 @@ void Core::drop_task(Entry& entry, Instance& instance) {
   }
   instance.task_id.clear();
   instance.ready = false;
+  instance.check_results = {};
+  instance.address.clear();
   instance.has_left = false;
   instance.must_move = false;
 }
@@ -410,6 +412,11 @@ void Core::on(const Update& event, Effects& effects) {
     instance->until = event.now + ask_again_after;
     watch(*entry, *instance);
   }
+  if (instance != nullptr && !event.address.empty() && instance->address != event.address &&
+      ran(*entry, *instance).bridged) {
+    instance->address = event.address;
+    unsettled_.insert({entry->app.name, instance->index});
+  }
   if (instance != nullptr && instance->phase == Phase::running) {
     hear_checks(*entry, *instance, event, effects);
   }
@@ -418,7 +425,16 @@ void Core::on(const Update& event, Effects& effects) {
 void Core::hear_checks(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
   const App& app = ran(entry, instance);
   const bool passed = passes(app, instance);
-  if (event.healthy) {
+  // The answer to a reconciliation repeats a result, and counts only if it is the first.
+  if (event.healthy && (!event.uuid.empty() || event.healthy != instance.healthy)) {
+    CheckResults& results = instance.check_results;
+    results.failures = *event.healthy ? 0 : results.failures + 1;
+    if (*event.healthy) {
+      results.last_success_ms = event.at_ms;
+      results.first_success_ms =
+          results.first_success_ms == 0 ? event.at_ms : results.first_success_ms;
+    }
+    unsettled_.insert({entry.app.name, instance.index});
     hear_health(entry, instance, *event.healthy, effects);
   }
   if (event.answered) {

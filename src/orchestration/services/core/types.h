@@ -92,6 +92,7 @@ struct App {
   Keeps keeps = Keeps::nothing;  // as its container says
   std::vector<Volume> volumes;   // of each instance
   std::vector<Constraint> constraints;
+  bool names_roles = false;  // acceptedResourceRoles is ["*"], which means the same as none
   std::vector<std::string> dependencies;  // apps and groups that are to serve before it changes
   std::uint32_t instances = 1;
   std::map<std::string, std::string> env;
@@ -199,6 +200,16 @@ struct Crashes {
   friend bool operator==(const Crashes&, const Crashes&) = default;
 };
 
+// What executors have reported of a task's health check to this leader. They report changes and
+// failures, not every success.
+struct CheckResults {
+  std::uint32_t failures = 0;  // in a row
+  std::int64_t first_success_ms = 0;
+  std::int64_t last_success_ms = 0;
+
+  friend bool operator==(const CheckResults&, const CheckResults&) = default;
+};
+
 // Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
 struct Instance {
   std::uint32_t index = 0;  // from 1; of a next one N + next_place
@@ -240,6 +251,8 @@ struct Instance {
   Instant passes_since;              // running: since its checks pass
   std::string probe;                 // running: the result of its last probe, if that failed
   Crashes crashes;
+  CheckResults check_results;
+  std::string address;  // of its container, if that has a network of its own
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };

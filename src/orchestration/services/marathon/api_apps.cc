@@ -177,9 +177,16 @@ void Api::create_app(const http::Request& request, http::Responder responder) {
   change.apps.push_back(std::move(app));
   deploy(request, std::move(responder), std::move(change), [this, name] {
     const Entry* entry = find(name);
-    http::Response response = entry == nullptr
-                                  ? no_such_app(name)  // somebody was very quick
-                                  : answer(201, app_view(*entry, {.tasks = true}, {}, 0));
+    if (entry == nullptr) {
+      return no_such_app(name);  // somebody was very quick
+    }
+    Json created = app_view(*entry, {.tasks = true}, {}, 0);
+    if (entry->deployment.empty() && !entry->status.deployments.empty()) {
+      // It has ended already, as that of no instances does. Clients read its id here.
+      const std::string& id = entry->status.deployments.back().id;
+      created.set("deployments", Json::array().push(Json::object({{"id", id}})));
+    }
+    http::Response response = answer(201, created);
     response.headers.set("Location", "/v2/apps/" + name);
     return response;
   });
@@ -267,6 +274,12 @@ void Api::change_app(const http::Request& request, http::Responder responder) {
   } else {
     Faults faults;
     change.apps.push_back(read_change(request, *json, name, &faults));
+    // It would be taken for a rollback. A whole app that was read, changed and sent back is not.
+    if (there != nullptr && json->find("version") != nullptr &&
+        json->find("versionInfo") == nullptr && flag(request, "partialUpdate", true)) {
+      faults.push_back(
+          {"/version", "The 'version' field may only be combined with the 'id' field."});
+    }
     if (!faults.empty()) {
       responder.respond(refusal(faults));
       return;

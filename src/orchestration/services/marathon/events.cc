@@ -278,7 +278,11 @@ void Events::tell_end(const std::string& app) {
 void Events::tell_update(const core::Core& core, const core::Update& update) {
   const auto [entry, instance] = core.look_up(update.task_id);
   // Answers to our own questions are no news, nor is the next answer of a check like the last one.
-  if (!has_listeners() || entry == nullptr || update.uuid.empty() || repeats(*instance, update)) {
+  if (!has_listeners() || entry == nullptr || update.uuid.empty()) {
+    return;
+  }
+  tell_failed_check(*entry, *instance, update);
+  if (repeats(*instance, update)) {
     return;
   }
   const Json task = task_view(*entry, *instance);
@@ -301,6 +305,26 @@ void Events::tell_update(const core::Core& core, const core::Update& update) {
                         {"agentId", instance->agent_id},
                         {"host", instance->host},
                         {"runSpecVersion", task["version"]}}));
+}
+
+void Events::tell_failed_check(const core::Core::Entry& entry, const core::Instance& instance,
+                               const core::Update& update) {
+  const core::App& app = core::Core::ran(entry, instance);
+  Json event = Json::object(
+      {{"appId", "/" + app.name}, {"instanceId", instance.task_id}, {"taskId", instance.task_id}});
+  if (update.state == core::TaskState::running && update.healthy == false) {
+    // Without a check's command: the event also goes to those who may not read the app.
+    const Json checks = as_seen(app_to_json(app))["healthChecks"];
+    event.set("healthCheck", checks.items().empty() ? Json::object() : checks.items().front());
+    tell_of(place_of(entry), "failed_health_check_event", std::move(event));
+  } else if (update.state == core::TaskState::killed && instance.healthy == false &&
+             instance.phase == core::Phase::running) {
+    event.set("version", time_text(app.configured_ms))
+        .set("reason", update.message)
+        .set("host", instance.host)
+        .set("slaveId", instance.agent_id);
+    tell_of(place_of(entry), "unhealthy_instance_kill_event", std::move(event));
+  }
 }
 
 void Events::tell_progress(const core::Progress& progress) {

@@ -70,6 +70,8 @@ class Events {
   void tell(const std::string& type, const json::Value& event, SeenBy seen_by);
   // Of one app, which lies there.
   void tell_of(const std::string& place, const std::string& type, const json::Value& event);
+  void tell_failed_check(const core::Core::Entry& entry, const core::Instance& instance,
+                         const core::Update& update);
   void tell_leaving(const core::Core& core, const core::Note& note);
   void add(Told told);
   void begin_round();

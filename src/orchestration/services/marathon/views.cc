@@ -237,12 +237,19 @@ Json task_view(const Entry& entry, const core::Instance& instance) {
     service_ports.push(port.number);
   }
   Json addresses = Json::array();
-  if (is_address(instance.host)) {
-    addresses.push(Json::object({{"ipAddress", instance.host}, {"protocol", "IPv4"}}));
+  if (const std::string& address = instance.address.empty() ? instance.host : instance.address;
+      is_address(address)) {
+    addresses.push(Json::object({{"ipAddress", address}, {"protocol", "IPv4"}}));
   }
   Json results = Json::array();
   if (instance.healthy) {
-    results.push(Json::object({{"alive", *instance.healthy}, {"instanceId", instance.task_id}}));
+    const core::CheckResults& checks = instance.check_results;
+    const auto time = [](std::int64_t ms) { return ms == 0 ? Json() : Json(time_text(ms)); };
+    results.push(Json::object({{"alive", *instance.healthy},
+                               {"instanceId", instance.task_id},
+                               {"consecutiveFailures", checks.failures},
+                               {"firstSuccess", time(checks.first_success_ms)},
+                               {"lastSuccess", time(checks.last_success_ms)}}));
   }
   Json task = Json::object({{"id", instance.task_id},
                             {"appId", "/" + entry.app.name},

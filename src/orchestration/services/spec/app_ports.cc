@@ -33,9 +33,7 @@ class PortReader {
         form("/requirePorts", "error.expected.jsboolean");
       }
     }
-    if (app_.bridged && app_.ports_required) {
-      rule("/requirePorts", "is valid only with host networking; use hostPort instead");
-    }
+    app_.ports_required = app_.ports_required && !app_.bridged;  // as in Marathon: hostPort decides
     check_unique();
   }
 

@@ -198,9 +198,11 @@ class AppReader {
   }
   void read_container(const Json& container) {
     app_.volumes = volumes_from(container, &faults_);
-    const Json rest = app_.volumes.empty() ? container : without_volumes(container);
+    const bool is_bare =
+        container["type"].as_string() == "MESOS" && without_volumes(container).is_null();
+    const Json rest = app_.volumes.empty() && !is_bare ? container : without_volumes(container);
     if (rest.is_null()) {
-      app_.container.clear();  // volumes need no image
+      app_.container.clear();  // neither volumes nor the type MESOS need an image
       return;
     }
     auto text = container_from_json(sorted(rest));
@@ -223,6 +225,7 @@ class AppReader {
       }
     }
     if (const Json* roles = given("acceptedResourceRoles")) {
+      app_.names_roles = !roles->items().empty();
       for (const Json& role : roles->items()) {
         if (role.as_string() != "*") {
           rule("acceptedResourceRoles", "apps can only use resources of the role *, not of " +

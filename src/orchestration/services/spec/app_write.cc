@@ -121,6 +121,9 @@ Json app_without_canary(const core::App& app) {
     dependencies.push("/" + name);
   }
   json.set("dependencies", dependencies);
+  if (app.names_roles) {
+    json.set("acceptedResourceRoles", Json::array().push("*"));
+  }
   if (!app.user.empty()) {
     json.set("user", app.user);
   }

@@ -168,7 +168,8 @@ core::App pod_from_json(const Json& json, PodFrom from, Faults* faults) {
     return {};
   }
   core::App app = app_from(pod_as_app(json, faults), from, faults);
-  app.command.clear();  // only containers have any
+  app.command.clear();      // only containers have any
+  app.names_roles = false;  // a pod always shows them
   const Pod pod = read_pod(json, from, faults);
   sum_up(pod, &app);
   if (from == PodFrom::user && faults->empty()) {
