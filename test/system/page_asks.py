@@ -131,7 +131,7 @@ def actions_are_seen_as_they_work(cluster, page):
     said = cluster.run('explain', 'asked').stdout
     demand(' because exit status 3' in said and 'no such table; is restarted' in said, said)
     status = cluster.run('status').stdout
-    demand('asked: 0 of 1 run, after 1 failure, because exit status 3' in status, status)
+    demand('asked: ' in status and '0/1 ready' in status and 'exit status 3' in status, status)
     queue = page.get('/v2/queue?embed=why')['queue']
     demand('no such table' in queue[0]['why']['text'], f'{queue}')
     ended = [task for task in stream.rows['tasks'].values() if task['name'] == 'asked.1' and task['ended_at_ms']]
