@@ -85,8 +85,7 @@ std::vector<std::string> row_of(const Json& line) {
 int audit_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::vector<std::string> words;
-  Flags flags("audit",
-              "show the audit log: who did what, and who was denied, at a path and below it");
+  Flags flags("audit");
   add_target_flags(flags, &options);
   flags.rest("PATH", &words, "such as /shop (default: all paths)");
   if (const auto exit = flags.parse(arguments)) {

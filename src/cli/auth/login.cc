@@ -159,11 +159,10 @@ int login_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   std::string token_file;
   bool by_page = false;
-  Flags flags("login",
-              "log in to this cluster: prompts for a token, or reads it from standard input");
+  Flags flags("login");
   flags.toggle("page", &by_page, "log in through the web console instead of with a token");
   add_target_flags(flags, &options);
-  flags.text("token-file", &token_file, "a file with the token, such as a mounted secret");
+  flags.text("token-file=FILE", &token_file, "a file with the token, such as a mounted secret");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -209,9 +208,7 @@ int login_main(const std::vector<std::string>& arguments) {
 
 int logout_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  Flags flags(
-      "logout",
-      "remove the saved login for this cluster; a token stays valid, a console login is revoked");
+  Flags flags("logout");
   add_target_flags(flags, &options);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -244,7 +241,7 @@ int logout_main(const std::vector<std::string>& arguments) {
 
 int whoami_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
-  Flags flags("whoami", "show your identity and permissions");
+  Flags flags("whoami");
   add_target_flags(flags, &options);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

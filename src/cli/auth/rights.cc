@@ -37,20 +37,6 @@ struct RightsFlags {
   std::vector<std::string> words;
 };
 
-constexpr VerbForm rights_forms[] = {
-    {"grant", 3,
-     "synod acl grant WHO PERMISSION PATH, such as: synod acl grant @shop change /shop"},
-    {"revoke", 2, "synod acl revoke WHO PATH"},
-    {"who", 2, "synod acl who PERMISSION PATH"},
-    {"may", 3, "synod acl may WHO PERMISSION PATH"},
-    {"on", 0, "synod acl on [--admin NAME]"},
-    {"open", 0, "synod acl open [--local=owner|everyone|GROUP]"},
-    {"provider", 1, "synod acl provider FILE, or none"},
-    {"rehearse", 0, "synod acl rehearse"},
-    {"rehearsed", 0, "synod acl rehearsed"},
-    {"limit", 2, "synod acl limit PATH NAME=VALUE..."},
-};
-
 std::string text_in(const Json& json, const char* member) {
   return std::string(json[member].as_string());
 }
@@ -386,11 +372,6 @@ std::optional<int> rights_usage_error(const RightsFlags& flags) {
     return wish.ok() ? std::nullopt
                      : std::optional(fail("rights", wish.error(), "synod acl --help"));
   }
-  if (!flags.words.empty()) {
-    if (const auto code = check_verb("rights", flags.words, rights_forms)) {
-      return code;
-    }
-  }
   const std::string verb = flags.words.empty() ? "" : flags.words.front();
   const auto refuse = [](const std::string& message) {
     return fail("rights", Error{ErrorCode::invalid_argument, message}, "synod acl --help");
@@ -424,23 +405,19 @@ std::optional<int> rights_usage_error(const RightsFlags& flags) {
 
 int rights_main(const std::vector<std::string>& arguments) {
   RightsFlags rights;
-  Flags flags(
-      "rights",
-      "manage access control (RBAC): grant, revoke, who, may, on, open, rehearse, rehearsed");
+  Flags flags("rights");
   add_target_flags(flags, &rights.target);
-  flags.text("for", &rights.lasts, "grant: expire after this duration, such as 2h");
+  flags.text("for=DURATION", &rights.lasts, "grant: expire after this duration, such as 2h");
   flags.text("why", &rights.why, "grant: a note for colleagues");
-  flags.text("admin", &rights.admin, "on: the administrator, who owns every path and gets a token");
+  flags.text("admin=USER", &rights.admin,
+             "on: the administrator, who owns every path and gets a token");
   flags.text("local", &rights.local,
              "open: which local users have full access, besides root and the servers' user: owner "
              "(none), everyone, or a Unix group");
   flags.toggle("from-registry", &rights.from_registry,
                "open: break-glass access; writes to the cluster state with its credentials, "
                "without a token");
-  flags.rest("VERB", &rights.words,
-             "grant WHO PERMISSION PATH, revoke WHO PATH, who PERMISSION PATH, may WHO PERMISSION "
-             "PATH, limit PATH run_as=USER root=yes host_paths=PATH:ro, provider FILE (OIDC), "
-             "rehearse (audit mode); without a verb, lists all grants");
+  flags.rest("VERB", &rights.words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

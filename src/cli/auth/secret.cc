@@ -23,12 +23,6 @@ namespace {
 using Json = json::Value;
 
 constexpr char secrets_path[] = "/synod/v1/secrets";
-constexpr VerbForm secret_forms[] = {{"set", 1, "synod secret set /shop/db-password <FILE"},
-                                     {"back", 1, "synod secret rollback /shop/db-password"},
-                                     {"list", 0, "synod secret list"},
-                                     {"remove", 1, "synod secret remove /shop/db-password"},
-                                     {"rekey", 0, "synod secret rekey [--key FILE]"}};
-
 struct SecretFlags {
   TargetOptions target;
   std::string key;
@@ -242,20 +236,16 @@ int remove_secret(Session& session, const Target& target, const SecretFlags& fla
 
 int secret_main(const std::vector<std::string>& arguments) {
   SecretFlags given;
-  Flags flags("secret", "manage secrets: passwords and keys for apps and jobs");
+  Flags flags("secret");
   add_target_flags(flags, &given.target);
   flags.toggle("restart", &given.restart,
-               "set, rollback: do a rolling restart of the apps that use it");
+               "set, back: do a rolling restart of the apps that use it");
   flags.toggle("exact", &given.exact, "set: keep the trailing newline of a single line");
   flags.toggle("force", &given.force, "remove: even if apps or jobs use it");
-  flags.text("key", &given.key, "rekey: the file that the masters' --secrets_key names");
-  flags.rest("VERB", &given.words,
-             "set PATH, rollback PATH, list, remove PATH, rekey (key rotation)");
+  flags.text("key=FILE", &given.key, "rekey: the file that the masters' --secrets_key names");
+  flags.rest("VERB", &given.words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
-  }
-  if (const auto error = check_verb("secret", given.words, secret_forms)) {
-    return *error;
   }
   const std::string& verb = given.words.front();
   for (const auto& [flag, of] :

@@ -114,21 +114,15 @@ Status make_all(const TlsFlags& flags) {
 
 int tls_main(const std::vector<std::string>& arguments) {
   TlsFlags tls;
-  Flags flags("tls", "create a CA and TLS certificates for servers and clients");
-  flags.rest("WHAT", &tls.words,
-             "init HOST...: server certificates; separate one server's names and addresses with "
-             "commas. client NAME...: client certificates, whose ACL identity is x509:CN=NAME");
-  flags.text("dir", &tls.directory,
+  Flags flags("tls");
+  flags.rest("VERB", &tls.words, "");
+  flags.text("dir=DIR", &tls.directory,
              "directory of the CA and the certificates; an existing CA is reused");
   flags.number("days", &tls.days, "validity of the certificates, in days");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
   constexpr std::int64_t days_max = 36500;
-  const std::string what = tls.words.empty() ? "" : tls.words.front();
-  if ((what != "init" && what != "client") || tls.words.size() < 2) {
-    return refuse({ErrorCode::invalid_argument, "expected init HOST... or client NAME..."});
-  }
   if (tls.days < 1 || tls.days > days_max) {
     return refuse({ErrorCode::invalid_argument, fmt::format("--days: from 1 to {}", days_max)});
   }

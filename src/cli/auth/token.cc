@@ -15,11 +15,6 @@ namespace {
 using Json = json::Value;
 
 constexpr char tokens_path[] = "/synod/v1/tokens";
-constexpr VerbForm token_forms[] = {
-    {"new", 1, "synod token new NAME [--for 90d] [--only 'see /shop']"},
-    {"list", 0, "synod token list"},
-    {"end", 1, "synod token revoke ID, as `synod token list` shows it"}};
-
 // "see /shop"
 Result<Json> narrowed_to(const std::string& text) {
   const std::size_t space = text.find(' ');
@@ -73,17 +68,14 @@ int token_main(const std::vector<std::string>& arguments) {
   std::string lasts = "90d";
   std::string only_text;
   std::vector<std::string> words;
-  Flags flags("token", "manage API tokens: new, list, revoke");
+  Flags flags("token");
   add_target_flags(flags, &options);
-  flags.text("for", &lasts, "new: how long the token is valid");
+  flags.text("for=DURATION", &lasts, "new: how long the token is valid");
   flags.text("only", &only_text,
              "new: restrict the token to this permission and path, such as 'see /shop'");
-  flags.rest("VERB", &words, "new NAME, list, revoke ID");
+  flags.rest("VERB", &words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
-  }
-  if (const auto error = check_verb("token", words, token_forms)) {
-    return *error;
   }
   const std::string& verb = words.front();
   const auto only = only_text.empty() ? Result<Json>(Json()) : narrowed_to(only_text);

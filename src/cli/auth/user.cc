@@ -15,12 +15,6 @@ namespace {
 
 using Json = json::Value;
 
-constexpr VerbForm user_forms[] = {
-    {"add", 1, "synod user add NAME [--groups shop,ops] [--password | --subject SUBJECT]"},
-    {"password", 1, "synod user password NAME"},
-    {"remove", 1, "synod user remove NAME"},
-    {"list", 0, "synod user list"}};
-
 // "shop,ops" -> ["shop", "ops"]. "@shop", as grants name it, is the same group.
 Json groups_of(const std::string& text) {
   Json groups = Json::array();
@@ -101,20 +95,16 @@ int user_main(const std::vector<std::string>& arguments) {
   std::string subject;
   bool has_password = false;
   std::vector<std::string> words;
-  Flags flags("user",
-              "manage users, service accounts and their groups: add, password, remove, list");
+  Flags flags("user");
   add_target_flags(flags, &options);
-  flags.text("groups", &groups,
+  flags.text("groups=GROUP,...", &groups,
              "add: comma-separated groups; they replace the user's current ones");
   flags.toggle("password", &has_password,
                "add: set a password, from a prompt or the first line of standard input");
   flags.text("subject", &subject, "add: link the user to the OIDC account with this `sub`");
-  flags.rest("VERB", &words, "add NAME, password NAME, remove NAME, list");
+  flags.rest("VERB", &words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
-  }
-  if (const auto error = check_verb("user", words, user_forms)) {
-    return *error;
   }
   if ((!groups.empty() || !subject.empty()) && words.front() != "add") {
     const std::string flag = groups.empty() ? "--subject" : "--groups";

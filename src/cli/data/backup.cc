@@ -291,9 +291,9 @@ int say_outcome(const char* command, const Result<int>& done) {
 int backup_main(const std::vector<std::string>& arguments) {
   std::string config;
   std::string to;
-  Flags flags("backup", "back up a coordinator's data, online or offline");
-  flags.text("config", &config, "the zoo.cfg of the server on this machine");
-  flags.text("to", &to, "the backup directory; later backups to it are incremental");
+  Flags flags("backup");
+  flags.text("config=FILE", &config, "the zoo.cfg of the server on this machine");
+  flags.text("to=DIR", &to, "the backup directory; later backups to it are incremental");
   flags.footer("Every backup is verified by reading it back and replaying it.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -308,14 +308,15 @@ int backup_main(const std::vector<std::string>& arguments) {
 
 int restore_main(const std::vector<std::string>& arguments) {
   RestoreFlags options;
-  Flags flags("restore", "create the data directories of a new ensemble from a backup");
-  flags.text("from", &options.from, "the backup directory");
-  flags.text("to", &options.to, "the dataDir to create");
-  flags.text("zxid", &options.zxid, "restore the state just after this zxid (default: the latest)");
-  flags.text("time", &options.time,
+  Flags flags("restore");
+  flags.text("from=DIR", &options.from, "the backup directory");
+  flags.text("to=DIR", &options.to, "the dataDir to create");
+  flags.text("zxid=ZXID", &options.zxid,
+             "restore the state just after this zxid (default: the latest)");
+  flags.text("time=TIME", &options.time,
              "restore the state at the end of this second, such as 2026-11-22T21:05:00Z");
   flags.number("id", &options.id, "the server ID (default: that of the backed-up server)");
-  flags.text("members", &options.members,
+  flags.text("members=ID,...", &options.members,
              "server IDs of the new ensemble, such as 1,2,3; the others get DIR.member-N (default: "
              "this server only)");
   if (const auto exit = flags.parse(arguments)) {

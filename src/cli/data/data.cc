@@ -299,32 +299,25 @@ int data_main(const std::vector<std::string>& arguments) {
   std::string output = "text";
   RecoverOptions recovery;
   std::vector<std::string> rest;
-  Flags flags("data", "verify, dump, repair or recover a coordinator's data directory");
-  flags.text("dir", &dir, "dataDir of zoo.cfg, or dataLogDir if that differs");
-  flags.text("snapshots", &snapshots, "dataDir, if --dir is a separate dataLogDir");
-  flags.text("output", &output, "text or json");
+  Flags flags("data");
+  flags.text("dir=DIR", &dir, "dataDir of zoo.cfg, or dataLogDir if that differs");
+  flags.text("snapshots=DIR", &snapshots, "dataDir, if --dir is a separate dataLogDir");
+  flags.text("output=text|json", &output, "text or json");
   flags.number("id", &recovery.id, "recover: this server's ID, if its log does not record it");
-  flags.text("members", &recovery.members,
+  flags.text("members=ID,...", &recovery.members,
              "recover: server IDs of the new ensemble, such as 1,2,3 (default: this server only)");
   flags.toggle("yes", &recovery.yes, "recover: proceed even though writes may be lost");
-  flags.rest("what", &rest, "verify, dump, repair or recover");
+  flags.rest("VERB", &rest, "");
   flags.footer(
-      "verify  reads everything and changes nothing; exits with 0 if intact, 1 if damaged\n"
-      "dump    prints every record of the log\n"
-      "repair  repairs a damaged log where local snapshots cover the loss, and keeps the damaged\n"
-      "        files. Data that only other servers hold is fetched when the server starts\n"
-      "recover creates a new ensemble from this server alone after a permanent loss of quorum.\n"
-      "        It reports what may be lost and proceeds only with --yes. The old files are kept");
+      "recover reports what may be lost and proceeds only with --yes. The old files are kept.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  const std::string what = rest.size() == 1 ? rest.front() : "";
-  const bool known = what == "verify" || what == "dump" || what == "repair" || what == "recover";
-  if (!known || dir.empty() || (output != "text" && output != "json")) {
-    std::fputs(
-        "synod data: give a verb (verify, dump, repair or recover) and --dir=DIR, the dataDir of a "
-        "zoo.cfg\n",
-        stderr);
+  const std::string& what = rest.front();
+  if (dir.empty() || (output != "text" && output != "json")) {
+    std::fputs(dir.empty() ? "synod data: --dir=DIR is required: the dataDir of a zoo.cfg\n"
+                           : "synod data: --output must be text or json\n",
+               stderr);
     return exit_usage;
   }
   machine::Machine machine({.log_path = "", .others = machine::Others::nothing});

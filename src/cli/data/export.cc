@@ -129,10 +129,10 @@ Result<int> export_data(const ExportFlags& flags) {
 
 int export_main(const std::vector<std::string>& arguments) {
   ExportFlags options;
-  Flags flags("export", "convert a coordinator's dataDir into one for Apache ZooKeeper");
-  flags.text("from", &options.from, "the dataDir of a stopped coordinator, or a backup");
-  flags.text("logs", &options.logs, "its dataLogDir, if that differs");
-  flags.text("to", &options.to, "ZooKeeper's dataDir; it must not contain version-2");
+  Flags flags("export");
+  flags.text("from=DIR", &options.from, "the dataDir of a stopped coordinator, or a backup");
+  flags.text("logs=DIR", &options.logs, "its dataLogDir, if that differs");
+  flags.text("to=DIR", &options.to, "ZooKeeper's dataDir; it must not contain version-2");
   flags.footer("ZooKeeper 3.8 to 3.10 load it.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -58,12 +58,12 @@ Result<int> import_data(machine::Machine& machine, const ImportFlags& flags) {
 
 int import_main(const std::vector<std::string>& arguments) {
   ImportFlags options;
-  Flags flags("import", "convert an Apache ZooKeeper dataDir into one for a coordinator");
-  flags.text("from", &options.from, "the dataDir of a stopped ZooKeeper");
-  flags.text("logs", &options.logs, "its dataLogDir, if that differs");
-  flags.text("to", &options.to, "the coordinator dataDir to create");
+  Flags flags("import");
+  flags.text("from=DIR", &options.from, "the dataDir of a stopped ZooKeeper");
+  flags.text("logs=DIR", &options.logs, "its dataLogDir, if that differs");
+  flags.text("to=DIR", &options.to, "the coordinator dataDir to create");
   flags.number("id", &options.id, "the server ID (default: from myid)");
-  flags.text("members", &options.members,
+  flags.text("members=ID,...", &options.members,
              "server IDs of the new ensemble, such as 1,2,3; the others get DIR.member-N (default: "
              "this server only)");
   flags.toggle("anyway", &options.anyway,

@@ -224,15 +224,16 @@ Result<int> mirror_ensemble(Session& session, const MirrorFlags& flags) {
 
 int mirror_main(const std::vector<std::string>& arguments) {
   MirrorFlags options;
-  Flags flags("mirror", "replicate a live Apache ZooKeeper ensemble, then cut over from it");
-  flags.text("zk", &options.zk, "its client addresses: host:port,...");
-  flags.text("config", &options.config, "or the zoo.cfg of one of them; needed with sslQuorum");
-  flags.text("to", &options.to,
+  Flags flags("mirror");
+  flags.text("zk=HOST:PORT,...", &options.zk, "its client addresses: host:port,...");
+  flags.text("config=FILE", &options.config,
+             "or the zoo.cfg of one of them; needed with sslQuorum");
+  flags.text("to=DIR", &options.to,
              "the coordinator dataDir to create; it also holds the running copy");
   flags.toggle("cut-over", &options.cut_over,
                "create the dataDir as soon as the old ensemble can no longer commit writes");
   flags.number("id", &options.id, "the new server's ID (default: from myid, or 1)");
-  flags.text("members", &options.members,
+  flags.text("members=ID,...", &options.members,
              "server IDs of the new ensemble, such as 1,2,3; the others get DIR.member-N (default: "
              "this server only)");
   flags.toggle("own-only", &options.own_only,

@@ -72,16 +72,17 @@ struct AgentFlags {
 // What comes into sandboxes, and when it goes.
 void add_sandbox_flags(Flags& flags, AgentFlags& given) {
   agent::Options& options = given.options;
-  flags.text("frameworks_home", &options.frameworks_home,
+  flags.text("frameworks_home=DIR", &options.frameworks_home,
              "base directory for relative URIs of tasks");
-  flags.text("fetcher_cache_dir", &options.fetcher_cache_directory,
+  flags.text("fetcher_cache_dir=DIR", &options.fetcher_cache_directory,
              "directory of the artifact cache (default: WORK_DIR/fetch)");
-  flags.text("fetcher_cache_size", &given.fetcher_cache_size, "maximum size of the artifact cache");
+  flags.text("fetcher_cache_size=SIZE", &given.fetcher_cache_size,
+             "maximum size of the artifact cache");
   flags.duration("fetcher_stall_timeout", &options.fetcher_stall_timeout,
                  "a download fails after stalling for this long");
   flags.duration("gc_delay", &options.sandboxes.gc_delay,
                  "how long the sandbox of a terminated executor is kept; less as the disk fills");
-  flags.text("gc_disk_headroom", &given.gc_disk_headroom,
+  flags.text("gc_disk_headroom=FRACTION", &given.gc_disk_headroom,
              "fraction of the disk to keep free, 0 to 1");
   flags.duration("disk_watch_interval", &options.sandboxes.disk_watch_interval,
                  "interval between checks for sandboxes to garbage-collect");
@@ -91,7 +92,7 @@ void add_sandbox_flags(Flags& flags, AgentFlags& given) {
                  "interval between measurements of tasks' disk usage");
   flags.text("container_logger", &given.container_logger,
              "org_apache_mesos_LogrotateContainerLogger: rotate stdout and stderr");
-  flags.text("modules", &given.modules,
+  flags.text("modules=JSON", &given.modules,
              "JSON; the parameters of that logger, the estimator and the controller");
   flags.number("max_completed_executors_per_framework", &given.completed_executors_max,
                "number of completed executors that /state keeps for each framework");
@@ -114,18 +115,19 @@ void add_oversubscription_flags(Flags& flags, AgentFlags& given) {
 void add_flags(Flags& flags, AgentFlags& given) {
   agent::Options& options = given.options;
   flags.environment_prefix("MESOS_");
-  flags.text("master", &options.master, "host:port, or zk://host:port,.../path");
-  flags.text("work_dir", &options.work_dir, "directory for sandboxes and the journal; required");
+  flags.text("master=URL", &options.master, "host:port, or zk://host:port,.../path");
+  flags.text("work_dir=DIR", &options.work_dir,
+             "directory for sandboxes and the journal; required");
   flags.text("resources", &options.resources,
              "\"cpus:2;mem:1024;disk:4096;ports:[31000-32000]\" or JSON; detected by default");
   flags.text("attributes", &options.attributes, "\"rack:r1;zone:a\"");
-  flags.text("domain", &given.domain, "JSON: this machine's fault domain (region and zone)");
-  flags.text("default_role", &options.default_role, "role of resources that have none");
+  flags.text("domain=JSON", &given.domain, "JSON: this machine's fault domain (region and zone)");
+  flags.text("default_role=ROLE", &options.default_role, "role of resources that have none");
   flags.number("port", &given.port, "port to listen on; 0 picks a free one");
-  flags.text("ip", &options.ip, "address to listen on and to advertise; 0.0.0.0 is all");
-  flags.text("advertise_ip", &options.advertise_ip, "address to advertise instead of --ip");
+  flags.text("ip=IP", &options.ip, "address to listen on and to advertise; 0.0.0.0 is all");
+  flags.text("advertise_ip=IP", &options.advertise_ip, "address to advertise instead of --ip");
   flags.number("advertise_port", &given.advertise_port, "port to advertise instead of --port");
-  flags.text("hostname", &options.hostname,
+  flags.text("hostname=HOST", &options.hostname,
              "hostname reported to frameworks (default: the machine's)");
   add_tls_flag(flags, &given.tls);
   add_audit_flags(flags, &given.audit);
@@ -142,23 +144,24 @@ void add_flags(Flags& flags, AgentFlags& given) {
   flags.text("launcher", &given.launcher, "posix: without cgroups");
   flags.text("containerizers", &given.containerizers,
              "mesos, docker: both are enabled if the machine supports them");
-  flags.text("cgroups_hierarchy", &options.cgroups.hierarchy, "where cgroups are mounted");
+  flags.text("cgroups_hierarchy=DIR", &options.cgroups.hierarchy, "where cgroups are mounted");
   flags.text("cgroups_root", &options.cgroups.root, "parent cgroup of all containers");
   flags.toggle("cgroups_enable_cfs", &options.cgroups_enable_cfs,
                "enforce CPU limits with CFS quotas");
-  flags.text("sandbox_directory", &options.sandbox_directory,
+  flags.text("sandbox_directory=DIR", &options.sandbox_directory,
              "where the sandbox is mounted in a container");
   flags.text("docker_config", &given.docker_config,
              "config.json with credentials for registries: a path or the text itself");
-  flags.text("docker_registry", &given.docker_registry, "registry for image names without a host");
-  flags.text("container_network", &given.container_network,
+  flags.text("docker_registry=HOST", &given.docker_registry,
+             "registry for image names without a host");
+  flags.text("container_network=CIDR", &given.container_network,
              "address range for containers with their own network");
   flags.duration("image_unused_max", &options.image_unused_max, "how long an unused image is kept");
   add_sandbox_flags(flags, given);
   add_oversubscription_flags(flags, given);
   flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
-  flags.text("task_hardening", &given.task_hardening, task_hardening_help);
-  flags.text("executor_environment_variables", &given.executor_environment_variables,
+  flags.text("task_hardening=on|off", &given.task_hardening, task_hardening_help);
+  flags.text("executor_environment_variables=JSON", &given.executor_environment_variables,
              "JSON object of environment variables for every executor");
   flags.duration("executor_registration_timeout", &options.executor_registration_timeout,
                  "how long an executor may take to subscribe");
@@ -177,8 +180,9 @@ void add_flags(Flags& flags, AgentFlags& given) {
   flags.number("disk_reserve_mb", &given.disk_reserve_mb,
                "no new tasks are accepted when work_dir has less free space than this");
   add_names_flags(flags, &given.names);
-  flags.text("log_file", &given.log_file, "log to this file instead of standard error");
-  flags.text("logging_level", &given.logging_level, "DEBUG, INFO, WARNING or ERROR");
+  flags.text("log_file=FILE", &given.log_file, "log to this file instead of standard error");
+  flags.text("logging_level=DEBUG|INFO|WARNING|ERROR", &given.logging_level,
+             "the lowest level that is logged");
 }
 
 void add_flags_without_meaning(Flags& flags) {
@@ -515,7 +519,7 @@ int serve(const AgentFlags& given) {
 
 int agent_main(const std::vector<std::string>& arguments) {
   AgentFlags given;
-  Flags flags("agent", "run an agent, which runs tasks on this machine (as mesos-agent)");
+  Flags flags("agent");
   add_flags(flags, given);
   add_flags_without_meaning(flags);
   if (const auto code = flags.parse(arguments)) {

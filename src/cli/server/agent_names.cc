@@ -87,11 +87,11 @@ void add_names_flags(Flags& flags, NamesFlags* given) {
                "DNS port for service discovery (web.shop.synod); 0 disables it");
   flags.number("xds_port", &given->xds_port,
                "xDS port for gRPC clients and Envoy on this machine; 0 disables it");
-  flags.text("names", &given->follows,
+  flags.text("names=all|used", &given->follows,
              "which services this machine tracks: all, or used (only those that it looks up; for "
              "clusters with thousands of machines or apps)");
   flags.text(
-      "service_ports", &given->service_ports,
+      "service_ports=own|all|off", &given->service_ports,
       "virtual IPs and service ports on this machine: own (one virtual IP for each app), all (also "
       "on 127.0.0.1) or off; the default is all, or off if an earlier release created work_dir");
 }

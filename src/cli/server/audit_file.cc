@@ -92,7 +92,7 @@ class LastLines {
 }  // namespace
 
 void add_audit_flags(Flags& flags, AuditFlags* into) {
-  flags.text("audit_log", &into->path, "audit log file (default: the server's log)");
+  flags.text("audit_log=FILE", &into->path, "audit log file (default: the server's log)");
   flags.toggle("audit_reads", &into->reads, "also audit read requests");
 }
 

@@ -245,11 +245,10 @@ int coordinator_main(const std::vector<std::string>& arguments) {
   std::string path;
   std::vector<std::string> files;
   std::string log;
-  Flags flags("coordinator",
-              "run a coordinator, a server of the ZooKeeper-compatible coordination service");
+  Flags flags("coordinator");
   flags.rest("FILE", &files, "its zoo.cfg");
-  flags.text("config", &path, "the zoo.cfg, as a flag");
-  flags.text("log", &log, "log file (default: standard error)");
+  flags.text("config=FILE", &path, "the zoo.cfg, as a flag");
+  flags.text("log=FILE", &log, "log file (default: standard error)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -135,8 +135,8 @@ int shim_main(const std::vector<std::string>& arguments) {
   Flags flags(
       "shim",
       "run a framework's executor and record its exit status (internal; started by the agent)");
-  flags.text("state_directory", &options.state_directory, "directory for the exit status");
-  flags.text("user", &options.user, "user to run the executor as");
+  flags.text("state_directory=DIR", &options.state_directory, "directory for the exit status");
+  flags.text("user=USER", &options.user, "user to run the executor as");
   flags.rest("command", &options.argv, "the executor");
   if (const auto code = flags.parse(arguments)) {
     return *code;

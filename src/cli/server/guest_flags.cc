@@ -103,7 +103,7 @@ void add_guest_flags_of_master(Flags& flags, GuestFlags& out) {
   flags.text("http_framework_authenticators", &out.framework_authenticators,
              "only basic is supported");
   flags.text("authenticators", &out.cram_md5, "crammd5 alone");
-  flags.text("acls", &out.acls, acls_help);
+  flags.text("acls=JSON", &out.acls, acls_help);
 }
 
 void add_guest_flags_of_agent(Flags& flags, GuestFlags& out) {
@@ -113,7 +113,7 @@ void add_guest_flags_of_agent(Flags& flags, GuestFlags& out) {
   flags.toggle("authenticate_http_readwrite", &out.readwrite,
                "require authentication for read-write endpoints and /api/v1");
   flags.text("http_authenticators", &out.authenticators, "only basic is supported");
-  flags.text("acls", &out.acls, acls_help);
+  flags.text("acls=JSON", &out.acls, acls_help);
 }
 
 Result<http::Guests> guests_from(const GuestFlags& given,

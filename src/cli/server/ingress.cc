@@ -33,17 +33,17 @@ struct IngressFlags {
 
 void add_ingress_flags(Flags& flags, IngressFlags* out) {
   flags.number("port", &out->port, "port for plaintext HTTP; 0 disables it");
-  flags.text("ip", &out->ip, "address to listen on; 0.0.0.0 is all");
+  flags.text("ip=IP", &out->ip, "address to listen on; 0.0.0.0 is all");
   flags.number("tls_port", &out->tls_port, "port for HTTPS; 0 disables it");
   flags.path(
       "certificates", &out->certificates,
       "for HTTPS: a file with a certificate and key, or a directory of such files; chosen by SNI");
   flags.number("metrics_port", &out->metrics_port,
                "port on 127.0.0.1 for Prometheus metrics at /metrics; 0 disables it");
-  flags.text("zone", &out->zone, "this machine's zone; instances in it are preferred");
+  flags.text("zone=ZONE", &out->zone, "this machine's zone; instances in it are preferred");
   flags.list("group", &out->groups,
              "serve apps with this HAPROXY_GROUP; may be repeated; '*': all; default: external");
-  flags.text("work_dir", &out->work_dir,
+  flags.text("work_dir=DIR", &out->work_dir,
              "where routes are cached across restarts; empty disables the cache");
   flags.toggle("behind_proxy", &out->is_behind_proxy,
                "trust X-Forwarded-For and similar headers; use only behind another proxy");
@@ -139,18 +139,15 @@ int ingress_main(const std::vector<std::string>& arguments) {
   }
   TargetOptions target_options;
   IngressFlags given;
-  Flags flags("ingress",
-              "run the ingress, which routes external HTTP requests to apps by host and path");
+  Flags flags("ingress");
   add_ingress_flags(flags, &given);
-  flags.text("dir", &target_options.directory, "the cluster's directory (SYNOD_DIR, or ./.synod)");
-  flags.text("zk", &target_options.zk, "or its coordinators: zk://host:port,.../mesos");
-  flags.text("tls", &target_options.tls, "this node's certificate, if the cluster requires one");
+  flags.text("dir=DIR", &target_options.directory,
+             "the cluster's directory (SYNOD_DIR, or ./.synod)");
+  flags.text("zk=URL", &target_options.zk, "or its coordinators: zk://host:port,.../mesos");
+  flags.text("tls=FILE", &target_options.tls,
+             "this node's certificate, if the cluster requires one");
   flags.footer(
-      "An app's label `ingress` sets its route: shop.example.com, or\n"
-      "shop.example.com/api. See docs/ingress.md.\n\n"
-      "synod ingress hosts                   list the routes of all apps\n"
-      "synod ingress assign HOST NAMESPACE   reserve HOST for apps in NAMESPACE (administrators)\n"
-      "synod ingress unassign HOST");
+      "An app's label `ingress` sets its route: shop.example.com, or shop.example.com/api.");
   flags.environment_prefix("SYNOD_INGRESS_");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "cli/client/session.h"
+#include "cli/config/build_info.h"
 #include "cli/config/commands.h"
 #include "cli/config/content.h"
 #include "cli/config/coordinators_file.h"
@@ -68,13 +69,13 @@ struct MasterFlags {
 
 void declare(Flags& flags, MasterFlags& out) {
   master::Options& options = out.options;
-  flags.text("zk", &out.zk, "zk://[user:password@]host:port,.../path of the election");
-  flags.text("work_dir", &out.work_dir,
+  flags.text("zk=URL", &out.zk, "zk://[user:password@]host:port,.../path of the election");
+  flags.text("work_dir=DIR", &out.work_dir,
              "directory that caches the list of coordinators; it holds no required state");
-  flags.text("ip", &out.ip, "address to listen on; 0.0.0.0 is all");
+  flags.text("ip=IP", &out.ip, "address to listen on; 0.0.0.0 is all");
   flags.number("port", &out.port, "port to listen on");
-  flags.text("hostname", &out.hostname, "name to advertise; the address if empty");
-  flags.text("advertise_ip", &out.advertise_ip, "address to advertise instead of --ip");
+  flags.text("hostname=HOST", &out.hostname, "name to advertise; the address if empty");
+  flags.text("advertise_ip=IP", &out.advertise_ip, "address to advertise instead of --ip");
   flags.number("advertise_port", &out.advertise_port, "port to advertise instead of --port");
   add_tls_flag(flags, &out.tls);
   flags.text("local", &options.local,
@@ -83,14 +84,17 @@ void declare(Flags& flags, MasterFlags& out) {
   add_guest_flags_of_master(flags, out.guests);
   flags.text("cluster", &options.cluster, "display name of the cluster");
   flags.text("names", &out.names,
-             "display names of servers in the web console: m1=host:port,c1=host:port");
-  flags.text("log_dir", &out.log_dir, "directory of the log file (default: standard error)");
-  flags.text("logging_level", &out.logging_level, "DEBUG, INFO, WARNING or ERROR");
+             "display names of servers in the web console: m1=host:port,c1=host:port. Those named "
+             "m1, s1 and so on are reported as missing while they are down");
+  flags.text("log_dir=DIR", &out.log_dir, "directory of the log file (default: standard error)");
+  flags.text("logging_level=DEBUG|INFO|WARNING|ERROR", &out.logging_level,
+             "the lowest level that is logged");
   flags.duration("zk_session_timeout", &options.zk_session_timeout,
                  "another master takes over when the leader is unresponsive for this long");
   flags.duration("allocation_interval", &options.allocator.allocation_interval,
                  "how long a declined agent is not offered to that framework again");
-  flags.text("allocation_mode", &out.allocation_mode, "incremental, or interval as Mesos does it");
+  flags.text("allocation_mode=incremental|interval", &out.allocation_mode,
+             "incremental, or interval as Mesos does it");
   flags.text("min_allocatable_resources", &out.min_allocatable,
              "minimum resources of an offer; alternatives separated by '|'");
   flags.text("fair_sharing_excluded_resource_names", &out.fair_sharing_excluded,
@@ -113,18 +117,18 @@ void declare(Flags& flags, MasterFlags& out) {
                "maximum number of records of unreachable agents, and of gone ones");
   flags.duration("registry_gc_interval", &options.registry_gc_interval,
                  "interval between garbage collections of these records");
-  flags.text("domain", &out.domain, "JSON: this machine's fault domain (region and zone)");
-  flags.text("roles", &out.roles, "comma-separated allowlist of roles; empty allows all");
-  flags.text("weights", &out.weights, "role=weight,... of a new cluster");
+  flags.text("domain=JSON", &out.domain, "JSON: this machine's fault domain (region and zone)");
+  flags.text("roles=ROLE,...", &out.roles, "comma-separated allowlist of roles; empty allows all");
+  flags.text("weights=ROLE=WEIGHT,...", &out.weights, "role=weight,... of a new cluster");
   flags.toggle("root_submissions", &options.root_submissions, "allow user root");
   flags.text("task_uids", &out.task_uids,
              "with access control on: the range of UIDs assigned to namespaces for their tasks");
   flags.number("max_completed_frameworks", &out.completed_frameworks_max, "remembered");
   flags.number("max_completed_tasks_per_framework", &out.completed_tasks_max, "remembered");
   add_audit_flags(flags, &out.audit);
-  flags.text("secrets_key", &out.secrets_key,
+  flags.text("secrets_key=FILE", &out.secrets_key,
              "file with the encryption key for secrets; the same on every master");
-  flags.text("join_token_file", &out.join_token_file,
+  flags.text("join_token_file=FILE", &out.join_token_file,
              "file with the token that agents need to join");
   flags.toggle(
       "no_sentinel", &out.no_sentinel,
@@ -398,7 +402,7 @@ int serve(machine::Machine& machine, master::Options options) {
 
 int master_main(const std::vector<std::string>& arguments) {
   MasterFlags parsed;
-  Flags flags("master", "run a master of the resource manager (as mesos-master)");
+  Flags flags("master");
   declare(flags, parsed);
   declare_without_meaning(flags);
   flags.environment_prefix("MESOS_");
@@ -429,6 +433,8 @@ int master_main(const std::vector<std::string>& arguments) {
     std::filesystem::create_directories(parsed.work_dir, error);
     parsed.options.own_socket = absolute_path(parsed.work_dir) + "/" + own_socket_name;
   }
+  parsed.options.built_at = WallTime{build_info().built_at_s * 1000};
+  parsed.options.host = &machine.host();
   return serve(machine, std::move(parsed.options));
 }
 

@@ -13,7 +13,7 @@ namespace synod::cli {
 int sentinel_main(const std::vector<std::string>& arguments) {
   std::string log;
   Flags flags("sentinel", "close a crashed master's session (internal; started by masters)");
-  flags.text("log", &log, "log file (default: standard error)");
+  flags.text("log=FILE", &log, "log file (default: standard error)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -127,20 +127,19 @@ int services_main(const std::vector<std::string>& arguments) {
   std::string tls_file;
   std::string work_dir;
   services::NodeOptions options;
-  Flags flags("services",
-              "run an app scheduler, which keeps apps running and serves Marathon's API");
-  flags.text("zk", &zk, "coordinators and the masters' path: zk://host:port,.../mesos");
-  flags.text("ip", &ip, "address to listen on; 0.0.0.0 is all");
+  Flags flags("services");
+  flags.text("zk=URL", &zk, "coordinators and the masters' path: zk://host:port,.../mesos");
+  flags.text("ip=IP", &ip, "address to listen on; 0.0.0.0 is all");
   flags.number("port", &port, "port to listen on");
-  flags.text("hostname", &hostname, "hostname to advertise (default: the address)");
-  flags.text("work_dir", &work_dir,
+  flags.text("hostname=HOST", &hostname, "hostname to advertise (default: the address)");
+  flags.text("work_dir=DIR", &work_dir,
              "directory that caches the list of coordinators; it holds no required state");
   add_tls_flag(flags, &tls_file);
   MarathonFlags marathon;
   add_marathon_flags(flags, marathon);
   AuditFlags audit;
   add_audit_flags(flags, &audit);
-  flags.text("user", &options.user, "user that tasks run as");
+  flags.text("user=USER", &options.user, "user that tasks run as");
   flags.duration("zk_session_timeout", &options.session_timeout,
                  "another scheduler takes over when the leader is unresponsive for this long");
   std::int64_t dns_port = 8600;

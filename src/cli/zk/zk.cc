@@ -393,29 +393,9 @@ int ZkCommand::run(const std::string& verb) {
 
 // What can be told wrong before any server is asked; nullopt if nothing is.
 std::optional<int> usage_error(const std::vector<std::string>& words) {
-  static const std::vector<std::string> verbs = {
-      "ls", "get", "set", "create", "rm", "stat", "watch", "config", "reconfig", "copy", "quota"};
-  const std::string forms =
-      "synod zk ls|get|set|create|rm|stat|watch|copy|quota /path, synod zk config|reconfig";
-  if (words.empty()) {
-    return fail("zk", Error{ErrorCode::invalid_argument, "what?"}, forms);
-  }
   const std::string& verb = words.front();
-  if (std::find(verbs.begin(), verbs.end(), verb) == verbs.end()) {
-    const auto suggestion = nearest(verb, verbs);
-    const std::string hint = suggestion ? "; did you mean \"" + *suggestion + "\"?" : "";
-    return fail("zk", Error{ErrorCode::invalid_argument, "unknown verb \"" + verb + "\"" + hint},
-                forms);
-  }
-  if (verb == "config" || verb == "reconfig") {
-    return words.size() == 1
-               ? std::nullopt
-               : std::optional(fail("zk",
-                                    Error{ErrorCode::invalid_argument, verb + " takes no path"},
-                                    "synod zk " + verb));
-  }
-  if (verb == "quota" && words.size() == 1) {
-    return std::nullopt;  // all of them
+  if (verb == "config" || verb == "reconfig" || (verb == "quota" && words.size() == 1)) {
+    return std::nullopt;
   }
   if (words.size() < 2 || !words[1].starts_with('/')) {
     return fail("zk", Error{ErrorCode::invalid_argument, "give a path that begins with /"},
@@ -428,9 +408,7 @@ std::optional<int> usage_error(const std::vector<std::string>& words) {
 
 int zk_main(const std::vector<std::string>& arguments) {
   ZkFlags zk;
-  Flags flags("zk",
-              "a small ZooKeeper client: ls, get, set, create, rm, stat, watch, config, reconfig, "
-              "copy, quota");
+  Flags flags("zk");
   add_target_flags(flags, &zk.target);
   flags.duration("timeout", &zk.timeout, "timeout for each request");
   flags.toggle("parents,-c", &zk.create_parents,
@@ -440,20 +418,23 @@ int zk_main(const std::vector<std::string>& arguments) {
   flags.toggle("sequential,-s", &zk.sequential, "create: append a sequence number");
   flags.toggle("recursive,-r", &zk.recursive, "rm: also delete the children");
   flags.number("version", &zk.version, "set, rm: only if it has this version");
-  flags.text("auth", &zk.auth, "scheme:credentials, such as digest:user:password");
-  flags.text("add", &zk.add, "reconfig: server.N=host:port:electionPort[:role];clientPort,...");
-  flags.text("remove", &zk.remove, "reconfig: IDs of the servers to remove, such as 3,4");
-  flags.text("members", &zk.members, "reconfig: the complete new membership, comma-separated");
-  flags.text("to", &zk.to, "copy: the destination, zk://host:port,...");
-  flags.text("from", &zk.from,
+  flags.text("auth=SCHEME:CREDENTIALS", &zk.auth,
+             "scheme:credentials, such as digest:user:password");
+  flags.text("add=SERVER,...", &zk.add,
+             "reconfig: server.N=host:port:electionPort[:role];clientPort,...");
+  flags.text("remove=ID,...", &zk.remove, "reconfig: IDs of the servers to remove, such as 3,4");
+  flags.text("members=SERVER,...", &zk.members,
+             "reconfig: the complete new membership, comma-separated");
+  flags.text("to=URL", &zk.to, "copy: the destination, zk://host:port,...");
+  flags.text("from=VERSION", &zk.from,
              "reconfig: only if this is the current configuration version (hexadecimal)");
-  flags.text("nodes,-n", &zk.quota.nodes, "quota: soft limit on nodes (logs a warning), or none");
-  flags.text("bytes,-b", &zk.quota.bytes, "quota: soft limit on bytes of data");
-  flags.text("hard-nodes,-N", &zk.quota.nodes_hard,
+  flags.text("nodes,-n=N", &zk.quota.nodes, "quota: soft limit on nodes (logs a warning), or none");
+  flags.text("bytes,-b=N", &zk.quota.bytes, "quota: soft limit on bytes of data");
+  flags.text("hard-nodes,-N=N", &zk.quota.nodes_hard,
              "quota: hard limit on nodes; needs enforceQuota");
-  flags.text("hard-bytes,-B", &zk.quota.bytes_hard, "quota: hard limit on bytes of data");
+  flags.text("hard-bytes,-B=N", &zk.quota.bytes_hard, "quota: hard limit on bytes of data");
   flags.toggle("delete", &zk.quota.remove, "quota: remove the quota");
-  flags.rest("VERB", &zk.words, "VERB PATH [DATA]; data \"-\" is read from standard input");
+  flags.rest("VERB", &zk.words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
