@@ -77,6 +77,19 @@ synod_system_test(system_first_minutes 240 ${system}
 synod_system_test(system_manual_examples 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/manual_examples.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_manual_examples PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_howto_pages 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/howto_pages.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_howto_pages PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_cluster_health 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_health.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_app_status 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/app_status.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_app_commands 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/app_commands.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_completion 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/completion.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_marathon_details 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/marathon_details.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_schemas 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/schemas.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_reference 60 ${system}

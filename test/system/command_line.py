@@ -122,7 +122,7 @@ def drains_an_agent(cluster):
     require('the next one runs first', notes[:notes.index('killed')].count('running') == 3, notes)
     wait_for('both on the other agent', lambda: agents_of_app() == ['a2', 'a2'])
     out = cluster.run('status').stdout
-    require('status', 'a1 is deactivated: by its operator since' in out, out)
+    require('status', 'a1 is deactivated: by an operator since' in out, out)
     ended = [t['message'] for t in cluster.status()['tasks'] if t['agent'] == 'a1' and t['state'] == 'TASK_KILLED']
     require('what was there', ended, cluster.status()['tasks'])
     out = cluster.run('drain', 'a1', '--off').stdout

@@ -45,7 +45,7 @@ END = [
     ('to journal its end', 'container-ended'),
 ]
 IMAGE = [
-    ('to pull', 'pulls the image'),
+    ('to pull', 'pulling the image'),
     ('its process waits', ' spawned '),
     ('to release it', '< release '),
     ('to hand over the task', ': launch '),

@@ -115,7 +115,7 @@ class Secured:
         own = self.file('client.pem')
         for master in self.c.addresses('master'):
             status, why = self.ask(master, '/synod/v1/znodes?path=/mesos.services/web', own)
-            demand(status == 403 and 'not open to everybody' in why, f'{master} shows an app: {status} {why}')
+            demand(status == 403 and 'protected by an ACL' in why, f'{master} shows an app: {status} {why}')
             status, node = self.ask(master, '/synod/v1/znodes?path=/', own)
             demand(status == 200 and 'mesos.services' in node, f'{master} does not show the root: {status} {node}')
 
