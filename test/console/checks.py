@@ -153,15 +153,13 @@ class Checks:
         self.restarted = time.monotonic()
 
     def check_5(self):
-        """After a minute and a reload the last change still says it, and its button works."""
+        """After a minute and a reload the last change still says it, and offers no rollback to a crash loop."""
         wait_for('a minute', lambda: time.monotonic() - self.restarted > 60, 65, 0.2)
         self.page.open('about:blank')
         self.page.open(f'http://{self.address}/#/apps/shop/flaky')
         group = self.page.find('group', '^Last change$')
         require('it still says so', 'you restarted it' in group.text(), group.text())
-        before = self.whole_app('shop/flaky')['versions'][0]['version']
-        group.run('function () { this.querySelector("button").click(); }')
-        wait_for('its button works', lambda: self.whole_app('shop/flaky')['versions'][0]['version'] != before)
+        require('no version was stable', 'Roll back' not in group.text(), group.text())
 
     def check_6(self):
         """Stop asks nothing, keeps all, and Start brings the same number back."""
@@ -267,7 +265,7 @@ class Checks:
             self.page.find('button', '^Pause$').click()
             self.page.find('dialog', '^Pause tax$')
             if why:
-                self.page.find('textbox', '^Why').fill(why)
+                self.page.find('textbox', '^Reason').fill(why)
             self.page.run('document.querySelector("dialog button.go").click()')
             self.page.find('heading', paused + said)
             self.page.find('button', '^Resume$').click()
