@@ -8,7 +8,6 @@
 
 #include "cli/config/commands.h"
 #include "cli/config/typed.h"
-#include "platform/base/nearest.h"
 
 namespace synod::cli {
 namespace {
@@ -61,36 +60,6 @@ std::string terms_of(const Json& grant, std::int64_t now_ms) {
     add("by " + by);
   }
   return text;
-}
-
-std::optional<int> check_verb(const std::string& command, const std::vector<std::string>& words,
-                              std::span<const VerbForm> forms) {
-  std::vector<std::string> verbs;
-  std::string all;
-  for (const VerbForm& form : forms) {
-    if (!words.empty() && words.front() == form.verb) {
-      const std::size_t given = words.size() - 1;
-      return given == form.words
-                 ? std::nullopt
-                 : std::optional(fail(
-                       command,
-                       Error{ErrorCode::invalid_argument,
-                             given < form.words ? words.front() + " needs more"
-                                                : "\"" + words[form.words + 1] + "\" is too much"},
-                       std::string(form.form)));
-    }
-    verbs.emplace_back(form.verb);
-    all += (all.empty() ? "synod " + command + " " : "|") + verbs.back();
-  }
-  if (words.empty()) {
-    return fail(command, Error{ErrorCode::invalid_argument, "what?"}, all);
-  }
-  const auto suggestion = nearest(words.front(), verbs);
-  return fail(command,
-              Error{ErrorCode::invalid_argument,
-                    "unknown verb \"" + words.front() + "\"" +
-                        (suggestion ? "; did you mean \"" + *suggestion + "\"?" : "")},
-              all);
 }
 
 void tell_token(const std::string& token, const std::string& about) {

@@ -1,11 +1,7 @@
 // The masters' routes for who may do what, as commands use them, and what these commands share.
 #pragma once
 
-#include <optional>
-#include <span>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "cli/client/session.h"
 #include "platform/json/value.h"
@@ -20,16 +16,6 @@ Result<json::Value> ask_rights(Session& session, const Target& target, const std
 std::string moment_in_words(std::int64_t millis);
 // "until 2026-12-22 14:30, ticket 4711, by olga": what there is of it.
 std::string terms_of(const json::Value& grant, std::int64_t now_ms);
-
-// One verb of a command, such as `synod rights grant WHO RIGHT PLACE`.
-struct VerbForm {
-  std::string_view verb;
-  std::size_t words;  // that follow it
-  std::string_view form;
-};
-// What can be told wrong before any server is asked: the exit code; nullopt if nothing is.
-std::optional<int> check_verb(const std::string& command, const std::vector<std::string>& words,
-                              std::span<const VerbForm> forms);
 
 // A secret that is told only this once: alone on standard output, so that a shell can keep it, and
 // `about` on standard error.
