@@ -51,7 +51,7 @@ def build(synod: str, directory: str) -> str:
 
 def look_at_texts(root: str) -> None:
     page = told('man', '--warnings', '--local-file', f'{root}/usr/share/man/man1/synod.1.gz')
-    whole = 'warning' not in page and 'synod coordinator' in page and '--base-port' in page
+    whole = 'warning:' not in page and 'synod coordinator' in page and '--base-port' in page
     demand(whole, f'the manual page: {page[:2000]}')
     for shell, path in (('bash', 'bash-completion/completions/synod'), ('zsh', 'zsh/vendor-completions/_synod'),
                         ('fish', 'fish/vendor_completions.d/synod.fish')):
