@@ -1,7 +1,5 @@
 #include "network/ingress/counts.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 namespace synod::ingress {
@@ -22,43 +20,27 @@ void Counts::add_bytes(const std::string& from, const std::string& to, std::uint
   pair.out += out;
 }
 
-std::string Counts::text() const {
-  const auto labels_of = [](const auto& names) {
-    return fmt::format("from=\"{}\",to=\"{}\"", names.first, names.second);
-  };
-  std::string out =
-      "# HELP synod_requests_total Requests by the status of their answers; 0: the caller left.\n"
-      "# TYPE synod_requests_total counter\n";
+void Counts::write(http::MetricsWriter& out) const {
+  auto requests = out.counter("synod_requests_total",
+                              "Requests by response status; 0: the client disconnected first.");
   for (const auto& [names, pair] : pairs_) {
     for (const auto& [status, count] : pair.by_status) {
-      out += fmt::format("synod_requests_total{{{},code=\"{}\"}} {}\n", labels_of(names), status,
-                         count);
+      requests.add({{"from", names.first}, {"to", names.second}, {"code", std::to_string(status)}},
+                   count);
     }
   }
-  out +=
-      "# HELP synod_request_seconds Time from a request's head to the end of its answer.\n"
-      "# TYPE synod_request_seconds histogram\n";
+  auto times = out.histogram("synod_request_seconds",
+                             "Time from the request header to the end of the response.");
   for (const auto& [names, pair] : pairs_) {
-    std::uint64_t below = 0;
-    for (std::size_t i = 0; i < pair.by_time.size(); ++i) {
-      below += pair.by_time[i];
-      const std::string bound = i < bounds.size() ? fmt::format("{}", bounds[i]) : "+Inf";
-      out += fmt::format("synod_request_seconds_bucket{{{},le=\"{}\"}} {}\n", labels_of(names),
-                         bound, below);
-    }
-    out += fmt::format("synod_request_seconds_sum{{{}}} {}\n", labels_of(names), pair.seconds);
-    out += fmt::format("synod_request_seconds_count{{{}}} {}\n", labels_of(names), below);
+    times.add_histogram({{"from", names.first}, {"to", names.second}}, bounds, pair.by_time,
+                        pair.seconds);
   }
-  out +=
-      "# HELP synod_carried_bytes_total Bytes of requests (in) and answers (out).\n"
-      "# TYPE synod_carried_bytes_total counter\n";
+  auto bytes =
+      out.counter("synod_carried_bytes_total", "Bytes of requests (in) and responses (out).");
   for (const auto& [names, pair] : pairs_) {
-    out +=
-        fmt::format("synod_carried_bytes_total{{{},way=\"in\"}} {}\n", labels_of(names), pair.in);
-    out +=
-        fmt::format("synod_carried_bytes_total{{{},way=\"out\"}} {}\n", labels_of(names), pair.out);
+    bytes.add({{"from", names.first}, {"to", names.second}, {"way", "in"}}, pair.in);
+    bytes.add({{"from", names.first}, {"to", names.second}, {"way", "out"}}, pair.out);
   }
-  return out;
 }
 
 }  // namespace synod::ingress

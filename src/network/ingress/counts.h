@@ -1,7 +1,6 @@
 // What was carried between two apps: how much, how long it took, and how it ended. As Prometheus
 // reads it.
 //
-// Source   Prometheus, text format 0.0.4.
 // Memory   Some numbers for each pair.
 #pragma once
 
@@ -12,6 +11,7 @@
 #include <utility>
 
 #include "platform/base/instant.h"
+#include "platform/http/prometheus.h"
 
 namespace synod::ingress {
 
@@ -21,7 +21,7 @@ class Counts {
   void add(const std::string& from, const std::string& to, int status, Duration took);
   void add_bytes(const std::string& from, const std::string& to, std::uint64_t in,
                  std::uint64_t out);
-  std::string text() const;
+  void write(http::MetricsWriter& out) const;
 
  private:
   static constexpr std::array<double, 11> bounds{0.005, 0.01, 0.025, 0.05, 0.1, 0.25,

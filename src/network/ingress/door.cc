@@ -18,11 +18,11 @@ Door::Door(ports::Lane& lane, ports::Network& network, names::Directory& directo
       directory_(directory),
       options_(std::move(options)),
       routes_(options_.groups),
-      instances_(directory, options_.zone),
+      balancer_(options_.zone),
       means_{lane,
              network,
              directory,
-             instances_,
+             balancer_,
              counts_,
              std::make_shared<http::WirePool>(
                  lane, network, http::ClientOptions{.idle_connections_max = kept_connections_max}),
@@ -136,15 +136,12 @@ void Door::drain(std::function<void()> done) {
 }
 
 std::string Door::metrics() const {
-  return counts_.text() +
-         fmt::format(
-             "# HELP synod_ingress_connections Clients that are connected.\n"
-             "# TYPE synod_ingress_connections gauge\n"
-             "synod_ingress_connections {}\n"
-             "# HELP synod_ingress_turned_away_total Connections above the limit.\n"
-             "# TYPE synod_ingress_turned_away_total counter\n"
-             "synod_ingress_turned_away_total {}\n",
-             callers_.size(), turned_away_);
+  http::MetricsWriter out;
+  counts_.write(out);
+  out.gauge("synod_ingress_connections", "Open client connections.").add(callers_.size());
+  out.counter("synod_ingress_turned_away_total", "Connections rejected at the connection limit.")
+      .add(turned_away_);
+  return out.take();
 }
 
 }  // namespace synod::ingress

@@ -16,8 +16,8 @@
 
 #include "network/ingress/caller.h"
 #include "network/ingress/counts.h"
-#include "network/ingress/instances.h"
 #include "network/ingress/routes.h"
+#include "network/names/core/balancer.h"
 #include "network/names/directory.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/network.h"
@@ -66,7 +66,7 @@ class Door final : public names::DirectoryListener {
   names::Directory& directory_;
   const DoorOptions options_;
   Routes routes_;
-  Instances instances_;
+  names::core::Balancer balancer_;
   Counts counts_;
   Means means_;
   std::vector<std::unique_ptr<ports::Listener>> listeners_;

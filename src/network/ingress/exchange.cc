@@ -71,12 +71,14 @@ bool Exchange::may_repeat() const {
 bool Exchange::shares_connection() const { return may_repeat() && !asked_.request.wants_websocket; }
 
 void Exchange::connect() {
-  const auto next =
-      means_.instances.next(asked_.route.app, asked_.route.port, tried_, means_.lane.now());
-  if (!next) {
+  const auto* next = means_.balancer.next(means_.directory.table().find(asked_.route.app),
+                                          asked_.route.port, tried_, means_.lane.now());
+  if (next == nullptr) {
     return wait_for_one();
   }
-  to_ = *next;
+  to_ = {next->id,
+         {next->address, static_cast<std::uint16_t>(next->ports[asked_.route.port])},
+         next->trial};
   // A kept connection may end in the moment in which it is used: then the request is repeated.
   if (shares_connection() && repeats_ == 0) {
     if (auto wire = means_.wires->borrow({to_.at.host, to_.at.port})) {
@@ -91,7 +93,7 @@ void Exchange::connect() {
         if (stream.ok()) {
           return send(std::make_unique<http::Wire>(means_.lane, std::move(*stream)));
         }
-        means_.instances.refused(to_.id, means_.lane.now());
+        means_.balancer.eject(to_.id, means_.lane.now());
         tried_.insert(to_.id);
         timer_ = means_.lane.after(Duration(), scope_.wrap([this] { connect(); }));
       }));

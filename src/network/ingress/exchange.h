@@ -17,9 +17,10 @@
 #include <string>
 
 #include "network/ingress/counts.h"
-#include "network/ingress/instances.h"
 #include "network/ingress/routes.h"
 #include "network/names/calls/tally.h"
+#include "network/names/core/balancer.h"
+#include "network/names/directory.h"
 #include "platform/http/proxy.h"
 #include "platform/http/reader.h"
 #include "platform/http/wire.h"
@@ -29,12 +30,19 @@
 
 namespace synod::ingress {
 
+// The instance that a request is sent to.
+struct Chosen {
+  std::string id;
+  ports::Address at;
+  std::uint64_t trial = 0;
+};
+
 // What all requests of a Door use.
 struct Means {
   ports::Lane& lane;
   ports::Network& network;
   const names::Directory& directory;
-  Instances& instances;
+  names::core::Balancer& balancer;
   Counts& counts;
   std::shared_ptr<http::WirePool> wires;
   names::calls::Sink* reports = nullptr;  // for the schedulers

@@ -452,6 +452,26 @@ TEST_F(ServicePortsTest, AnInstanceThatRefusesIsPassedOver) {
   }
 }
 
+TEST_F(ServicePortsTest, ACallerThatAlternatesBetweenAppsReachesAllInstances) {
+  std::unique_ptr<Greeter> second;
+  real.on_lane([&] {
+    greeter = std::make_unique<Greeter>(real, "first");
+    second = std::make_unique<Greeter>(real, "second");
+    put(app("web", 7080), instances({greeter->port(), second->port()}));
+    put(app("db", 7080), instances({greeter->port()}));
+  });
+  std::set<Bytes> reached;
+  for (const char* name : {"db", "web", "db", "web"}) {
+    connect(name);
+    EXPECT_TRUE(real.eventually([this] { return is_closed; }));
+    if (name == std::string_view("web")) {
+      reached.insert(heard);
+    }
+  }
+  EXPECT_EQ(reached, (std::set<Bytes>{"first", "second"}));
+  real.on_lane([&] { second.reset(); });
+}
+
 TEST_F(ServicePortsTest, WithoutInstancesCallersAreRefusedOrWait) {
   real.on_lane([this] {
     put(app("none", 7080), {});
@@ -486,7 +506,9 @@ TEST(WaitOf, ReadsTimes) {
   EXPECT_EQ(of("20"), Duration::seconds(20));
   EXPECT_EQ(of("500ms"), Duration::millis(500));
   EXPECT_EQ(of("2m"), Duration::seconds(120));
-  for (const char* wrong : {"", "soon", "-1s", "2h"}) {
+  EXPECT_EQ(of("1h"), Duration::seconds(3600));
+  EXPECT_EQ(of("2h"), Duration::seconds(3600)) << "the maximum";
+  for (const char* wrong : {"", "soon", "-1s"}) {
     EXPECT_EQ(of(wrong), Duration()) << wrong;
   }
 }

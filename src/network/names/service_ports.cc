@@ -136,37 +136,22 @@ class ServicePorts::Connection {
     }
   }
 
-  // Others than those that have just refused.
-  std::optional<ports::Address> next() {
-    const core::Row* row = ports_.directory_.table().find(app_);
-    std::vector<const core::Instance*> all;
-    if (row != nullptr) {
-      all = core::serving(*row);
-    }
-    std::erase_if(all, [this](const core::Instance* one) {
-      return one->address.empty() || port_ >= one->ports.size() ||
-             std::find(refused_.begin(), refused_.end(), one->id) != refused_.end();
-    });
-    if (all.empty()) {
-      return std::nullopt;
-    }
-    const core::Instance& chosen = *all[core::by_weight(all, number_)];
-    refused_.push_back(chosen.id);
-    if (carried_ != nullptr) {
-      carried_->set_trial(chosen.trial);
-    }
-    return ports::Address{chosen.address, static_cast<std::uint16_t>(chosen.ports[port_])};
-  }
-
   void dial() {
-    const auto to = next();
-    if (!to) {
+    const core::Instance* chosen = ports_.balancer_.next(ports_.directory_.table().find(app_),
+                                                         port_, tried_, ports_.lane_.now());
+    if (chosen == nullptr) {
       return wait();
     }
+    tried_.insert(chosen->id);
+    if (carried_ != nullptr) {
+      carried_->set_trial(chosen->trial);
+    }
+    const ports::Address to{chosen->address, static_cast<std::uint16_t>(chosen->ports[port_])};
     ports::DialOptions options;
     options.timeout = dial_timeout;
-    dial_ = ports_.network_.dial(ports_.lane_, *to, options, [this](auto dialled) {
+    dial_ = ports_.network_.dial(ports_.lane_, to, options, [this, id = chosen->id](auto dialled) {
       if (!dialled.ok()) {
+        ports_.balancer_.eject(id, ports_.lane_.now());
         return again(Duration());
       }
       far_.stream = std::move(*dialled);
@@ -188,7 +173,7 @@ class ServicePorts::Connection {
       }
       return end();
     }
-    refused_.clear();
+    tried_.clear();
     again(look_interval);
   }
 
@@ -204,7 +189,7 @@ class ServicePorts::Connection {
   const std::string app_;
   const std::size_t port_;
   Instant until_;
-  std::vector<std::string> refused_;
+  std::set<std::string> tried_;
   Side near_;
   Side far_;
   bool is_joined_ = false;
@@ -249,8 +234,11 @@ void ServicePorts::on_change(const core::Change& change) {
 void ServicePorts::look(const std::string& app) {
   std::map<ports::Address, std::size_t> wanted;
   const core::Row* row = directory_.table().find(app);
-  if (row == nullptr && options_.finder != nullptr) {
-    options_.finder->forget(app);
+  if (row == nullptr) {
+    balancer_.forget(app);
+    if (options_.finder != nullptr) {
+      options_.finder->forget(app);
+    }
   }
   const std::string own = row == nullptr ? "" : address_of(*row);
   if (!own.empty() && (!core::serving(*row).empty() || core::wait_of(row->app) > Duration())) {

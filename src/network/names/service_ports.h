@@ -27,6 +27,7 @@
 
 #include "network/names/calls/caller_finder.h"
 #include "network/names/calls/tally.h"
+#include "network/names/core/balancer.h"
 #include "network/names/directory.h"
 #include "platform/base/instant.h"
 #include "platform/ports/lane.h"
@@ -102,6 +103,7 @@ class ServicePorts final : public DirectoryListener {
   ports::Network& network_;
   Directory& directory_;
   ServiceOptions options_;
+  core::Balancer balancer_;
   Doors doors_;
   std::map<std::string, std::map<ports::Address, std::size_t>> wanted_;     // by app
   std::map<std::pair<std::string, ports::Address>, std::string> failures_;  // by app and address

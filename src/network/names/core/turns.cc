@@ -1,11 +1,9 @@
 #include "network/names/core/turns.h"
 
 #include <algorithm>
-#include <charconv>
-#include <string>
-#include <string_view>
 
 #include "platform/base/check.h"
+#include "platform/base/text/duration.h"
 
 namespace synod::names::core {
 
@@ -48,18 +46,8 @@ Duration wait_of(const App& app) {
   if (label == app.labels.end()) {
     return {};
   }
-  const std::string& text = label->second;
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const std::string_view unit(end, static_cast<std::size_t>(text.data() + text.size() - end));
-  const std::int64_t ms = unit == "ms"                  ? 1
-                          : unit == "s" || unit.empty() ? 1000
-                          : unit == "m"                 ? 60'000
-                                                        : 0;
-  constexpr std::int64_t most_ms = 3'600'000;
-  return error != std::errc() || number < 0 || number > most_ms
-             ? Duration()
-             : Duration::millis(std::min(number * ms, most_ms));
+  const auto wait = text::parse_duration(label->second, Duration::seconds(1));
+  return std::min(wait.value_or(Duration()), Duration::seconds(3600));
 }
 
 }  // namespace synod::names::core

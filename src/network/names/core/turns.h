@@ -21,7 +21,7 @@ std::size_t by_weight(const std::vector<const Instance*>& all, std::uint64_t num
 // that (label discovery.panic), those whose checks fail.
 std::vector<const Instance*> serving(const Row& row);
 
-// Of label discovery.wait: "20s", "500ms", "2m"; a number alone is seconds. Zero: it does not wait.
+// Of label discovery.wait: "20s", "500ms", "1h"; a number alone is seconds. Zero: it does not wait.
 Duration wait_of(const App& app);
 
 }  // namespace synod::names::core
