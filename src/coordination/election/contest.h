@@ -15,6 +15,7 @@
 
 #include "coordination/election/election.h"
 #include "coordination/election/names.h"
+#include "platform/base/backoff.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
@@ -95,8 +96,10 @@ class Election::Contest final : public std::enable_shared_from_this<Election::Co
   Instant must_confirm_after_;  // when we were last found not to have been scheduled
   bool confirming_ = false;
   bool told_may_speak_ = false;
-  Instant refused_at_;
-  Duration refused_pause_;
+  Instant refusals_end_at_;  // a later refusal begins a new series
+  static constexpr Duration pause_least = Duration::millis(200);
+  static constexpr Duration pause_most = Duration::seconds(5);
+  Backoff refusal_backoff_{pause_least, pause_most};
   ports::TimerId retry_timer_;
   ports::Scope scope_;
 };

@@ -13,8 +13,6 @@ using zkclient::Certainty;
 using zkclient::CreateMode;
 using zkwire::Code;
 
-constexpr Duration pause_least = Duration::millis(200);
-constexpr Duration pause_most = Duration::seconds(5);
 constexpr Duration resign_timeout = Duration::seconds(1);
 
 }  // namespace
@@ -122,11 +120,13 @@ void Election::Contest::retry(const char* what, const zkclient::Failure& failure
     return;
   }
   const Instant now = lane_.now();
-  const bool goes_on = now - refused_at_ <= refused_pause_ * 2;
-  refused_at_ = now;
-  refused_pause_ = goes_on ? std::min(refused_pause_ * 2, pause_most) : pause_least;
-  step_later(refused_pause_);
-  if (refused_pause_ < pause_most) {  // then it has been said often enough
+  if (now > refusals_end_at_) {
+    refusal_backoff_.reset();
+  }
+  const Duration ceiling = refusal_backoff_.ceiling();
+  refusals_end_at_ = now + ceiling * 2;
+  step_later(refusal_backoff_.next(lane_.entropy().next()));
+  if (ceiling < pause_most) {  // then it has been said often enough
     const std::string why = std::string(what) + ": " + zkclient::to_string(failure);
     lane_.log().warning("election", "{}", why);
     const auto keep = shared_from_this();

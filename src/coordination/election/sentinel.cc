@@ -5,6 +5,8 @@
 #include <charconv>
 #include <sstream>
 
+#include "platform/base/backoff.h"
+#include "platform/ports/entropy.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
@@ -122,7 +124,7 @@ class SentinelKeeper::Keeper final : public ports::StreamHandler {
   void on_exit(const ports::ExitStatus& status) {
     lane_.log().warning("sentinel", "ended ({}), starting another", ports::to_string(status));
     if (lane_.now() - started_at_ > steady_after) {
-      pause_ = pause_least;
+      backoff_.reset();
     }
     pipe_.reset();
     child_.reset();
@@ -130,8 +132,7 @@ class SentinelKeeper::Keeper final : public ports::StreamHandler {
   }
 
   void again() {
-    lane_.after(pause_, scope_.wrap([this] { spawn(); }));
-    pause_ = std::min(pause_ * 2, pause_most);
+    lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { spawn(); }));
   }
 
   ports::Lane& lane_;
@@ -142,7 +143,7 @@ class SentinelKeeper::Keeper final : public ports::StreamHandler {
   std::unique_ptr<ports::Stream> pipe_;
   std::unique_ptr<ports::ProcessWatch> watch_;
   Instant started_at_;
-  Duration pause_ = pause_least;
+  Backoff backoff_{pause_least, pause_most};
   ports::Scope scope_;
 };
 

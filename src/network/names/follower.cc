@@ -28,7 +28,7 @@ Follower::Follower(ports::Lane& lane, ports::Network& network, const ports::Tls&
     : lane_(lane),
       client_(lane, network, {.tls = tls}),
       directory_(directory),
-      pause_(pause_first) {}
+      backoff_(pause_first, pause_max) {}
 
 Follower::~Follower() { lane_.cancel(retry_); }
 
@@ -42,7 +42,7 @@ void Follower::follow(std::vector<ports::HostPort> servers) {
   call_.reset();
   is_answered_ = false;
   next_ = lane_.entropy().next() % 1024;  // not all at the same one
-  pause_ = pause_first;
+  backoff_.reset();
   ask();
 }
 
@@ -105,8 +105,7 @@ void Follower::ask_later() {
   call_.reset();
   is_answered_ = false;
   lane_.cancel(retry_);
-  retry_ = lane_.after(pause_, scope_.wrap([this] { ask(); }));
-  pause_ = std::min(pause_ * 2, pause_max);
+  retry_ = lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { ask(); }));
 }
 
 void Follower::on_body(ByteView piece) {
@@ -167,7 +166,7 @@ bool Follower::on_event(const std::string& name, const std::string& data) {
       lane_.log().info("names", "{} knows less than we do", ports::to_string(asked_));
       return ask_later(), true;
     }
-    pause_ = pause_first;
+    backoff_.reset();
     directory_.heard();
     lane_.log().info("names", "follows {}: {} apps", ports::to_string(asked_),
                      directory_.table().rows().size());

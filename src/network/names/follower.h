@@ -14,6 +14,7 @@
 
 #include "network/names/directory.h"
 #include "platform/access/seal.h"
+#include "platform/base/backoff.h"
 #include "platform/http/client.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
@@ -63,7 +64,7 @@ class Follower {
   std::string event_;  // its name and data so far
   std::string data_;
   std::unique_ptr<Coming> coming_;
-  Duration pause_;
+  Backoff backoff_;
   ports::TimerId retry_;
   ports::Scope scope_;
 };

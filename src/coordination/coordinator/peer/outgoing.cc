@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "platform/ports/entropy.h"
+
 namespace synod::coordinator::peer {
 namespace {
 
@@ -21,7 +23,7 @@ Links::Outgoing::Outgoing(ports::Lane& lane, ports::Network& network, const Link
       peer_(peer),
       endpoint_(std::move(endpoint)),
       owner_(std::move(owner)),
-      delay_(options.redial_delay_min) {
+      backoff_(options.redial_delay_min, options.redial_delay_max) {
   redial(Duration());
   ping();
 }
@@ -54,21 +56,20 @@ void Links::Outgoing::redial(Duration delay) {
   }));
 }
 
-// Of a connection that was up: the next one waits longer if this one was short.
+// Of a connection that was up: only one that lasted resets the backoff.
 bool Links::Outgoing::has_lived() {
   const bool lived = lane_.now() - up_since_ >= young_until;
-  delay_ = lived ? options_.redial_delay_min : std::min(delay_ * 2, options_.redial_delay_max);
+  if (lived) {
+    backoff_.reset();
+  }
   return lived;
 }
 
-void Links::Outgoing::redial_later() {
-  redial(delay_);
-  delay_ = std::min(delay_ * 2, options_.redial_delay_max);
-}
+void Links::Outgoing::redial_later() { redial(backoff_.next(lane_.entropy().next())); }
 
 void Links::Outgoing::peer_is_there() {
   if (stream_ == nullptr && dial_ == nullptr) {
-    delay_ = options_.redial_delay_min;
+    backoff_.reset();
     redial(Duration());
   }
 }
@@ -195,7 +196,7 @@ void Links::Outgoing::on_closed(const Error& reason) {
   lane_.after(Duration(), scope_.wrap([this] { ended_.reset(); }));
   if (was_up) {
     lane_.log().info("peer", "connection to node {} ended: {}", peer_.value(), reason.message);
-    redial(has_lived() ? Duration() : delay_);
+    has_lived() ? redial(Duration()) : redial_later();
     owner_.on_down(false);
   } else {
     ++attempt_;

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "coordination/coordinator/peer/links.h"
+#include "platform/base/backoff.h"
 
 namespace synod::coordinator::peer {
 
@@ -74,7 +75,7 @@ class Links::Outgoing final : public ports::StreamHandler {
   std::uint16_t format_ = 1;  // the newest that both speak
   Instant heard_;
   Instant up_since_;
-  Duration delay_;
+  Backoff backoff_;
   std::set<std::string> said_;  // complaints since it was up: each is made once
   ports::TimerId ping_timer_;
   ports::TimerId redial_timer_;
