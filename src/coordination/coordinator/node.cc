@@ -9,9 +9,9 @@
 #include "coordination/coordinator/edge/edge.h"
 #include "coordination/coordinator/journal/journal.h"
 #include "coordination/coordinator/zookeeper/door.h"
-#include "platform/ports/post.h"
 #include "platform/ports/resolve.h"
 #include "platform/ports/scope.h"
+#include "platform/ports/submit.h"
 
 namespace synod::coordinator {
 namespace {
@@ -79,13 +79,6 @@ struct Node::Parts {
     }
   }
 
-  // A Lane that is full is tried again by the task's own Lane only; at birth none is.
-  static void post(ports::Lane& lane, ports::Task task) {
-    if (!lane.try_post(std::move(task))) {
-      lane.log().error("node", "a Lane takes no task");
-    }
-  }
-
   // Of ZooKeeper's audit log: what the process does itself.
   void audit(const char* operation, const char* result) {
     if (options.config.audit) {
@@ -97,7 +90,7 @@ struct Node::Parts {
   void build() {
     audit("serverStart", "success");
     // The journal first: what it reports comes to the engine's Lane behind the engine's birth.
-    post(lanes.journal, [this] { build_journal(); });
+    lanes.journal.post([this] { build_journal(); });
     // Nothing of a client can be for the engine before it has answered that client's first request.
     const ports::Sender<EdgeMessage> to_engine(lanes.engine, [this](EdgeMessage message) {
       if (engine != nullptr) {
@@ -105,7 +98,7 @@ struct Node::Parts {
       }
     });
     for (EdgeIndex i = 0; i < edges.size(); ++i) {
-      post(*lanes.edges[i], [this, i, to_engine] {
+      lanes.edges[i]->post([this, i, to_engine] {
         EdgeOptions edge = edge_options(options.config, i, edges.size());
         edge.shares = options.edge_shares.value_or(edge.shares);
         edge.planted = options.planted;
@@ -116,7 +109,7 @@ struct Node::Parts {
         zookeeper_doors[i] = std::make_unique<ZooKeeperDoor>(*edges[i]);
       });
     }
-    post(*lanes.edges[0], [this] {
+    lanes.edges[0]->post([this] {
       listen_to_clients();
       open_admin();
     });
@@ -144,7 +137,7 @@ struct Node::Parts {
     });
     journal = std::make_unique<Journal>(lanes.journal, lanes.packer, lanes.disk,
                                         std::move(journal_options), std::move(to_engine));
-    post(lanes.engine, [this, commands = journal->commands()] { build_engine(commands); });
+    lanes.engine.post([this, commands = journal->commands()] { build_engine(commands); });
   }
 
   void build_engine(const ports::Sender<JournalCommand>& commands) {
@@ -206,7 +199,7 @@ struct Node::Parts {
       }
       listeners.push_back(std::move(listening).value());
       const ports::Address address = listeners.back()->address();
-      post(lanes.engine, [this, address] { options.on_listening(address); });
+      lanes.engine.post([this, address] { options.on_listening(address); });
     });
     ports::resolve_own(lanes.network, *lanes.edges[0], at, own_name_patience, resolved);
   }
@@ -261,21 +254,15 @@ struct Node::Parts {
       return {};
     }
     return [this](const std::string& members) {
-      post_surely(lanes.engine, lanes.packer,
-                  [write = options.on_members, members] { write(members); });
+      lanes.packer.post([write = options.on_members, members] { write(members); });
     };
   }
 
   // For as long as that takes nothing else is packed: our own snapshots wait for it.
   void take_snapshot(Zxid zxid, SnapshotTaken taken) {
-    ports::Lane& home = *lanes.edges[0];
-    ports::Lane& packer = lanes.packer;
-    const std::function<void(Result<ForeignSnapshot>&)> back = scope.wrap(
-        [taken = std::move(taken)](Result<ForeignSnapshot>& made) { taken(std::move(made)); });
-    post_surely(home, packer, [zxid, back, take = options.take_snapshot, &home, &packer] {
-      const auto made = std::make_shared<Result<ForeignSnapshot>>(take(zxid));
-      post_surely(packer, home, [back, made] { back(*made); });
-    });
+    ports::submit(
+        *lanes.edges[0], lanes.packer, [zxid, take = options.take_snapshot] { return take(zxid); },
+        scope.wrap(std::move(taken)));
   }
 
   // Of every edge, on its Lane; the sum is told on the first one's.
@@ -293,10 +280,9 @@ struct Node::Parts {
     };
     ports::Lane& home = *lanes.edges[0];
     for (EdgeIndex i = 0; i < edges.size(); ++i) {
-      post_surely(home, *lanes.edges[i], [this, i, percent, add, &home] {
-        const std::size_t count = edges[i] == nullptr ? 0 : edges[i]->shed(percent);
-        post_surely(*lanes.edges[i], home, [add, count] { add(count); });
-      });
+      ports::submit(
+          home, *lanes.edges[i],
+          [this, i, percent] { return edges[i] == nullptr ? 0 : edges[i]->shed(percent); }, add);
     }
   }
 
@@ -308,7 +294,7 @@ struct Node::Parts {
       zookeeper_doors[0]->accept(std::move(stream));
       return;
     }
-    post(*lanes.edges[to], [this, to, stream = std::move(stream)]() mutable {
+    lanes.edges[to]->post([this, to, stream = std::move(stream)]() mutable {
       if (edges[to] != nullptr) {
         zookeeper_doors[to]->accept(std::move(stream));
       }
@@ -320,14 +306,14 @@ struct Node::Parts {
     if (std::exchange(failure_told, true)) {
       return;
     }
-    post(lanes.engine, [this, error] { options.on_failed(error); });
+    lanes.engine.post([this, error] { options.on_failed(error); });
   }
 
   // ---- the end
 
   void stop() {
     audit("serverStop", "invoked");
-    post_surely(lanes.engine, *lanes.edges[0], [this] {
+    lanes.edges[0]->post([this] {
       scope.reset();
       listeners.clear();
     });
@@ -343,53 +329,50 @@ struct Node::Parts {
     const auto drained = [this] {
       if (--edges_draining == 0) {
         applied = engine == nullptr ? Slot() : engine->applied();
-        stop_edge(lanes.engine, 0);
+        stop_edge(0);
       }
     };
     for (EdgeIndex i = 0; i < edges.size(); ++i) {
-      post_surely(lanes.engine, *lanes.edges[i], [this, i, drained] {
-        const auto tell = [this, i, drained] {
-          post_surely(*lanes.edges[i], lanes.engine, drained);
-        };
+      lanes.edges[i]->post([this, i, drained] {
+        const auto tell = [this, drained] { lanes.engine.post(drained); };
         edges[i] == nullptr ? tell() : edges[i]->drain(tell);
       });
     }
   }
 
   // Edges, then the journal, then the engine, each on its Lane.
-  void stop_edge(ports::Lane& from, EdgeIndex i) {
+  void stop_edge(EdgeIndex i) {
     if (i == edges.size()) {
-      post_surely(from, lanes.journal, [this] {
+      lanes.journal.post([this] {
         if (journal != nullptr) {
           journal->finish(applied);
         }
         journal.reset();
-        post_surely(lanes.journal, lanes.engine, [this] {
+        lanes.engine.post([this] {
           engine.reset();
-          run_out(lanes.engine, 0);
+          run_out(0);
         });
       });
       return;
     }
-    post_surely(from, *lanes.edges[i], [this, i] {
+    lanes.edges[i]->post([this, i] {
       if (i == 0) {
         admin.reset();
       }
       edges[i].reset();
       zookeeper_doors[i].reset();
-      stop_edge(*lanes.edges[i], static_cast<EdgeIndex>(i + 1));
+      stop_edge(static_cast<EdgeIndex>(i + 1));
     });
   }
 
   // What the parts sent each other until their ends still lies on the Lanes, and looks for them
   // here. Only behind all of it may the Node go.
-  void run_out(ports::Lane& from, EdgeIndex i) {
+  void run_out(EdgeIndex i) {
     if (i == edges.size()) {
-      post_surely(from, lanes.engine, [this] { std::exchange(stopped, nullptr)(); });
+      lanes.engine.post([this] { std::exchange(stopped, nullptr)(); });
       return;
     }
-    post_surely(from, *lanes.edges[i],
-                [this, i] { run_out(*lanes.edges[i], static_cast<EdgeIndex>(i + 1)); });
+    lanes.edges[i]->post([this, i] { run_out(static_cast<EdgeIndex>(i + 1)); });
   }
 
   NodePorts lanes;

@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::zkclient {
 namespace {
 
@@ -35,13 +37,11 @@ bool lists_servers(std::string text, bool ports) {
   if (text.empty()) {
     return false;
   }
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::size_t comma = std::min(text.find(',', at), text.size());
-    const auto server = ports::parse_host_port(text.substr(at, comma - at), 0);
+  for (const std::string_view one : text::split(text, ',')) {
+    const auto server = ports::parse_host_port(std::string(one), 0);
     if (!server.ok() || (ports && server->port == 0)) {
       return false;
     }
-    at = comma + 1;
   }
   return true;
 }

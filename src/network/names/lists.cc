@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "platform/base/text/duration.h"
 #include "platform/json/writer.h"
 
 namespace synod::names {
@@ -167,16 +168,8 @@ std::optional<std::int64_t> consul_wait_ms(std::string_view text) {
   if (text.empty()) {
     return 0;
   }
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const std::string_view unit = text.substr(static_cast<std::size_t>(end - text.data()));
-  if (error != std::errc() || number < 0 || number > 1'000'000) {
-    return std::nullopt;
-  }
-  return unit == "ms"                  ? std::optional(number)
-         : unit == "s" || unit.empty() ? std::optional(number * 1000)
-         : unit == "m"                 ? std::optional(number * 60'000)
-                                       : std::nullopt;
+  const auto wait = text::parse_duration(text, Duration::seconds(1));
+  return wait ? std::optional(wait->millis()) : std::nullopt;
 }
 
 }  // namespace synod::names

@@ -6,6 +6,7 @@
 #include "network/names/core/turns.h"
 #include "network/names/dns/answers.h"
 #include "network/names/walk.h"
+#include "platform/base/text/strings.h"
 #include "platform/json/value.h"
 #include "platform/json/writer.h"
 
@@ -18,11 +19,8 @@ dns::Answer answer_to(const core::Table& table, std::string name, dns::Type type
   if (name.ends_with('.')) {
     name.pop_back();
   }
-  std::transform(name.begin(), name.end(), name.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
   dns::Question question;
-  question.name = std::move(name);
+  question.name = text::to_lower(name);
   question.type = type;
   return dns::answer({table}, question);
 }

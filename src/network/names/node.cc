@@ -1,7 +1,7 @@
 #include "network/names/node.h"
 
 #include "network/names/table_json.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::names {
 namespace {
@@ -83,15 +83,12 @@ void Node::read_kept() {
     ports_.lane.after(Duration(), scope_.wrap([this] { start(""); }));
     return;
   }
-  auto back = scope_.wrap([this](const Bytes& kept) { start(kept); });
-  ports::post_surely(ports_.lane, ports_.files_lane,
-                     [disk = &ports_.disk, lane = &ports_.lane, files = &ports_.files_lane,
-                      path = options_.file, back] {
-                       const auto kept = ports::read_file(*disk, path, kept_size_max);
-                       ports::post_surely(
-                           *files, *lane,
-                           [back, text = kept.ok() ? *kept : Bytes()]() mutable { back(text); });
-                     });
+  ports::submit(
+      ports_.lane, ports_.files_lane,
+      [disk = &ports_.disk, path = options_.file] {
+        return ports::read_file(*disk, path, kept_size_max).value_or("");
+      },
+      scope_.wrap([this](const Bytes& kept) { start(kept); }));
 }
 
 void Node::start(const Bytes& kept) {
@@ -160,14 +157,12 @@ void Node::keep_later() {
 
 void Node::keep() {
   keep_timer_ = {};
-  ports::post_surely(ports_.lane, ports_.files_lane,
-                     [disk = &ports_.disk, log = &ports_.lane.log(), path = options_.file,
-                      text = kept_text(directory_)] {
-                       if (const Status kept = ports::write_file_atomically(*disk, path, text);
-                           !kept.ok()) {
-                         log->warning("names", "{}: {}", path, to_string(kept.error()));
-                       }
-                     });
+  ports_.files_lane.post([disk = &ports_.disk, log = &ports_.lane.log(), path = options_.file,
+                          text = kept_text(directory_)] {
+    if (const Status kept = ports::write_file_atomically(*disk, path, text); !kept.ok()) {
+      log->warning("names", "{}: {}", path, to_string(kept.error()));
+    }
+  });
 }
 
 }  // namespace synod::names

@@ -4,6 +4,7 @@
 
 #include "network/names/core/turns.h"
 #include "network/names/dns/answers.h"
+#include "platform/base/text/strings.h"
 #include "platform/json/writer.h"
 
 namespace synod::names {
@@ -99,13 +100,10 @@ bool is_root(const std::string& path) {
   if (path.size() < 2 || path.front() != '/' || path.back() == '/') {
     return false;
   }
-  for (std::size_t at = 1; at <= path.size();) {
-    const std::size_t end = std::min(path.find('/', at), path.size());
-    const std::string name = path.substr(at, end - at);
+  for (const std::string_view name : text::split(std::string_view(path).substr(1), '/')) {
     if (name.empty() || name == "." || name == ".." || name.find('\0') != std::string::npos) {
       return false;
     }
-    at = end + 1;
   }
   return true;
 }

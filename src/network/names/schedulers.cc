@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordination/election/address.h"
 #include "coordination/election/names.h"
 #include "platform/json/value.h"
 
@@ -17,17 +18,6 @@ struct Schedulers::Look {
   std::vector<std::string> names;
   std::vector<ports::HostPort> found;
 };
-
-std::optional<ports::HostPort> candidate_address(const Bytes& data) {
-  const auto json = json::parse(data);
-  const json::Value none;
-  const json::Value& address = json.ok() ? (*json)["address"] : none;
-  const std::int64_t port = address["port"].as_int();
-  std::string host(address["ip"].as_string());
-  return host.empty() || port <= 0 || port > 65535
-             ? std::nullopt
-             : std::optional(ports::HostPort{std::move(host), static_cast<std::uint16_t>(port)});
-}
 
 Schedulers::Schedulers(ports::Lane& lane, ports::Network& network, zkclient::ConnectString connect,
                        Duration session_timeout, Found found)
@@ -99,7 +89,7 @@ void Schedulers::read(const std::shared_ptr<Look>& look) {
   client_->get_data(path_ + "/" + name, nullptr,
                     [this, look](zkclient::Answer<zkclient::Data> node) {
                       if (node.ok()) {
-                        if (auto address = candidate_address(node->data)) {
+                        if (auto address = election::candidate_address(node->data)) {
                           look->found.push_back(std::move(*address));
                         }
                       } else if (node.error().code != zkwire::Code::no_node) {

@@ -21,9 +21,6 @@ namespace synod::names {
 // Beside the masters' path of the same cluster, where each has a node.
 inline constexpr char schedulers_path[] = ".services.election";
 
-// host:port of a candidate's document; nullopt: it says none.
-std::optional<ports::HostPort> candidate_address(const Bytes& data);
-
 class Schedulers {
  public:
   using Found = std::function<void(const std::vector<ports::HostPort>&)>;

@@ -7,6 +7,8 @@
 #include "platform/access/password.h"
 #include "platform/access/token.h"
 #include "platform/access/validity.h"
+#include "platform/base/text/base64.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"
 #include "platform/ports/socket_path.h"
@@ -30,30 +32,9 @@ bool starts_with_word(std::string_view text, std::string_view word) {
          http::equals_ignoring_case(text.substr(0, word.size()), word) && text[word.size()] == ' ';
 }
 
-std::string_view without_spaces(std::string_view text) {
-  while (text.starts_with(' ')) {
-    text.remove_prefix(1);
-  }
-  while (text.ends_with(' ')) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
-
-// Of the usual alphabet, with or without its padding.
-std::optional<Bytes> from_base64(std::string_view text) {
-  std::string url(text);
-  while (url.ends_with('=')) {
-    url.pop_back();
-  }
-  std::replace(url.begin(), url.end(), '+', '-');
-  std::replace(url.begin(), url.end(), '/', '_');
-  return access::from_base64url(url);
-}
-
 // Of "Basic ..."; nullopt if it is no pair.
 std::optional<Credentials> pair_in(std::string_view basic) {
-  const auto pair = from_base64(without_spaces(basic.substr(5)));
+  const auto pair = text::from_base64(text::trim(basic.substr(5)));
   const std::size_t colon = pair ? pair->find(':') : std::string::npos;
   return colon == std::string::npos || colon == 0
              ? std::nullopt
@@ -116,28 +97,20 @@ std::optional<access::Refusal> why_not(const access::Book& book, const Who& call
 }  // namespace
 
 std::string cookie_of(const http::Request& request, std::string_view name) {
-  std::string_view all = request.headers.get("Cookie");
-  while (!all.empty()) {
-    const std::size_t end = std::min(all.find(';'), all.size());
-    const std::string_view one = without_spaces(all.substr(0, end));
+  for (const std::string_view one : text::split_trimmed(request.headers.get("Cookie"), ';')) {
     if (one.starts_with(name) && one.size() > name.size() && one[name.size()] == '=') {
       return std::string(one.substr(name.size() + 1));
     }
-    all.remove_prefix(std::min(end + 1, all.size()));
   }
   return "";
 }
 
 std::string name_in_subject(std::string_view subject) {
   constexpr std::string_view common_name = "CN=";
-  std::size_t at = 0;
-  while (at < subject.size()) {
-    const std::size_t end = std::min(subject.find(',', at), subject.size());
-    const std::string_view part = without_spaces(subject.substr(at, end - at));
+  for (const std::string_view part : text::split_trimmed(subject, ',')) {
     if (part.starts_with(common_name)) {
       return std::string(part.substr(common_name.size()));
     }
-    at = end + 1;
   }
   return "";
 }
@@ -395,7 +368,7 @@ Result<Who, std::string> Doors::by_authorization(std::string_view text) const {
     return by_identity(shown);
   }
   if (starts_with_word(text, "Bearer")) {
-    return by_token(without_spaces(text.substr(6)), "");
+    return by_token(text::trim(text.substr(6)), "");
   }
   if (text.starts_with(of_dcos)) {
     return by_token(text.substr(of_dcos.size()), "");

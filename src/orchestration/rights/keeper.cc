@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordination/zkclient/errors.h"
 #include "platform/access/records.h"
+#include "platform/base/text/strings.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
 
@@ -21,16 +23,6 @@ constexpr int tries_max = 10;
 // Another server may be quicker many times in a row: each time it has made one more of its changes.
 constexpr int races_max = 100;
 
-// Another server has written first.
-bool is_conflict(zkwire::Code code) {
-  return code == zkwire::Code::bad_version || code == zkwire::Code::node_exists;
-}
-
-bool is_transient(zkwire::Code code) {
-  return code == zkwire::Code::connection_loss || code == zkwire::Code::operation_timeout ||
-         code == zkwire::Code::session_moved || code == zkwire::Code::throttled_op;
-}
-
 struct Version {
   std::int64_t serial = 0;
   std::vector<std::string> changed;  // the newest last; one a serial
@@ -45,17 +37,6 @@ Version version_from(const Bytes& data) {
     }
   }
   return version;
-}
-
-// Several nodes of one change stand in one text, since they count as one.
-std::vector<std::string> split_nodes(const std::string& text) {
-  std::vector<std::string> nodes;
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find(' ', begin), text.size());
-    nodes.push_back(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return nodes;
 }
 
 // Values of secrets are written here too, and read when somebody needs one.
@@ -193,8 +174,8 @@ void Keeper::take_version(const zkclient::Data& version) {
   next_ = std::make_shared<access::Book>(*book_);
   std::set<std::string> nodes;
   for (auto it = changed_.end() - missing; it != changed_.end(); ++it) {
-    for (std::string& node : split_nodes(*it)) {
-      nodes.insert(std::move(node));
+    for (const std::string_view node : text::fields(*it, " ")) {
+      nodes.emplace(node);
     }
   }
   read({nodes.begin(), nodes.end()}, false);
@@ -409,13 +390,14 @@ void Keeper::written(const zkclient::Answer<std::vector<zkwire::MultiResult>>& a
     return;
   }
   const zkclient::Failure& failure = answer.error();
+  const zkclient::ErrorKind kind = zkclient::classify(failure);
   Change& change = changes_.front();
   change.may_be_stored = change.may_be_stored || failure.certainty == zkclient::Certainty::unknown;
   if (failure.code == zkwire::Code::no_node) {
     make_folders(all_folders());  // an earlier release made fewer
-  } else if (is_conflict(failure.code)) {
+  } else if (kind == zkclient::ErrorKind::conflict) {
     look();  // the plan is made again of what is there
-  } else if (is_transient(failure.code) && ++change.failures <= tries_max) {
+  } else if (kind == zkclient::ErrorKind::transient && ++change.failures <= tries_max) {
     reads_ = true;  // no write before it is known what became of this one
     lane_.after(pause, scope_.wrap([this] {
       reads_ = false;

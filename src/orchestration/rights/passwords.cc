@@ -5,7 +5,6 @@
 #include "platform/access/digest.h"
 #include "platform/access/password.h"
 #include "platform/ports/entropy.h"
-#include "platform/ports/post.h"
 
 namespace synod::rights {
 namespace {
@@ -85,9 +84,8 @@ bool Passwords::reckon(std::function<std::function<void()>()> work) {
     then();
   });
   ports::Lane& lane = lane_;
-  ports::Lane& other = work_;
-  const bool posted = work_.try_post([&lane, &other, work = std::move(work), tell] {
-    ports::post_surely(other, lane, [tell, then = work()]() mutable { tell(then); });
+  const bool posted = work_.try_post([&lane, work = std::move(work), tell] {
+    lane.post([tell, then = work()]() mutable { tell(then); });
   });
   waiting_ -= posted ? 0 : 1;
   return posted;

@@ -143,11 +143,8 @@ void ProviderClient::redeem(const std::string& code, const Way& way, Found done)
       }
     } else {
       // RFC 6749, section 2.3.1: both are written as in a form before they are joined.
-      std::string pair = access::to_base64url(http::percent_encode(provider_.client_id) + ":" +
-                                              http::percent_encode(provider_.client_secret));
-      std::replace(pair.begin(), pair.end(), '-', '+');
-      std::replace(pair.begin(), pair.end(), '_', '/');
-      pair.append((4 - pair.size() % 4) % 4, '=');
+      const std::string pair = text::to_base64(http::percent_encode(provider_.client_id) + ":" +
+                                               http::percent_encode(provider_.client_secret));
       request.headers.set("Authorization", "Basic " + pair);
     }
     request.body = form_of(form);

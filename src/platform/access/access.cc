@@ -2,17 +2,11 @@
 
 #include <algorithm>
 
+#include "platform/base/text/strings.h"
 #include "platform/ports/socket_path.h"
 
 namespace synod::access {
 namespace {
-
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
-bool same_name(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](char x, char y) { return lower(x) == lower(y); });
-}
 
 // "[::1]:80" -> "::1", "h:80" -> "h", without a final dot.
 std::string_view name_in(std::string_view host) {
@@ -57,11 +51,12 @@ std::string_view to_string(Right right) {
 bool is_own_host(std::string_view host, const std::vector<std::string>& names) {
   constexpr std::string_view below = ".localhost";
   const std::string_view name = name_in(host);
-  return is_numeric(host) || same_name(name, "localhost") ||
+  return is_numeric(host) || text::equals_ignoring_case(name, "localhost") ||
          (name.size() > below.size() &&
-          same_name(name.substr(name.size() - below.size()), below)) ||
-         std::any_of(names.begin(), names.end(),
-                     [name](const std::string& own) { return same_name(name, name_in(own)); });
+          text::equals_ignoring_case(name.substr(name.size() - below.size()), below)) ||
+         std::any_of(names.begin(), names.end(), [name](const std::string& own) {
+           return text::equals_ignoring_case(name, name_in(own));
+         });
 }
 
 std::optional<std::string> distrust_page(const Caller& caller, bool on_loopback,
@@ -81,7 +76,7 @@ std::optional<std::string> distrust_page(const Caller& caller, bool on_loopback,
   }
   const std::size_t scheme = caller.origin->find("://");
   if (!caller.host.empty() && scheme != std::string_view::npos &&
-      same_name(caller.origin->substr(scheme + 3), caller.host)) {
+      text::equals_ignoring_case(caller.origin->substr(scheme + 3), caller.host)) {
     return std::nullopt;
   }
   return "A page of " + std::string(*caller.origin) + " may change nothing here";

@@ -4,6 +4,7 @@
 
 #include "platform/access/digest.h"
 #include "platform/base/input_limits.h"
+#include "platform/base/text/base64.h"
 #include "platform/json/value.h"
 
 namespace synod::access {
@@ -34,25 +35,6 @@ Result<Credential> credential_of(const json::Value& one) {
     return wrong("\"" + credential.principal + "\" has no \"secret\"");
   }
   return credential;
-}
-
-// Of the usual alphabet, with or without its padding.
-std::optional<Bytes> from_base64(std::string_view text) {
-  std::string url(text);
-  while (url.ends_with('=')) {
-    url.pop_back();
-  }
-  std::replace(url.begin(), url.end(), '+', '-');
-  std::replace(url.begin(), url.end(), '/', '_');
-  return from_base64url(url);
-}
-
-std::string to_base64(ByteView bytes) {
-  std::string text = to_base64url(bytes);
-  std::replace(text.begin(), text.end(), '-', '+');
-  std::replace(text.begin(), text.end(), '_', '/');
-  text.append((4 - text.size() % 4) % 4, '=');
-  return text;
 }
 
 }  // namespace
@@ -100,7 +82,7 @@ Result<Credential> credential_from(std::string_view text) {
 }
 
 std::string basic_of(const Credential& credential) {
-  return "Basic " + to_base64(credential.principal + ":" + credential.secret);
+  return "Basic " + text::to_base64(credential.principal + ":" + credential.secret);
 }
 
 std::optional<Credential> credential_in(std::string_view authorization) {
@@ -108,7 +90,8 @@ std::optional<Credential> credential_in(std::string_view authorization) {
   const bool is_basic = authorization.size() > scheme.size() &&
                         std::equal(scheme.begin(), scheme.end(), authorization.begin(),
                                    [](char a, char b) { return a == b || a == (b | 0x20); });
-  const auto pair = is_basic ? from_base64(authorization.substr(scheme.size())) : std::nullopt;
+  const auto pair =
+      is_basic ? text::from_base64(authorization.substr(scheme.size())) : std::nullopt;
   const std::size_t colon = pair ? pair->find(':') : std::string::npos;
   if (colon == std::string::npos || colon == 0) {
     return std::nullopt;

@@ -11,9 +11,6 @@
 namespace synod::access {
 namespace {
 
-constexpr std::string_view alphabet =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
 const unsigned char* as_unsigned(ByteView bytes) {
   return reinterpret_cast<const unsigned char*>(bytes.data());
 }
@@ -48,42 +45,6 @@ std::string to_hex(ByteView bytes) {
     out += digits[value & 15];
   }
   return out;
-}
-
-std::string to_base64url(ByteView bytes) {
-  std::string out;
-  std::uint32_t bits = 0;
-  int held = 0;
-  for (const char byte : bytes) {
-    bits = (bits << 8) | static_cast<std::uint8_t>(byte);
-    for (held += 8; held >= 6; held -= 6) {
-      out += alphabet[(bits >> (held - 6)) & 63];
-    }
-  }
-  if (held > 0) {
-    out += alphabet[(bits << (6 - held)) & 63];
-  }
-  return out;
-}
-
-std::optional<Bytes> from_base64url(std::string_view text) {
-  Bytes out;
-  std::uint32_t bits = 0;
-  int held = 0;
-  for (const char letter : text) {
-    const std::size_t value = alphabet.find(letter);
-    if (value == std::string_view::npos) {
-      return std::nullopt;
-    }
-    bits = (bits << 6) | static_cast<std::uint32_t>(value);
-    held += 6;
-    if (held >= 8) {
-      held -= 8;
-      out += static_cast<char>((bits >> held) & 255);
-    }
-  }
-  const bool is_rest_empty = held < 6 && (bits & ((1U << held) - 1)) == 0;
-  return is_rest_empty ? std::optional(out) : std::nullopt;
 }
 
 }  // namespace synod::access

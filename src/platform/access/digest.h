@@ -1,6 +1,6 @@
 // Digests and their text forms, by OpenSSL.
 //
-// Source   FIPS 180-4 (SHA-256), RFC 2104 (HMAC), RFC 4648, section 5 (base64url, without padding).
+// Source   FIPS 180-4 (SHA-256), RFC 2104 (HMAC).
 // Purity   Functions of their arguments.
 #pragma once
 
@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "platform/base/bytes.h"
+#include "platform/base/text/base64.h"
 
 namespace synod::access {
 
@@ -18,7 +19,8 @@ Bytes hmac_sha256(ByteView key, ByteView bytes);
 bool is_same_secret(ByteView a, ByteView b);
 
 std::string to_hex(ByteView bytes);
-std::string to_base64url(ByteView bytes);
-std::optional<Bytes> from_base64url(std::string_view text);
+// Most of what is hashed or signed here is written in base64url.
+using text::from_base64url;
+using text::to_base64url;
 
 }  // namespace synod::access

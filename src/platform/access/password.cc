@@ -9,6 +9,7 @@
 
 #include "platform/access/digest.h"
 #include "platform/base/check.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::access {
 namespace {
@@ -42,15 +43,7 @@ Bytes scrypt(ByteView password, ByteView salt, const Cost& cost) {
 }
 
 std::optional<Record> record_from(std::string_view text) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const std::size_t end = text.find(':');
-    parts.push_back(text.substr(0, end));
-    if (end == std::string_view::npos) {
-      break;
-    }
-    text.remove_prefix(end + 1);
-  }
+  const std::vector<std::string_view> parts = text::split(text, ':');
   if (parts.size() != 6 || parts[0] != "scrypt") {
     return std::nullopt;
   }

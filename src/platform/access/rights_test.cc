@@ -149,12 +149,6 @@ TEST(Tokens, are_found_by_their_hash_and_tell_typing_errors) {
             "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
 }
 
-TEST(Tokens, name_the_day_on_which_they_ended) {
-  EXPECT_EQ(day_text(0), "1970-01-01");
-  EXPECT_EQ(day_text(1'772'582'399'999), "2026-03-03");
-  EXPECT_EQ(day_text(1'772'582'400'000), "2026-03-04");
-}
-
 TEST(Records, come_back_as_they_were_written) {
   Book book = cluster();
   book.places["/"].front().why = "she \"built\" it";

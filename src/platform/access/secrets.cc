@@ -8,6 +8,7 @@
 #include "platform/access/records.h"
 #include "platform/access/rights.h"
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::access {
 namespace {
@@ -39,11 +40,8 @@ std::string bound_to(std::string_view place, std::int64_t number) {
 
 Result<SecretKeys> secret_keys_from(std::string_view text) {
   SecretKeys keys;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-    if (line.empty() || line.front() == '#') {
+  for (const std::string_view line : text::fields(text, "\n")) {
+    if (line.front() == '#') {
       continue;
     }
     const auto key = line.size() == key_digits ? from_hex(line) : std::nullopt;

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
-
 #include "platform/access/digest.h"
 #include "platform/base/checksum.h"
 
@@ -49,13 +47,5 @@ bool is_whole_token(std::string_view text) {
 std::string hash_of_token(std::string_view text) { return to_hex(sha256(text)); }
 
 std::string short_name_of_token(std::string_view hash) { return std::string(hash.substr(0, 6)); }
-
-std::string day_text(std::int64_t wall_ms) {
-  const auto day = std::chrono::floor<std::chrono::days>(
-      std::chrono::sys_time(std::chrono::milliseconds(wall_ms)));
-  const std::chrono::year_month_day date(day);
-  return fmt::format("{:04}-{:02}-{:02}", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()));
-}
 
 }  // namespace synod::access

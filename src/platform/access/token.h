@@ -26,7 +26,5 @@ bool is_whole_token(std::string_view text);
 std::string hash_of_token(std::string_view text);
 // How people tell tokens apart: the first digits of the hash.
 std::string short_name_of_token(std::string_view hash);
-// The day on which one ended, as people write it: "2026-03-03", in UTC.
-std::string day_text(std::int64_t wall_ms);
 
 }  // namespace synod::access

@@ -5,6 +5,7 @@
 #include "platform/access/digest.h"
 #include "platform/access/password.h"
 #include "platform/access/token.h"
+#include "platform/base/text/utc.h"
 
 namespace synod::access {
 namespace {
@@ -31,8 +32,8 @@ bool is_account_valid(const Book& book, const Authentication& shown) {
 
 std::optional<std::string> why_unusable(const Book& book, const Token& token, std::int64_t now_ms) {
   if (token.until_ms <= now_ms) {
-    return "This token ended on " + day_text(token.until_ms) + ". `synod token new " + token.name +
-           "` makes another one";
+    return "This token ended on " + text::utc_date(WallTime{token.until_ms}) +
+           ". `synod token new " + token.name + "` makes another one";
   }
   // Who has left the company is out, though nobody remembers their tokens.
   if (const auto known = book.names.find(token.name);

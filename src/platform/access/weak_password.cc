@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::access {
 namespace {
 
@@ -31,14 +33,6 @@ constexpr std::string_view common_words[] = {
     "cluster"};
 
 bool is_decimal(char c) { return c >= '0' && c <= '9'; }
-
-std::string folded(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return out;
-}
 
 // "p@ssw0rd" begins with "password".
 bool begins_with_word(std::string_view text, std::string_view word) {
@@ -89,8 +83,8 @@ std::optional<std::string> why_weak(std::string_view password, std::string_view 
       std::all_of(password.begin(), password.end(), is_decimal)) {
     return "this password is easy to guess: it is a short number. Use a few unrelated words";
   }
-  const std::string text = folded(password);
-  const std::string own = folded(name);
+  const std::string text = text::to_lower(password);
+  const std::string own = text::to_lower(name);
   std::size_t unpredictable = 0;
   for (std::size_t at = 0; at < text.size(); ++unpredictable) {
     const std::size_t pattern = predictable_at(text, at, own);

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
 #include <tuple>
 #include <utility>
 
+#include "platform/base/text/utc.h"
 #include "platform/http/printable.h"
 #include "platform/json/value.h"
 
@@ -21,16 +21,6 @@ constexpr std::size_t text_size_max = 200;
 constexpr std::size_t lines_kept = 10'000;
 constexpr std::size_t refusals_max = 1'000;  // that differ, in a minute
 constexpr Duration refusals_interval = Duration::seconds(60);
-
-std::string moment_text(std::int64_t wall_ms) {
-  constexpr std::int64_t ms_per_day = 24 * 3600 * 1000;
-  const std::int64_t in_day = wall_ms % ms_per_day;
-  const std::chrono::days days((wall_ms - in_day) / ms_per_day);
-  const std::chrono::year_month_day date{std::chrono::sys_days(days)};
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
-                     in_day / 3'600'000, in_day / 60'000 % 60, in_day / 1000 % 60, in_day % 1000);
-}
 
 std::string cut_text(std::string_view text) {
   while (text.ends_with('\n')) {
@@ -238,7 +228,7 @@ void Audit::write(const Deed& deed, const std::string& result, const std::string
     return;
   }
   const std::string at = deed.at->empty() ? "/" : cut_text(*deed.at);
-  const std::string time = moment_text(lane_.wall().millis);
+  const std::string time = text::utc_millis(lane_.wall());
   Value line = Value::object({{"time", time},
                               {"server", options_.server ? options_.server() : ""},
                               {"who", cut_text(deed.who)},
@@ -283,7 +273,7 @@ void Audit::put(const std::string& line) {
     return options_.write(text);
   };
   if (lost_ > 0) {
-    const Value told = Value::object({{"time", moment_text(lane_.wall().millis)},
+    const Value told = Value::object({{"time", text::utc_millis(lane_.wall())},
                                       {"server", options_.server ? options_.server() : ""},
                                       {"lost", lost_}});
     if (!write_line(json::to_string(told))) {

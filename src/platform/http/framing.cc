@@ -6,6 +6,8 @@
 #include <charconv>
 #include <set>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::http {
 namespace {
 
@@ -18,20 +20,10 @@ void each_member(const Headers& headers, std::string_view name, Visit visit) {
     }
     for (std::size_t at = 0; at <= value.size();) {
       const std::size_t comma = std::min(value.find(',', at), value.size());
-      std::string_view member = std::string_view(value).substr(at, comma - at);
-      member.remove_prefix(std::min(member.find_first_not_of(" \t"), member.size()));
-      visit(member.substr(0, member.find_last_not_of(" \t") + 1));
+      visit(text::trim(std::string_view(value).substr(at, comma - at), " \t"));
       at = comma + 1;
     }
   }
-}
-
-std::string folded_name(std::string_view name) {
-  std::string folded(name);
-  for (char& c : folded) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return folded;
 }
 
 }  // namespace
@@ -48,10 +40,10 @@ bool is_connection_field(std::string_view name) {
 Headers end_to_end(const Headers& headers) {
   std::set<std::string> named;
   each_member(headers, "Connection",
-              [&named](std::string_view member) { named.insert(folded_name(member)); });
+              [&named](std::string_view member) { named.insert(text::to_lower(member)); });
   Headers kept;
   for (const auto& [name, value] : headers) {
-    if (!is_connection_field(name) && (named.empty() || !named.contains(folded_name(name)))) {
+    if (!is_connection_field(name) && (named.empty() || !named.contains(text::to_lower(name)))) {
       kept.add(name, value);
     }
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "platform/base/text/strings.h"
 #include "platform/http/http2.h"
 
 namespace synod::http {
@@ -14,13 +15,11 @@ constexpr std::size_t piece_size = 64 << 10;
 constexpr std::size_t output_ahead_max = 256 << 10;
 
 // Names are in lower case, and no field ends its line.
-void append_field(std::vector<std::pair<std::string, std::string>>* fields, std::string name,
+void append_field(std::vector<std::pair<std::string, std::string>>* fields, std::string_view name,
                   std::string value) {
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
   std::replace_if(
       value.begin(), value.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20; }, ' ');
-  fields->emplace_back(std::move(name), std::move(value));
+  fields->emplace_back(text::to_lower(name), std::move(value));
 }
 
 // Valid as long as the fields.
@@ -36,12 +35,8 @@ std::vector<nghttp2_nv> as_pairs(std::vector<std::pair<std::string, std::string>
 
 // "a, B": whether one of them is the name.
 bool names_field(std::string_view list, std::string_view name) {
-  while (!list.empty()) {
-    const std::size_t comma = std::min(list.find(','), list.size());
-    std::string_view one = list.substr(0, comma);
-    list.remove_prefix(std::min(comma + 1, list.size()));
-    one.remove_prefix(std::min(one.find_first_not_of(' '), one.size()));
-    if (equals_ignoring_case(one.substr(0, one.find_last_not_of(' ') + 1), name)) {
+  for (const std::string_view one : text::split_trimmed(list, ',')) {
+    if (equals_ignoring_case(one, name)) {
       return true;
     }
   }

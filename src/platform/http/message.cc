@@ -2,18 +2,17 @@
 
 #include <algorithm>
 
+#include "platform/base/text/strings.h"
 #include "platform/json/writer.h"
 
 namespace synod::http {
 namespace {
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 int hex_value(char c) {
   if (c >= '0' && c <= '9') {
     return c - '0';
   }
-  const char l = lower(c);
+  const char l = text::to_lower(c);
   return l >= 'a' && l <= 'f' ? l - 'a' + 10 : -1;
 }
 
@@ -28,8 +27,7 @@ Response typed_response(int status, const char* type, std::string body) {
 }  // namespace
 
 bool equals_ignoring_case(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(),
-                                            [](char x, char y) { return lower(x) == lower(y); });
+  return text::equals_ignoring_case(a, b);
 }
 
 const std::string* Headers::find(std::string_view name) const {
@@ -148,7 +146,8 @@ std::string percent_encode(std::string_view text) {
   static constexpr char digits[] = "0123456789ABCDEF";
   std::string result;
   for (const char c : text) {
-    const bool plain = (c >= '0' && c <= '9') || (lower(c) >= 'a' && lower(c) <= 'z') ||
+    const bool plain = (c >= '0' && c <= '9') ||
+                       (text::to_lower(c) >= 'a' && text::to_lower(c) <= 'z') ||
                        std::string_view("-._~").find(c) != std::string_view::npos;
     if (plain) {
       result.push_back(c);

@@ -8,6 +8,7 @@
 
 #include "platform/base/check.h"
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::http {
 
@@ -67,12 +68,8 @@ void append_little_endian(Bytes& out, std::uint32_t value) {
 }  // namespace
 
 bool takes_packed(const Request& request) {
-  std::string_view left = request.headers.get("Accept-Encoding");
-  while (!left.empty()) {
-    const std::size_t end = std::min(left.find(','), left.size());
-    std::string_view coding = left.substr(0, end);
-    left.remove_prefix(std::min(end + 1, left.size()));
-    coding.remove_prefix(std::min(coding.find_first_not_of(" \t"), coding.size()));
+  for (const std::string_view coding :
+       text::split_trimmed(request.headers.get("Accept-Encoding"), ',')) {
     const std::size_t name_end = std::min(coding.find_first_of(" \t;"), coding.size());
     if (equals_ignoring_case(coding.substr(0, name_end), "gzip")) {
       const std::size_t quality = coding.find("q=");

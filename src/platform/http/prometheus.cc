@@ -68,13 +68,18 @@ void MetricFamily::sample(std::string_view suffix, const MetricLabels& labels,
 
 void MetricFamily::add_histogram(const MetricLabels& labels, std::span<const double> bounds,
                                  std::span<const std::uint64_t> counts, const MetricValue& sum) {
+  add_histogram(labels, std::vector<MetricValue>(bounds.begin(), bounds.end()), counts, sum);
+}
+
+void MetricFamily::add_histogram(const MetricLabels& labels, const std::vector<MetricValue>& bounds,
+                                 std::span<const std::uint64_t> counts, const MetricValue& sum) {
   SYNOD_CHECK(counts.size() == bounds.size() + 1);
   MetricLabels bucket = labels;
   bucket.emplace_back("le", "");
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < counts.size(); ++i) {
     total += counts[i];
-    bucket.back().second = i < bounds.size() ? MetricValue(bounds[i]).text : "+Inf";
+    bucket.back().second = i < bounds.size() ? bounds[i].text : "+Inf";
     sample("_bucket", bucket, total);
   }
   add_totals(labels, sum, total);

@@ -38,6 +38,8 @@ struct MetricValue {
   MetricValue(T value) : text(std::to_string(value)) {}
   MetricValue(double value);
   MetricValue(Duration value);
+  // A number that is already spelled out.
+  explicit MetricValue(std::string number) : text(std::move(number)) {}
 
   std::string text;
 };
@@ -55,6 +57,9 @@ class MetricFamily {
   void add(const MetricLabels& labels, const MetricValue& value) { sample("", labels, value); }
   // `counts` are per bucket, not cumulative. There is one more than `bounds`, for +Inf.
   void add_histogram(const MetricLabels& labels, std::span<const double> bounds,
+                     std::span<const std::uint64_t> counts, const MetricValue& sum);
+  // For bounds whose spelling is fixed: it is part of the identity of a series.
+  void add_histogram(const MetricLabels& labels, const std::vector<MetricValue>& bounds,
                      std::span<const std::uint64_t> counts, const MetricValue& sum);
   // The _sum and _count of a summary, after its quantiles.
   void add_totals(const MetricLabels& labels, const MetricValue& sum, std::uint64_t count);

@@ -4,21 +4,14 @@
 #include <optional>
 
 #include "platform/base/check.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/audit.h"
 
 namespace synod::http {
 namespace {
 
-std::vector<std::string> split(std::string_view path) {
-  std::vector<std::string> segments;
-  while (!path.empty()) {
-    const std::size_t slash = std::min(path.find('/'), path.size());
-    if (slash > 0) {
-      segments.emplace_back(path.substr(0, slash));
-    }
-    path.remove_prefix(std::min(slash + 1, path.size()));
-  }
-  return segments;
+std::vector<std::string> route_segments(std::string_view path) {
+  return text::to_strings(text::fields(path, "/"));
 }
 
 bool is_name(const std::string& segment) {
@@ -76,7 +69,7 @@ Action read_only(const Request& /*request*/) { return {false}; }
 
 void Router::describe(std::string_view method, std::string_view pattern, Describe describe) {
   const auto route = std::find_if(routes_.begin(), routes_.end(), [&](const Route& one) {
-    return one.method == method && one.segments == split(pattern);
+    return one.method == method && one.segments == route_segments(pattern);
   });
   SYNOD_CHECK(route != routes_.end());
   route->describe = std::move(describe);
@@ -84,7 +77,8 @@ void Router::describe(std::string_view method, std::string_view pattern, Describ
 
 void Router::add(std::string method, std::string pattern, access::Need need, Handler handler,
                  InPieces in_pieces) {
-  Route route{std::move(method), split(pattern), need, std::move(handler), std::move(in_pieces)};
+  Route route{std::move(method), route_segments(pattern), need, std::move(handler),
+              std::move(in_pieces)};
   const auto before = std::find_if(routes_.begin(), routes_.end(), [&](const Route& other) {
     return more_literal(route.segments, other.segments);
   });
@@ -92,7 +86,7 @@ void Router::add(std::string method, std::string pattern, access::Need need, Han
 }
 
 std::vector<std::string> Router::path_of(const Request& request) const {
-  std::vector<std::string> path = split(request.path);
+  std::vector<std::string> path = route_segments(request.path);
   if (!actor_.empty() && !path.empty() && path.front() == actor_) {
     path.erase(path.begin());
   }

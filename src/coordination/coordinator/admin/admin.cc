@@ -11,6 +11,7 @@
 #include "coordination/coordinator/admin/admin_access.h"
 #include "coordination/coordinator/admin/admin_commands.h"
 #include "coordination/coordinator/zookeeper/zookeeper_metrics.h"
+#include "platform/http/prometheus.h"
 #include "platform/json/value.h"
 
 namespace synod::coordinator {
@@ -31,10 +32,6 @@ bool is_number(std::string_view text) {
 
 std::string_view without_prefix(std::string_view key) {
   return key.starts_with(mntr_prefix) ? key.substr(mntr_prefix.size()) : key;
-}
-
-std::string seconds(std::int64_t us) {
-  return fmt::format("{}.{:06}", us / 1'000'000, us % 1'000'000);
 }
 
 }  // namespace
@@ -274,72 +271,75 @@ http::Response Admin::command(std::string_view name) {
 namespace {
 
 // Under both names that ZooKeeper's counters have had: with `_total` since 3.10.
-void add_counter(std::string& text, const NamedCounter& counter) {
-  text += fmt::format("# TYPE {0} counter\n{0} {1}\n", counter.name, counter.value);
+void add_counter(http::MetricsWriter& out, const NamedCounter& counter) {
+  out.counter(counter.name).add(counter.value);
   if (!counter.name.ends_with("_total")) {
-    text += fmt::format("# TYPE {0}_total counter\n{0}_total {1}\n", counter.name, counter.value);
+    out.counter(fmt::format("{}_total", counter.name)).add(counter.value);
   }
 }
 
 // One for each folder, named by the label "key".
-void add_quota_counters(std::string& text, const std::map<std::string, std::uint64_t>& counts) {
+void add_quota_counters(http::MetricsWriter& out,
+                        const std::map<std::string, std::uint64_t>& counts) {
+  if (counts.empty()) {
+    return;
+  }
   for (const char* end : {"", "_total"}) {
-    text += counts.empty() ? "" : fmt::format("# TYPE {}{} counter\n", quota_counter, end);
+    auto family = out.counter(fmt::format("{}{}", quota_counter, end));
     for (const auto& [folder, count] : counts) {
-      std::string label;
-      for (const char c : folder) {
-        label += c == '"' || c == '\\' ? std::string("\\") + c : std::string(1, c);
-      }
-      text += fmt::format("{}{}{{key=\"{}\"}} {}\n", quota_counter, end, label, count);
+      family.add({{"key", folder}}, count);
     }
   }
 }
 
-void add_summary(std::string& text, const NamedSummary& summary) {
-  const auto ms = [](std::int64_t us) { return fmt::format("{}.{:03}", us / 1000, us % 1000); };
+// In milliseconds, as ZooKeeper's.
+void add_summary(http::MetricsWriter& out, const NamedSummary& summary) {
+  const auto ms = [](std::int64_t us) {
+    return http::MetricValue(fmt::format("{}.{:03}", us / 1000, us % 1000));
+  };
   const Histogram& histogram = *summary.histogram;
-  text += fmt::format("# TYPE {} summary\n", summary.name);
-  for (const int percent : {50, 90, 99}) {
-    text += fmt::format("{}{{quantile=\"0.{}\"}} {}\n", summary.name,
-                        percent % 10 == 0 ? percent / 10 : percent,
-                        ms(histogram.percentile_us(static_cast<std::uint64_t>(percent))));
+  auto family = out.summary(summary.name);
+  for (const unsigned percent : {50U, 90U, 99U}) {
+    family.add({{"quantile", fmt::format("{}", percent / 100.0)}},
+               ms(histogram.percentile_us(percent)));
   }
-  text += fmt::format("{0}_sum {1}\n{0}_count {2}\n", summary.name, ms(histogram.sum_us()),
-                      histogram.count());
+  family.add_totals({}, ms(histogram.sum_us()), histogram.count());
+}
+
+void add_histogram(http::MetricsWriter& out, const NamedHistogram& stage) {
+  const auto seconds = [](std::int64_t us) {
+    return http::MetricValue(fmt::format("{}.{:06}", us / 1'000'000, us % 1'000'000));
+  };
+  std::vector<http::MetricValue> bounds;
+  std::vector<std::uint64_t> counts{stage.histogram->in_bucket(0)};
+  for (const std::int64_t bound_us : Histogram::bounds_us) {
+    bounds.push_back(seconds(bound_us));
+    counts.push_back(stage.histogram->in_bucket(bounds.size()));
+  }
+  out.histogram(fmt::format("synod_{}_seconds", stage.name))
+      .add_histogram({}, bounds, counts, seconds(stage.histogram->sum_us()));
 }
 
 }  // namespace
 
 std::string metrics_text(const EdgeFacts& facts, const EdgeOptions& options) {
-  std::string text;
+  http::MetricsWriter out;
   for (const NamedCounter& counter : counters_of(facts)) {
-    add_counter(text, counter);
+    add_counter(out, counter);
   }
-  add_quota_counters(text, facts.cluster.quota_exceeded);
+  add_quota_counters(out, facts.cluster.quota_exceeded);
   for (const NamedSummary& summary : summaries_of(facts)) {
-    add_summary(text, summary);
+    add_summary(out, summary);
   }
   for (const auto& [key, value] : gauge_values(facts, options)) {
     if (is_number(value)) {
-      const std::string_view name = without_prefix(key);
-      text += fmt::format("# TYPE {} gauge\n{} {}\n", name, name, value);
+      out.gauge(without_prefix(key)).add(http::MetricValue(value));
     }
   }
   for (const NamedHistogram& stage : histograms_of(facts)) {
-    const Histogram& histogram = *stage.histogram;
-    const std::string name = fmt::format("synod_{}_seconds", stage.name);
-    text += fmt::format("# TYPE {} histogram\n", name);
-    std::uint64_t below = 0;
-    for (std::size_t i = 0; i < Histogram::bounds_us.size(); ++i) {
-      below += histogram.in_bucket(i);
-      text +=
-          fmt::format("{}_bucket{{le=\"{}\"}} {}\n", name, seconds(Histogram::bounds_us[i]), below);
-    }
-    text +=
-        fmt::format("{}_bucket{{le=\"+Inf\"}} {}\n{}_sum {}\n{}_count {}\n", name,
-                    histogram.count(), name, seconds(histogram.sum_us()), name, histogram.count());
+    add_histogram(out, stage);
   }
-  return text;
+  return out.take();
 }
 
 }  // namespace synod::coordinator

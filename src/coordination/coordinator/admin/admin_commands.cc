@@ -8,6 +8,7 @@
 
 #include "coordination/coordinator/config/zoo_config.h"
 #include "coordination/coordinator/zookeeper/client_lines.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::coordinator {
 namespace {
@@ -37,7 +38,7 @@ std::string snake_case(std::string_view name) {
   for (const char c : name) {
     if (c >= 'A' && c <= 'Z') {
       out += '_';
-      out += static_cast<char>(c - 'A' + 'a');
+      out += text::to_lower(c);
     } else {
       out += c;
     }

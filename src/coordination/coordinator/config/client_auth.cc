@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "coordination/coordinator/config/zoo_config.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::coordinator {
 namespace {
@@ -21,8 +22,9 @@ constexpr std::pair<std::string_view, std::string_view> providers[] = {
 
 // authProvider.1=CLASS, or authProvider.NAME=CLASS.
 Status take_provider(const Property& p, ClientAuth& auth) {
-  const auto* known = std::find_if(std::begin(providers), std::end(providers),
-                                   [&](const auto& one) { return one.first == trim(p.value); });
+  const auto* known =
+      std::find_if(std::begin(providers), std::end(providers),
+                   [&](const auto& one) { return one.first == text::trim(p.value); });
   if (known == std::end(providers)) {
     return mistake(p,
                    "not supported: classes of Java cannot run here, and clients have the "
@@ -49,7 +51,7 @@ Status take_digest_algorithm(const Property& p, ClientAuth& auth) {
       {"MD5", "MD5"},
       {"SHA-512/224", "SHA512-224"},
       {"SHA-512/256", "SHA512-256"}};
-  std::string name(trim(p.value));
+  std::string name(text::trim(p.value));
   std::transform(name.begin(), name.end(), name.begin(),
                  [](char l) { return l >= 'a' && l <= 'z' ? static_cast<char>(l - 32) : l; });
   for (const auto& [java, ours] : algorithms) {
@@ -63,7 +65,7 @@ Status take_digest_algorithm(const Property& p, ClientAuth& auth) {
 
 // Where the masters keep who may do what: "/mesos.rights".
 Status take_rights(const Property& p, ClientAuth& auth) {
-  auth.rights = std::string(trim(p.value));
+  auth.rights = std::string(text::trim(p.value));
   const bool is_path = auth.rights.size() > 1 && auth.rights.starts_with('/') &&
                        !auth.rights.ends_with('/') && auth.rights.find("//") == std::string::npos;
   return is_path ? Status() : unexpected(p, "the path of the masters' rights, /mesos.rights");
@@ -94,7 +96,7 @@ Result<bool> take_auth_key(const Property& p, ZooConfig& config) {
   } else if (key == "enforce.auth.enabled") {
     taken = set_flag(p, auth.enforced);
   } else if (key == "enforce.auth.schemes") {
-    for (std::string& scheme : split(p.value, ',')) {
+    for (std::string& scheme : text::to_strings(text::split_trimmed(p.value, ','))) {
       auth.required.insert(std::move(scheme));
     }
     auth.required.erase("");
@@ -122,7 +124,7 @@ Result<bool> take_auth_key(const Property& p, ZooConfig& config) {
     taken = set_flag(p, auth.removes_host);
   } else if (key == "kerberos.removeRealmFromPrincipal") {
     taken = set_flag(p, auth.removes_realm);
-  } else if (key == "security.auth_to_local" && trim(p.value) != "DEFAULT") {
+  } else if (key == "security.auth_to_local" && text::trim(p.value) != "DEFAULT") {
     taken = mistake(p, "not supported: principals of the own realm may log in, which is DEFAULT");
   } else if (key == "security.auth_to_local") {
     taken = {};

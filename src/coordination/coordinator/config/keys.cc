@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "platform/base/nearest.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::coordinator {
 namespace {
@@ -173,15 +174,6 @@ const std::vector<KeyGroup>& all_groups() {
   return all;
 }
 
-template <typename F>
-void for_each_name(std::string_view names, F&& f) {
-  while (!names.empty()) {
-    const std::size_t size = std::min(names.find(' '), names.size());
-    f(names.substr(0, size));
-    names.remove_prefix(std::min(size + 1, names.size()));
-  }
-}
-
 bool stands_for(std::string_view name, std::string_view key) {
   return name == key || (name.ends_with(".N") && key.size() + 1 > name.size() &&
                          key.starts_with(name.substr(0, name.size() - 1)));
@@ -195,31 +187,25 @@ std::span<const KeyGroup> key_groups() { return all_groups(); }
 const KeyGroup* find_key(std::string_view key) {
   const KeyGroup* found = nullptr;
   for (const KeyGroup& group : all_groups()) {
-    for_each_name(group.names, [&](std::string_view name) {
+    for (const std::string_view name : text::fields(group.names)) {
       if (name == key || (found == nullptr && stands_for(name, key))) {
         found = &group;
       }
-    });
+    }
   }
   return found;
 }
 
 std::optional<std::string> key_meant(std::string_view key) {
-  const auto small = [](std::string_view text) {
-    std::string letters(text);
-    std::transform(letters.begin(), letters.end(), letters.begin(),
-                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-    return letters;
-  };
   std::vector<std::string> names;
   std::vector<std::string> small_names;
   for (const KeyGroup& group : all_groups()) {
-    for_each_name(group.names, [&](std::string_view name) {
+    for (const std::string_view name : text::fields(group.names)) {
       names.emplace_back(name);
-      small_names.push_back(small(name));
-    });
+      small_names.push_back(text::to_lower(name));
+    }
   }
-  const std::optional<std::string> meant = nearest(small(key), small_names);
+  const std::optional<std::string> meant = nearest(text::to_lower(key), small_names);
   if (!meant.has_value()) {
     return std::nullopt;
   }
@@ -234,9 +220,9 @@ std::string key_rows(KeyFate fate) {
       continue;
     }
     std::string names;
-    for_each_name(group.names, [&](std::string_view name) {
+    for (const std::string_view name : text::fields(group.names)) {
       names += fmt::format("{}{}", names.empty() ? "" : ", ", name);
-    });
+    }
     rows += fate == KeyFate::obeyed ? fmt::format("| {} | {} |\n", group.about, names)
                                     : fmt::format("| {} | {} |\n", names, group.about);
   }

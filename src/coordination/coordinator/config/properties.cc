@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::coordinator {
 namespace {
 
@@ -14,7 +16,7 @@ std::string next_line(std::string_view& rest, int& line) {
   std::string joined;
   for (;;) {
     const std::size_t end = std::min(rest.find_first_of("\r\n"), rest.size());
-    std::string_view piece = trim(rest.substr(0, end));
+    std::string_view piece = text::trim(rest.substr(0, end));
     rest.remove_prefix(end + (rest.substr(end).starts_with("\r\n") ? 2
                               : end < rest.size()                  ? 1
                                                                    : 0));
@@ -45,28 +47,6 @@ std::string unescape(std::string_view s) {
 
 }  // namespace
 
-std::string_view trim(std::string_view s) {
-  while (!s.empty() && is_blank(s.front())) {
-    s.remove_prefix(1);
-  }
-  while (!s.empty() && is_blank(s.back())) {
-    s.remove_suffix(1);
-  }
-  return s;
-}
-
-std::vector<std::string> split(std::string_view text, char by) {
-  std::vector<std::string> parts;
-  for (;;) {
-    const std::size_t end = text.find(by);
-    parts.emplace_back(trim(text.substr(0, end)));
-    if (end == std::string_view::npos) {
-      return parts;
-    }
-    text.remove_prefix(end + 1);
-  }
-}
-
 std::vector<Property> parse_properties(std::string_view text) {
   std::vector<Property> all;
   int line = 0;
@@ -82,9 +62,9 @@ std::vector<Property> parse_properties(std::string_view text) {
       end += joined[end] == '\\' ? 2 : 1;
     }
     end = std::min(end, joined.size());
-    std::string_view value = trim(std::string_view(joined).substr(end));
+    std::string_view value = text::trim(std::string_view(joined).substr(end));
     if (!value.empty() && (value[0] == '=' || value[0] == ':')) {
-      value = trim(value.substr(1));
+      value = text::trim(value.substr(1));
     }
     all.push_back({unescape(std::string_view(joined).substr(0, end)), unescape(value), first});
   }
@@ -97,7 +77,7 @@ std::string without_passwords(std::string_view text) {
   while (!text.empty()) {
     const std::size_t size = std::min(text.find('\n'), text.size() - 1) + 1;
     const std::string_view whole = text.substr(0, size);
-    const std::string_view line = trim(whole.substr(0, whole.find('\n')));
+    const std::string_view line = text::trim(whole.substr(0, whole.find('\n')));
     text.remove_prefix(size);
     const std::string_view key = line.substr(0, line.find_first_of("=: \t"));
     const bool secret = !line.starts_with('#') && key.find("assword") != std::string_view::npos &&
@@ -119,9 +99,7 @@ Error unexpected(const Property& p, std::string_view wanted) {
 }
 
 Result<bool> boolean_of(const Property& p) {
-  std::string v(trim(p.value));
-  std::transform(v.begin(), v.end(), v.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  const std::string v = text::to_lower(text::trim(p.value));
   if (v != "true" && v != "false" && v != "yes" && v != "no") {
     return unexpected(p, "true or false");
   }

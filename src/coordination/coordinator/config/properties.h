@@ -25,11 +25,6 @@ std::vector<Property> parse_properties(std::string_view text);
 // The text as monitors may see it: "..." for each value whose key says that it is a password.
 std::string without_passwords(std::string_view text);
 
-// Without the blanks at both ends.
-std::string_view trim(std::string_view s);
-// The parts, trimmed; empty ones too.
-std::vector<std::string> split(std::string_view text, char by);
-
 // The whole text must be the number.
 template <typename T>
 bool parse_number(std::string_view text, T& out) {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::coordinator {
 namespace {
 
@@ -12,7 +14,7 @@ Error misfit(std::string message) { return {ErrorCode::invalid_argument, std::mo
 // Cuts "host:1:2:role" at its colons, a bracketed IPv6 host counting as one part.
 std::vector<std::string> split_server(std::string_view text) {
   if (text.empty() || text[0] != '[') {
-    return split(text, ':');
+    return text::to_strings(text::split_trimmed(text, ':'));
   }
   const std::size_t close = text.find(']');
   if (close == std::string_view::npos) {
@@ -21,7 +23,7 @@ std::vector<std::string> split_server(std::string_view text) {
   std::vector<std::string> parts{std::string(text.substr(1, close - 1))};
   std::string_view rest = text.substr(close + 1);
   if (!rest.empty() && rest[0] == ':') {
-    for (std::string& part : split(rest.substr(1), ':')) {
+    for (std::string& part : text::to_strings(text::split_trimmed(rest.substr(1), ':'))) {
       parts.push_back(std::move(part));
     }
   }
@@ -43,12 +45,12 @@ Status parse_client_endpoint(const Property& p, std::string_view text,
 // "2181", "0.0.0.0:2181;2281", ";2281"
 Status parse_client_part(const Property& p, std::string_view text, ServerLine& server) {
   const std::size_t semicolon = text.find(';');
-  const std::string_view plain = trim(text.substr(0, semicolon));
+  const std::string_view plain = text::trim(text.substr(0, semicolon));
   if (!plain.empty() || semicolon == std::string_view::npos) {
     SYNOD_TRY(parse_client_endpoint(p, plain, server.client));
   }
   const std::string_view secure =
-      semicolon == std::string_view::npos ? "" : trim(text.substr(semicolon + 1));
+      semicolon == std::string_view::npos ? "" : text::trim(text.substr(semicolon + 1));
   return secure.empty() ? Status() : parse_client_endpoint(p, secure, server.secure_client);
 }
 
@@ -61,7 +63,7 @@ Status parse_group(const Property& p, ZooConfig& config) {
   }
   std::vector<NodeId>& members = config.groups[group];
   members.clear();  // the last line of a key counts
-  for (const std::string& word : split(p.value, ':')) {
+  for (const std::string& word : text::to_strings(text::split_trimmed(p.value, ':'))) {
     const std::optional<NodeId> id = server_of(word);
     if (!id.has_value()) {
       return unexpected(p, "servers' numbers with ':' between them");
@@ -101,8 +103,8 @@ Status parse_server(const Property& p, ZooConfig& config) {
   std::string_view value = p.value;
   const std::size_t semicolon = value.find(';');
   if (semicolon != std::string_view::npos) {
-    SYNOD_TRY(parse_client_part(p, trim(value.substr(semicolon + 1)), server));
-    value = trim(value.substr(0, semicolon));
+    SYNOD_TRY(parse_client_part(p, text::trim(value.substr(semicolon + 1)), server));
+    value = text::trim(value.substr(0, semicolon));
   }
   if (value.find('|') != std::string_view::npos) {
     return mistake(p, "several addresses for one server are not supported");
@@ -179,9 +181,7 @@ std::optional<NodeId> server_of(std::string_view number) {
 std::uint32_t number_of(NodeId server) { return server == server_zero ? 0 : server.value(); }
 
 Result<bool> observes(const Property& p, std::string word) {
-  std::transform(word.begin(), word.end(), word.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
+  word = text::to_lower(word);
   if (word != "participant" && word != "observer") {
     return mistake(p, fmt::format("the role is participant or observer, not \"{}\"", word));
   }

@@ -9,22 +9,16 @@
 
 #include "coordination/coordinator/config/keys.h"
 #include "coordination/coordinator/config/zoo_config.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::coordinator {
 namespace {
 
 using Certificates = TlsKeys::Certificates;
 
-std::string small_letters(std::string_view text) {
-  std::string small(text);
-  std::transform(small.begin(), small.end(), small.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return small;
-}
-
 // What a file is, is told by its content: Java, too, calls files of PKCS12 JKS.
 Status set_type(const Property& p, TlsKeys&) {
-  const std::string type = small_letters(p.value);
+  const std::string type = text::to_lower(p.value);
   return type == "pem" || type == "pkcs12" || type == "jks" || type.empty()
              ? Status()
              : Status(mistake(p, "files are PEM, PKCS12 or JKS"));
@@ -33,7 +27,7 @@ Status set_type(const Property& p, TlsKeys&) {
 Status set_versions(const Property& p, TlsKeys& keys) {
   keys.versions_named = true;
   keys.files.version_1_2 = keys.files.version_1_3 = false;
-  for (const std::string& version : split(p.value, ',')) {
+  for (const std::string& version : text::to_strings(text::split_trimmed(p.value, ','))) {
     keys.files.version_1_2 |= version == "TLSv1.2";
     keys.files.version_1_3 |= version == "TLSv1.3";
     if (version != "TLSv1.2" && version != "TLSv1.3") {
@@ -55,7 +49,7 @@ Status set_newest(const Property& p, TlsKeys& keys) {
 }
 
 Status set_client_auth(const Property& p, TlsKeys& keys) {
-  const std::string value = small_letters(p.value);
+  const std::string value = text::to_lower(p.value);
   if (value != "none" && value != "want" && value != "need") {
     return unexpected(p, "none, want or need");
   }
@@ -100,7 +94,7 @@ constexpr TlsKey tls_keys[] = {
     {"enabledProtocols", set_versions},
     {"ciphersuites",
      [](const Property& p, TlsKeys& keys) -> Status {
-       keys.files.ciphers = split(p.value, ',');
+       keys.files.ciphers = text::to_strings(text::split_trimmed(p.value, ','));
        return {};
      }},
     {"clientAuth", set_client_auth},

@@ -12,6 +12,7 @@
 #include "platform/base/limits.h"
 #include "platform/base/nearest.h"
 #include "platform/base/saved_text.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::coordinator {
 namespace {
@@ -21,7 +22,7 @@ Error invalid(std::string message) { return {ErrorCode::invalid_argument, std::m
 template <typename T>
 Status number(const Property& p, T low, T high, T& out) {
   T value{};
-  if (!parse_number<T>(trim(p.value), value) || value < low || value > high) {
+  if (!parse_number<T>(text::trim(p.value), value) || value < low || value > high) {
     return unexpected(p, fmt::format("a number from {} to {}", low, high));
   }
   out = value;
@@ -38,7 +39,7 @@ Status parse_words(const Property& p, ZooConfig& config) {
   const std::vector<std::string> known(std::begin(four_letter_commands),
                                        std::end(four_letter_commands));
   std::string unknown;
-  for (std::string& word : split(p.value, ',')) {
+  for (std::string& word : text::to_strings(text::split_trimmed(p.value, ','))) {
     if (word.empty()) {
       continue;
     }
@@ -103,7 +104,7 @@ Status parse_frame_size(const Property& p, ZooConfig& c) {
   constexpr std::uint32_t size_min = 1024;
   constexpr std::uint32_t size_max = limits::zk_frame_size_bytes_limit;
   constexpr int hexadecimal = 16;
-  const std::string_view text = trim(p.value);
+  const std::string_view text = text::trim(p.value);
   std::uint32_t size = 0;
   if (text.starts_with("0x") || text.starts_with("0X")) {
     const char* const end = text.data() + text.size();
@@ -279,9 +280,7 @@ Result<bool> take_by_others(const Property& p, ZooConfig& config) {
 
 // A value that asks for nothing.
 bool is_off(std::string_view value) {
-  std::string small(trim(value));
-  std::transform(small.begin(), small.end(), small.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  const std::string small = text::to_lower(text::trim(value));
   return small.empty() || small == "false" || small == "no" || small == "-1" || small == "0";
 }
 
@@ -391,7 +390,7 @@ Result<ZooConfig> parse_zoo_config(std::string_view saved) {
 
 Result<NodeId> parse_my_id(std::string_view text) {
   const std::string saved = to_utf8(text);
-  const std::string_view line = trim(std::string_view(saved).substr(0, saved.find('\n')));
+  const std::string_view line = text::trim(std::string_view(saved).substr(0, saved.find('\n')));
   const std::optional<NodeId> id = server_of(line);
   if (!id.has_value()) {
     return invalid(fmt::format("myid: expected a number from 0 to 255, found \"{}\"", line));

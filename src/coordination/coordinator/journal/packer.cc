@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "platform/base/check.h"
-#include "platform/ports/post.h"
+#include "platform/ports/submit.h"
 
 namespace synod::coordinator {
 
@@ -26,19 +26,21 @@ void Packer::end(Packed packed) {
 void Packer::start(Packed packed) {
   SYNOD_CHECK(!busy_);
   busy_ = true;
-  const std::function<void()> back = scope_.wrap([this, packed = std::move(packed)] {
+  auto back = scope_.wrap([this, packed = std::move(packed)] {
     busy_ = false;
     packed(std::exchange(work_->file_bytes, {}));
   });
-  post_surely(home_, away_, [work = work_, &home = home_, &away = away_, back] {
-    for (const Bytes& slice : std::exchange(work->slices, {})) {
-      work->file_bytes += work->encoder.append(slice);
-    }
-    if (work->last) {
-      work->file_bytes += work->encoder.end();
-    }
-    post_surely(away, home, back);
-  });
+  ports::submit(
+      home_, away_,
+      [work = work_] {
+        for (const Bytes& slice : std::exchange(work->slices, {})) {
+          work->file_bytes += work->encoder.append(slice);
+        }
+        if (work->last) {
+          work->file_bytes += work->encoder.end();
+        }
+      },
+      std::move(back));
 }
 
 }  // namespace synod::coordinator

@@ -5,18 +5,10 @@
 #include <algorithm>
 #include <array>
 
+#include "platform/base/text/base64.h"
+
 namespace synod::coordinator {
 namespace {
-
-std::string base64(std::string_view bytes) {
-  // Four characters for three bytes, and the terminator that OpenSSL writes.
-  std::string out((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                   reinterpret_cast<const unsigned char*>(bytes.data()),
-                                   static_cast<int>(bytes.size()));
-  out.resize(static_cast<std::size_t>(size));
-  return out;
-}
 
 // Empty where the library may not use the algorithm.
 std::string hash_by(std::string_view bytes, const std::string& algorithm) {
@@ -36,7 +28,7 @@ std::string digest_identity(std::string_view user_and_password, const std::strin
   const std::string hashed = hash_by(user_and_password, algorithm);
   return hashed.empty() ? ""
                         : std::string(user_and_password.substr(0, user_and_password.find(':'))) +
-                              ":" + base64(hashed);
+                              ":" + text::to_base64(hashed);
 }
 
 zkwire::Id address_identity(std::string_view host) {

@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "network/names/ads/messages.h"
+#include "platform/base/text/strings.h"
 #include "platform/ports/address.h"
 
 namespace synod::names::ads {
@@ -41,10 +42,8 @@ constexpr char front_name[] = "synod/front";
 std::vector<std::string> callers_of(const core::App& app) {
   std::vector<std::string> callers;
   const auto label = app.labels.find("discovery.callers");
-  std::string_view rest = label == app.labels.end() ? "" : std::string_view(label->second);
-  while (!rest.empty()) {
-    std::string_view one = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(one.size() + 1, rest.size()));
+  const std::string_view list = label == app.labels.end() ? "" : std::string_view(label->second);
+  for (std::string_view one : text::fields(list, ",")) {
     one.remove_prefix(std::min(one.find_first_not_of(" /"), one.size()));
     one = one.substr(0, one.find_last_not_of(" *") + 1);
     if (!one.empty()) {

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "platform/ports/post.h"
-
 namespace synod::names::calls {
 namespace {
 
@@ -34,13 +32,11 @@ void CallerFinder::find(const std::string& app, const ports::Address& from,
     }
     found(last_of(app));
   });
-  ports::post_surely(
-      lane_, other_, [&lane = lane_, &other = other_, &callers = callers_, from, to, back] {
-        const Instant began = other.now();
-        const auto id = callers.variable_behind(from, to, app_variable);
-        ports::post_surely(other, lane,
-                           [back, id, took = other.now() - began]() mutable { back(id, took); });
-      });
+  other_.post([&lane = lane_, &other = other_, &callers = callers_, from, to, back] {
+    const Instant began = other.now();
+    const auto id = callers.variable_behind(from, to, app_variable);
+    lane.post([back, id, took = other.now() - began]() mutable { back(id, took); });
+  });
 }
 
 }  // namespace synod::names::calls

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "platform/http/prometheus.h"
 #include "platform/json/writer.h"
 
 namespace synod::names::calls {
@@ -37,29 +38,21 @@ std::string json_row(const Pair& pair, const Numbers& numbers, double seconds) {
   return out.end_object().take();
 }
 
-// Names of apps have nothing that would need quoting.
-std::string labels_of(const Pair& pair) {
-  return fmt::format(R"(from="{}",to="{}")", shown(pair.from), shown(pair.to));
+constexpr char calls_metric[] = "synod_calls_total";
+constexpr char failures_metric[] = "synod_calls_failed_total";
+constexpr char times_metric[] = "synod_call_seconds";
+
+void add_count(http::MetricFamily family, const Pair& pair, std::uint64_t count) {
+  family.add({{"from", shown(pair.from)}, {"to", shown(pair.to)}, {"kind", to_string(pair.kind)}},
+             count);
 }
 
-std::string counter_line(const char* name, const Pair& pair, std::uint64_t count) {
-  return fmt::format("{}{{{},kind=\"{}\"}} {}\n", name, labels_of(pair), to_string(pair.kind),
-                     count);
-}
-
-std::string histogram_lines(const Pair& pair, const Numbers& numbers) {
-  const std::string labels = labels_of(pair);
-  std::string lines;
-  std::uint64_t below = 0;
-  for (std::size_t i = 0; i < numbers.by_time.size(); ++i) {
-    below += numbers.by_time[i];
-    const std::string bound = i < time_bounds_us.size()
-                                  ? fmt::format("{}", static_cast<double>(time_bounds_us[i]) / 1e6)
-                                  : "+Inf";
-    lines += fmt::format("synod_call_seconds_bucket{{{},le=\"{}\"}} {}\n", labels, bound, below);
-  }
-  return lines + fmt::format("synod_call_seconds_sum{{{}}} {}\nsynod_call_seconds_count{{{}}} {}\n",
-                             labels, static_cast<double>(numbers.micros) / 1e6, labels, below);
+void add_times(http::MetricFamily family, const Pair& pair, const Numbers& numbers) {
+  const auto seconds = [](auto micros) { return static_cast<double>(micros) / 1e6; };
+  std::array<double, time_bounds_us.size()> bounds{};
+  std::transform(time_bounds_us.begin(), time_bounds_us.end(), bounds.begin(), seconds);
+  family.add_histogram({{"from", shown(pair.from)}, {"to", shown(pair.to)}}, bounds,
+                       numbers.by_time, seconds(numbers.micros));
 }
 
 }  // namespace
@@ -80,20 +73,17 @@ void Listing::begin_part(Bytes& text) const {
       text += fmt::format(R"({{"seconds":{},"calls":[)", std::lround(seconds_));
       break;
     case Part::counts:
-      text +=
-          "# HELP synod_calls_total Requests, or connections of other protocols, between two "
-          "apps.\n"
-          "# TYPE synod_calls_total counter\n";
+      http::MetricFamily(text, calls_metric)
+          .declare("counter",
+                   "HTTP requests, or connections of other protocols, between two apps.");
       break;
     case Part::failures:
-      text +=
-          "# HELP synod_calls_failed_total Those with the status 5xx, or without an answer.\n"
-          "# TYPE synod_calls_failed_total counter\n";
+      http::MetricFamily(text, failures_metric)
+          .declare("counter", "Requests that got a 5xx status or no response.");
       break;
     case Part::times:
-      text +=
-          "# HELP synod_call_seconds Time from the head of a request to the head of its answer.\n"
-          "# TYPE synod_call_seconds histogram\n";
+      http::MetricFamily(text, times_metric)
+          .declare("histogram", "Time from the request header to the response header.");
       break;
   }
 }
@@ -145,11 +135,11 @@ void Listing::look_at(const Pair& pair, const Traffic::Record& record, Bytes& te
 
 void Listing::write(const Pair& pair, const Numbers& numbers, Bytes& text) {
   if (part_ == Part::counts) {
-    text += counter_line("synod_calls_total", pair, numbers.count);
+    add_count({text, calls_metric}, pair, numbers.count);
   } else if (part_ == Part::failures) {
-    text += counter_line("synod_calls_failed_total", pair, numbers.failed);
+    add_count({text, failures_metric}, pair, numbers.failed);
   } else if (part_ == Part::times && numbers.timed() != 0) {
-    text += histogram_lines(pair, numbers);
+    add_times({text, times_metric}, pair, numbers);
   } else if (part_ == Part::json && numbers.count != 0) {
     text += (std::exchange(has_written_, true) ? "," : "") + json_row(pair, numbers, seconds_);
   }

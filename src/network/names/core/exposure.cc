@@ -4,6 +4,8 @@
 #include <initializer_list>
 #include <optional>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::names::core {
 namespace {
 
@@ -11,24 +13,8 @@ using Words = std::initializer_list<std::string_view>;
 
 constexpr std::string_view haproxy_prefix = "HAPROXY_";
 
-std::string lower_cased(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return lower;
-}
-
 std::vector<std::string> list_items(std::string_view text) {
-  std::vector<std::string> items;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find_first_of(", ", at), text.size());
-    if (end > at) {
-      items.emplace_back(text.substr(at, end - at));
-    }
-    at = end + 1;
-  }
-  return items;
+  return text::to_strings(text::fields(text, ", "));
 }
 
 bool is_one_of(std::string_view word, Words words) {
@@ -43,7 +29,7 @@ bool has_any_part(std::string_view text, Words parts) {
 
 // As marathon-lb reads a switch.
 bool is_switched_on(std::string_view value) {
-  return is_one_of(lower_cased(value), {"true", "t", "yes", "y"});
+  return is_one_of(text::to_lower(value), {"true", "t", "yes", "y"});
 }
 
 // "/api" of "/api/"; "/" of "".
@@ -56,7 +42,7 @@ std::string route_path(std::string path) {
 
 // Traefik, Caddy, Fabio and the ingress controllers of Kubernetes.
 bool restricts_at_other_proxy(std::string_view label) {
-  const std::string name = lower_cased(label);
+  const std::string name = text::to_lower(label);
   if (name.starts_with("urlprefix-")) {
     return has_any_part(name, {" allow=", " deny=", " auth="});
   }
@@ -235,7 +221,7 @@ class LabelReader {
     const bool is_honoured =
         option == "GROUP" ||
         (port && (is_one_of(option, {"VHOST", "PATH", "REDIRECT_TO_HTTPS", "ENABLED"}) ||
-                  (option == "MODE" && lower_cased(value) == "http")));
+                  (option == "MODE" && text::to_lower(value) == "http")));
     if (is_honoured) {
       return;
     }
@@ -299,7 +285,7 @@ std::string plain_host(std::string_view host) {
   if (host.ends_with('.')) {
     host.remove_suffix(1);
   }
-  return lower_cased(host);
+  return text::to_lower(host);
 }
 
 bool is_route_host(std::string_view host) {

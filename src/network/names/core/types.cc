@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::names::core {
 
 std::string to_string(const Version& version) {
@@ -70,10 +72,9 @@ std::string other_row(std::string_view name) {
 std::string former_label(std::string_view name) {
   constexpr std::size_t length_max = 24;
   std::string label;
-  for (const char c : name.substr(0, length_max)) {
+  for (const char c : text::to_lower(name.substr(0, length_max))) {
     const bool is_usual = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-    const bool is_capital = c >= 'A' && c <= 'Z';
-    label += is_capital ? static_cast<char>(c - 'A' + 'a') : is_usual ? c : '-';
+    label += is_usual ? c : '-';
   }
   while (label.ends_with('-')) {
     label.pop_back();

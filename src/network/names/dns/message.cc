@@ -5,6 +5,8 @@
 #include <charconv>
 #include <map>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::names::dns {
 namespace {
 
@@ -77,9 +79,7 @@ class Reader {
  private:
   // What no name of ours has reads as "?", a dot within a label, too.
   static char plain(char c) {
-    if (c >= 'A' && c <= 'Z') {
-      return static_cast<char>(c - 'A' + 'a');
-    }
+    c = text::to_lower(c);
     const bool usual = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
     return usual ? c : '?';
   }

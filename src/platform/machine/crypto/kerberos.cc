@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "platform/ports/lane.h"
-#include "platform/ports/post.h"
 #include "platform/ports/scope.h"
+#include "platform/ports/submit.h"
 
 namespace synod::machine {
 namespace {
@@ -222,17 +222,14 @@ class GssapiLogin final : public ports::KerberosLogin {
 
   // The exchange ends where it is worked on.
   ~GssapiLogin() override {
-    ports::post_surely(lane_, worker_, [exchange = std::move(exchange_)] {});
+    worker_.post([exchange = std::move(exchange_)] {});
   }
 
   void hear(Bytes token, Answered answered) override {
-    auto back = scope_.wrap(std::move(answered));
-    ports::post_surely(
+    ports::submit(
         lane_, worker_,
-        [&lane = lane_, &worker = worker_, exchange = exchange_, token = std::move(token), back] {
-          ports::post_surely(worker, lane,
-                             [back, step = exchange->hear(token)]() mutable { back(step); });
-        });
+        [exchange = exchange_, token = std::move(token)] { return exchange->hear(token); },
+        scope_.wrap(std::move(answered)));
   }
 
  private:

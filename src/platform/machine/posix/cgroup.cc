@@ -1,10 +1,12 @@
 #include "platform/machine/posix/cgroup.h"
 
+#include <algorithm>
 #include <charconv>
 #include <functional>
 #include <sstream>
 #include <vector>
 
+#include "platform/base/text/strings.h"
 #include "platform/machine/posix/proc.h"
 
 namespace synod::machine {
@@ -26,14 +28,8 @@ struct Mount {
 };
 
 bool has_word(const std::string& list, const std::string& word) {
-  std::istringstream words(list);
-  std::string one;
-  while (std::getline(words, one, ',')) {
-    if (one == word) {
-      return true;
-    }
-  }
-  return false;
+  const auto words = text::fields(list, ",");
+  return std::find(words.begin(), words.end(), word) != words.end();
 }
 
 // Version 1: the mount of that controller. Version 2: controller "".

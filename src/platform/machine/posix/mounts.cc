@@ -13,19 +13,13 @@
 #include <climits>
 #include <vector>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::machine {
 namespace {
 
 std::vector<std::string> names_in_path(const std::string& path) {
-  std::vector<std::string> names;
-  for (std::size_t begin = 0; begin < path.size();) {
-    const std::size_t end = std::min(path.find('/', begin), path.size());
-    if (end > begin) {
-      names.push_back(path.substr(begin, end - begin));
-    }
-    begin = end + 1;
-  }
-  return names;
+  return text::to_strings(text::fields(path, "/"));
 }
 
 std::string by_descriptor(const Descriptor& file) {
