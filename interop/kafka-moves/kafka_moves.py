@@ -44,7 +44,7 @@ def run(synod, stack):
     with Messages(brokers, 'orders') as messages:
         messages.go_on(200)
         mirror = Mirror(ensemble, synod, '--zk', ','.join(ensemble.addresses), '--to', data)
-        mirror.wait_for('which leads')
+        mirror.wait_for('following the leader')
         messages.go_on(200)
         mirror.process.terminate()
         mirror.end()

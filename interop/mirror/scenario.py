@@ -166,7 +166,7 @@ def change_leader(ensemble, mirror):
     leader = ensemble.leader()
     ensemble.processes[leader].kill()
     ensemble.processes[leader].wait()
-    mirror.wait_for('which leads', times=2)
+    mirror.wait_for('following the leader', times=2)
     ensemble.again(leader)
     ensemble.wait()
 
@@ -247,13 +247,13 @@ def run(synod, release, nodes):
                 writer.start()
             began = time.monotonic()
             mirror = Mirror(ensemble, synod, '--zk', hosts, '--to', data)
-            mirror.wait_for('which leads')
+            mirror.wait_for('following the leader')
             mirror.wait_for(r' znodes, ')
             print(f'   {nodes} nodes more: in step after {time.monotonic() - began:.1f} s')
             change_leader(ensemble, mirror)
             mirror.process.terminate()
             mirror.end()
-            demand('begins anew' not in mirror.text(), f'the mirror lost its step: {mirror.text()}')
+            demand('starting over' not in mirror.text(), f'the mirror lost its step: {mirror.text()}')
             for writer in writers:
                 writer.longest_pause = 0.0
             take_over(ensemble, synod, data, apart=release != DEBIAN)
@@ -297,7 +297,7 @@ def listen_by_tls(synod, release):
             ensemble.mirrors = []
             zk = ['--zk', ','.join(ensemble.addresses), '--to']
             for arguments, says in (([*zk, f'{ensemble.directory}/a'], 'name one\'s zoo.cfg'),
-                                    ([*zk, f'{ensemble.directory}/b', '--config', ensemble.configs[0]], 'which leads')):
+                                    ([*zk, f'{ensemble.directory}/b', '--config', ensemble.configs[0]], 'following the leader')):
                 mirror = Mirror(ensemble, synod, *arguments)
                 mirror.wait_for(says)
                 mirror.process.terminate()

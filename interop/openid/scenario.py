@@ -15,8 +15,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../
 from cluster import Cluster, Failed, wait_for  # noqa: E402
 from ports import free_base_port  # noqa: E402
 
-FORGED = {'none': 'signed by "none"', 'public-key': 'signed by "HS256"', 'audience': '(aud)', 'nonce': '(nonce)',
-          'ended': 'has ended', 'issuer': 'another issuer', 'another-key': 'signature', 'another-sub': 'somebody else'}
+FORGED = {'none': 'signed with "none"', 'public-key': 'signed with "HS256"', 'audience': '(aud)', 'nonce': '(nonce)',
+          'ended': 'has expired', 'issuer': 'different issuer', 'another-key': 'signature', 'another-sub': 'different user'}
 
 
 def demand(condition: object, what: str) -> None:

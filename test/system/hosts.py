@@ -97,7 +97,7 @@ def follower_cannot_dial(e):
     e.kill(follower)
     e.start(follower)
     wait_for('it says why it does not serve', timeout=GAP_SECONDS_MAX,
-             predicate=lambda: 'cannot be reached from here' in follower.mntr().get('zk_synod_reason', ''))
+             predicate=lambda: 'unreachable from here' in follower.mntr().get('zk_synod_reason', ''))
     told = during(e, 'a follower cannot dial')
     demand(not follower.serves(), 'it serves, and does not reach the leader')
     return told

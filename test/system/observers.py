@@ -176,7 +176,7 @@ class Scene:
         self.observer.start()
         wait_until_served([self.observer])
         with open(self.observer.log, errors='replace') as f:
-            demand('takes the snapshot of slot' in f.read(), 'it has come without a snapshot')
+            demand('receiving the snapshot of slot' in f.read(), 'it has come without a snapshot')
         client = connect([self.observer])
         client.sync('/')
         demand(client.exists('/after') is not None, 'a node of before is not there')

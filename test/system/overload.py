@@ -235,7 +235,7 @@ class AtTheLimit(Scene):
         self.wait_for_full(at, '0')
         client.create('/again', bytes(NODE))
         log = self.log_of(at)
-        demand(log.count('makes it larger is refused') == 1 and log.count('has room again') == 1,
+        demand(log.count('enlarge it are rejected') == 1 and log.count('below its limit again') == 1,
                'the log does not tell each crossing once')
         client.stop()
         client.close()

@@ -192,7 +192,7 @@ class Company:
         demand('ann may change /shop/web, not enter it' in why, f'exec of ann: {why}')
         listed = self.ann.run('files', 'shop/web').stdout
         demand('stdout' in listed, f'ann may read the files of her tasks: {listed}')
-        demand('may read nothing' in self.gil.refused('files', 'shop/web'), 'gil only sees, and lists files')
+        demand('does not have the permission read' in self.gil.refused('files', 'shop/web'), 'gil only sees, and lists files')
         out = self.olga.run('exec', 'pay/db', '--', 'echo', 'inside').stdout
         demand(out == 'inside\n', f'exec of olga: {out}')
 

@@ -259,7 +259,8 @@ class Scene:
         os.makedirs(server.directory)
         server.write_id()
         self.start(server, server.synod)
-        demand(self.said(server, 'takes the snapshot of slot', before), 'a snapshot from the leader')
+        demand(self.said(server, 'takes the snapshot of slot' if server.synod == self.old else 'receiving the snapshot of slot',
+                         before), 'a snapshot from the leader')
         self.goes_on(f'server {server.number} came back with an empty disk')
 
     def leader(self):
@@ -289,7 +290,7 @@ class Scene:
         one, two, last = in_order(self.servers)
         self.replace(one, self.new)
         demand(self.leader().synod == self.old, 'the leader is of the release')
-        self.reconfig_is_refused(one, 'the leader is of a release without it')
+        self.reconfig_is_refused(one, 'the leader runs a release that does not support this')
         self.lose_disk(one)
         self.replace(two, self.new)
         demand(last.synod == self.old, 'one is of the release')
@@ -396,7 +397,7 @@ class Scene:
         before = os.path.getsize(server.log)
         server.synod = self.old
         server.start()
-        wait_for('the reason', lambda: self.said(server, 'it cannot read the log of this ensemble', before),
+        wait_for('the reason', lambda: self.said(server, "cannot read this ensemble's log", before),
                  timeout=PATIENCE_SECONDS)
         demand(not server.serves(), 'it does not serve')
         server.kill()

@@ -239,7 +239,7 @@ struct Node::Parts {
             const Status listening = addresses.ok() ? admin->listen(with_ipv6(addresses->front()))
                                                     : Status(addresses.error());
             if (listening.ok()) {
-              log.info("admin", "answers at http://{}", to_string(admin->address()));
+              log.info("admin", "listening on http://{}", to_string(admin->address()));
             } else {
               log.warning("admin", "no admin server: {}", to_string(listening.error()));
             }

@@ -182,7 +182,7 @@ TEST(Coordinators, one_that_cannot_speak_to_the_leader_does_not_serve) {
     ensemble.world().run_for(Duration::millis(100));
     ASSERT_FALSE(ensemble.view(one)->serving);
   }
-  EXPECT_NE(ensemble.view(one)->reason.find("cannot be reached from here"), std::string::npos)
+  EXPECT_NE(ensemble.view(one)->reason.find("unreachable from here"), std::string::npos)
       << ensemble.view(one)->reason;
 }
 

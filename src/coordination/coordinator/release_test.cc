@@ -24,7 +24,7 @@ TEST(Releases, AnEntryIsRefusedThatNewerRulesWrote) {
   ASSERT_FALSE(refused.ok());
   EXPECT_EQ(refused.error().code, ErrorCode::unsupported);
   EXPECT_EQ(refused.error().message,
-            "slot 9 was written by rules 3, and this release knows them through 2: start the "
+            "slot 9 has log format version 3, but this release supports only up to 2: start the "
             "release that wrote it, or a later one");
 
   paxos::Member member;
@@ -152,7 +152,7 @@ TEST(Releases, QuotasAreEnforcedOnceAllKnowHow) {
   e.restart(3);
   EXPECT_TRUE(e.world().run_until(e.world().now() + Duration::seconds(20),
                                   [&] { return e.failures.count(3) != 0; }));
-  EXPECT_NE(e.failures[3].find("was written by rules 3"), std::string::npos) << e.failures[3];
+  EXPECT_NE(e.failures[3].find("has log format version 3"), std::string::npos) << e.failures[3];
 }
 
 TEST(Releases, WhatNewerRulesWroteStopsAServerWithTheReason) {
@@ -164,7 +164,7 @@ TEST(Releases, WhatNewerRulesWroteStopsAServerWithTheReason) {
   e.restart(3);
   EXPECT_TRUE(e.world().run_until(e.world().now() + Duration::seconds(20),
                                   [&] { return e.failures.count(3) != 0; }));
-  EXPECT_NE(e.failures[3].find("was written by rules 1, and this release knows them through 0"),
+  EXPECT_NE(e.failures[3].find("has log format version 1, but this release supports only up to 0"),
             std::string::npos)
       << e.failures[3];
   ASSERT_TRUE(e.write_more(100));

@@ -151,7 +151,7 @@ TEST(Repair, WhatNobodyHoldsIsSaidAndNothingIsServedAroundIt) {
   for (int id = 1; id <= 3; ++id) {
     ASSERT_NE(e.node(id), nullptr);
     EXPECT_FALSE(e.node(id)->shared().view.serving);
-    EXPECT_NE(e.reason(id).find("repairs its log from peers: slot"), std::string::npos)
+    EXPECT_NE(e.reason(id).find("repairing the log from peers: slot"), std::string::npos)
         << e.reason(id);
     EXPECT_FALSE(e.set_aside(id));
   }
@@ -165,7 +165,8 @@ TEST(Repair, OneAloneSaysWhatItCannotRead) {
   ASSERT_GT(e.spoil(1, data), 0);
   e.restart(1);
   e.world().run_for(Duration::seconds(2));
-  EXPECT_NE(e.reason(1).find("cannot be read, and there is no peer to ask"), std::string::npos)
+  EXPECT_NE(e.reason(1).find("cannot be read, and there is no peer to repair from"),
+            std::string::npos)
       << e.reason(1);
 }
 

@@ -70,7 +70,7 @@ class Detector::Watcher final : public std::enable_shared_from_this<Detector::Wa
       return;
     }
     if (state == zkclient::State::auth_failed) {
-      lane_.log().error("election", "the coordinators refuse our credentials");
+      lane_.log().error("election", "the coordinators rejected our credentials");
     }
     const Duration pause = state == zkclient::State::expired ? Duration() : look_again_pause * 5;
     lane_.after(pause, scope_.wrap([this] { begin(); }));

@@ -79,7 +79,7 @@ void Election::Contest::on_state(zkclient::State state) {
       step();
       return;
     case zkclient::State::expired: lose("the session has expired"); return;
-    case zkclient::State::auth_failed: lose("the coordinators refuse our credentials"); return;
+    case zkclient::State::auth_failed: lose("the coordinators rejected our credentials"); return;
     case zkclient::State::closed: lose("the session was closed"); return;
     case zkclient::State::connecting:
     case zkclient::State::suspended: return;
@@ -146,7 +146,7 @@ void Election::Contest::make_paths() {
       [this](zkclient::Answer<void> made) {
         busy_ = false;
         if (!made.ok()) {
-          retry("make the election path", made.error());
+          retry("create the election path", made.error());
           return;
         }
         paths_made_ = true;
@@ -170,7 +170,7 @@ void Election::Contest::stand() {
         }
         own_path_ = created->path;
         confirmed_at_ = asked;
-        lane_.log().info("election", "standing as {}", own_path_);
+        lane_.log().info("election", "registered as candidate {}", own_path_);
         step();
       },
       acl_for(options_.connect));
@@ -388,7 +388,7 @@ void Election::Contest::write_epoch(const std::optional<EpochRecord>& before,
 void Election::Contest::on_raised(const EpochRecord& record) {
   const auto keep = shared_from_this();
   leadership_ = Leadership{record.lineage, record.epoch, own_path_};
-  lane_.log().info("election", "leading with master_epoch={} lineage={} as {}",
+  lane_.log().info("election", "elected leader with master_epoch={} lineage={} as {}",
                    record.epoch.value(), to_string(record.lineage), own_path_);
   told_may_speak_ = may_speak();
   handler_.on_elected(*leadership_);
@@ -451,7 +451,8 @@ void Election::Contest::tick() {
   const Duration timeout = client_->session_timeout();
   if (now - ticked_at_ > timeout / 3) {
     must_confirm_after_ = now;
-    lane_.log().warning("election", "not scheduled for {} ms: silent until confirmed",
+    lane_.log().warning("election",
+                        "process was paused for {} ms: suspended until leadership is confirmed",
                         (now - ticked_at_).millis());
   }
   ticked_at_ = now;
@@ -462,7 +463,7 @@ void Election::Contest::tick() {
   if (gives_way_ && leadership_ && has_rivals_ &&
       now - rivals_changed_at_ >= options_.give_way_after) {
     const auto keep = shared_from_this();
-    lose("leadership is handed over to a candidate that is better able to lead");
+    lose("leadership is transferred to a better suited candidate");
     return;
   }
   if (gives_way_ && own_path_.empty() && wants_to_stand()) {
@@ -518,7 +519,7 @@ void Election::Contest::lose(const std::string& why) {
     return;
   }
   lost_ = true;
-  lane_.log().error("election", "lost: {}", why);
+  lane_.log().error("election", "leadership lost: {}", why);
   handler_.on_lost(why);
 }
 

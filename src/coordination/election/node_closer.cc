@@ -46,9 +46,9 @@ void NodeCloser::change(const std::string& path) {
                       return;
                     }
                     if (!std::exchange(told_, true)) {
-                      lane_.log().info("election",
-                                       "nodes that were open to strangers are closed, from {} on",
-                                       path);
+                      lane_.log().info(
+                          "election",
+                          "restricted the ACLs of world-accessible znodes, starting at {}", path);
                     }
                     look_below(path);
                   }));
@@ -87,15 +87,15 @@ void NodeCloser::failed(const std::string& path, const zkclient::Failure& failur
     case Code::no_node:
     case Code::session_expired: return;
     case Code::no_auth:
-      lane_.log().warning("election",
-                          "{} is open to strangers, or belongs to them: our credentials may not "
-                          "change it",
-                          path);
+      lane_.log().warning(
+          "election",
+          "{} is world-accessible or has another owner: our credentials cannot change its ACL",
+          path);
       return;
     case Code::connection_loss: close(path); return;  // waits for the next server
     default: break;
   }
-  lane_.log().warning("election", "{} cannot be closed to strangers yet: {}", path,
+  lane_.log().warning("election", "cannot restrict the ACL of {} yet: {}", path,
                       zkclient::to_string(failure));
   lane_.after(refused_pause, scope_.wrap([this, path] { close(path); }));
 }

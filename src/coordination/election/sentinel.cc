@@ -45,7 +45,7 @@ Result<std::optional<SentinelOrder>> decode_sentinel_order(ByteView bytes) {
   const std::size_t end = bytes.find("\n\n");
   if (end == ByteView::npos) {
     if (bytes.size() > order_size_max) {
-      return Error{ErrorCode::too_large, "an order without end"};
+      return Error{ErrorCode::too_large, "unterminated sentinel instructions"};
     }
     return std::optional<SentinelOrder>();
   }
@@ -53,7 +53,7 @@ Result<std::optional<SentinelOrder>> decode_sentinel_order(ByteView bytes) {
   std::string line;
   std::getline(lines, line);
   if (line != magic) {
-    return Error{ErrorCode::malformed, "not an order to a sentinel of this version"};
+    return Error{ErrorCode::malformed, "sentinel instructions of an unknown version"};
   }
   std::map<std::string, std::string> fields;
   while (std::getline(lines, line)) {
@@ -71,7 +71,7 @@ Result<std::optional<SentinelOrder>> decode_sentinel_order(ByteView bytes) {
   };
   if (!digest || !password || !number(fields["session"], session, 16) || session == 0 ||
       !number(fields["timeout_ms"], timeout_ms, 10) || timeout_ms <= 0) {
-    return Error{ErrorCode::malformed, "an order with a field missing or wrong"};
+    return Error{ErrorCode::malformed, "sentinel instructions with a missing or invalid field"};
   }
   order.connect.digest = *digest;
   order.credentials = {SessionId(static_cast<std::int64_t>(session)), *password};
@@ -122,7 +122,7 @@ class SentinelKeeper::Keeper final : public ports::StreamHandler {
   }
 
   void on_exit(const ports::ExitStatus& status) {
-    lane_.log().warning("sentinel", "ended ({}), starting another", ports::to_string(status));
+    lane_.log().warning("sentinel", "exited ({}), restarting", ports::to_string(status));
     if (lane_.now() - started_at_ > steady_after) {
       backoff_.reset();
     }
@@ -180,7 +180,7 @@ class Sentinel::Watchman final : public ports::StreamHandler {
     }
     order_ = std::move(*order);
     if (order_) {
-      lane_.log().info("sentinel", "watching over session {:#x}", order_->credentials.id.value());
+      lane_.log().info("sentinel", "watching session {:#x}", order_->credentials.id.value());
     }
   }
 
@@ -210,7 +210,7 @@ class Sentinel::Watchman final : public ports::StreamHandler {
       finish(1);
       return;
     }
-    lane_.log().info("sentinel", "the master is gone: closing its session");
+    lane_.log().info("sentinel", "the master exited: closing its session");
     zkclient::ClientOptions options;
     options.connect = order_->connect;
     options.session_timeout = order_->session_timeout;

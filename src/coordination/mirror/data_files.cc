@@ -61,9 +61,9 @@ Result<zkdata::DataTree> newest_tree(ports::Disk& disk, const std::string& direc
       *zxid = file->zxid;
       return tree;
     }
-    note("passed over " + file->path + ": " + loaded.error().message);
+    note("skipped " + file->path + ": " + loaded.error().message);
   }
-  return Error{ErrorCode::not_found, directory + " has no snapshot of ZooKeeper that is whole"};
+  return Error{ErrorCode::not_found, directory + " has no complete ZooKeeper snapshot"};
 }
 
 }  // namespace
@@ -98,7 +98,7 @@ Result<zkdata::DataTree> read_data(ports::Disk& disk, const std::string& snapsho
   const bool alone = !newest.ok() && newest.error().code == ErrorCode::not_found && !files.empty();
   if (alone && (is_first(files.front().zxid) || lacking == Lacking::passed_over)) {
     if (!is_first(files.front().zxid)) {
-      note("no snapshot has what was written before " + files.front().path + ": it is lost");
+      note("no snapshot contains the data written before " + files.front().path + ": it is lost");
     }
     newest = zkdata::DataTree();
     newest->begin();
@@ -113,8 +113,8 @@ Result<zkdata::DataTree> read_data(ports::Disk& disk, const std::string& snapsho
       continue;  // just begun
     }
     if (alone && lacking == Lacking::refused && !goes_on(tree.through().value(), file->zxid)) {
-      return Error{ErrorCode::not_found,
-                   "what was written before " + file->path + " is lacking, and no snapshot has it"};
+      return Error{ErrorCode::not_found, "the data written before " + file->path +
+                                             " is missing, and no snapshot contains it"};
     }
     if (const Status replayed = tree.replay(content); !replayed.ok()) {
       return Error{replayed.error().code, file->path + ": " + replayed.error().message};

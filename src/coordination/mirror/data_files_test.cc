@@ -36,16 +36,17 @@ TEST_F(DataFiles, logs_from_the_first_write_on_need_no_snapshot) {
   const std::string two = read();
   EXPECT_EQ(two, "6");
   put("log.b");
-  EXPECT_EQ(read(),
-            "what was written before /data/version-2/log.b is lacking, and no snapshot has it");
-  EXPECT_EQ(read(Lacking::passed_over).find("lacking"), std::string::npos);
+  EXPECT_EQ(
+      read(),
+      "the data written before /data/version-2/log.b is missing, and no snapshot contains it");
+  EXPECT_EQ(read(Lacking::passed_over).find("is missing"), std::string::npos);
   put("log.7");
   EXPECT_EQ(read(), read(Lacking::passed_over));
 }
 
 TEST_F(DataFiles, logs_that_begin_later_are_refused_unless_that_does_not_matter) {
   put("log.4");
-  EXPECT_EQ(read(), "/data/version-2 has no snapshot of ZooKeeper that is whole");
+  EXPECT_EQ(read(), "/data/version-2 has no complete ZooKeeper snapshot");
   EXPECT_EQ(read(Lacking::passed_over), "6");
   put("snapshot.5");
   EXPECT_EQ(read(), "6");

@@ -17,8 +17,9 @@ constexpr Duration silence_interval = Duration::seconds(1);
 constexpr std::size_t waiting_size_bytes_max = 512 << 20;
 constexpr char part_name[] = "mirror";
 constexpr char not_answered[] =
-    "it ends the connection without a word. If its servers speak TLS to each other (sslQuorum), "
-    "name one's zoo.cfg; logins between them (quorum.auth) are not supported";
+    "it closes the connection without a response. If its servers use TLS with each other "
+    "(sslQuorum), pass the zoo.cfg of one of them; SASL between them (quorum.auth) is not "
+    "supported";
 
 }  // namespace
 
@@ -119,7 +120,7 @@ void Follower::hold(const zkdata::ObserverEffect& effect) {
   } else if (std::holds_alternative<zkdata::Joined>(effect)) {
     joined_ = true;
     last_refusal_.clear();
-    lane_.log().info(part_name, "listens to {}, which leads", leader_);
+    lane_.log().info(part_name, "following the leader {}", leader_);
   }
 }
 
@@ -127,7 +128,7 @@ void Follower::on_taken(const Taken& taken) {
   waiting_size_bytes_ -= taken.size_bytes;
   if (taken.start_over && taken.connection == connection_) {
     held_ = Zxid();
-    part("a whole tree is asked for");
+    part("requesting a full snapshot");
   } else if (paused_ && waiting_size_bytes_ < waiting_size_bytes_max / 2) {
     paused_ = false;
     stream_->resume_reading();
@@ -147,7 +148,7 @@ void Follower::part(const std::string& why) {
   }
   const std::string reason = answered_ ? why : not_answered;
   if (joined_ || reason != last_refusal_) {
-    lane_.log().warning(part_name, "{} has gone: {}", leader_, reason);
+    lane_.log().warning(part_name, "lost the connection to {}: {}", leader_, reason);
     last_refusal_ = reason;
   }
   observer_.reset();
@@ -162,7 +163,7 @@ void Follower::part(const std::string& why) {
 
 void Follower::listen_for_silence() {
   if (observer_.has_value() && !paused_ && lane_.now() - heard_at_ > silence_max) {
-    part("it is silent");
+    part("it is unresponsive");
   }
   lane_.after(silence_interval, scope_.wrap([this] { listen_for_silence(); }));
 }

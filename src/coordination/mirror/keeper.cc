@@ -49,7 +49,7 @@ void Keeper::hear(Heard heard) {
 }
 
 void Keeper::start_over(const Error& error) {
-  lane_.log().warning("mirror", "begins anew: {}", error.message);
+  lane_.log().warning("mirror", "starting over: {}", error.message);
   store_.part();
   if (const Status cleared = store_.clear(); !cleared.ok()) {
     broken_ = true;

@@ -143,8 +143,8 @@ Status Store::hear(const zkdata::Transaction& transaction) {
     return {};  // the snapshot has it
   }
   if (!follows(transaction.zxid, last)) {
-    return Error{ErrorCode::corrupt, "what happened between zxid " + hex(last) + " and " +
-                                         hex(transaction.zxid) + " was not told"};
+    return Error{ErrorCode::corrupt, "the transactions between zxid " + hex(last) + " and " +
+                                         hex(transaction.zxid) + " were not received"};
   }
   if (log_ == nullptr) {
     SYNOD_TRY(begin_log(transaction.zxid));
@@ -153,8 +153,8 @@ Status Store::hear(const zkdata::Transaction& transaction) {
   SYNOD_TRY(tree_->apply(transaction.bytes));
   ++progress_.transactions;
   if (held() != transaction.zxid) {
-    return Error{ErrorCode::corrupt,
-                 "a transaction that says another zxid than its packet, " + hex(transaction.zxid)};
+    return Error{ErrorCode::corrupt, "a transaction whose zxid differs from that of its packet, " +
+                                         hex(transaction.zxid)};
   }
   return check_digest(transaction.zxid);
 }
@@ -169,9 +169,8 @@ Status Store::check_digest(Zxid zxid) {
   }
   return !progress_.proven && ++unproven_ <= unproven_max
              ? Status()
-             : Status(
-                   Error{ErrorCode::corrupt,
-                         "at zxid " + hex(zxid) + " the tree has another digest than ZooKeeper's"});
+             : Status(Error{ErrorCode::corrupt, "at zxid " + hex(zxid) +
+                                                    " the tree's digest differs from ZooKeeper's"});
 }
 
 Status Store::begin_log(Zxid first) {

@@ -68,7 +68,7 @@ TEST_F(StoreTest, a_transaction_that_is_not_told_is_missed) {
   ASSERT_FALSE(taken.ok());
   EXPECT_EQ(taken.error().code, ErrorCode::corrupt);
   EXPECT_EQ(taken.error().message,
-            "what happened between zxid 0x100000003 and 0x100000005 was not told");
+            "the transactions between zxid 0x100000003 and 0x100000005 were not received");
 }
 
 TEST_F(StoreTest, another_tree_than_zookeepers_is_noticed) {

@@ -76,7 +76,7 @@ void Founding::start(const Step& step) {
   if (identity_.incarnation == Incarnation() && !nameless_) {
     identity_.incarnation = fresh_incarnation_;
     step.persist(Ballot{}, identity_);
-    step.note(lost_ == ClusterId() ? "starts on an empty disk" : "starts without its log");
+    step.note(lost_ == ClusterId() ? "starting on an empty disk" : "starting without a log");
   } else if (doubtful_ || nameless_) {
     take_new_incarnation(step);
   }
@@ -87,11 +87,10 @@ void Founding::take_new_incarnation(const Step& step) {
   identity_.incarnation = fresh_incarnation_;
   identity_.in_doubt = voted_;
   step.persist(Ballot{}, identity_);
-  step.warn(
-      fmt::format("the end of the log is in doubt: what was promised there may be forgotten. "
-                  "Goes on as incarnation {:016x}, which counts when all voters answer, or "
-                  "when it is readmitted",
-                  identity_.incarnation.value()));
+  step.warn(fmt::format(
+      "the tail of the log is in doubt: promises recorded there may be lost. Continuing as "
+      "incarnation {:016x}, whose vote counts once all voters respond or it is readmitted",
+      identity_.incarnation.value()));
 }
 
 Who Founding::who() const {
@@ -144,17 +143,16 @@ bool Founding::on_who(const Step& step, NodeId from, const Who& m) {
     identity_.founders = m.founders;
     step.persist(Ballot{}, identity_);
     step.note(
-        fmt::format("joins cluster {:016x} that node {} knows", m.cluster.value(), from.value()));
+        fmt::format("joining cluster {:016x}, known to node {}", m.cluster.value(), from.value()));
     announce_all(step);
     return true;
   }
   if (m.configuration == configuration_of_lost) {
     empty_peers_.erase(from);
     if (lost_peers_.insert(from).second) {
-      step.warn(
-          fmt::format("node {} has lost its log: no new cluster is founded while there may be "
-                      "an old one",
-                      from.value()));
+      step.warn(fmt::format(
+          "node {} has lost its log: not bootstrapping a new cluster while an old one may exist",
+          from.value()));
     }
     return false;
   }
@@ -208,7 +206,7 @@ bool Founding::try_found(const Step& step) {
   identity_.cluster = fresh_cluster_;
   identity_.founders = founders;
   step.persist(Ballot{}, identity_);
-  step.note(fmt::format("founds cluster {:016x}", fresh_cluster_.value()));
+  step.note(fmt::format("bootstrapping cluster {:016x}", fresh_cluster_.value()));
   announce_all(step);
   return true;
 }
@@ -220,7 +218,7 @@ void Founding::say_who_is_missing(const Step& step) {
       missing += fmt::format(" {}", member.node.value());
     }
   }
-  const std::string text = "waits to found the cluster: not heard from nodes" + missing;
+  const std::string text = "waiting to bootstrap the cluster: no response from nodes" + missing;
   if (text != said_) {
     said_ = text;
     step.note(text);

@@ -73,16 +73,16 @@ void Journal::append(const Persist& persist) {
   apply(visible_, persist.record);
 }
 
-bool Journal::flush(std::size_t count) {
+bool Journal::flush(std::size_t records) {
   bool any = false;
   constexpr std::size_t past_max = 6;
-  if (remembers_ && count > 0 && !pending_.empty()) {
+  if (remembers_ && records > 0 && !pending_.empty()) {
     past_.push_back(durable_);
     if (past_.size() > past_max) {
       past_.pop_front();
     }
   }
-  for (; count > 0 && !pending_.empty(); --count) {
+  for (; records > 0 && !pending_.empty(); --records) {
     apply(durable_, pending_.front().record);
     durable_lsn_ = pending_.front().lsn;
     durable_ballot_ = pending_.front().ballot;

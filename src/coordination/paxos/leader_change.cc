@@ -59,7 +59,7 @@ void Leader::propose_change(const Step& step, Acceptor& acceptor, const ProposeC
   }
   Bytes bytes = encode_change(Membership(std::move(members)), change.owners);
   unsealed_ = acceptor.history().last().next();
-  step.note(fmt::format("changes the members with slot {}", unsealed_.value()));
+  step.note(fmt::format("changing the membership at slot {}", unsealed_.value()));
   propose(step, acceptor, make_entry(EntryKind::membership, std::move(bytes)), log_first);
 }
 

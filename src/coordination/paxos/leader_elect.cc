@@ -115,7 +115,8 @@ void Leader::say_who_was_not_asked(const Step& step, const Membership& membershi
   for (const Member& member : membership.members()) {
     if (!in_doubt_.empty() && !member.observer && gone(step, member.node)) {
       step.warn(fmt::format(
-          "leads while logs are in doubt: node {}, silent for {} s, was not asked",
+          "elected leader while logs are in doubt: node {}, unresponsive for {} s, was not "
+          "consulted",
           member.node.value(), step.contacts.silence(member.node, step.now).millis() / 1000));
     }
   }
@@ -223,7 +224,7 @@ void Leader::lead(const Step& step, Acceptor& acceptor, const Adopt& adopt, Slot
   own.incarnation = promises_[self_].incarnation;
   own.doubtful = promises_[self_].doubtful;
   own.rules = step.options.rules;
-  step.note(fmt::format("leads with ballot {}.{} after slot {}", ballot_.number,
+  step.note(fmt::format("elected leader with ballot {}.{} after slot {}", ballot_.number,
                         ballot_.node.value(), history_end_.value()));
   if (step.options.planted == PlantedBug::count_leader_at_send) {
     on_accepted(step, acceptor, self_, acceptor.accepted(), log_first);

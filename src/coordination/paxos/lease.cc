@@ -27,8 +27,8 @@ void Grants::start(const Step& step) {
   const Duration wait = waits_ ? std::max(noted_, length_) : Duration();
   waits_until_ = step.now + wait;
   if (wait > Duration()) {
-    step.note(fmt::format("promises nothing for {} ms: a lease that was granted before may run",
-                          wait.millis()));
+    step.note(
+        fmt::format("not voting for {} ms: an earlier lease may still be valid", wait.millis()));
   }
   if (length_ > noted_) {
     noted_ = length_;

@@ -73,7 +73,7 @@ void Replica::step(const Event& event, Effects& effects) {
   }
   if (leading_.leads() && leading_.must_leave(acceptor_)) {
     leading_.send_watermarks(step, acceptor_);
-    give_up(step, "is no voter any more", leading_.most_advanced(step, acceptor_));
+    give_up(step, "no longer a voter", leading_.most_advanced(step, acceptor_));
   }
   if (peers_version() != peers_version_) {
     announce_peers(step);
@@ -206,7 +206,7 @@ void Replica::announce_peers(Step& step) {
   }
   step.effects.push_back(std::move(changed));
   if (!is_member(options_.self) && std::exchange(was_member_, false)) {
-    step.warn("is no member of the ensemble any more: stands for no election, and learns only");
+    step.warn("no longer a member of the ensemble: replicating only, not a candidate in elections");
   }
   was_member_ = was_member_ || history.membership().find(options_.self) != nullptr;
 }
@@ -277,7 +277,7 @@ void Replica::on(Step& step, const Tick&) {
   }
   if (leading_.leads()) {
     if (!leading_.has_quorum(step, acceptor_)) {
-      give_up(step, "no quorum answers", NodeId());
+      give_up(step, "no quorum responds", NodeId());
     } else if (step.now >= next_beat_) {
       next_beat_ = step.now + beat_interval();
       leading_.heartbeat(step, acceptor_);
@@ -312,7 +312,7 @@ void Replica::stand(Step& step) {
   stop_teaching(step);
   acceptor_.raise(step, Ballot{number, options_.self});
   election_.follow(step, options_.self);
-  step.note(fmt::format("stands with ballot {}.{}", number, options_.self.value()));
+  step.note(fmt::format("starting an election with ballot {}.{}", number, options_.self.value()));
   next_beat_ = step.now + beat_interval();
   leading_.prepare(step, acceptor_, peers());
 }
@@ -321,8 +321,8 @@ void Replica::stand(Step& step) {
 void Replica::give_up(Step& step, const char* why, NodeId successor) {
   const bool led = leading_.leads();
   const Ballot ballot = leading_.ballot();
-  step.note(fmt::format("{} ballot {}.{}: {}", led ? "steps down from" : "gives up", ballot.number,
-                        ballot.node.value(), why));
+  step.note(fmt::format("{} ballot {}.{}: {}", led ? "stepping down from" : "abandoning",
+                        ballot.number, ballot.node.value(), why));
   leading_.end(step, acceptor_);
   for (NodeId peer : peers()) {
     step.send(peer, StepDown{ballot, successor});
@@ -353,7 +353,7 @@ void Replica::on(Step& step, const Stand&) {
 
 void Replica::on(Step& step, const HandOver&) {
   if (leading_.leads()) {
-    give_up(step, "hands over", leading_.most_advanced(step, acceptor_));
+    give_up(step, "leadership transfer", leading_.most_advanced(step, acceptor_));
   }
 }
 

@@ -48,7 +48,7 @@ bool Replica::refuse(Step& step, NodeId from, Ballot ballot) {
   if (ballot > acceptor_.promised()) {
     election_.note_number(ballot.number);
     if (leading_.phase() != Leader::Phase::none) {
-      step.note(fmt::format("gives way to ballot {}.{}", ballot.number, ballot.node.value()));
+      step.note(fmt::format("yielding to ballot {}.{}", ballot.number, ballot.node.value()));
       leading_.end(step, acceptor_);
     }
     stop_teaching(step);

@@ -198,12 +198,12 @@ void World::read(NodeId node, std::uint64_t token) {
 }
 void World::hand_over(NodeId node) { step(node, HandOver{now_}); }
 
-bool World::flush(NodeId node, std::size_t count) {
-  if (!running(node) || journal(node).unflushed() == 0 || count == 0) {
+bool World::flush(NodeId node, std::size_t records) {
+  if (!running(node) || journal(node).unflushed() == 0 || records == 0) {
     return false;
   }
   Node& n = at(node);
-  n.journal.flush(count);
+  n.journal.flush(records);
   judge_.on_durable(node, n.journal.durable());
   step(node, Durable{now_, n.journal.durable_ballot(), n.journal.durable_lsn()});
   return true;

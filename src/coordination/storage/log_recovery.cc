@@ -314,7 +314,7 @@ Result<OpenedLog> Log::open(ports::Disk& disk, const std::string& directory,
   SYNOD_TRY(disk.sync_directory(directory));
   SYNOD_TRY_ASSIGN(const bool marked, disk.exists(impl->path(damaged_mark)));
   if (marked) {
-    answer.damage = Damage{damaged_mark, 0, 0, 0, "setting the log aside was not finished"};
+    answer.damage = Damage{damaged_mark, 0, 0, 0, "quarantining the log was interrupted"};
   } else if (generations.empty()) {
     answer.fresh = true;
   } else {

@@ -122,7 +122,7 @@ class Reader final : public SnapshotReader {
   Status begin() {
     SYNOD_TRY_ASSIGN(const SnapshotId id, decoder_.header());
     if (!(id == ref_.id)) {
-      return Error{ErrorCode::corrupt, "the snapshot is of another state than its name says"};
+      return Error{ErrorCode::corrupt, "the snapshot's state does not match its name"};
     }
     return {};
   }
@@ -203,7 +203,7 @@ Result<SnapshotRef> SnapshotStore::Impl::check_ends(const ManifestEntry& entry) 
   SnapshotDecoder decoder(*file, name, false);
   SYNOD_TRY_ASSIGN(SnapshotId id, decoder.header());
   if (size != entry.file_size_bytes || id.slot != entry.slot) {
-    return Error{ErrorCode::corrupt, name + " is not what the manifest says"};
+    return Error{ErrorCode::corrupt, name + " does not match the manifest"};
   }
   return SnapshotRef{std::move(id), size, entry.content_size_bytes, entry.content_hash};
 }
@@ -319,7 +319,7 @@ Status SnapshotStore::verify(Slot slot) {
   }
   SYNOD_TRY_ASSIGN(const SnapshotRef found, impl_->check(snapshot_name(slot), true));
   if (!(found.id == ref->id) || found.content_hash != ref->content_hash) {
-    return Error{ErrorCode::corrupt, snapshot_name(slot) + " is not what the manifest says"};
+    return Error{ErrorCode::corrupt, snapshot_name(slot) + " does not match the manifest"};
   }
   return {};
 }

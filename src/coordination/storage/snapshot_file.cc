@@ -173,17 +173,17 @@ Status SnapshotDecoder::end() {
   const std::uint64_t content_size = in.u64();
   const std::uint64_t content_hash = in.u64();
   if (in.u32() != crc32c(0, bytes.substr(0, end_size_bytes - 4))) {
-    return corrupt("end fails its checksum");
+    return corrupt("trailer fails its checksum");
   }
   if (chunks != chunks_ || content_size != ref_.content_size_bytes ||
       (hashed_ && content_hash != ref_.content_hash)) {
-    return corrupt("content is not what the end says");
+    return corrupt("content does not match the trailer");
   }
   ref_.content_hash = content_hash;
   offset_ += end_size_bytes;
   SYNOD_TRY_ASSIGN(const ByteView behind, window_.bytes(offset_, 1));
   if (!behind.empty()) {
-    return corrupt("bytes behind the end");
+    return corrupt("bytes after the trailer");
   }
   ref_.file_size_bytes = offset_;
   ended_ = true;
@@ -245,7 +245,7 @@ Result<Bytes> SnapshotDecoder::unpack() {
   const std::size_t got =
       ZSTD_decompress(content.data(), content.size(), chunk.stored.data(), chunk.stored.size());
   if (ZSTD_isError(got) != 0 || got != content.size()) {
-    return corrupt("the chunk before does not unpack to the size that it says");
+    return corrupt("the previous chunk does not decompress to its declared size");
   }
   return content;
 }
@@ -259,12 +259,12 @@ Result<std::size_t> SnapshotDecoder::check_next() {
 std::string snapshot_name(Slot slot) { return fmt::format("snapshot-{:016x}", slot.value()); }
 
 std::optional<Slot> snapshot_slot(const std::string& name) {
-  constexpr std::string_view prefix = "snapshot-";
-  if (name.size() != prefix.size() + 16 || name.compare(0, prefix.size(), prefix) != 0) {
+  constexpr std::string_view stem = "snapshot-";
+  if (name.size() != stem.size() + 16 || !name.starts_with(stem)) {
     return {};
   }
   std::uint64_t slot = 0;
-  for (char c : name.substr(prefix.size())) {
+  for (char c : name.substr(stem.size())) {
     const bool digit = c >= '0' && c <= '9';
     if (!digit && !(c >= 'a' && c <= 'f')) {
       return {};

@@ -210,7 +210,7 @@ TEST_F(ClientTest, a_long_search_for_a_server_is_told_once) {
   machine.call(lane, [&] {
     searching = std::make_unique<Client>(lane, machine.network(), options, [](State) {});
   });
-  EXPECT_TRUE(real.eventually([&] { return lines_with("serves") == 1; }));
+  EXPECT_TRUE(real.eventually([&] { return lines_with("is serving") == 1; }));
   machine.call(lane, [&] { searching.reset(); });
   EXPECT_EQ(lines_with("127.0.0.1:" + std::to_string(port)), 1);
 }

@@ -109,10 +109,9 @@ Status read_options(const std::string& whole, std::string rest, ConnectString& o
     } else if (one.starts_with(login) && one.size() > login.size()) {
       out.login_path = one.substr(login.size());
     } else if (known == std::end(tls_options) || equals + 1 >= one.size()) {
-      return bad(
-          whole,
-          "no option \"" + one +
-              "\"; there are ca=FILE, tls=FILE, tls_password=FILE, any_host=true, login=FILE");
+      return bad(whole, "unknown option \"" + one +
+                            "\"; valid options are ca=FILE, tls=FILE, tls_password=FILE, "
+                            "any_host=true, login=FILE");
     } else {
       known->field(out.tls) = one.substr(equals + 1);
     }

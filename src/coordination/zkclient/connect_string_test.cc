@@ -68,8 +68,8 @@ TEST(ConnectString, options_ask_for_tls) {
   EXPECT_FALSE(parse_connect_string("h/x")->tls.enabled());
   EXPECT_EQ(parse_connect_string("h/what?")->path, "/what?");
   EXPECT_EQ(parse_connect_string("h/x?tsl=/a").error().message,
-            "\"h/x?tsl=/a\": no option \"tsl=/a\"; there are ca=FILE, tls=FILE, tls_password=FILE, "
-            "any_host=true, login=FILE");
+            "\"h/x?tsl=/a\": unknown option \"tsl=/a\"; valid options are ca=FILE, tls=FILE, "
+            "tls_password=FILE, any_host=true, login=FILE");
   const std::string with_login = "zk://h:1/x?ca=/a&tls=/b&login=/c";
   EXPECT_EQ(whole_text(parse_connect_string(with_login).value()), with_login);
   EXPECT_EQ(parse_connect_string("zk://h:1/x?login=/c")->login_path, "/c");

@@ -30,7 +30,7 @@ void Dialler::settle() {
 
 void Dialler::served() {
   if (std::exchange(told_, false)) {
-    lane_.log().info("zkclient", "the coordination service answers");
+    lane_.log().info("zkclient", "the coordination service is reachable");
   }
 }
 
@@ -69,7 +69,7 @@ void Dialler::begin() {
 void Dialler::tell_of_a_long_search() {
   if (!told_ && lane_.now() - searching_since_ > told_after) {
     told_ = true;
-    lane_.log().warning("zkclient", "none of {} serves{}; they are tried until one does",
+    lane_.log().warning("zkclient", "none of {} is serving{}; retrying",
                         servers_text(options_.connect), last_.empty() ? "" : " (" + last_ + ")");
   }
 }

@@ -111,7 +111,7 @@ void Client::Session::on_connected(std::unique_ptr<ports::Stream> stream) {
   lane_.after(handshake_timeout(), stream_scope_.wrap([this] {
     if (!handshaken_) {
       ++unanswered_;
-      drop_connection("no answer to the handshake");
+      drop_connection("no response to the handshake");
     }
   }));
 }
@@ -252,7 +252,7 @@ void Client::Session::on_bytes(ByteView bytes) {
 
 void Client::Session::on_eof() {
   const auto keep = shared_from_this();
-  drop_connection("the server ended the connection");
+  drop_connection("the server closed the connection");
 }
 
 void Client::Session::on_closed(const Error& reason) {
@@ -352,7 +352,7 @@ void Client::Session::on_special_reply(const zkwire::ReplyHeader& header) {
 
 void Client::Session::on_reply(const zkwire::ReplyHeader& header, ByteView body) {
   if (sent_.empty() || sent_.front().xid != header.xid) {
-    drop_connection("an answer to another question");
+    drop_connection("a response to a different request");
     return;
   }
   Sent sent = std::move(sent_.front());
@@ -364,7 +364,7 @@ void Client::Session::on_reply(const zkwire::ReplyHeader& header, ByteView body)
     auto reply = zkwire::decode_reply_body(sent.call.op, body);
     if (!reply.ok()) {
       sent_.push_front(std::move(sent));
-      drop_connection("a malformed answer");
+      drop_connection("a malformed response");
       return;
     }
     outcome.reply = std::move(reply).value();
@@ -499,7 +499,7 @@ void Client::Session::tick() {
   }
   if (now - heard_at_ > timeout_ * 2 / 3) {
     const auto keep = shared_from_this();
-    drop_connection("the server is silent");
+    drop_connection("the server is unresponsive");
     return;
   }
   const bool awaits = !pings_.empty() && now - pings_.back() < timeout_ / 3;

@@ -152,7 +152,7 @@ Status DataTree::act_on_all(const Header& header, JuteReader& in) {
     has_failed = has_failed || type == failed;
   }
   if (!in.ok()) {
-    return broken("a multi that ends too early");
+    return broken("a truncated multi");
   }
   for (const auto& [type, bytes] : parts) {
     if (!has_failed) {
@@ -188,7 +188,7 @@ Status DataTree::act(const Header& header, JuteReader& in) {
         node.owner = znode::owner_of_ttl(in.i64());
       }
       if (in.ok() && !znode::path_valid(path)) {
-        return broken("a transaction that creates a node of no possible path");
+        return broken("a transaction that creates a node with an invalid path");
       }
       if (in.ok()) {
         if (node.owner == 0) {
@@ -232,7 +232,7 @@ Status DataTree::act(const Header& header, JuteReader& in) {
     case multi_type: return act_on_all(header, in);
     default: return broken("a transaction of unknown type " + std::to_string(header.type));
   }
-  return in.ok() ? Status() : broken("a transaction that ends too early");
+  return in.ok() ? Status() : broken("a truncated transaction");
 }
 
 Status DataTree::apply(ByteView transaction) {
@@ -244,7 +244,7 @@ Status DataTree::apply(ByteView transaction) {
   header.time = in.i64();
   header.type = in.i32();
   if (!in.ok()) {
-    return broken("a transaction that ends too early");
+    return broken("a truncated transaction");
   }
   if (header.zxid <= from_) {
     return {};
@@ -317,7 +317,8 @@ void DataTree::complete() {
 Result<znode::State> DataTree::state(bool checked) {
   if (checked && has_digest() && !agrees()) {
     return Error{ErrorCode::corrupt,
-                 "the tree has another digest than ZooKeeper told: a file is missing or damaged"};
+                 "the tree's digest differs from the one that ZooKeeper recorded: a file is "
+                 "missing or damaged"};
   }
   complete();
   znode::Loader loader({});

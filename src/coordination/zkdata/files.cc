@@ -13,7 +13,7 @@ Error damaged(const std::string& what) { return Error{ErrorCode::corrupt, what};
 
 Status read_header(JuteReader& in, std::int32_t magic, const char* what) {
   if (in.i32() != magic) {
-    return Error{ErrorCode::malformed, std::string("it is no ") + what + " of ZooKeeper"};
+    return Error{ErrorCode::malformed, std::string("it is not a ") + what + " of ZooKeeper"};
   }
   const std::int32_t version = in.i32();
   (void)in.i64();  // dbid
@@ -59,18 +59,18 @@ Status DataTree::read_tree(JuteReader& in) {
     node.owner = in.i64();
     node.pzxid = in.i64();
     if (acl == lists.end()) {
-      return damaged("a node with an access list that is not there: " + path);
+      return damaged("a node with an unknown ACL: " + path);
     }
     node.acl = acl->second;
     path = path.empty() ? "/" : path;
     own(path, node.owner);
     const auto [there, made] = nodes_.emplace(std::move(path), std::move(node));
     if (!made) {
-      return damaged("a node that comes twice: " + there->first);
+      return damaged("a duplicate node: " + there->first);
     }
     settle(there->first, there->second);
   }
-  return in.ok() && nodes_.contains("/") ? Status() : damaged("it ends too early");
+  return in.ok() && nodes_.contains("/") ? Status() : damaged("it is truncated");
 }
 
 // Parts that later releases added, each with a checksum of all before it. Which are there only the
@@ -93,7 +93,7 @@ Status DataTree::read_digest(ByteView whole, JuteReader& in) {
   last_zxid_ = std::max(last_zxid_, with_zxid.i64());
   return checksum_follows(whole, with_zxid) && with_zxid.at_end()
              ? Status()
-             : Status(damaged("what stands behind its tree is not as it was written"));
+             : Status(damaged("the data after its tree is corrupt"));
 }
 
 Status DataTree::load(ByteView snapshot, Zxid begun) {
@@ -102,7 +102,7 @@ Status DataTree::load(ByteView snapshot, Zxid begun) {
   SYNOD_TRY(read_header(in, snapshot_magic, "snapshot"));
   SYNOD_TRY(read_tree(in));
   if (!checksum_follows(snapshot, in)) {
-    return damaged("its checksum does not agree with its content");
+    return damaged("its checksum does not match its content");
   }
   for (const auto& [path, node] : nodes_) {
     last_zxid_ = std::max({last_zxid_, node.mzxid, node.pzxid});
@@ -120,8 +120,8 @@ Status DataTree::replay(ByteView log) {
       return {};  // room that was made ahead, or an entry that was never whole
     }
     if (sum != std::int64_t{checksum_after(1, *bytes)}) {
-      return damaged("an entry behind zxid " + std::to_string(last_zxid_) +
-                     " does not agree with its checksum");
+      return damaged("an entry after zxid " + std::to_string(last_zxid_) +
+                     " does not match its checksum");
     }
     SYNOD_TRY(apply(*bytes));
   }

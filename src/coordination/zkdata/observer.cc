@@ -83,9 +83,9 @@ Status Observer::hear(Packet packet, std::vector<ObserverEffect>& effects) {
       return {};
     default:
       return Error{ErrorCode::unsupported,
-                   "the leader says something of type " +
+                   "the leader sent a packet of type " +
                        std::to_string(static_cast<std::int32_t>(packet.type)) +
-                       ", which no observer is told"};
+                       ", which is not valid for an observer"};
   }
 }
 

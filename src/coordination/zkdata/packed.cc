@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view snappy_magic("\x82SNAPPY\0", 8);
 constexpr std::size_t snappy_header_size = 16;
 
-Error not_whole() { return Error{ErrorCode::corrupt, "it is not whole"}; }
+Error not_whole() { return Error{ErrorCode::corrupt, "it is incomplete"}; }
 Error too_large(std::size_t size_max) {
   return Error{ErrorCode::too_large, "more than " + std::to_string(size_max) + " bytes"};
 }
@@ -26,7 +26,7 @@ Result<Bytes> gunzip(ByteView file, std::size_t size_max) {
   constexpr int gzip_window = 16 + MAX_WBITS;
   z_stream stream{};
   if (inflateInit2(&stream, gzip_window) != Z_OK) {
-    return Error{ErrorCode::internal, "zlib does not begin"};
+    return Error{ErrorCode::internal, "cannot initialize zlib"};
   }
   Bytes out;
   std::array<char, 1 << 16> some;
@@ -53,7 +53,7 @@ Result<Bytes> gunzip(ByteView file, std::size_t size_max) {
 // Blocks, each behind its length.
 Result<Bytes> unsnap(ByteView file, std::size_t size_max) {
   if (!file.starts_with(snappy_magic) || file.size() < snappy_header_size) {
-    return Error{ErrorCode::corrupt, "it does not begin as snappy-java's do"};
+    return Error{ErrorCode::corrupt, "it has no snappy-java header"};
   }
   file.remove_prefix(snappy_header_size);
   Bytes out;

@@ -121,7 +121,7 @@ Result<std::size_t> PacketReader::item_size(ByteView rest) {
     case Part::list_count: {
       left_ = extent.i32();
       if (left_ < 0) {
-        return Error{ErrorCode::malformed, "a tree with less than no sessions or access lists"};
+        return Error{ErrorCode::malformed, "a tree with a negative number of sessions or ACLs"};
       }
       break;
     }
@@ -180,7 +180,7 @@ Result<std::optional<Arrival>> PacketReader::next_of_tree() {
     return std::optional<Arrival>();
   }
   if (signature != tree_signature) {
-    return Error{ErrorCode::malformed, "a tree that does not end as ZooKeeper's do"};
+    return Error{ErrorCode::malformed, "a tree without ZooKeeper's end marker"};
   }
   at_ += size;
   part_ = Part::packets;

@@ -207,14 +207,14 @@ Status Loader::trailer(ByteReader& in) {
   }
   if (nodes != state_.tree_.nodes() || sessions != state_.sessions_.size() ||
       (digest != state_.digest() && !damages)) {
-    return Error{ErrorCode::corrupt, "snapshot: its digest does not agree with its content"};
+    return Error{ErrorCode::corrupt, "snapshot: its digest does not match its content"};
   }
   return {};
 }
 
 Result<State> Loader::finish_foreign() {
   if (trailer_seen_ || !waiting_.empty() || levels_.empty()) {
-    return malformed("it ends too early");
+    return malformed("it is truncated");
   }
   while (!levels_.empty()) {
     leave_level();
@@ -224,7 +224,7 @@ Result<State> Loader::finish_foreign() {
 
 Result<State> Loader::finish() {
   if (!trailer_seen_ || !waiting_.empty()) {
-    return malformed("it ends too early");
+    return malformed("it is truncated");
   }
   return std::move(state_);
 }

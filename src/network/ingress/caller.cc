@@ -34,11 +34,11 @@ void Caller::look(Instant now) {
   if (exchange_ != nullptr) {
     if (silence > (is_upgraded_ ? limits_.upgraded_silence_max : limits_.silence_max)) {
       exchange_->give_up(body_ended_ ? 504 : 408, body_ended_
-                                                      ? "The app did not answer in time."
-                                                      : "The request did not come in time.");
+                                                      ? "The app did not respond in time."
+                                                      : "The request was not received in time.");
     }
   } else if (reader_ != nullptr && now - head_began_ > limits_.head_time && !is_closing_) {
-    refuse(408, "The request did not come in time.");
+    refuse(408, "The request was not received in time.");
   } else if (silence > limits_.idle_max) {
     stream_->close();
   }
@@ -124,13 +124,13 @@ void Caller::begin() {
   const Route* route = routes_.find(host, request->target);
   if (route == nullptr) {
     return refuse(
-        404, "No app answers here for " + (host.empty() ? "requests without a host" : host) + ".");
+        404, "No app is routed for " + (host.empty() ? "requests without a host" : host) + ".");
   }
   if (route->is_blocked) {
     return refuse(403, "This app restricts access in a way that the ingress cannot enforce.");
   }
   if (route->is_https_only && !request->is_https) {
-    return refuse(308, "This is to be had by https.",
+    return refuse(308, "HTTPS is required.",
                   "Location: https://" + names::core::plain_host(host) + request->target + "\r\n");
   }
   if (reader_->awaits_continue()) {

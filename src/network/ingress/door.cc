@@ -79,7 +79,7 @@ void Door::on_replaced() {
       return;
     }
     for (const auto& listener : listeners_) {
-      lane_.log().info("ingress", "listens at {}", ports::to_string(listener->address()));
+      lane_.log().info("ingress", "listening on {}", ports::to_string(listener->address()));
     }
   }
 }

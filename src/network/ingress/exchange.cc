@@ -101,7 +101,7 @@ void Exchange::connect() {
 
 void Exchange::wait_for_one() {
   if (means_.lane.now() >= until_) {
-    return give_up(503, "No instance of the app " + asked_.route.app + " serves at the moment.");
+    return give_up(503, "No instance of the app " + asked_.route.app + " is ready.");
   }
   tried_.clear();
   timer_ = means_.lane.after(look_again_after, scope_.wrap([this] { connect(); }));
@@ -236,7 +236,7 @@ void Exchange::on_wire_end(const Error&) {
     timer_ = means_.lane.after(Duration(), scope_.wrap([this] { connect(); }));
     return;
   }
-  give_up(502, "The app closed the connection before it answered.");
+  give_up(502, "The app closed the connection before it responded.");
 }
 
 void Exchange::give_up(int status, const std::string& why) {

@@ -50,7 +50,7 @@ std::string not_supported(const http::Request& request) {
   }
   const std::size_t tag = request.target.find("tag=");
   return tag != std::string::npos && request.target.find("&tag=", tag) != std::string::npos
-             ? "one \"tag\" is supported here"
+             ? "only one \"tag\" is supported"
              : "";
 }
 
@@ -68,15 +68,14 @@ std::optional<http::Response> refuse_who_is_no_machine(const http::Request& requ
     return std::nullopt;
   }
   if (request.headers.has("Authorization")) {
-    return http::error_response(403,
-                                "this is for the machines of the cluster, which show no token");
+    return http::error_response(403, "this endpoint is for cluster nodes, which present no token");
   }
   const std::string user = http::user_credential_of(request);
   if (user.empty() || directory.is_agent_credential(user)) {
     return std::nullopt;
   }
   return http::error_response(
-      403, "this is for the machines of the cluster, and the caller showed a user's credential (" +
+      403, "this endpoint is for cluster nodes, but the caller presented a user credential (" +
                user + ")");
 }
 
@@ -102,11 +101,12 @@ void Api::add(http::Router& router, const char* path, http::Handler handler) {
       [this, handler = std::move(handler)](http::Request request, http::Responder responder) {
         if (!directory_.is_known()) {
           return responder.respond(http::error_response(
-              503, "what runs is not known yet to this server; ask again soon"));
+              503, "this server has not loaded the service table yet; retry shortly"));
         }
         if (!directory_.covers(all_names)) {
           return responder.respond(http::error_response(
-              503, "this agent knows only the names that its tasks use; ask a scheduler"));
+              503,
+              "this agent knows only the services that its tasks use; query an app scheduler"));
         }
         handler(std::move(request), std::move(responder));
       });
@@ -147,9 +147,7 @@ void Api::tell_notices(const http::Request& request, http::Responder responder) 
         lane_.now() - refused.at <= refused_follower_age_max) {
       notices.push(json::Value::object(
           {{"id", "follower_certificate"},
-           {"text", refused.from +
-                        " is refused the table of services: it shows a user's "
-                        "credential (" +
+           {"text", refused.from + " is denied the service table: it presents a user credential (" +
                         http::printable(credential) + ")"},
            {"step", "if it is your ingress, restart it with a node certificate as --tls"}}));
     }
@@ -169,7 +167,8 @@ void Api::tell_machine(const http::Request& request, http::Responder responder) 
     return responder.respond(*std::move(refused));
   }
   if (!directory_.is_known() || !directory_.covers(all_names)) {
-    return responder.respond(http::error_response(503, "what runs is not known here yet"));
+    return responder.respond(
+        http::error_response(503, "this server has not loaded the service table yet"));
   }
   if (request.method != "POST") {
     return streams_.follow(request, std::move(responder), true);
@@ -187,7 +186,7 @@ void Api::serve_mesos_dns(http::Router& router) {
                         const std::function<http::MoreText(const http::Request&)>& what) {
     add(router, path, [this, what](const http::Request& request, http::Responder to) {
       if (!request.pass.may_everywhere(Right::see)) {
-        return to.respond(http::error_response(403, "this is for those who may see everything"));
+        return to.respond(http::error_response(403, "this requires the permission see on /"));
       }
       http::answer_at_length(turns_, http::json_response(200, ""), std::move(to), what(request));
     });
@@ -313,7 +312,7 @@ void Api::answer(const http::Request& request, http::Responder responder, Asked 
   }
   const auto wait_ms = consul_wait_ms(text_of("wait"));
   if (!wait_ms) {
-    wrong = "\"wait\" must be a time such as 10s";
+    wrong = "\"wait\" must be a duration such as 10s";
   }
   if (!wrong.empty()) {
     return responder.respond(http::text_response(400, wrong));

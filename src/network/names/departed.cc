@@ -117,7 +117,7 @@ void Departed::judge(const Look& look, const std::string& path, const zkclient::
   if (is_dead) {
     client_.remove(path, entry.stat.version, scope_.wrap([this, path](const auto& removed) {
       if (removed.ok()) {
-        lane_.log().info("names", "{} is removed: the task that it led to has ended", path);
+        lane_.log().info("names", "removed {}: its task has terminated", path);
       }
     }));
   }

@@ -136,7 +136,7 @@ void DnsServer::listen() {
         continue;
       }
       place.datagrams = std::move(*opened);
-      lane_.log().info("names", "answers DNS at {}", ports::to_string(at));
+      lane_.log().info("names", "serving DNS on {}", ports::to_string(at));
     }
     if (place.listener == nullptr) {
       auto listener = network_.listen(
@@ -149,7 +149,7 @@ void DnsServer::listen() {
     }
   }
   if (trouble != trouble_ && !trouble.empty()) {
-    lane_.log().info("names", "{}: tried again each second", trouble);
+    lane_.log().info("names", "{}: retrying every second", trouble);
   }
   trouble_ = trouble;
   if (!trouble_.empty()) {

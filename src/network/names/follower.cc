@@ -93,8 +93,8 @@ void Follower::ask() {
   consumer.on_body = scope_.wrap([this](ByteView piece) { on_body(piece); });
   consumer.on_end = scope_.wrap([this](const Status& end) {
     if (is_answered_) {
-      lane_.log().info("names", "{} is not followed any more: {}", ports::to_string(asked_),
-                       end.ok() ? "it ended the stream" : end.error().message);
+      lane_.log().info("names", "stopped following {}: {}", ports::to_string(asked_),
+                       end.ok() ? "it closed the stream" : end.error().message);
     }
     ask_later();
   });
@@ -132,7 +132,7 @@ void Follower::on_body(ByteView piece) {
       is_well = on_event(std::exchange(event_, ""), std::exchange(data_, ""));
     }
     if (!is_well) {
-      lane_.log().warning("names", "{} says what cannot be read", ports::to_string(asked_));
+      lane_.log().warning("names", "{} sent a malformed message", ports::to_string(asked_));
       return ask_later();
     }
     if (call_ == nullptr) {
@@ -163,12 +163,13 @@ bool Follower::on_event(const std::string& name, const std::string& data) {
     const auto whole = std::move(coming_);
     if (!directory_.replace(std::move(whole->table), whole->cluster, asked_only_)) {
       // It has not heard yet what we know: the others may have.
-      lane_.log().info("names", "{} knows less than we do", ports::to_string(asked_));
+      lane_.log().info("names", "{} has an older service table than ours",
+                       ports::to_string(asked_));
       return ask_later(), true;
     }
     backoff_.reset();
     directory_.heard();
-    lane_.log().info("names", "follows {}: {} apps", ports::to_string(asked_),
+    lane_.log().info("names", "following {}: {} apps", ports::to_string(asked_),
                      directory_.table().rows().size());
     is_complete_ = true;
     ask_for_other_names();

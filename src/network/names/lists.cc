@@ -64,7 +64,7 @@ Json meta_of(const Instance& instance) {
 Json check_of(const Row& row, const Instance& instance) {
   return Json::object({{"Node", instance.host},
                        {"CheckID", "synod:" + instance.id},
-                       {"Name", "what its app's checks say"},
+                       {"Name", "result of the app's health checks"},
                        {"Status", consul_status(instance.state)},
                        {"Notes", ""},
                        {"Output", core::to_string(instance.state)},

@@ -94,9 +94,10 @@ void Node::read_kept() {
 void Node::start(const Bytes& kept) {
   if (!kept.empty()) {
     const bool is_whole = take_kept(kept, &directory_);
-    ports_.lane.log().info("names", "{}: {}", options_.file,
-                           is_whole ? "the table of before is served until a scheduler tells it"
-                                    : "cannot be read, and is not used");
+    ports_.lane.log().info(
+        "names", "{}: {}", options_.file,
+        is_whole ? "serving the cached service table until a scheduler sends the current one"
+                 : "cannot be read and is ignored");
   }
   directory_.add(*this);
   if (options_.follows_used_alone) {

@@ -21,15 +21,14 @@ void PortReports::send_to(std::vector<ports::HostPort> schedulers) {
 }
 
 void PortReports::look() {
-  using Json = json::Value;
   timer_ = lane_.after(Duration::seconds(1), scope_.wrap([this] { look(); }));
   std::vector<PortFailure> failures = ports_.failures(port_failures_max);
   if (failures == sent_ && (failures.empty() || lane_.now() < repeat_at_)) {
     return;
   }
-  Json list = Json::array();
+  json::Value list = json::Value::array();
   for (const PortFailure& one : failures) {
-    list.push(Json::object(
+    list.push(json::Value::object(
         {{"app", "/" + one.app}, {"address", ports::to_string(one.at)}, {"reason", one.reason}}));
   }
   http::Request request;
@@ -37,7 +36,7 @@ void PortReports::look() {
   request.target = port_reports_path;
   request.headers = {{"Content-Type", "application/json"}};
   request.body = json::to_string(
-      Json::object({{"reporter", reporter_}, {"machine", machine_}, {"failures", list}}));
+      json::Value::object({{"reporter", reporter_}, {"machine", machine_}, {"failures", list}}));
   calls_.clear();
   for (const ports::HostPort& scheduler : schedulers_) {
     // One that is lost is repeated, or expires.

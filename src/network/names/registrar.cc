@@ -231,7 +231,7 @@ void Registrar::prepared(const std::string& app, const std::string& folder,
   if (why_not.empty()) {
     folders_.insert(folder);
   } else {
-    lane_.log().warning("names", "{} is not entered in {}: {}", app, folder, why_not);
+    lane_.log().warning("names", "cannot register {} in {}: {}", app, folder, why_not);
     if (refused_.empty()) {
       lane_.after(refused_for, scope_.wrap([this] {
         refused_.clear();
@@ -327,13 +327,12 @@ void Registrar::prepare(const std::string& folder, Prepared done) {
   const bool is_ours = folder == masters || folder.starts_with(masters + "/") ||
                        folder.starts_with(masters + ".") || folder.starts_with("/zookeeper");
   if (is_ours) {
-    return done("that belongs to the cluster itself");
+    return done("that path is reserved for the cluster");
   }
   client_.get_acl(folder, scope_.wrap([this, folder, done](const auto& answer) {
     if (answer.ok()) {
-      return done(is_open_to_all(answer->first)
-                      ? ""
-                      : folder + " is not open to everybody, by its access control list");
+      return done(
+          is_open_to_all(answer->first) ? "" : folder + " has an ACL that is not world-accessible");
     }
     if (answer.error().code != Code::no_node) {
       return done(to_string(answer.error()));

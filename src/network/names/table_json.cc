@@ -201,7 +201,7 @@ Result<std::set<std::string, std::less<>>> names_to_follow(ByteView body) {
   }
   const auto asked = json::parse(body);
   if (!asked.ok() || !(*asked)["only"].is_array()) {
-    return Error{ErrorCode::invalid_argument, "\"only\" is a list of names"};
+    return Error{ErrorCode::invalid_argument, "\"only\" must be a list of names"};
   }
   if ((*asked)["only"].items().size() > limits::followed_names.value) {
     return too_many;

@@ -123,7 +123,7 @@ void Api::serve(http::Router& router) {
 
 void Api::store(Plan plan, std::function<void(Status)> done) {
   if (!change_) {
-    done(Error{ErrorCode::unsupported, "This server keeps no rights"});
+    done(Error{ErrorCode::unsupported, "This server does not store access control data"});
     return;
   }
   const auto once = [waiting = std::make_shared<std::function<void(Status)>>(std::move(done))](
@@ -135,8 +135,8 @@ void Api::store(Plan plan, std::function<void(Status)> done) {
   change_(std::move(plan), once);
   lane_.after(change_patience, [once] {
     once(Error{ErrorCode::timed_out,
-               "The coordination service does not answer, so nobody knows yet whether this is "
-               "done. Look before you try again"});
+               "The coordination service is not responding, so the outcome is unknown. Check "
+               "before you retry"});
   });
 }
 
@@ -225,7 +225,7 @@ void Api::welcome(const Result<std::string>& login, http::Responder responder) c
 void Api::log_out(const http::Request& request, http::Responder responder) {
   const http::Headers forget{{"Set-Cookie", doors_.cookie(login_cookie, "", 0)}};
   if (doors_.book() == nullptr) {
-    responder.respond(http::error_response(503, "This server has just begun. Try again"));
+    responder.respond(http::error_response(503, "This server is still starting. Try again"));
     return;
   }
   if (const auto session = doors_.session_shown(request)) {
@@ -291,7 +291,7 @@ void Api::set_state(const http::Request& request, http::Responder responder) {
     state = word == to_string(known) ? std::optional(known) : state;
   }
   if (!state) {
-    responder.respond(http::error_response(400, "\"state\" is open, rehearse or on"));
+    responder.respond(http::error_response(400, "\"state\" must be open, rehearse or on"));
     return;
   }
   const std::string why_not = why_not_on_ && *state == access::State::on ? why_not_on_() : "";
@@ -361,7 +361,8 @@ void Api::tell_who_may(const http::Request& request, http::Responder responder) 
   const auto right = access::right_of(param(request, "right"));
   const std::string place = access::place_of_app(param(request, "place"));
   if (!right) {
-    responder.respond(http::error_response(400, "\"right\" is see, read, change, enter or own"));
+    responder.respond(
+        http::error_response(400, "\"right\" must be see, read, change, enter or own"));
     return;
   }
   Value who = Value::array();
@@ -380,13 +381,14 @@ void Api::tell_whether(const http::Request& request, http::Responder responder) 
   const std::string name = param(request, "who");
   const std::string place = access::place_of_app(param(request, "place"));
   if (!right || name.empty()) {
-    responder.respond(http::error_response(
-        400, "\"who\" and \"right\" are needed; a right is see, read, change, enter or own"));
+    responder.respond(http::error_response(400,
+                                           "\"who\" and \"right\" are required; the permissions "
+                                           "are see, read, change, enter and own"));
     return;
   }
   if (name != request.pass.who().name && !owns(request, place)) {
-    responder.respond(
-        http::error_response(403, "Only who owns " + place + " sees what others may"));
+    responder.respond(http::error_response(
+        403, "Only owners of " + place + " can view the permissions of others"));
     return;
   }
   const access::Who who = as_named(*rules, name);
@@ -454,7 +456,8 @@ void Api::put_password(const http::Request& request, http::Responder responder) 
   const std::string name = request.params.at("name");
   const Asker asker = asker_of(request);
   if (!asker.is_open && (asker.who.name != name || name.empty()) && !owns(request, "/")) {
-    responder.respond(http::error_response(403, "Only " + name + " and who owns / change that"));
+    responder.respond(
+        http::error_response(403, "Only " + name + " and owners of / can change that"));
     return;
   }
   const auto change = [this, name, asker, password = std::string((*body)["password"].as_string())](

@@ -23,9 +23,8 @@ constexpr std::size_t rehearsed_max = 10'000;
 
 // On every request of our page (docs/formats/console.md).
 constexpr char console_header[] = "X-Synod-Console";
-constexpr char asks_people[] = "Sign in to see what runs here";
-constexpr char asks_programs[] =
-    "Who are you? Our commands learn it by `synod login`, and other programs show a token";
+constexpr char asks_people[] = "Sign in to view this cluster";
+constexpr char asks_programs[] = "Authentication required: run `synod login`, or present a token";
 
 bool starts_with_word(std::string_view text, std::string_view word) {
   return text.size() > word.size() &&
@@ -89,9 +88,9 @@ std::optional<access::Refusal> why_not(const access::Book& book, const Who& call
   const auto most = book.greatest_anywhere(caller, now_ms);
   return most && *most >= need.right
              ? std::nullopt
-             : std::optional(access::Refusal{false, to_string(caller) + " may " +
-                                                        std::string(to_string(need.right)) +
-                                                        " nothing here"});
+             : std::optional(
+                   access::Refusal{false, to_string(caller) + " does not have the permission " +
+                                              std::string(to_string(need.right)) + " on any path"});
 }
 
 }  // namespace
@@ -263,12 +262,12 @@ Result<Who, std::string> Doors::by_token(std::string_view token, std::string_vie
     return by_login(token);  // a terminal's
   }
   if (access::looks_like_token(token) && !access::is_whole_token(token)) {
-    return std::string("This token was not copied whole");
+    return std::string("This token is incomplete or mistyped");
   }
   const std::string hash = access::hash_of_token(token);
   const auto it = book_->tokens.find(hash);
   if (it == book_->tokens.end() || (!name.empty() && name != it->second.name)) {
-    return std::string(name.empty() ? "This token is not known here, or was ended"
+    return std::string(name.empty() ? "This token is unknown or was revoked"
                                     : "Wrong name or password");
   }
   Who who = as_holder(hash, it->second);
@@ -282,8 +281,8 @@ Result<Who, std::string> Doors::by_identity(std::string_view shown) const {
   const auto identity = access::identity_in(shown, now_ms(), book_->key);
   if (!identity || (has_ended_ && has_ended_(*identity))) {
     return std::string(
-        "This identity is of no task that runs here: each is good for a day, and "
-        "ends with its task");
+        "This workload identity belongs to no running task: it is valid for one day, and only "
+        "until its task terminates");
   }
   return access::who_is(*identity);
 }
@@ -325,10 +324,10 @@ void Doors::try_password(Credentials shown, const http::Request& request,
         } else if (outcome.kind == Kind::right || outcome.kind == Kind::wrong) {
           done(nobody_known(request, "Wrong name or password"));
         } else if (outcome.kind == Kind::busy) {
-          done(refusal(503, "Too many passwords are being looked at. Try again"));
+          done(refusal(503, "Too many password checks are in progress. Try again"));
         } else {
           const std::int64_t seconds = outcome.wait.millis() / 1000 + 1;
-          http::Response later = refusal(429, "There were too many wrong passwords. Try again in " +
+          http::Response later = refusal(429, "Too many failed login attempts. Try again in " +
                                                   std::to_string(seconds) + " seconds");
           later.headers.set("Retry-After", std::to_string(seconds));
           done(std::move(later));
@@ -396,7 +395,7 @@ Result<Who, std::string> Doors::by_authorization(std::string_view text) const {
     who.authentication = by_account(shown->name);
     return who;
   }
-  return std::string("\"Authorization\" may begin with Bearer, Basic or token= here");
+  return std::string("\"Authorization\" must begin with Bearer, Basic or token=");
 }
 
 Result<Who, http::Response> Doors::who(const http::Request& request) const {
@@ -408,7 +407,7 @@ Result<Who, http::Response> Doors::who(const http::Request& request) const {
       }
       return access::with_current_groups(*book_, *std::move(told));
     }
-    return nobody_known(request, "The server that asked for somebody is not known here");
+    return nobody_known(request, "The server that forwarded this request is not trusted");
   }
   if (const std::string* shown = request.headers.find("Authorization")) {
     auto told = by_authorization(*shown);
@@ -475,7 +474,7 @@ http::Response Doors::refusal_for(const Who& caller, const http::Request& reques
 
 Doors::Verdict Doors::judge(const http::Request& request, const access::Need& need) {
   if (book_ == nullptr && awaits_ && need.where != Where::open) {
-    return refusal(503, "This server has just begun, and does not know yet who may do what");
+    return refusal(503, "This server is still starting and has not loaded the permissions yet");
   }
   const bool is_on = are_on();
   // Whether it is healthy, and what else says nothing of a cluster.
@@ -485,11 +484,13 @@ Doors::Verdict Doors::judge(const http::Request& request, const access::Need& ne
   }
   if (book_ == nullptr && !is_heard_unknown(request, need)) {
     return refusal(503,
-                   "This server has not met its cluster yet: it cannot know who may do what, and "
-                   "obeys only root and who started it until then");
+                   "This server has not connected to its cluster yet: until it has loaded the "
+                   "permissions, it accepts only root and the user who started it");
   }
   if (is_on && was_readable(request)) {
-    return refusal(403, "Come by https. What you have shown could be read on its way: change it");
+    return refusal(
+        403,
+        "Use HTTPS. Your credential was sent in plaintext and may have been exposed: change it");
   }
   if (auto refused = refused_as_before(rules_, request, need, is_on)) {
     return *std::move(refused);
@@ -530,7 +531,7 @@ Doors::Verdict Doors::judge(const http::Request& request, const access::Need& ne
     return pass;
   }
   const bool hides = refused->is_hidden && need.where != Where::root;
-  return refusal_for(*caller, request, hides ? "There is nothing at " + place : "", refused->text);
+  return refusal_for(*caller, request, hides ? "Not found: " + place : "", refused->text);
 }
 
 }  // namespace synod::rights

@@ -39,7 +39,7 @@ Result<std::string> Doors::begin_session(const std::string& name,
                                          access::Authentication shown) const {
   const auto known = book_->names.find(name);
   if (known == book_->names.end()) {
-    return Error{ErrorCode::permission_denied, "Nobody is called " + name};
+    return Error{ErrorCode::permission_denied, "There is no user named " + name};
   }
   if (shown.sessions.empty()) {
     shown.account = name;
@@ -60,7 +60,7 @@ Result<std::string> Doors::begin_session(const std::string& name,
 
 Result<std::string> Doors::log_in(std::string_view name, std::string_view token) const {
   if (book_ == nullptr || book_->state == access::State::open || book_->key.empty()) {
-    return Error{ErrorCode::busy, "Rights are open here: nobody needs to sign in"};
+    return Error{ErrorCode::busy, "Access control is off: there is no need to sign in"};
   }
   const auto told = by_token(token, name);
   if (!told.ok()) {
@@ -71,10 +71,10 @@ Result<std::string> Doors::log_in(std::string_view name, std::string_view token)
 
 Result<std::string> Doors::log_in(const std::string& name) const {
   if (book_ == nullptr || book_->state == access::State::open || book_->key.empty()) {
-    return Error{ErrorCode::busy, "Rights are open here: nobody needs to sign in"};
+    return Error{ErrorCode::busy, "Access control is off: there is no need to sign in"};
   }
   if (!book_->names.contains(name)) {
-    return Error{ErrorCode::permission_denied, "Nobody is called " + name};
+    return Error{ErrorCode::permission_denied, "There is no user named " + name};
   }
   return begin_session(name, by_account(name));
 }
@@ -83,7 +83,7 @@ Result<std::string> Doors::log_in_again(const Who& who) const {
   const access::Authentication& shown = who.authentication;
   if ((shown.token.empty() && shown.account.empty()) ||
       shown.sessions.size() >= session_depth_max) {
-    return Error{ErrorCode::permission_denied, "Sign in on the page first"};
+    return Error{ErrorCode::permission_denied, "Sign in to the web console first"};
   }
   return begin_session(who.name, shown);
 }
@@ -122,7 +122,7 @@ std::optional<access::Authentication> Doors::session_shown(const http::Request& 
 Result<Who, std::string> Doors::by_login(std::string_view cookie) const {
   const auto session = session_in(cookie);
   if (!session) {
-    return std::string("You were signed out. Sign in to go on");
+    return std::string("You were signed out. Sign in to continue");
   }
   const access::Authentication& shown = *session;
   if (auto why = access::why_invalid(*book_, shown, now_ms())) {

@@ -24,7 +24,7 @@ std::optional<std::string> Doors::why_ended(const access::Who& who) const {
   const access::Authentication& shown = who.authentication;
   if (!shown.task.empty() && has_ended_ &&
       has_ended_({who.task_of, shown.framework, shown.task, "", shown.since_ms, shown.until_ms})) {
-    return "The task of this identity has ended";
+    return "The task of this identity has terminated";
   }
   return access::why_invalid(*book_, shown, now_ms());
 }

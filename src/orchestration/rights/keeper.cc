@@ -15,7 +15,7 @@ namespace {
 constexpr char version_node[] = "version";
 constexpr char key_node[] = "key";
 constexpr char first_version[] = R"({"serial":0,"changed":[]})";
-const std::vector<std::string> folders{"names", "places", "tokens", "secrets"};
+const std::vector<std::string> record_folders{"names", "places", "tokens", "secrets"};
 constexpr std::size_t changed_max = 100;
 constexpr std::size_t reads_max = 200;
 constexpr Duration pause = Duration::millis(200);
@@ -41,7 +41,7 @@ Version version_from(const Bytes& data) {
 
 // Values of secrets are written here too, and read when somebody needs one.
 std::vector<std::string> all_folders() {
-  std::vector<std::string> all = folders;
+  std::vector<std::string> all = record_folders;
   all.emplace_back(access::sealed_folder.substr(0, access::sealed_folder.size() - 1));
   return all;
 }
@@ -81,7 +81,7 @@ void Keeper::begin_cluster() {
   };
   make(masters, "", beginning_.masters_acl);
   make(path_, "", acl_);
-  for (const std::string& folder : folders) {
+  for (const std::string& folder : record_folders) {
     make(path_of(folder), "", acl_);
   }
   make(path_of(key_node), new_key(), acl_);
@@ -168,7 +168,7 @@ void Keeper::take_version(const zkclient::Data& version) {
   if (book_ == nullptr || serial_ < 0 || missing < 0 ||
       missing > static_cast<std::int64_t>(changed_.size())) {
     next_ = std::make_shared<access::Book>();
-    list(folders, {"state", key_node, access::limits_node, "provider"});
+    list(record_folders, {"state", key_node, access::limits_node, "provider"});
     return;
   }
   next_ = std::make_shared<access::Book>(*book_);
@@ -234,7 +234,7 @@ void Keeper::take(const std::string& node, const zkclient::Answer<zkclient::Data
   if (answer.ok()) {
     nodes_.insert(node);
     if (const Status read = access::take_record(next_.get(), node, answer->data); !read.ok()) {
-      lane_.log().error("rights", "what {} grants counts for nothing: {}", path_of(node),
+      lane_.log().error("rights", "the grants in {} are ignored: {}", path_of(node),
                         read.error().message);
     }
   } else if (answer.error().code == zkwire::Code::no_node) {
@@ -278,7 +278,8 @@ void Keeper::need_key() {
   change([](const access::Book&) { return Writes(); },
          [this](const Status& made) {
            if (!made.ok()) {
-             lane_.log().warning("rights", "servers cannot vouch for each other: {}",
+             lane_.log().warning("rights",
+                                 "servers cannot forward authenticated requests to each other: {}",
                                  made.error().message);
            }
          });
@@ -296,15 +297,16 @@ void Keeper::change_next() {
   const auto writes = changes_.front().plan(*book_);
   if (!writes.ok() && changes_.front().may_be_stored) {
     // The plan may be failing on its own result, such as a token that is gone already.
-    finish(Error{ErrorCode::unreachable,
-                 "the connection to the coordination service broke, so this may have been done: " +
-                     writes.error().message});
+    finish(
+        Error{ErrorCode::unreachable,
+              "the connection to the coordination service was lost, so this may have been done: " +
+                  writes.error().message});
   } else if (!writes.ok()) {
     finish(writes.error());
   } else if (writes->empty()) {
     finish({});
   } else if (++changes_.front().tries > races_max) {
-    finish(Error{ErrorCode::busy, "others change the rights all the time; try again"});
+    finish(Error{ErrorCode::busy, "too many concurrent changes to access control; try again"});
   } else {
     reads_ = true;  // nothing else is done meanwhile
     write(*writes);
@@ -314,19 +316,20 @@ void Keeper::change_next() {
 void Keeper::make_folders(std::vector<std::string> left) {
   reads_ = true;
   if (left.empty()) {
-    client_.multi(
-        {zkclient::create_part(path_of(key_node), new_key(), zkclient::CreateMode::persistent,
-                               acl_),
-         zkclient::create_part(path_of(version_node), first_version,
-                               zkclient::CreateMode::persistent, acl_)},
-        scope_.wrap([this](const auto& answer) {
-          const bool is_there = answer.ok() || answer.error().code == zkwire::Code::node_exists;
-          if (!is_there && ++changes_.front().tries > tries_max) {
-            finish(Error{ErrorCode::unreachable,
-                         "the coordination service takes no rights: " + to_string(answer.error())});
-          }
-          look_later();
-        }));
+    client_.multi({zkclient::create_part(path_of(key_node), new_key(),
+                                         zkclient::CreateMode::persistent, acl_),
+                   zkclient::create_part(path_of(version_node), first_version,
+                                         zkclient::CreateMode::persistent, acl_)},
+                  scope_.wrap([this](const auto& answer) {
+                    const bool is_there =
+                        answer.ok() || answer.error().code == zkwire::Code::node_exists;
+                    if (!is_there && ++changes_.front().tries > tries_max) {
+                      finish(Error{ErrorCode::unreachable,
+                                   "the coordination service rejected the access control data: " +
+                                       to_string(answer.error())});
+                    }
+                    look_later();
+                  }));
     return;
   }
   const std::string folder = left.back();
@@ -340,7 +343,8 @@ void Keeper::make_folders(std::vector<std::string> left) {
         }
         if (++changes_.front().tries > tries_max) {
           finish(Error{ErrorCode::unreachable,
-                       "the coordination service takes no rights: " + to_string(answer.error())});
+                       "the coordination service rejected the access control data: " +
+                           to_string(answer.error())});
         }
         look_later();
       }),

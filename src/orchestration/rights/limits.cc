@@ -18,15 +18,15 @@ constexpr char own_user[] = "own";  // a new number
 Error impossible(std::string why) { return {ErrorCode::invalid_argument, std::move(why)}; }
 
 Error unreadable_limits() {
-  return {ErrorCode::busy, "the record of limits cannot be read here: a newer release wrote it"};
+  return {ErrorCode::busy, "the limits record cannot be read: a newer release wrote it"};
 }
 
 Result<std::string> next_user(LimitsBook* book, const UserRange& range) {
   const std::uint32_t next = std::max(book->next_user, range.first);
   if (next > range.last) {
-    return Error{ErrorCode::busy,
-                 "no number is left for the tasks of one more folder: give the "
-                 "masters a larger --task_uids"};
+    return Error{
+        ErrorCode::busy,
+        "no UID is left for the tasks of another namespace: give the masters a larger --task_uids"};
   }
   book->next_user = next + 1;
   return std::to_string(next);
@@ -57,8 +57,7 @@ Status check_lists(const Limits& limits) {
   }
   for (const std::string& path : limits.host_paths.value_or(std::vector<std::string>())) {
     if (!path.starts_with('/') || path.find("/../") != std::string::npos) {
-      return impossible("a path of the machine begins with a slash, and may end with :ro; not " +
-                        path);
+      return impossible("a host path must begin with a slash, and may end with :ro; got " + path);
     }
   }
   for (const std::string& name : limits.capabilities.value_or(std::vector<std::string>())) {
@@ -80,8 +79,8 @@ Status check_within(const LimitsBook& book, const std::string& place, const Limi
                                                                                     : nullptr;
   return more == nullptr
              ? Status()
-             : impossible("the folder above does not allow so much: " + std::string(more) +
-                          " is to be set at " + access::top_of(place) + " first");
+             : impossible("the enclosing namespace does not allow this: " + std::string(more) +
+                          " must be set at " + access::top_of(place) + " first");
 }
 
 // Takes over what the wish names, and nothing else.
@@ -100,8 +99,8 @@ Status change_limits(Limits* limits, const json::Value& wish) {
       limits->host_paths = std::move(told.host_paths);
     } else if (name != "place") {
       return impossible("\"" + name +
-                        "\" is no limit: these are run_as, root, privileged, "
-                        "capabilities and host_paths");
+                        "\" is not a limit: valid ones are run_as, root, privileged, capabilities "
+                        "and host_paths");
     }
   }
   return check_lists(*limits);
@@ -119,9 +118,8 @@ Result<UserRange> user_range_from(const std::string& text) {
   if (!has_dash || last.ec != std::errc() || last.ptr != end || range.first < least ||
       range.last < range.first) {
     return impossible(
-        "a range of Unix users is written as 70000-79999, and begins at 1000 or "
-        "above; not \"" +
-        text + "\"");
+        "a UID range is written as 70000-79999 and must start at 1000 or above; got \"" + text +
+        "\"");
   }
   return range;
 }
@@ -154,7 +152,8 @@ Plan to_users(std::set<std::string> folders, std::map<std::string, std::string> 
 Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker) {
   return [=](const access::Book& book) -> Result<Writes> {
     if (place == "/") {
-      return impossible("what belongs to no folder belongs to those who own /: it has no limits");
+      return impossible(
+          "workloads outside any namespace belong to the owners of / and have no limits");
     }
     SYNOD_TRY(check_place(place));
     const std::string above = place.substr(0, std::max<std::size_t>(place.rfind('/'), 1));
@@ -162,7 +161,7 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
                             ? std::nullopt
                             : book.judge(asker.who, access::Right::own, above, asker.now_ms)) {
       return Error{ErrorCode::permission_denied,
-                   no->text + ". Limits are set by who owns " + above};
+                   no->text + ". Limits are set by owners of " + above};
     }
     if (book.limits.is_unreadable) {
       return unreadable_limits();
@@ -177,8 +176,7 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
     const bool is_named = wish.find("run_as") != nullptr && limits.run_as != own_user;
     if (is_named && !is_user_name(limits.run_as)) {
       return impossible(
-          "run_as is the name of a user that the machines have, or \"own\": a number "
-          "that nobody else has; not \"" +
+          "run_as must be a user that exists on the nodes, or \"own\" for a dedicated UID; got \"" +
           limits.run_as + "\"");
     }
     if (limits.run_as == own_user ||

@@ -40,7 +40,7 @@ void OpenRequests::check_all() {
       continue;
     }
     if (entry.failed) {
-      lane_.log().info("rights", "an open request was cut: {}", *entry.failed);
+      lane_.log().info("rights", "closed an open request: {}", *entry.failed);
       connection->cut(entry.exchange.id);
       continue;
     }

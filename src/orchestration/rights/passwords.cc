@@ -136,7 +136,7 @@ void Passwords::make(std::string password, std::function<void(Result<std::string
     return [done, record = access::password_record(password, salt)] { done(record); };
   });
   if (!waits) {
-    done(Error{ErrorCode::busy, "Too many passwords are being looked at. Try again"});
+    done(Error{ErrorCode::busy, "Too many password checks are in progress. Try again"});
   }
 }
 

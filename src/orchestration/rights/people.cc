@@ -82,7 +82,7 @@ void People::log_in_once(const std::string& secret, http::Responder responder) {
                          ? doors_.log_in(link.mapped().name, link.mapped().token)
                          : Result<std::string>(Error{
                                ErrorCode::not_found,
-                               "This link has logged somebody in, or is older than ten minutes"});
+                               "This login link was already used, or is older than ten minutes"});
   if (!login.ok()) {
     responder.respond(http::text_response(403, login.error().message + "\n"));
     return;
@@ -97,7 +97,7 @@ void People::log_in_once(const std::string& secret, http::Responder responder) {
 Status People::why_no_provider() {
   if (signatures_ == nullptr) {
     if (!load_) {
-      return Error{ErrorCode::unsupported, "This server lets nobody log in by a provider"};
+      return Error{ErrorCode::unsupported, "This server does not support single sign-on"};
     }
     SYNOD_TRY_ASSIGN(signatures_, load_());
   }
@@ -107,7 +107,7 @@ Status People::why_no_provider() {
 Result<ProviderClient*> People::client() {
   const auto& book = doors_.book();
   if (!doors_.are_on() || !book->provider) {
-    return Error{ErrorCode::not_found, "Nobody logs in here by a provider"};
+    return Error{ErrorCode::not_found, "Single sign-on is not configured"};
   }
   SYNOD_TRY(why_no_provider());
   if (client_ == nullptr || client_->provider() != *book->provider) {
@@ -156,10 +156,11 @@ void People::send_away(http::Responder responder) {
 }
 
 void People::refuse(const std::string& why, http::Responder responder) const {
-  lane_.log().warning("rights", "a log-in by the provider was refused: {}", why);
-  responder.respond(http::text_response(403, "You could not be logged in: " + why +
-                                                 ". Try again, or ask who looks after the "
-                                                 "cluster: its log says the same\n"));
+  lane_.log().warning("rights", "single sign-on was denied: {}", why);
+  responder.respond(
+      http::text_response(403, "Login failed: " + why +
+                                   ". Try again, or contact the cluster's administrator: the "
+                                   "server log has the same message\n"));
 }
 
 void People::welcome_back(const http::Request& request, http::Responder responder) {
@@ -170,10 +171,10 @@ void People::welcome_back(const http::Request& request, http::Responder responde
   if (!provider.ok()) {
     refuse(provider.error().message, std::move(responder));
   } else if (!kept || kept->name != state) {
-    refuse("this browser has not begun it, or more than ten minutes ago (state)",
+    refuse("the login was not started in this browser, or is older than ten minutes (state)",
            std::move(responder));
   } else if (const std::string error = asked(request, "error"); !error.empty()) {
-    refuse("the provider says " + error + " " + asked(request, "error_description"),
+    refuse("the identity provider reports " + error + " " + asked(request, "error_description"),
            std::move(responder));
   } else {
     auto to = std::make_shared<http::Responder>(std::move(responder));
@@ -196,7 +197,7 @@ void People::know(const access::Person& person, const std::shared_ptr<http::Resp
       refuse(login.error().message, std::move(*to));
       return;
     }
-    lane_.log().info("rights", "{} has logged in by the provider", name);
+    lane_.log().info("rights", "{} logged in with single sign-on", name);
     http::Response response = lead_to("/");
     response.headers.add("Set-Cookie", doors_.cookie(login_cookie, *login, login_life_ms / 1000));
     response.headers.add("Set-Cookie", doors_.cookie(way_cookie, "", 0));
@@ -215,12 +216,13 @@ void People::serve_terminal(const http::Request& request, http::Responder respon
   const auto body = json::parse(request.body);
   const std::string secret(body.ok() ? (*body)["secret"].as_string() : "");
   if (!doors_.are_on()) {
-    responder.respond(http::error_response(409, "Rights are open here: nobody needs to log in"));
+    responder.respond(
+        http::error_response(409, "Access control is off: there is no need to log in"));
     return;
   }
   if (secret.empty()) {
     if (terminals_.size() >= terminals_max) {
-      responder.respond(http::error_response(503, "Too many terminals wait to be known"));
+      responder.respond(http::error_response(503, "Too many CLI logins are pending"));
       return;
     }
     const std::string code = code_from(lane_.entropy().next());
@@ -241,7 +243,7 @@ void People::serve_terminal(const http::Request& request, http::Responder respon
       return;
     }
   }
-  responder.respond(http::error_response(404, "This log-in has ended. Begin again: synod login"));
+  responder.respond(http::error_response(404, "This login has expired. Start again: synod login"));
 }
 
 void People::confirm(const http::Request& request, http::Responder responder) {
@@ -254,7 +256,7 @@ void People::confirm(const http::Request& request, http::Responder responder) {
   }
   if (terminal == terminals_.end() || !terminal->second.login.empty()) {
     responder.respond(http::error_response(
-        404, "No terminal waits with this code. Begin again there: synod login"));
+        404, "No pending CLI login has this code. Start again in the terminal: synod login"));
     return;
   }
   const auto login = doors_.log_in_again(who);

@@ -56,8 +56,8 @@ bool is_letter_of_names(char letter) {
 
 Status check_name(const std::string& name, const char* what) {
   if (name.empty() || !std::all_of(name.begin(), name.end(), is_letter_of_names)) {
-    return wrong("\"" + name + "\" can be no " + what +
-                 ": it needs letters, and no space, colon or slash");
+    return wrong("\"" + name + "\" is not a valid " + what +
+                 ": it must not be empty or contain a space, colon or slash");
   }
   if (name.size() > limits::rights_name.value) {
     return wrong(limits::past(limits::rights_name));
@@ -71,7 +71,7 @@ Status check_group(const std::string& group) {
     return letter == ' ' || letter == ':' || is_letter_of_names(letter);
   });
   if (group.empty() || !is_printable) {
-    return wrong("\"" + group + "\" can be no group: it needs letters, and no slash");
+    return wrong("\"" + group + "\" is not a valid group: it must not be empty or contain a slash");
   }
   if (group.size() > limits::rights_name.value) {
     return wrong(limits::past(limits::rights_name));
@@ -109,8 +109,8 @@ bool has_owner_without(const Book& book, const std::string& who) {
 }
 
 Error last_owner(const std::string& who) {
-  return {ErrorCode::busy, who + " is the last who owns /. Grant it to somebody else first: " +
-                               "synod rights grant NAME own /"};
+  return {ErrorCode::busy, who + " is the last owner of /. Add another owner first: " +
+                               "synod acl grant NAME own /"};
 }
 
 // The writes, and the deletion of all tokens whose parent they revoke. Servers would reject these
@@ -132,10 +132,10 @@ Writes with_descendants(const Book& book, Writes writes) {
 
 Result<access::Token> created_by(const Asker& asker, const Book& book, access::Token token) {
   if (asker.who.only) {
-    return refuse("A token that may less than its name makes no others");
+    return refuse("A restricted token cannot create tokens");
   }
   if (!asker.is_open && !asker.who.task_of.empty()) {
-    return refuse("The identity of a task creates no token, which would outlive the task");
+    return refuse("A workload identity cannot create a token, which would outlive the task");
   }
   return as_child(std::move(token), asker.who.authentication, book, asker.now_ms);
 }
@@ -149,10 +149,10 @@ bool has_shown_password(const Who& who) {
 Status check_new_password(const Asker& asker, const Book& book, const std::string& name,
                           const access::Name& before, const std::string& verified) {
   if (!before.subject.empty()) {
-    return refuse(name + " logs in at the provider, and has no password here");
+    return refuse(name + " uses single sign-on and has no password here");
   }
   if (asker.who.only) {
-    return refuse("A token that may less than its name changes no password");
+    return refuse("A restricted token cannot change a password");
   }
   if (asker.is_open || asker.who.owns_all || name != asker.who.name) {
     return {};
@@ -189,21 +189,22 @@ bool is_taken(const Book& book, const std::string& name) {
 // The name of somebody who logs in at the provider for the first time.
 Status check_first_login(const Book& book, const access::Person& person) {
   if (person.name.empty()) {
-    return refuse("the provider tells no name");
+    return refuse("the identity provider returned no name");
   }
   SYNOD_TRY(check_name(person.name, "name"));
   const auto it = book.names.find(person.name);
   if (it != book.names.end() && !it->second.subject.empty()) {
-    return refuse("the name " + person.name + " belongs to somebody else of the provider");
+    return refuse("the name " + person.name +
+                  " belongs to another account at the identity provider");
   }
   if (is_taken(book, person.name)) {
     const bool has_password = it != book.names.end() && !it->second.password.empty();
-    return refuse(person.name +
-                  (has_password ? " is somebody with a password of this cluster"
-                                : " is a name that this cluster has already") +
-                  ". If it is yours, an owner of / links it to your account, whose subject is " +
-                  person.subject.substr(person.subject.find(' ') + 1) +
-                  ": synod user add NAME --subject SUBJECT");
+    return refuse(
+        person.name +
+        (has_password ? " is a local user with a password" : " is already a name in this cluster") +
+        ". If it is yours, an owner of / can link it to your account, whose subject is " +
+        person.subject.substr(person.subject.find(' ') + 1) +
+        ": synod user add NAME --subject SUBJECT");
   }
   return book.names.size() < limits::rights_names.value ? Status()
                                                         : wrong(limits::past(limits::rights_names));
@@ -239,7 +240,7 @@ Status check_place(const std::string& place) {
     return letter == '/' || is_letter_of_names(letter);
   });
   if (!is_plain) {
-    return wrong("a place has no spaces and no colons: " + place);
+    return wrong("a path must not contain spaces or colons: " + place);
   }
   return {};
 }
@@ -247,7 +248,7 @@ Status check_place(const std::string& place) {
 Status check_life(std::uint64_t token_life_ms) {
   constexpr std::uint64_t day_ms = 24ULL * 3600 * 1000;
   if (token_life_ms < 1000) {
-    return wrong("a token lives for a second at least");
+    return wrong("a token's lifetime must be at least one second");
   }
   if (token_life_ms > limits::token_life.value * day_ms) {
     return wrong(limits::past(limits::token_life));
@@ -279,8 +280,8 @@ Plan to_state(access::State state, std::string admin, std::string token_hash,
       }
     } else if (state == access::State::on && !has_owner_without(book, "")) {
       return Error{ErrorCode::busy,
-                   "Nobody would own the cluster. Name the first administrator: "
-                   "synod rights on --admin NAME"};
+                   "The cluster would have no owner. Name the first administrator: synod acl on "
+                   "--admin NAME"};
     }
     return writes;
   };
@@ -294,7 +295,7 @@ Plan to_grant(Grant grant, Asker asker) {
     SYNOD_TRY(check_whom(grant.who));
     SYNOD_TRY(check_place(grant.place));
     if (grant.until_ms != 0 && grant.until_ms <= asker.now_ms) {
-      return wrong("this grant would have ended already");
+      return wrong("this grant would already be expired");
     }
     Grant made = grant;
     made.by = to_string(asker.who);
@@ -350,14 +351,17 @@ Plan to_name(std::string name, access::Name value, Asker asker) {
     made.groups = value.groups;
     if (!value.subject.empty()) {
       if (!book.provider) {
-        return wrong("there is no provider to link " + name + " to: synod rights provider FILE");
+        return wrong("there is no identity provider to link " + name +
+                     " to: synod acl provider FILE");
       }
       const std::string subject = book.provider->issuer + " " + value.subject;
       const std::string linked = linked_name(book, {subject, name, std::nullopt});
       if (linked.empty()) {
         link(&made, subject, asker.now_ms);
       } else if (linked != name) {
-        return Error{ErrorCode::busy, "this account of the provider has the name " + linked};
+        return Error{
+            ErrorCode::busy,
+            "this account at the identity provider is already linked to the name " + linked};
       }
     }
     if (!value.password.empty()) {
@@ -395,7 +399,7 @@ Plan to_person(access::Person person, std::int64_t now_ms) {
     made.groups = person.groups.value_or(std::vector<std::string>());
     std::erase_if(made.groups, [](const std::string& group) { return !check_group(group).ok(); });
     if (made.groups.size() > limits::rights_groups.value) {
-      return wrong(limits::past(limits::rights_groups) + ": the first too many is " +
+      return wrong(limits::past(limits::rights_groups) + ": the first one over the limit is " +
                    made.groups[limits::rights_groups.value]);
     }
     const std::string& name = it == book.names.end() ? person.name : it->first;
@@ -418,12 +422,12 @@ Plan to_provider(std::optional<access::Provider> provider, Asker asker) {
 Status check_password(const std::string& password) {
   constexpr std::size_t least = 8;
   if (password.size() < least) {
-    return wrong("a password has 8 letters at least");
+    return wrong("a password must have at least 8 characters");
   }
   if (password.size() > limits::password_size.value) {
     return wrong(limits::past(limits::password_size));
   }
-  return access::looks_like_token(password) ? Status(wrong("a password does not begin with synod_"))
+  return access::looks_like_token(password) ? Status(wrong("a password must not begin with synod_"))
                                             : Status();
 }
 
@@ -440,7 +444,7 @@ Plan to_password(std::string name, std::string record, Asker asker, std::string 
     }
     const auto it = book.names.find(name);
     if (it == book.names.end()) {
-      return Error{ErrorCode::not_found, "Nobody is called " + name};
+      return Error{ErrorCode::not_found, "There is no user named " + name};
     }
     SYNOD_TRY(check_new_password(asker, book, name, it->second, verified));
     access::Name made = it->second;
@@ -487,7 +491,7 @@ Plan to_forget(std::string name, Asker asker) {
       return *error;
     }
     if (!book.names.contains(name)) {
-      return Error{ErrorCode::not_found, "Nobody is called " + name};
+      return Error{ErrorCode::not_found, "There is no user named " + name};
     }
     if (book.state == access::State::on && !has_owner_without(book, name)) {
       return last_owner(name);

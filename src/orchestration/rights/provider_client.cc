@@ -31,7 +31,7 @@ std::string form_of(const std::vector<std::pair<std::string, std::string>>& fiel
 }
 
 Error said(const std::string& what, const std::string& why) {
-  return {ErrorCode::permission_denied, "the provider " + what + ": " + why};
+  return {ErrorCode::permission_denied, "the identity provider " + what + ": " + why};
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ std::string ProviderClient::way_back() const { return provider_.public_url + "/s
 void ProviderClient::ask(const std::string& url, http::Request request, Told done) {
   const auto to = http::parse_url(url);
   if (!to.ok() || to->tls != is_by_tls(provider_.issuer)) {
-    done(said("names no address that can be asked", url));
+    done(said("has no usable URL", url));
     return;
   }
   request.target = to->target;
@@ -63,14 +63,14 @@ void ProviderClient::ask(const std::string& url, http::Request request, Told don
         const auto call = std::move(calls_.at(id));  // ends after this
         calls_.erase(id);
         if (!answer.ok()) {
-          done(said("does not answer at " + url, answer.error().message));
+          done(said("does not respond at " + url, answer.error().message));
           return;
         }
         auto json = json::parse(answer->body);
         if (answer->status != 200 || !json.ok() || !json->is_object()) {
           const std::string why(json.ok() ? (*json)["error_description"].as_string() : "");
           const std::string error(json.ok() ? (*json)["error"].as_string() : "");
-          done(said("answers " + std::to_string(answer->status) + " at " + url,
+          done(said("responded with " + std::to_string(answer->status) + " at " + url,
                     error + (why.empty() ? "" : ", " + why)));
           return;
         }
@@ -89,7 +89,7 @@ void ProviderClient::know_provider(std::function<void(Status)> done) {
     if (!told.ok()) {
       done(told.error());
     } else if ((*told)["issuer"].as_string() != provider_.issuer) {
-      done(said("calls itself",
+      done(said("reports the issuer",
                 std::string((*told)["issuer"].as_string()) + ", not " + provider_.issuer));
     } else {
       endpoints_ = *std::move(told);
@@ -176,7 +176,7 @@ void ProviderClient::take_tokens(const json::Value& tokens, const Way& way, cons
 
 Result<json::Value> ProviderClient::claims_of(const std::string& id_token,
                                               const access::TokenHead& head) const {
-  Result<Bytes> text = said("signed the ID token", "by a key that it does not publish");
+  Result<Bytes> text = said("signed the ID token", "with a key that it does not publish");
   for (const std::string& key : keys_for(head)) {
     text = signatures_.signed_text(id_token, key);
     if (text.ok()) {
@@ -248,7 +248,7 @@ void ProviderClient::ask_groups(access::Person person, const std::string& access
           return;
         }
         if (provider_.issuer + " " + std::string((*told)["sub"].as_string()) != person.subject) {
-          done(said("tells of somebody else", "sub"));
+          done(said("returned UserInfo of a different user", "sub"));
           return;
         }
         access::Person whole = person;

@@ -120,7 +120,7 @@ TEST_F(RightsTest, while_they_are_open_nothing_is_asked_but_what_was) {
   EXPECT_THAT(ask(first, request(), see_app), HasSubstr("503"));
   ASSERT_TRUE(service.eventually([&] { return first.told > 0; }));
   EXPECT_THAT(ask(first, request(), see_app),
-              HasSubstr("403 Here only callers with a certificate"));
+              HasSubstr("403 On this server a client certificate is required"));
   http::Request known = request();
   known.peer.certificate_subject = "CN=anybody";
   EXPECT_EQ(ask(first, known, {Right::own, Where::root}), "may");
@@ -139,11 +139,12 @@ TEST_F(RightsTest, what_one_server_changes_counts_on_the_other) {
     EXPECT_EQ(ask(*server, request("Bearer " + token, "shop/web"), change_app), "may");
     EXPECT_EQ(ask(*server, request("token=" + token, "shop/web"), change_app), "may");
     EXPECT_EQ(ask(*server, request("Bearer " + token, "shop/../pay/db"), see_app),
-              "404 There is nothing at /pay/db\n");
+              "404 Not found: /pay/db\n");
     EXPECT_EQ(ask(*server, request("Bearer " + token), {Right::see, Where::behind}), "may");
     EXPECT_THAT(ask(*server, request("Bearer " + token), {Right::see, Where::root}),
                 HasSubstr("403 ann may not see /"));
-    EXPECT_THAT(ask(*server, request("", "shop/web"), see_app), HasSubstr("401 Who are you?"));
+    EXPECT_THAT(ask(*server, request("", "shop/web"), see_app),
+                HasSubstr("401 Authentication required"));
     EXPECT_EQ(ask(*server, request(), {Right::see, Where::open}), "may");
   }
   ASSERT_EQ(change(first, to_revoke("@shop", "/shop", root())), "");
@@ -166,8 +167,8 @@ TEST_F(RightsTest, a_wrong_proof_never_falls_back_to_a_weaker_one) {
   };
   EXPECT_EQ(showing("Bearer " + token), "may");
   EXPECT_EQ(showing("Bearer " + short_lived), "may");
-  EXPECT_THAT(showing("Bearer " + token.substr(0, 40)), HasSubstr("401 This token was not copied"));
-  EXPECT_THAT(showing("Bearer secret"), HasSubstr("401 This token is not known"));
+  EXPECT_THAT(showing("Bearer " + token.substr(0, 40)), HasSubstr("401 This token is incomplete"));
+  EXPECT_THAT(showing("Bearer secret"), HasSubstr("401 This token is unknown"));
   EXPECT_THAT(showing("Digest x"), HasSubstr("401"));
   const auto basic = [&](std::string pair) {
     pair = access::to_base64url(pair);
@@ -178,7 +179,7 @@ TEST_F(RightsTest, a_wrong_proof_never_falls_back_to_a_weaker_one) {
   EXPECT_EQ(basic("olga:" + token), "may");
   EXPECT_THAT(basic("ann:" + token), HasSubstr("401 Wrong name or password"));
   service.world().run_for(Duration::seconds(6));
-  EXPECT_THAT(showing("Bearer " + short_lived), HasSubstr("401 This token ended on "));
+  EXPECT_THAT(showing("Bearer " + short_lived), HasSubstr("401 This token expired on "));
 }
 
 TEST_F(RightsTest, who_signs_in_on_one_page_is_known_on_all) {
@@ -345,7 +346,7 @@ TEST_F(RightsTest, a_change_is_judged_by_the_rules_that_it_changes) {
       *first.doors->guard()(request("Bearer " + token), {Right::own, Where::root});
   const Asker olga{admitted.who(), false, root().now_ms};
   ASSERT_EQ(change(first, to_end_token(access::hash_of_token(token), root())), "");
-  EXPECT_THAT(change(second, to_name("ann", {}, olga)), HasSubstr("was ended"));
+  EXPECT_THAT(change(second, to_name("ann", {}, olga)), HasSubstr("was revoked"));
   EXPECT_FALSE(first.doors->renewed(admitted).may(Right::see, "/"));
   http::Request relayed = request();
   relayed.headers.set(access::sealed_header, first.doors->voucher()(admitted.who()));
@@ -381,7 +382,7 @@ TEST_F(RightsTest, a_secret_that_others_could_read_counts_for_nothing) {
   http::Request far = request("Bearer " + token);
   far.peer.address = {"10.0.0.9", 40000};
   const access::Need own{Right::own, Where::root};
-  EXPECT_THAT(ask(first, far, own), HasSubstr("403 Come by https"));
+  EXPECT_THAT(ask(first, far, own), HasSubstr("403 Use HTTPS"));
   far.by_tls = true;
   EXPECT_EQ(ask(first, far, own), "may");
 }
@@ -403,7 +404,8 @@ TEST_F(RightsTest, a_server_that_cannot_know_the_rules_lets_only_root_in) {
   http::Request asked = request("", "shop/web");
   EXPECT_EQ(ask(doors, asked, {Right::see, Where::open}), "may") << "whether it is healthy";
   asked.peer.certificate_subject = "CN=olga";
-  EXPECT_THAT(ask(doors, asked, see_app), HasSubstr("503 This server has not met its cluster yet"));
+  EXPECT_THAT(ask(doors, asked, see_app),
+              HasSubstr("503 This server has not connected to its cluster yet"));
   asked.peer.certificate_subject = "";
   asked.peer.address.host = "/m1/master.sock";
   EXPECT_EQ(ask(doors, asked, {Right::own, Where::root}), "may");
@@ -446,7 +448,7 @@ TEST_F(RightsTest, a_name_of_the_provider_s_belongs_to_one_person) {
   EXPECT_EQ(change(first, to_person(ann, 5)), "");
   EXPECT_EQ(first.doors->book()->names.at("ann").groups, std::vector<std::string>{"shop"})
       << "no grant can name the other one";
-  EXPECT_THAT(change(first, to_person(other, 5)), HasSubstr("belongs to somebody else"));
+  EXPECT_THAT(change(first, to_person(other, 5)), HasSubstr("belongs to another account"));
   EXPECT_EQ(change(first, to_name("olga", {{}, "scrypt:..."}, root())), "");
   other.name = "olga";
   EXPECT_THAT(change(first, to_person(other, 5)), HasSubstr("with a password"));
@@ -455,7 +457,7 @@ TEST_F(RightsTest, a_name_of_the_provider_s_belongs_to_one_person) {
 TEST_F(RightsTest, somebody_always_owns_the_cluster) {
   ASSERT_EQ(change(first, to_name("olga", {}, root())), "");
   EXPECT_THAT(change(first, to_state(State::on, "", "", 0, root())),
-              HasSubstr("Nobody would own the cluster"));
+              HasSubstr("The cluster would have no owner"));
   ASSERT_EQ(grant("olga", Right::own, "/"), "");
   ASSERT_EQ(change(first, to_state(State::on, "", "", 0, root())), "");
   EXPECT_THAT(change(first, to_revoke("olga", "/", root())), HasSubstr("olga is the last"));
@@ -513,7 +515,7 @@ TEST_F(RightsTest, other_users_of_the_machine_see_what_runs_and_no_more) {
   EXPECT_EQ(may(change_app), "may") << "from another machine: as ever";
   asked.user = ports::UnixUser{1001, "bob", {"bob", "users"}, false};
   EXPECT_EQ(may(see_app), "may");
-  EXPECT_THAT(may(change_app), HasSubstr("the Unix user bob may see what runs"));
+  EXPECT_THAT(may(change_app), HasSubstr("the Unix user bob has view-only access"));
   EXPECT_THAT(may({Right::take_part, Where::behind}), HasSubstr("--local=everyone"));
   EXPECT_FALSE(doors.is_operator(asked));
   const auto pass = doors.guard()(asked, see_app);

@@ -33,9 +33,10 @@ std::optional<Error> missing_for_secret(const Asker& asker, const Book& book,
 Status check_secret(const std::string& place) {
   SYNOD_TRY(check_place(place));
   if (access::folder_of_secret(place) == "/") {
-    return Error{ErrorCode::invalid_argument,
-                 "a secret lies in a folder of apps or jobs, such as /shop/db-password; " + place +
-                     " does not"};
+    return Error{
+        ErrorCode::invalid_argument,
+        "a secret's path must include a namespace or an app, such as /web/key for the app web; " +
+            place + " does not"};
   }
   return {};
 }
@@ -128,7 +129,7 @@ Plan to_former_secret(std::string place, Asker asker) {
     }
     const auto there = book.secrets.find(place);
     if (there == book.secrets.end() || there->second.versions.size() < 2) {
-      return Error{ErrorCode::not_found, "There is no former value of " + place};
+      return Error{ErrorCode::not_found, "There is no previous version of " + place};
     }
     Secret secret = there->second;
     std::swap(secret.versions[0], secret.versions[1]);
@@ -218,7 +219,7 @@ access::Nonce Secrets::chance() {
 
 void Secrets::obey(Plan plan, http::Responder responder) {
   if (!change_) {
-    responder.respond(http::error_response(503, "This server keeps no secrets"));
+    responder.respond(http::error_response(503, "This server does not store secrets"));
     return;
   }
   change_(std::move(plan), [responder = std::make_shared<http::Responder>(std::move(responder))](
@@ -282,8 +283,8 @@ void Secrets::give(const std::string& user, const std::string& source,
                    std::function<void(Result<Given>)> done) {
   const auto rules = doors_.book();
   if (rules == nullptr) {
-    done(
-        Error{ErrorCode::unreachable, "this master has just begun, and does not know the secrets"});
+    done(Error{ErrorCode::unreachable,
+               "this master is still starting and has not loaded the secrets"});
     return;
   }
   if (const auto why = access::why_no_secret(*rules, user, source, false)) {
@@ -327,7 +328,8 @@ void Secrets::transfer_keys(const http::Request& request, http::Responder respon
   if (login_.empty() || !access::is_same_secret(asked["proof"].as_string(),
                                                 access::key_transfer_proof(login_, challenge))) {
     responder.respond(http::error_response(
-        403, "The key of secrets is given only to a machine that knows the registry's password"));
+        403,
+        "The secrets key is given only to a node that knows the password of the cluster state"));
     return;
   }
   const auto keys = keys_ ? keys_() : Error{ErrorCode::not_found, "--secrets_key is not given"};
@@ -375,31 +377,31 @@ void Secrets::seal_next(const std::shared_ptr<Resealing>& work) {
         http::json_response(200, json::to_string(Value::object({{"sealed", work->done}}))));
     return;
   }
-  const auto [place, version] = work->left.back();
+  const auto place = work->left.back().first;
+  const auto version = work->left.back().second;
   work->left.pop_back();
-  const auto fail = [work, place = place](const Error& error) {
+  const auto fail = [work, place](const Error& error) {
     // Not 503, at which clients try again: a missing key stays missing.
     work->responder.respond(http::error_response(409, place + ": " + error.message));
   };
   read_(access::sealed_node(place, version),
-        scope_.wrap(
-            [this, work, place = place, version = version, fail](const Result<Bytes>& hidden) {
-              const auto value =
-                  hidden.ok() ? access::opened_secret(work->keys, version, place, *hidden) : hidden;
-              if (!value.ok()) {
-                fail(value.error());
-                return;
-              }
-              change_(to_seal_again(place, version, *value, work->keys.front(), chance()),
-                      scope_.wrap([this, work, fail](const Status& status) {
-                        if (!status.ok()) {
-                          fail(status.error());
-                          return;
-                        }
-                        ++work->done;
-                        seal_next(work);
-                      }));
-            }));
+        scope_.wrap([this, work, place, version, fail](const Result<Bytes>& hidden) {
+          const auto value =
+              hidden.ok() ? access::opened_secret(work->keys, version, place, *hidden) : hidden;
+          if (!value.ok()) {
+            fail(value.error());
+            return;
+          }
+          change_(to_seal_again(place, version, *value, work->keys.front(), chance()),
+                  scope_.wrap([this, work, fail](const Status& status) {
+                    if (!status.ok()) {
+                      fail(status.error());
+                      return;
+                    }
+                    ++work->done;
+                    seal_next(work);
+                  }));
+        }));
 }
 
 }  // namespace synod::rights

@@ -171,7 +171,7 @@ TEST_F(SecretsTest, there_are_none_at_the_root) {
   start(&first);
   const Asker asker{access::of_the_cluster(), false, 1};
   EXPECT_THAT(change(first, to_set_secret("/key", "x", keys, {}, asker)),
-              HasSubstr("lies in a folder"));
+              HasSubstr("must include a namespace or an app"));
   Asker nobody;
   EXPECT_THAT(change(first, to_set_secret(place, "x", keys, {}, nobody)),
               HasSubstr("may not change /shop"));

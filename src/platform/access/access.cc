@@ -28,9 +28,9 @@ bool is_numeric(std::string_view host) {
 }
 
 std::string no_certificate(const Caller& caller) {
-  return "Here" + (caller.host.empty() ? "" : " at https://" + std::string(caller.host)) +
-         " only callers with a certificate are heard: synod's commands are told it by "
-         "--tls=FILE, browsers import NAME.p12, and `synod tls client NAME` makes both";
+  return "On this server" + (caller.host.empty() ? "" : " at https://" + std::string(caller.host)) +
+         " a client certificate is required: pass it to synod with --tls=FILE, or import NAME.p12 "
+         "into the browser; `synod tls client NAME` creates both";
 }
 
 }  // namespace
@@ -65,11 +65,11 @@ std::optional<std::string> distrust_page(const Caller& caller, bool on_loopback,
   if (on_loopback && caller.is_browser && !caller.host.empty() &&
       !is_own_host(caller.host, names)) {
     return "This server listens on loopback only, and \"" + std::string(name_in(caller.host)) +
-           "\" is no name of it, by which a browser may ask; --hostname gives it one";
+           "\" is not a host name that browsers may use for it; --hostname adds one";
   }
   // JSONP: who includes it reads it.
   if (on_loopback && caller.is_foreign_script) {
-    return "A page of another site may read nothing here";
+    return "Cross-origin reads are not allowed";
   }
   if (!caller.origin || caller.only_reads || caller.same_origin) {
     return std::nullopt;
@@ -79,7 +79,7 @@ std::optional<std::string> distrust_page(const Caller& caller, bool on_loopback,
       text::equals_ignoring_case(caller.origin->substr(scheme + 3), caller.host)) {
     return std::nullopt;
   }
-  return "A page of " + std::string(*caller.origin) + " may change nothing here";
+  return "Cross-origin changes from " + std::string(*caller.origin) + " are not allowed";
 }
 
 std::optional<std::string> judge(const Rules& rules, const Caller& caller, Right right) {
@@ -99,8 +99,8 @@ std::optional<std::string> judge(const Rules& rules, const Caller& caller, Right
   }
   const ports::Address& from = caller.peer.address;
   if (!ports::is_loopback(from) && !(rules.is_own_address && rules.is_own_address(from))) {
-    return "without certificates nobody knows who asks, so that only programs on this server's own "
-           "machine may do it";
+    return "without TLS callers cannot be authenticated, so this is allowed only from the server's "
+           "own machine";
   }
   return distrust_page(caller, true, rules.names);
 }

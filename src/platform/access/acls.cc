@@ -92,7 +92,7 @@ Error unknown(const std::string& name) {
     names.emplace_back(kind.name);
   }
   const auto meant = nearest(name, names);
-  return refused("there is no action \"" + name + "\"" + (meant ? "; \"" + *meant + "\"?" : ""));
+  return refused("unknown action \"" + name + "\"" + (meant ? "; \"" + *meant + "\"?" : ""));
 }
 
 }  // namespace
@@ -111,7 +111,7 @@ Result<Acls::Side> Acls::side_from(const std::string& rule, const std::string& m
     if (name == "type") {
       const std::string_view type = inner.as_string();
       if (type != "SOME" && type != "ANY" && type != "NONE") {
-        return refused(where + ": \"type\" is SOME, ANY or NONE");
+        return refused(where + ": \"type\" must be SOME, ANY or NONE");
       }
       side.type = type == "ANY"    ? Side::Type::any
                   : type == "NONE" ? Side::Type::none
@@ -119,13 +119,13 @@ Result<Acls::Side> Acls::side_from(const std::string& rule, const std::string& m
     } else if (name == "values" && inner.is_array()) {
       for (const json::Value& one : inner.items()) {
         if (one.as_string().empty()) {
-          return refused(where + " holds a value that is no text, or an empty one");
+          return refused(where + " contains a value that is empty or not a string");
         }
         side.values.emplace_back(one.as_string());
       }
     } else {
-      return refused(where + " holds \"" + name +
-                     "\", which is no \"type\" and no list \"values\"");
+      return refused(where + " contains \"" + name +
+                     "\", which is neither \"type\" nor a list \"values\"");
     }
   }
   return side;
@@ -136,8 +136,8 @@ Result<Acls::Rule> Acls::rule_from(Action action, const json::Value& value) {
   const std::string name(kind.name);
   for (const auto& [member, inner] : value.members()) {
     if (member != "principals" && member != kind.objects) {
-      return refused(name + " knows \"principals\" and \"" + kind.objects + "\", not \"" + member +
-                     "\"");
+      return refused(name + " accepts \"principals\" and \"" + kind.objects + "\", not \"" +
+                     member + "\"");
     }
   }
   Rule rule;
@@ -165,20 +165,21 @@ Result<Acls> Acls::from(std::string_view text) {
   }
   const auto document = json::parse(text);
   if (!document.ok() || !document->is_object()) {
-    return refused("it is no JSON object");
+    return refused("it is not a JSON object");
   }
   Acls acls;
   std::size_t count = 0;
   for (const auto& [name, value] : document->members()) {
     if (name == "permissive") {
       if (value.kind() != json::Value::Kind::boolean) {
-        return refused("\"permissive\" is true or false");
+        return refused("\"permissive\" must be true or false");
       }
       acls.permissive_ = value.as_bool();
       continue;
     }
-    const auto kind = std::find_if(kinds.begin(), kinds.end(),
-                                   [&name = name](const Kind& one) { return name == one.name; });
+    const auto kind = std::find_if(kinds.begin(), kinds.end(), [&wanted = name](const Kind& one) {
+      return wanted == one.name;
+    });
     if (kind == kinds.end()) {
       return unknown(name);
     }

@@ -67,17 +67,17 @@ TEST(Acls, that_cannot_be_honoured_are_refused_by_name) {
     const char* text;
     const char* why;
   } cases[] = {
-      {"[]", "no JSON object"},
-      {R"({"run_task": []})", "there is no action \"run_task\"; \"run_tasks\"?"},
-      {R"({"permissive": "no"})", "\"permissive\" is true or false"},
+      {"[]", "not a JSON object"},
+      {R"({"run_task": []})", "unknown action \"run_task\"; \"run_tasks\"?"},
+      {R"({"permissive": "no"})", "\"permissive\" must be true or false"},
       {R"({"run_tasks": {}})", "run_tasks must be a list"},
       {R"({"run_tasks": [{"principals": {"type": "ANY"}}]})", "run_tasks: \"users\" must be there"},
       {R"({"run_tasks": [{"users": {"type": "ANY"}, "principals": {"type": "ALL"}}]})",
-       "run_tasks: \"principals\": \"type\" is SOME, ANY or NONE"},
+       "run_tasks: \"principals\": \"type\" must be SOME, ANY or NONE"},
       {R"({"run_tasks": [{"principals": {"type": "ANY"}, "roles": {"type": "ANY"}}]})",
        "not \"roles\""},
       {R"({"run_tasks": [{"principals": {"value": ["a"]}, "users": {"type": "ANY"}}]})",
-       "holds \"value\""},
+       "contains \"value\""},
       {R"({"drain_agents": [{"principals": {"type": "ANY"}, "agents": {"values": ["a"]}}]})",
        "drain_agents: \"agents\" may only be ANY or NONE"},
       {R"({"get_endpoints": [{"principals": {"type": "ANY"}, "paths": {"values": ["/state"]}}]})",

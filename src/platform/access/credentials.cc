@@ -19,8 +19,8 @@ Result<json::Value> document_of(std::string_view text) {
   auto document = json::parse(text);
   if (!document.ok() || !document->is_object()) {
     return wrong(
-        "it is no JSON object. Lines of \"principal secret\" are not read any more, as in "
-        "Mesos 1.11");
+        "it is not a JSON object. As in Mesos 1.11, lines of \"principal secret\" are no longer "
+        "supported");
   }
   return document;
 }
@@ -43,7 +43,7 @@ Result<Credentials> Credentials::from(std::string_view text) {
   SYNOD_TRY_ASSIGN(const json::Value document, document_of(text));
   const json::Value& list = document["credentials"];
   if (!list.is_array()) {
-    return wrong("it holds no list \"credentials\"");
+    return wrong("it has no list \"credentials\"");
   }
   if (list.items().size() > limits::credentials_count.value) {
     return wrong(limits::past(limits::credentials_count));
@@ -53,7 +53,7 @@ Result<Credentials> Credentials::from(std::string_view text) {
     SYNOD_TRY_ASSIGN(Credential credential, credential_of(one));
     const std::string principal = credential.principal;
     if (!credentials.secrets_.emplace(principal, std::move(credential.secret)).second) {
-      return wrong("\"" + principal + "\" stands there twice");
+      return wrong("\"" + principal + "\" appears twice");
     }
   }
   return credentials;

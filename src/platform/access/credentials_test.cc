@@ -29,15 +29,15 @@ TEST(Credentials, that_would_let_anybody_in_are_refused_without_telling_a_secret
     const char* text;
     const char* why;
   } cases[] = {
-      {"p secret-1", "no JSON object"},
-      {"[]", "no JSON object"},
+      {"p secret-1", "not a JSON object"},
+      {"[]", "not a JSON object"},
       {"{}", "no list \"credentials\""},
       {R"({"credentials":[{"secret":"secret-1"}]})", "needs a \"principal\""},
       {R"({"credentials":[{"principal":"a:b","secret":"secret-1"}]})", "without a colon"},
       {R"({"credentials":[{"principal":"p"}]})", "\"p\" has no \"secret\""},
       {R"({"credentials":[{"principal":"p","secret":""}]})", "\"p\" has no \"secret\""},
       {R"({"credentials":[{"principal":"p","secret":"secret-1"},{"principal":"p","secret":"x"}]})",
-       "\"p\" stands there twice"},
+       "\"p\" appears twice"},
   };
   for (const auto& one : cases) {
     const auto read = Credentials::from(one.text);

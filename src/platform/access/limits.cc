@@ -59,7 +59,7 @@ Result<std::optional<bool>> answer_in(const json::Value& json, const char* name)
     return std::optional<bool>();
   }
   if (value.kind() != json::Value::Kind::boolean) {
-    return Error{ErrorCode::invalid_argument, std::string(name) + " is yes or no"};
+    return Error{ErrorCode::invalid_argument, std::string(name) + " must be a boolean"};
   }
   return std::optional(value.as_bool());
 }
@@ -73,7 +73,7 @@ Result<std::optional<std::vector<std::string>>> list_in(const json::Value& json,
   if (!value.is_array() || !std::all_of(items.begin(), items.end(), [](const json::Value& item) {
         return item.is_string() && !item.as_string().empty();
       })) {
-    return Error{ErrorCode::invalid_argument, std::string(name) + " is a list of texts"};
+    return Error{ErrorCode::invalid_argument, std::string(name) + " must be a list of strings"};
   }
   return std::optional(texts_in(value));
 }
@@ -134,7 +134,7 @@ std::string to_text(const Walls& walls) {
 Result<Walls> walls_from(std::string_view text) {
   SYNOD_TRY_ASSIGN(const json::Value json, json::parse(text));
   if (!json.is_object() || json["place"].as_string().empty()) {
-    return Error{ErrorCode::malformed, "these are no limits of a place"};
+    return Error{ErrorCode::malformed, "these are not valid limits for a path"};
   }
   Walls walls;
   walls.place = json["place"].as_string();
@@ -192,7 +192,7 @@ Status take_limits(LimitsBook* book, ByteView data) {
   const auto read = [&]() -> Result<LimitsBook> {
     SYNOD_TRY_ASSIGN(const json::Value json, json::parse(data));
     if (json["format"].as_int() != limits_format) {
-      return Error{ErrorCode::unsupported, "limits have a format that is not known here"};
+      return Error{ErrorCode::unsupported, "the limits have an unknown format"};
     }
     LimitsBook made;
     made.has_former = json["has_former"].as_bool();

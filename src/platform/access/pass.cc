@@ -54,7 +54,7 @@ std::optional<Refusal> Pass::judge(Right right, std::string_view place) const {
     return std::nullopt;
   }
   if (!book_) {
-    return Refusal{true, "Nobody has shown who they are"};
+    return Refusal{true, "Authentication required"};
   }
   auto refusal = book_->judge(who_, right, place, now_ms_);
   if (refusal && !book_->judges(who_)) {

@@ -47,7 +47,7 @@ constexpr std::array members{Member{"issuer", &Provider::issuer},
 
 Result<Provider> provider_from(const json::Value& json) {
   if (!json.is_object()) {
-    return unfit("a provider is a JSON object");
+    return unfit("an identity provider must be a JSON object");
   }
   Provider provider;
   for (const auto& [key, value] : json.members()) {
@@ -55,23 +55,23 @@ Result<Provider> provider_from(const json::Value& json) {
                                      [&key](const Member& one) { return key == one.name; });
     if (member == members.end()) {
       if (key != "format") {
-        return unfit("a provider has no \"" + std::string(key) +
-                     "\"; it has issuer, client_id, client_secret, name, groups, scopes, ca and "
-                     "public_url");
+        return unfit("an identity provider has no field \"" + std::string(key) +
+                     "\"; valid fields are issuer, client_id, client_secret, name, groups, scopes, "
+                     "ca and public_url");
       }
     } else if (!value.is_string()) {
-      return unfit("\"" + std::string(key) + "\" is a text");
+      return unfit("\"" + std::string(key) + "\" must be a string");
     } else {
       provider.*(member->value) = value.as_string();
     }
   }
   for (const char* needed : {"issuer", "client_id", "public_url"}) {
     if (json[needed].as_string().empty()) {
-      return unfit("a provider needs \"" + std::string(needed) + "\"");
+      return unfit("an identity provider requires \"" + std::string(needed) + "\"");
     }
   }
   if (!is_private(provider.issuer) || !is_private(provider.public_url)) {
-    return unfit("\"issuer\" and \"public_url\" begin with https://, but on this machine");
+    return unfit("\"issuer\" and \"public_url\" must begin with https://, except on localhost");
   }
   while (provider.public_url.ends_with('/')) {
     provider.public_url.pop_back();
@@ -99,8 +99,8 @@ Result<TokenHead> head_of_token(std::string_view token) {
   // "none" is signed by nobody, and whoever has read the public key makes an HS256 with it.
   constexpr std::array<std::string_view, 3> good{"RS256", "ES256", "PS256"};
   if (std::find(good.begin(), good.end(), head.algorithm) == good.end()) {
-    return not_believed("the ID token is signed by \"" + head.algorithm +
-                        "\"; RS256, ES256 and PS256 count");
+    return not_believed("the ID token is signed with \"" + head.algorithm +
+                        "\"; RS256, ES256 and PS256 are supported");
   }
   return head;
 }
@@ -166,24 +166,24 @@ Result<Person> person_in(const json::Value& claims, const Provider& provider,
   const std::string subject(claims["sub"].as_string());
   const std::int64_t until_ms = claims["exp"].as_int() * 1000;
   if (claims["iss"].as_string() != provider.issuer) {
-    return not_believed("the ID token is of another issuer: " +
+    return not_believed("the ID token has a different issuer: " +
                         std::string(claims["iss"].as_string()));
   }
   if (!is_for(claims["aud"], provider.client_id)) {
-    return not_believed("the ID token is for somebody else (aud)");
+    return not_believed("the ID token is for a different audience (aud)");
   }
   if (const json::Value* party = claims.find("azp");
       party != nullptr && party->as_string() != provider.client_id) {
-    return not_believed("the ID token was given to somebody else (azp)");
+    return not_believed("the ID token was issued to a different client (azp)");
   }
   if (until_ms + clocks_differ_ms <= expected.now_ms) {
-    return not_believed("the ID token has ended");
+    return not_believed("the ID token has expired");
   }
   if (expected.nonce.empty() || claims["nonce"].as_string() != expected.nonce) {
-    return not_believed("the ID token belongs to another log-in (nonce)");
+    return not_believed("the ID token belongs to a different login (nonce)");
   }
   if (subject.empty()) {
-    return not_believed("the ID token names nobody (sub)");
+    return not_believed("the ID token has no subject (sub)");
   }
   return Person{provider.issuer + " " + subject, name_in(claims, provider),
                 groups_in(claims, provider.groups)};

@@ -48,13 +48,13 @@ TEST(Provider, tells_who_somebody_is) {
 }
 
 TEST(Provider, a_token_that_is_wrong_in_one_way_is_refused_with_the_reason) {
-  EXPECT_THAT(why_not(claims().set("iss", "https://evil")), HasSubstr("another issuer"));
+  EXPECT_THAT(why_not(claims().set("iss", "https://evil")), HasSubstr("different issuer"));
   EXPECT_THAT(why_not(claims().set("aud", "other")), HasSubstr("(aud)"));
   EXPECT_THAT(why_not(claims().set("azp", "other")), HasSubstr("(azp)"));
   EXPECT_THAT(why_not(claims().set("nonce", "m")), HasSubstr("(nonce)"));
   EXPECT_THAT(why_not(claims().set("sub", "")), HasSubstr("(sub)"));
   EXPECT_EQ(why_not(claims().set("exp", now_ms / 1000 - 59)), "") << "clocks differ";
-  EXPECT_THAT(why_not(claims().set("exp", now_ms / 1000 - 60)), HasSubstr("has ended"));
+  EXPECT_THAT(why_not(claims().set("exp", now_ms / 1000 - 60)), HasSubstr("has expired"));
 }
 
 TEST(Provider, only_a_private_key_signs) {
@@ -88,10 +88,11 @@ TEST(Provider, a_document_is_taken_whole_or_refused_by_name) {
   };
   EXPECT_EQ(provider_from(to_json(the_provider())).ok(), true);
   EXPECT_EQ(the_provider().public_url, "https://h1:5050");
-  EXPECT_THAT(refused(to_json(the_provider()).set("isuer", "x")), HasSubstr("no \"isuer\""));
+  EXPECT_THAT(refused(to_json(the_provider()).set("isuer", "x")), HasSubstr("no field \"isuer\""));
   EXPECT_THAT(refused(to_json(the_provider()).set("issuer", "http://id.example")),
               HasSubstr("begin with https://"));
-  EXPECT_THAT(refused(Value::object({{"issuer", "https://a"}})), HasSubstr("needs \"client_id\""));
+  EXPECT_THAT(refused(Value::object({{"issuer", "https://a"}})),
+              HasSubstr("requires \"client_id\""));
 }
 
 TEST(Password, is_known_by_its_record_alone) {

@@ -28,8 +28,7 @@ json::Value document() { return json::Value::object({{"format", format}}); }
 Result<json::Value> read(std::string_view node, ByteView data) {
   SYNOD_TRY_ASSIGN(json::Value json, json::parse(data));
   if (!json.is_object() || json["format"].as_int() != format) {
-    return Error{ErrorCode::unsupported,
-                 std::string(node) + " has a format that is not known here"};
+    return Error{ErrorCode::unsupported, std::string(node) + " has an unknown format"};
   }
   return json;
 }
@@ -47,7 +46,7 @@ Result<State> state_from(const json::Value& json) {
     }
   }
   return Error{ErrorCode::malformed,
-               "no state of rights is called \"" + std::string(json["state"].as_string()) + "\""};
+               "unknown access control state \"" + std::string(json["state"].as_string()) + "\""};
 }
 
 Name name_from(const json::Value& json) {
@@ -73,7 +72,7 @@ Result<Token> token_from(const json::Value& json) {
   token.by = json["by"].as_string();
   token.parent = authentication_from(json["parent"]);
   if (token.name.empty() || token.until_ms <= 0) {
-    return Error{ErrorCode::malformed, "a token needs a name and an end"};
+    return Error{ErrorCode::malformed, "a token requires a name and an expiry time"};
   }
   if (const json::Value* only = json.find("only")) {
     SYNOD_TRY_ASSIGN(token.only, grant_from_json(*only, "/"));
@@ -155,7 +154,7 @@ Result<Grant> grant_from_json(const json::Value& json, std::string_view place) {
   if (!right) {
     return Error{ErrorCode::invalid_argument,
                  "\"" + std::string(json["right"].as_string()) +
-                     "\" is no right: these are see, read, change, enter and own"};
+                     "\" is not a permission: valid ones are see, read, change, enter and own"};
   }
   Grant grant;
   grant.who = json["who"].as_string();

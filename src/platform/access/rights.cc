@@ -85,7 +85,7 @@ std::string to_string(const Who& who) {
          : who.owns_all                  ? "a server of this cluster"
          : who.unix_user == unknown_user ? "an unknown user of this machine"
          : !who.unix_user.empty()        ? "the Unix user " + who.unix_user
-                                         : "nobody known";
+                                         : "anonymous";
 }
 
 const char* to_string(State state) {
@@ -137,9 +137,9 @@ std::optional<Who> outsider(const std::string& local, const std::optional<ports:
 }
 
 std::string why_only_see(const Who& outsider) {
-  return "Here " + to_string(outsider) +
-         " may see what runs, and no more. Root and who started this cluster may do everything, "
-         "and let in everybody of this machine: synod rights open --local=everyone";
+  return "On this cluster " + to_string(outsider) +
+         " has view-only access. Root and the user who started this cluster have full access, and "
+         "can extend it to all local users: synod acl open --local=everyone";
 }
 
 // Programs of other users of the machine see what runs, and no more.

@@ -46,11 +46,11 @@ Result<SecretKeys> secret_keys_from(std::string_view text) {
     }
     const auto key = line.size() == key_digits ? from_hex(line) : std::nullopt;
     if (!key) {
-      return Error{ErrorCode::malformed, "a key of secrets is a line of 64 hexadecimal digits"};
+      return Error{ErrorCode::malformed, "a secrets key must be a line of 64 hexadecimal digits"};
     }
     keys.push_back(*key);
   }
-  return keys.empty() ? Result<SecretKeys>(Error{ErrorCode::malformed, "there is no key in it"})
+  return keys.empty() ? Result<SecretKeys>(Error{ErrorCode::malformed, "it contains no key"})
                       : Result<SecretKeys>(std::move(keys));
 }
 
@@ -92,7 +92,7 @@ Result<SecretKeys> unwrapped_keys(std::string_view login, std::string_view chall
                                   ByteView wrapped) {
   const auto text = decrypted(hmac_sha256(login, "secrets key transfer"), challenge, wrapped);
   return text ? secret_keys_from(*text)
-              : Error{ErrorCode::permission_denied, "the master's answer cannot be decrypted"};
+              : Error{ErrorCode::permission_denied, "the master's response cannot be decrypted"};
 }
 
 Bytes sealed_secret(ByteView key, const Nonce& nonce, std::string_view place, std::int64_t number,
@@ -111,7 +111,7 @@ Result<Bytes> opened_secret(const SecretKeys& keys, const SecretVersion& version
     }
   }
   return Error{ErrorCode::not_found, "the secret " + std::string(place) +
-                                         " was sealed with the key " + version.key +
+                                         " was encrypted with the key " + version.key +
                                          ", which this master's --secrets_key does not have"};
 }
 
@@ -131,12 +131,12 @@ std::optional<std::string> why_no_secret(const Book& book, std::string_view user
   const auto secret = book.secrets.find(place);
   if (!is_secret_for(user, place) || secret == book.secrets.end()) {
     return "there is no secret " + place + " for " + std::string(user) +
-           ": an app or a job can use those in its own folder and in the folders above it";
+           ": an app or job can use only the secrets under its own path or a parent path";
   }
   if (in_environment && secret->second.newest().size_bytes > limits::secret_variable.value) {
     return "the secret " + place +
-           " is too long for a variable: " + limits::past(limits::secret_variable) +
-           ". Give it as a file, by a volume";
+           " is too long for an environment variable: " + limits::past(limits::secret_variable) +
+           ". Mount it as a file, with a volume";
   }
   return std::nullopt;
 }

@@ -32,14 +32,15 @@ bool is_account_valid(const Book& book, const Authentication& shown) {
 
 std::optional<std::string> why_unusable(const Book& book, const Token& token, std::int64_t now_ms) {
   if (token.until_ms <= now_ms) {
-    return "This token ended on " + text::utc_date(WallTime{token.until_ms}) +
-           ". `synod token new " + token.name + "` makes another one";
+    return "This token expired on " + text::utc_date(WallTime{token.until_ms}) +
+           ". `synod token new " + token.name + "` creates a new one";
   }
   // Who has left the company is out, though nobody remembers their tokens.
   if (const auto known = book.names.find(token.name);
       known != book.names.end() && !known->second.subject.empty() &&
       known->second.seen_ms + inactive_after_ms < now_ms) {
-    return token.name + " has not logged in for 30 days, and their tokens sleep: log in once";
+    return token.name +
+           " has not logged in for 30 days, so their tokens are suspended: log in once";
   }
   return std::nullopt;
 }
@@ -76,12 +77,12 @@ std::optional<std::string> why_invalid(const Book& book, const Authentication& s
   std::optional<std::string> why;
   if (has_expired || is_revoked(book, shown)) {
     why = !shown.task.empty()    ? "The identity of this task has expired"
-          : !shown.token.empty() ? "This token is not known here, or was ended"
+          : !shown.token.empty() ? "This token is unknown or was revoked"
                                  : "Wrong name or password";
   } else if (!shown.token.empty()) {
     why = why_unusable(book, book.tokens.at(shown.token), now_ms);
   }
-  return why && !shown.sessions.empty() ? "You were signed out. Sign in to go on" : why;
+  return why && !shown.sessions.empty() ? "You were signed out. Sign in to continue" : why;
 }
 
 std::int64_t expiry_of(const Book& book, const Authentication& shown) {

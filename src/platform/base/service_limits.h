@@ -8,10 +8,10 @@ namespace synod::limits {
 
 // Of one node: ZooKeeper's servers take requests of 1,048,575 bytes, and a write has other parts.
 inline constexpr Limit app_size{"app_size", 1'000'000, "bytes",
-                                "an app as it is stored, with the version that it replaces",
-                                "refused (413)"};
-inline constexpr Limit group_levels{"group_levels", 30, "levels", "a group that is sent",
-                                    "refused (422)"};
+                                "a stored app, with the version that it replaces",
+                                "rejected (413)"};
+inline constexpr Limit group_levels{"group_levels", 30, "levels", "a submitted group",
+                                    "rejected (422)"};
 inline constexpr Limit event_listeners{"event_listeners", 2'000, "listeners",
-                                       "the events of a scheduler of apps", "refused (503)"};
+                                       "the event stream of an app scheduler", "rejected (503)"};
 }  // namespace synod::limits

@@ -176,7 +176,7 @@ void Audit::answered(Deed& deed, const Response* answer, bool is_stream) {
   if (answer == nullptr && is_stream) {  // an exec, or output that somebody followed, is over
     write(deed, "ended", "");
   } else if (answer == nullptr) {
-    write(deed, "unknown", "the caller left before the answer");
+    write(deed, "unknown", "the client disconnected before the response");
   } else if (is_stream) {
     write(deed, "begun", "");
   } else if (answer->status / 100 != 3) {  // else it is asked elsewhere

@@ -271,8 +271,8 @@ class CallInProgress final : public Call, private WireUser {
     lane_.cancel(timer_);
     timer_ = lane_.after(timeout, scope_.wrap([this] {
       timer_ = ports::TimerId();
-      end(Error{ErrorCode::timed_out, request_.method + " " + ports::to_string(to_) +
-                                          request_.target + ": no answer in time"});
+      end(Error{ErrorCode::timed_out,
+                request_.method + " " + ports::to_string(to_) + request_.target + ": timed out"});
     }));
   }
 
@@ -321,7 +321,7 @@ struct Whole {
 
 Error too_large_error(std::size_t size_max) {
   return Error{ErrorCode::too_large,
-               "an answer of more than " + std::to_string(size_max) + " bytes"};
+               "a response of more than " + std::to_string(size_max) + " bytes"};
 }
 
 }  // namespace

@@ -350,7 +350,7 @@ bool Http1Connection::write_record(std::uint64_t exchange, ByteView record) {
     return true;
   }
   if (stream_->buffered() + record.size() > owner_.options.stream_unread_bytes_max) {
-    owner_.lane.log().warning("http", "subscriber {} cut: {} bytes unread",
+    owner_.lane.log().warning("http", "subscriber {} disconnected: {} bytes unread",
                               ports::to_string(stream_->peer().address), stream_->buffered());
     cut(exchange);
     return false;

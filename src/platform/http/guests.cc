@@ -46,13 +46,14 @@ std::optional<Response> refuse_by_acls(const access::Pass& pass, const Request& 
       : request.path.ends_with("/flags") ? pass.passes(access::Action::view_flags, "")
                                          : true;
   return passes ? std::nullopt
-                : std::optional(text_response(403, "--acls of this server close " + request.path +
+                : std::optional(text_response(403, "this server's --acls deny " + request.path +
                                                        " to principal '" +
                                                        std::string(pass.principal()) + "'\n"));
 }
 
 Response who_are_you(const std::string& realm) {
-  Response response = text_response(401, "A principal of this server's credentials is needed\n");
+  Response response = text_response(
+      401, "Authentication with a principal from this server's credentials is required\n");
   response.headers.set("WWW-Authenticate", "Basic realm=\"" + realm + "\"");
   return response;
 }

@@ -188,7 +188,7 @@ void Http2Connection::on_bytes(ByteView bytes) {
       session_, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
   is_inside_ = false;
   if (read < 0) {  // what it says to that is queued, if it can say anything
-    owner_.lane.log().info("http", "{} speaks no HTTP/2: {}",
+    owner_.lane.log().info("http", "{} sent invalid HTTP/2: {}",
                            ports::to_string(stream_->peer().address),
                            nghttp2_strerror(static_cast<int>(read)));
     nghttp2_session_terminate_session(session_, NGHTTP2_PROTOCOL_ERROR);

@@ -159,7 +159,7 @@ bool Http2Connection::write_record(std::uint64_t id, ByteView record) {
   }
   const std::size_t untaken = exchange->out.size() - exchange->sent;
   if (untaken + record.size() > owner_.options.stream_unread_bytes_max) {
-    owner_.lane.log().warning("http", "subscriber {} cut: {} bytes unread",
+    owner_.lane.log().warning("http", "subscriber {} disconnected: {} bytes unread",
                               ports::to_string(stream_->peer().address), untaken);
     cut(id);
     return false;

@@ -85,13 +85,14 @@ TEST_F(MembersTest, only_who_shows_a_certificate_is_heard) {
   EXPECT_EQ(ask(tls_of("ann", {})), "200 for CN=ann");
   ports::Tls stranger = tls_of("ann", {});
   stranger.certificate_path.clear();
-  EXPECT_THAT(ask(stranger), HasSubstr("403 Here at https://"));
+  EXPECT_THAT(ask(stranger), HasSubstr("403 On this server at https://"));
   EXPECT_EQ(ask(stranger, "/open"), "200 for ");
 }
 
 TEST_F(MembersTest, clear_text_is_told_where_to_go) {
   const std::string port = std::to_string(server->address().port);
-  EXPECT_THAT(ask({}), HasSubstr("403 Here at https://127.0.0.1:" + port + " only callers"));
+  EXPECT_THAT(ask({}), HasSubstr("403 On this server at https://127.0.0.1:" + port +
+                                 " a client certificate"));
   EXPECT_EQ(ask({}, "/open"), "200 for ");
 }
 

@@ -101,7 +101,7 @@ namespace {
 constexpr std::size_t tail_size = 8;  // checksum and size
 constexpr std::size_t piece_size = 64 << 10;
 
-Error damaged() { return Error{ErrorCode::malformed, "the body is no gzip, or damaged"}; }
+Error damaged() { return Error{ErrorCode::malformed, "the body is not valid gzip"}; }
 
 std::uint32_t little_endian(ByteView four) {
   std::uint32_t value = 0;

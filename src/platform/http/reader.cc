@@ -133,7 +133,7 @@ Result<std::size_t, RequestReader::Refusal> RequestReader::feed(ByteView input) 
     } else if (fault == beast::error::body_limit) {
       parser.refusal = {413, limits::past(limits::http_body_size, parser.body_size_bytes_max)};
     } else if (fault == beast::error::bad_version) {
-      parser.refusal = {505, "this server speaks HTTP/1.1"};
+      parser.refusal = {505, "this server requires HTTP/1.1"};
     } else if (fault && fault != beast::error::need_more) {
       parser.refusal = {400, "this is not HTTP"};
     } else if (!had_head && has_head()) {
@@ -268,11 +268,12 @@ Status ResponseReader::feed_end() {
     return *parser_->error;
   }
   if (!parser_->beast.got_some()) {
-    return Error{ErrorCode::closed, "the server closed the connection before it answered"};
+    return Error{ErrorCode::closed, "the server closed the connection before it responded"};
   }
   parser_->beast.put_eof(fault);
   if (fault) {
-    return Error{ErrorCode::closed, "the server closed the connection within its answer"};
+    return Error{ErrorCode::closed,
+                 "the server closed the connection in the middle of its response"};
   }
   return {};
 }

@@ -138,7 +138,7 @@ struct Server::Parts {
 
   void adopt(std::unique_ptr<ports::Stream> stream, bool on_loopback) {
     if (connections.size() >= options.connections_max) {
-      lane.log().warning("http", "connection from {} refused: {}",
+      lane.log().warning("http", "connection from {} rejected: {}",
                          ports::to_string(stream->peer().address),
                          limits::past(limits::http_connections, options.connections_max));
       return;

@@ -554,7 +554,7 @@ TEST_F(ServerTest, a_packed_body_is_unpacked_within_the_bound) {
   EXPECT_THAT(post(hello, "gzip"), EndsWith("POST /a 5 hello"));
   EXPECT_THAT(post(hello + hello, "GZIP"), EndsWith("POST /a 10 hellohello"));
   EXPECT_THAT(post("hello", "utf-8"), EndsWith("POST /a 5 hello"));  // some clients say so
-  EXPECT_THAT(post("hello", "gzip"), HasSubstr("the body is no gzip, or damaged"));
+  EXPECT_THAT(post("hello", "gzip"), HasSubstr("the body is not valid gzip"));
   EXPECT_THAT(post(hello.substr(0, 20), "gzip"), StartsWith("HTTP/1.1 400"));
   EXPECT_THAT(post(long_one, "gzip"), HasSubstr("(limit http_body_size)"));
 }

@@ -49,7 +49,7 @@ class Wire final : public ports::StreamHandler {
       user_->on_wire_drained();
     }
   }
-  void on_eof() override { end(Error{ErrorCode::closed, "the server ended the connection"}); }
+  void on_eof() override { end(Error{ErrorCode::closed, "the server closed the connection"}); }
   void on_closed(const Error& reason) override { end(reason); }
 
  private:

@@ -52,7 +52,7 @@ TEST(Json, names_the_place_of_a_fault) {
   EXPECT_EQ(message("[1,]"), "JSON at byte 3: unexpected ']'");
   EXPECT_EQ(message("{\n  \"a\": 1,\n  b: 2\n}"),
             "JSON at byte 14 (line 3, column 3): unexpected 'b'");
-  EXPECT_EQ(message("{} x"), "JSON at byte 3: more after the end");
+  EXPECT_EQ(message("{} x"), "JSON at byte 3: unexpected data after the end");
   EXPECT_EQ(message("[\"caf\xe9\"]"), "JSON at byte 5: not UTF-8");
 }
 

@@ -184,7 +184,7 @@ Result<Value> parse(std::string_view text, const Limits& limits) {
     return malformed(" at " + place(text, at) + ": " + reason(text, at, fault));
   }
   if (at < text.size()) {
-    return malformed(" at " + place(text, at) + ": more after the end");
+    return malformed(" at " + place(text, at) + ": unexpected data after the end");
   }
   return parser.handler().take();
 }

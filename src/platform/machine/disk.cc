@@ -102,11 +102,11 @@ class KernelFile final : public ports::File {
     }
     if (!direct.is_open()) {
       return errno == EINVAL || errno == ENOENT
-                 ? Error{ErrorCode::unsupported, path_ + ": no direct reads here"}
+                 ? Error{ErrorCode::unsupported, path_ + ": direct I/O is not supported"}
                  : last_error("open " + path_);
     }
     if (!same_file(direct.get())) {
-      return Error{ErrorCode::unsupported, path_ + ": the name belongs to another file now"};
+      return Error{ErrorCode::unsupported, path_ + ": the file was replaced"};
     }
     return direct;
   }
@@ -331,7 +331,7 @@ class KernelDisk final : public ports::Disk {
     }
     struct stat status {};
     if (::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode)) {
-      return Error{ErrorCode::invalid_argument, path + " is no file"};
+      return Error{ErrorCode::invalid_argument, path + " is not a regular file"};
     }
     return std::unique_ptr<ports::File>(std::make_unique<KernelFile>(std::move(file), path));
   }
@@ -456,7 +456,7 @@ class KernelDisk final : public ports::Disk {
     }
     if (!S_ISDIR(facts.st_mode) || facts.st_uid != ::geteuid() ||
         (facts.st_mode & others_write) != 0) {
-      return Error{ErrorCode::permission_denied, path + " was made by somebody else"};
+      return Error{ErrorCode::permission_denied, path + " is owned by another user"};
     }
     return ::chmod(path.c_str(), mode) == 0 ? Status() : Status(last_error("open " + path));
   }

@@ -194,7 +194,7 @@ void ThreadLane::run_ready(std::size_t count) {
   for (ready_at_ = 0; ready_at_ < ready_count_ && !stop_asked_; ++ready_at_) {
     if (auto* watch = static_cast<Watch*>(ready_[ready_at_].data.ptr)) {
       watch->ready(ready_[ready_at_].events);
-      step_watch_.done("what came in", log_);
+      step_watch_.done("socket input", log_);
     }
   }
   ready_count_ = 0;
@@ -221,7 +221,7 @@ void ThreadLane::run_turn_ends() {
   ends.swap(turn_ends_);
   for (const std::shared_ptr<TurnEnd>& end : ends) {
     end->on_turn_end();
-    step_watch_.done("what goes out", log_);
+    step_watch_.done("socket output", log_);
   }
   if (turn_ends_.empty()) {  // keeps its room
     ends.clear();

@@ -55,7 +55,7 @@ class Opening {
 
   void set_timeout(Duration timeout, std::string what) {
     timer_ = lane_.after(timeout, scope_.wrap([this, what = std::move(what)] {
-      fail(Error{ErrorCode::timed_out, what + ": no answer in time"});
+      fail(Error{ErrorCode::timed_out, what + ": timed out"});
     }));
   }
 
@@ -119,7 +119,7 @@ class Opening {
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) {
       waiter_.wait_readable([this] { hear_first(); });
     } else if (got <= 0) {
-      fail(got == 0 ? Error{ErrorCode::closed, what_ + ": closed without a word"}
+      fail(got == 0 ? Error{ErrorCode::closed, what_ + ": closed without a response"}
                     : last_error(what_));
     } else if (first == tls_first_byte) {
       begin_tls();

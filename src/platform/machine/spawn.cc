@@ -500,7 +500,8 @@ Status await_report(SpawnedProcess& process) {
     return {};
   }
   if (got != sizeof(report)) {
-    return Error{ErrorCode::io, "start " + process.program + ": no word from the child"};
+    return Error{ErrorCode::io,
+                 "start " + process.program + ": no response from the child process"};
   }
   return error_of(report.number,
                   std::string("start ") + process.program + ": " + name_of(report.stage));

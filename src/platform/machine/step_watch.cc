@@ -45,7 +45,7 @@ void StepWatch::measure(const char* kind, Log& log) {
   }
   if (worked >= worth_a_word && clock - said_at_ >= between_words) {
     said_at_ = clock;
-    log.warning("lane", "all else waited for {} ms: {}", took.millis(),
+    log.warning("lane", "the event loop was blocked for {} ms: {}", took.millis(),
                 what_.empty() ? kind : what_);
   }
   what_.clear();

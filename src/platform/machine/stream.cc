@@ -157,7 +157,7 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
     const bool both = write_ended_ && output_ == nullptr;
     handler_->on_eof();
     if (both && handler_ != nullptr && !finished_) {
-      finish(Error{ErrorCode::closed, "both ways ended"});
+      finish(Error{ErrorCode::closed, "closed in both directions"});
     }
   }
 
@@ -233,7 +233,7 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
     }
     if (handler_ != nullptr && !finished_ && write_ended_ &&
         (read_ended_ || transport_->write_only())) {
-      finish(Error{ErrorCode::closed, "both ways ended"});
+      finish(Error{ErrorCode::closed, "closed in both directions"});
     }
   }
 

@@ -107,12 +107,12 @@ Status set_trust(SSL_CTX* context, const ports::Tls& tls, TlsRole role) {
     verify = SSL_VERIFY_PEER;
   } else if (role == TlsRole::client && tls.authority_path.empty()) {
     if (SSL_CTX_set_default_verify_paths(context) != 1) {
-      return tls_error("system authorities");
+      return tls_error("system CAs");
     }
     verify = SSL_VERIFY_PEER;
   } else if (tls.require_peer_certificate) {
     return Error{ErrorCode::invalid_argument,
-                 "TLS: clients must show certificates, and no authority is named to check them"};
+                 "TLS: client certificates are required, but no CA is configured to verify them"};
   }
   if (tls.require_peer_certificate) {
     verify |= SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
@@ -129,7 +129,7 @@ Status set_ciphers(SSL_CTX* context, const ports::Tls& tls) {
     const bool is_older = name.find("_WITH_") != std::string::npos;
     const char* ours = OPENSSL_cipher_name(name.c_str());
     if (ours == nullptr || std::string_view(ours) == "(NONE)") {
-      return Error{ErrorCode::invalid_argument, "TLS: no cipher suite is called " + name};
+      return Error{ErrorCode::invalid_argument, "TLS: unknown cipher suite " + name};
     }
     std::string& list = is_older ? older : newer;
     list += (list.empty() ? "" : ":") + std::string(ours);
@@ -386,9 +386,9 @@ const std::shared_ptr<TlsContext>& TlsFiles::context(Instant now) {
   auto made = make_server_context(tls_);
   if (made.ok()) {
     context_ = std::move(made).value();
-    log_.info("tls", "took up the new content of {}", tls_.certificate_path);
+    log_.info("tls", "reloaded {}", tls_.certificate_path);
   } else {
-    log_.warning("tls", "the certificates before them still count: {}", made.error().message);
+    log_.warning("tls", "keeping the previous certificates: {}", made.error().message);
   }
   return context_;
 }

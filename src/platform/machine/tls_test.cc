@@ -229,12 +229,12 @@ TEST_F(TlsTest, what_no_configuration_can_mean_is_said) {
   tls = server_tls;
   tls.require_peer_certificate = true;
   EXPECT_EQ(why(tls),
-            "TLS: clients must show certificates, and no authority is named to check them");
+            "TLS: client certificates are required, but no CA is configured to verify them");
   tls = server_tls;
   tls.ciphers = {"TLS_AES_256_GCM_SHA384", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"};
   EXPECT_EQ(why(tls), "");
   tls.ciphers = {"TLS_WITH_LOVE"};
-  EXPECT_EQ(why(tls), "TLS: no cipher suite is called TLS_WITH_LOVE");
+  EXPECT_EQ(why(tls), "TLS: unknown cipher suite TLS_WITH_LOVE");
   tls.ciphers = {"TLS_AES_256_GCM_SHA384"};
   tls.version_1_3 = false;
   EXPECT_EQ(why(tls), "TLS: none of the cipher suites belongs to a version that is allowed");

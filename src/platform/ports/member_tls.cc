@@ -16,15 +16,15 @@ struct Switch {
   std::string_view why;
 };
 
-constexpr std::string_view always_checked = "servers and callers always check each other here";
-constexpr std::string_view only_new = "versions of TLS before 1.2 are not there";
+constexpr std::string_view always_checked = "TLS is always mutual";
+constexpr std::string_view only_new = "TLS versions before 1.2 are not supported";
 constexpr Switch switches[] = {
     {"REQUIRE_CERT", true, always_checked},
     {"REQUIRE_CLIENT_CERT", true, always_checked},
     {"VERIFY_CERT", true, always_checked},
     {"VERIFY_SERVER_CERT", true, always_checked},
     {"VERIFY_IPADD", true, always_checked},
-    {"SUPPORT_DOWNGRADE", false, "who speaks clear text shows no certificate"},
+    {"SUPPORT_DOWNGRADE", false, "plaintext clients present no certificate"},
     {"ENABLE_SSL_V3", false, only_new},
     {"ENABLE_TLS_V1_0", false, only_new},
     {"ENABLE_TLS_V1_1", false, only_new},
@@ -35,7 +35,7 @@ bool is_true(const std::string& value) { return value == "1" || value == "true";
 
 Error refused(const std::string& name, const std::string& value, std::string_view why) {
   return Error{ErrorCode::invalid_argument,
-               name + "=" + value + " is not possible: " + std::string(why)};
+               name + "=" + value + " is not supported: " + std::string(why)};
 }
 
 Status read_variable(const std::string& variable, const std::string& value, Tls& tls) {
@@ -57,7 +57,7 @@ Status read_variable(const std::string& variable, const std::string& value, Tls&
     const auto* known = std::find_if(std::begin(switches), std::end(switches),
                                      [&](const Switch& one) { return one.name == name; });
     if (known == std::end(switches)) {
-      return refused(variable, value, "it means nothing here; leave it out");
+      return refused(variable, value, "it has no effect here; remove it");
     }
     if (is_true(value) != known->value) {
       return refused(variable, value, known->why);
@@ -100,7 +100,7 @@ Result<Tls> member_tls(const std::string& file,
         std::pair{"CA_FILE", &tls.authority_path}}) {
     if (path->empty()) {
       return Error{ErrorCode::invalid_argument,
-                   "LIBPROCESS_SSL_ENABLED wants LIBPROCESS_SSL_" + std::string(name) + ", too"};
+                   "LIBPROCESS_SSL_ENABLED requires LIBPROCESS_SSL_" + std::string(name) + ", too"};
     }
   }
   return tls;

@@ -20,7 +20,7 @@ void ask(Network& network, Lane& lane, const HostPort& endpoint, Instant until, 
           return;
         }
         if (!told) {
-          lane.log().warning("network", "own address: {}; asked for again until it is known",
+          lane.log().warning("network", "cannot resolve the local address: {}; retrying",
                              addresses.error().message);
         }
         lane.after(retry_interval,

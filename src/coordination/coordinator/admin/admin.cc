@@ -72,7 +72,7 @@ void Admin::add_routes() {
   }
   router_.otherwise([this](const http::Request&, http::Responder responder) {
     responder.respond(http::error_response(
-        404, "no such page: /health, /ready, /metrics" +
+        404, "not found; available paths: /health, /ready, /metrics" +
                  (options_.only_metrics ? std::string() : ", " + options_.commands_url)));
   });
 }
@@ -128,7 +128,7 @@ http::Response Admin::health() {
 http::Response Admin::ready() {
   const ClusterView view = edge_.view();
   const bool ready = view.serving && !edge_.draining();
-  const std::string reason = edge_.draining() ? "it is told to stop" : view.reason;
+  const std::string reason = edge_.draining() ? "the server is shutting down" : view.reason;
   const Json json = Json::object({{"ready", ready}, {"reason", reason}});
   return http::json_response(ready ? 200 : service_unavailable, to_string(json));
 }
@@ -194,12 +194,12 @@ void Admin::give_snapshot(const http::Request& request, http::Responder responde
   const auto streaming = request.query.find("streaming");
   if (streaming != request.query.end() && streaming->second != "true") {
     refuse(400,
-           "streaming=false is not supported: this server keeps snapshots of its own by itself");
+           "streaming=false is not supported: this server takes its own snapshots automatically");
     return;
   }
   const Instant now = edge_.lane().now();
   if (takes_snapshot_ || (snapshot_at_ && now - *snapshot_at_ < options_.snapshot_interval)) {
-    refuse(too_many_requests, "another one was taken just now");
+    refuse(too_many_requests, "rate limited: a snapshot was taken just now");
     return;
   }
   takes_snapshot_ = true;

@@ -36,12 +36,12 @@ std::optional<std::vector<zkwire::Id>> identities_of(const Edge& edge, const htt
 std::optional<AdminRefusal> refuse_admin(Edge& edge, const http::Request& request) {
   const std::string_view field = request.headers.get("authorization");
   if (field.empty()) {
-    return AdminRefusal{unauthorized, "Authorization: SCHEME DATA is missing"};
+    return AdminRefusal{unauthorized, "the header Authorization: SCHEME DATA is missing"};
   }
   const auto ids = identities_of(edge, request, field);
   if (!ids.has_value()) {
     ++edge.stats().auth_failed;
-    return AdminRefusal{unauthorized, "this Authorization proves nothing"};
+    return AdminRefusal{unauthorized, "the credentials in Authorization are invalid"};
   }
   bool may = true;
   bool has_cluster_state = false;
@@ -56,7 +56,8 @@ std::optional<AdminRefusal> refuse_admin(Edge& edge, const http::Request& reques
     return refuse_unless_super(edge, request);
   }
   return may ? std::nullopt
-             : std::optional(AdminRefusal{forbidden, "it takes every permission on the root"});
+             : std::optional(
+                   AdminRefusal{forbidden, "this requires all permissions on the root znode"});
 }
 
 std::optional<AdminRefusal> refuse_unless_super(Edge& edge, const http::Request& request) {

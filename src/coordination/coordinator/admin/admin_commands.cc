@@ -162,7 +162,7 @@ void write_dump(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
 
 void write_environment(Json& json, const EdgeFacts&, const EdgeOptions& options) {
   json.set("zookeeper.version", options.version);
-  json.set("java.version", "none (synod is no Java program)");
+  json.set("java.version", "none (Synod does not use Java)");
 }
 
 void write_hash(Json& json, const EdgeFacts& facts, const EdgeOptions&) {
@@ -279,13 +279,14 @@ struct MissingCommand {
 };
 
 constexpr MissingCommand missing_commands[] = {
-    {"snapshot", "snap", "to be asked by GET"},
+    {"snapshot", "snap", "this command requires GET"},
     {"restore", "rest",
-     "not supported here: one server's tree is never replaced alone. `synod import` makes a new "
-     "ensemble of ZooKeeper's files, `synod restore` one of a backup"},
-    {"shed_connections", "shed", "to be asked by POST, with {\"percentage\": N}"},
-    {"set_trace_mask", "stmk", "not supported here: there are no traces to choose from"},
-    {"observer_connection_stat_reset", "orst", "not supported here: observers have no counts"},
+     "not supported: the tree of a single server cannot be replaced. `synod import` creates a new "
+     "ensemble from ZooKeeper's files, and `synod restore` from a backup"},
+    {"shed_connections", "shed", "this command requires POST, with {\"percentage\": N}"},
+    {"set_trace_mask", "stmk", "not supported: there is no trace mask"},
+    {"observer_connection_stat_reset", "orst",
+     "not supported: there are no observer connection statistics"},
 };
 
 }  // namespace

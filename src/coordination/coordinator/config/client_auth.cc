@@ -27,8 +27,8 @@ Status take_provider(const Property& p, ClientAuth& auth) {
                    [&](const auto& one) { return one.first == text::trim(p.value); });
   if (known == std::end(providers)) {
     return mistake(p,
-                   "not supported: classes of Java cannot run here, and clients have the "
-                   "schemes digest, ip, sasl and x509; remove this line");
+                   "not supported: Java classes cannot be loaded, and the built-in schemes are "
+                   "digest, ip, sasl and x509; remove this line");
   }
   auth.named.emplace(known->second);
   return {};
@@ -68,7 +68,9 @@ Status take_rights(const Property& p, ClientAuth& auth) {
   auth.rights = std::string(text::trim(p.value));
   const bool is_path = auth.rights.size() > 1 && auth.rights.starts_with('/') &&
                        !auth.rights.ends_with('/') && auth.rights.find("//") == std::string::npos;
-  return is_path ? Status() : unexpected(p, "the path of the masters' rights, /mesos.rights");
+  return is_path
+             ? Status()
+             : unexpected(p, "the path of the masters' access control data, such as /mesos.rights");
 }
 
 Status set_flag(const Property& p, bool& flag) {
@@ -125,7 +127,8 @@ Result<bool> take_auth_key(const Property& p, ZooConfig& config) {
   } else if (key == "kerberos.removeRealmFromPrincipal") {
     taken = set_flag(p, auth.removes_realm);
   } else if (key == "security.auth_to_local" && text::trim(p.value) != "DEFAULT") {
-    taken = mistake(p, "not supported: principals of the own realm may log in, which is DEFAULT");
+    taken =
+        mistake(p, "not supported: only DEFAULT is, which admits principals of the local realm");
   } else if (key == "security.auth_to_local") {
     taken = {};
   } else {
@@ -154,8 +157,9 @@ Status check_auth(ZooConfig& config) {
   if (!auth.logins.empty()) {
     if (auth.fips) {
       return wrong(
-          "fips-mode=true allows no MD5, by which users with passwords log in: remove "
-          "java.security.auth.login.config, name a Krb5LoginModule there, or set fips-mode=false");
+          "fips-mode=true forbids MD5, which password login uses: remove "
+          "java.security.auth.login.config, configure a Krb5LoginModule there, or set "
+          "fips-mode=false");
     }
     auth.sasl_supers.insert("super");
     if (!auth.super_password.empty()) {
@@ -163,7 +167,7 @@ Status check_auth(ZooConfig& config) {
     }
   }
   if (auth.enforced && auth.required.empty()) {
-    return wrong("enforce.auth.schemes is missing: which schemes will do, such as x509,digest");
+    return wrong("enforce.auth.schemes is missing: list the accepted schemes, such as x509,digest");
   }
   if (!auth.enforced) {
     auth.required.clear();
@@ -174,9 +178,9 @@ Status check_auth(ZooConfig& config) {
   for (const std::string& scheme : auth.required) {
     if (!can_be_proved(scheme, config)) {
       return wrong(fmt::format(
-          "clients must prove who they are by {}, and none can here: {}", scheme,
-          scheme == "sasl"   ? "name a JAAS file with users by java.security.auth.login.config"
-          : scheme == "x509" ? "that takes secureClientPort with ssl.clientAuth=need"
+          "clients must authenticate with {}, which is not available: {}", scheme,
+          scheme == "sasl"   ? "set java.security.auth.login.config to a JAAS file with users"
+          : scheme == "x509" ? "it requires secureClientPort with ssl.clientAuth=need"
                              : "the schemes are ip, digest, sasl and x509"));
     }
   }

@@ -56,37 +56,31 @@ constexpr KeyGroup obeyed_groups[] = {
 };
 
 constexpr KeyGroup other_groups[] = {
-    {KeyFate::refused,
-     "servers do not log in to each other; use sslQuorum=true, by which they "
-     "show certificates",
+    {KeyFate::refused, "servers do not use SASL with each other; use sslQuorum=true for mutual TLS",
      "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl"},
-    {KeyFate::refused,
-     "nobody is asked whether certificates are revoked; let them be valid for a short time",
+    {KeyFate::refused, "certificate revocation is not checked; use short-lived certificates",
      "ssl.crl ssl.ocsp ssl.quorum.crl ssl.quorum.ocsp"},
-    {KeyFate::refused, "classes of Java cannot run here",
+    {KeyFate::refused, "Java classes cannot be loaded",
      "audit.impl.class ssl.context.supplier.class ssl.quorum.context.supplier.class"},
     {KeyFate::refused,
-     "a certificate must be for the name or the address that it is shown from, not for a name that "
-     "this address has backwards",
+     "a certificate must match the peer's host name or address; reverse DNS lookups are not used",
      "ssl.allowReverseDnsLookup ssl.quorum.allowReverseDnsLookup"},
-    {KeyFate::refused_at_first,
-     "an ACL entry of scheme sasl lets in the one user whom it names; name each of them",
+    {KeyFate::refused_at_first, "a sasl ACL entry matches exactly one user; list each user",
      "letAnySaslUserDoX"},
     {KeyFate::refused_at_first,
-     "clients cannot tell by a name which ensemble they mean; give each ensemble ports or "
-     "certificates of its own",
+     "clients cannot select an ensemble by name; give each ensemble its own ports or certificates",
      "ensembleAuthName"},
     {KeyFate::refused_at_first,
-     "a client's address is the one that it connects from, since anybody can write a header",
+     "a client's address is that of its connection, because headers can be forged",
      "IPAuthenticationProvider.usexforwardedfor"},
     {KeyFate::refused_at_first,
-     "metrics are at metricsProvider.httpPort by HTTP, and by HTTPS at admin.serverPort with "
-     "admin.forceHttps=true and the files of ssl.quorum.*",
+     "metrics are served over HTTP at metricsProvider.httpPort, and over HTTPS at admin.serverPort "
+     "with admin.forceHttps=true and the files of ssl.quorum.*",
      "metricsProvider.httpsPort"},
 
     {KeyFate::without_effect,
-     "servers agree by Multi-Paxos, on one port, and teach each other at a pace of their own; "
-     "nobody decides for a quorum that is missing",
+     "servers replicate with Multi-Paxos on one port and tune catch-up automatically; there is no "
+     "oracle for a missing quorum",
      "electionAlg electionPortBindRetry connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs "
      "quorum.cnxn.threads.size fastleader.minNotificationInterval "
      "fastleader.maxNotificationInterval leader.ackLoggingFrequency leader.closeSocketAsync "
@@ -98,22 +92,22 @@ constexpr KeyGroup other_groups[] = {
      "observer.syncEnabled syncEnabled observerMasterPort observerMaster.sizeLimit commitLogCount "
      "snapshotSizeFactor forceSnapshotSync oraclePath messageTracker.BufferSize "
      "messageTracker.Enabled"},
-    {KeyFate::without_effect, "a server has one address, others are refused in its line",
+    {KeyFate::without_effect, "a server has one address; additional ones in its line are rejected",
      "multiAddress.enabled multiAddress.reachabilityCheckEnabled "
      "multiAddress.reachabilityCheckTimeoutMs"},
-    {KeyFate::without_effect, "they tell servers how to log in to each other, which they do not do",
+    {KeyFate::without_effect, "they configure SASL between servers, which is not used",
      "kerberos.canonicalizeHostNames quorum.auth.kerberos.servicePrincipal "
      "quorum.auth.learner.saslLoginContext "
      "quorum.auth.server.saslLoginContext"},
     {KeyFate::without_effect,
-     "the log is another one: each write is on disk before it is answered, writes that come "
-     "together are flushed together, snapshots are packed and checked",
+     "the log format differs: each write is on disk before it is acknowledged, concurrent writes "
+     "are flushed together, and snapshots are compressed and checksummed",
      "preAllocSize txnLogSizeLimitInKb snapshot.compression.method "
      "snapshot.trust.empty forceSync fsync.warningthresholdms flushDelay maxWriteQueuePollTime "
      "maxBatchSize digest.enabled closeSessionTxn.enabled serializeLastProcessedZxid.enabled "
      "datadir.autocreate db.autocreate"},
     {KeyFate::without_effect,
-     "bytes bound what waits, and whoever holds most is slowed (decision 0150)",
+     "queues are bounded in bytes, and the heaviest clients are throttled (decision 0150)",
      "request_throttle_max_requests request_throttle_stall_time request_throttle_drop_stale "
      "request_throttler.shutdownTimeout request_stale_connection_check "
      "request_stale_latency_check throttled_op_wait_time largeRequestMaxBytes "
@@ -136,8 +130,7 @@ constexpr KeyGroup other_groups[] = {
      "jmx.log4j.disable jmx.log4j.mbean ssl.sslProvider ssl.quorum.sslProvider "
      "ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis "
      "admin.httpVersion admin.idleTimeout"},
-    {KeyFate::without_effect,
-     "metrics are always served in the form of Prometheus, by the server itself",
+    {KeyFate::without_effect, "the server always serves metrics in Prometheus format",
      "metricsProvider.className metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads "
      "metricsProvider.maxQueueSize metricsProvider.workerShutdownTimeoutMs "
      "metricsProvider.prometheusMetricsSummaryRotateIntervalSeconds metricsProvider.httpVersion "
@@ -145,22 +138,22 @@ constexpr KeyGroup other_groups[] = {
      "pathStats.delay pathStats.initialDelay pathStats.maxDepth pathStats.sampleRate "
      "pathStats.slotCapacity pathStats.slotDuration pathStats.topPathMax"},
     {KeyFate::without_effect,
-     "every server serves clients, every session is global, access is judged once, where a write "
-     "takes effect; pings find connections that are dead",
+     "every server serves clients, every session is global, ACLs are checked once, when a write is "
+     "applied, and pings detect dead connections",
      "leaderServes localSessionsEnabled localSessionsUpgradingEnabled enableEagerACLCheck "
      "clientTcpKeepAlive tcpKeepAlive"},
     {KeyFate::without_effect,
-     "the admin server has no restore: synod restore and synod import do it",
+     "the admin server has no restore command: use synod restore or synod import",
      "admin.restore.enabled"},
-    {KeyFate::without_effect, "a keytab is read anew by itself, and needs no program",
+    {KeyFate::without_effect, "a keytab is reloaded automatically, without kinit",
      "kerberos.minReLoginTimeMs kinit requireKerberosConfig"},
     {KeyFate::without_effect, "it is for snapshots of 3.5.3, a test release", "emulate353TTLNodes"},
-    {KeyFate::without_effect, "they are of clients",
+    {KeyFate::without_effect, "they are client settings",
      "client.secure clientCnxnSocket disableAutoWatchReset "
      "hostProvider.dnsSrvRefreshIntervalSeconds request.timeout "
      "sasl.client sasl.client.allowReverseDnsLookup sasl.client.canonicalize.hostname "
      "sasl.client.username sasl.clientconfig server.principal server.realm shuffleDnsResponse"},
-    {KeyFate::without_effect, "they are of ZooKeeper's own tests and files",
+    {KeyFate::without_effect, "they belong to ZooKeeper's own tests and files",
      "configuration controllerPort test.allowDiscontinuousProposals testingonly.initialZxid "
      "version"},
 };

@@ -81,9 +81,9 @@ TEST(ZooKeys, a_typing_error_names_what_was_meant) {
     return parse_zoo_config("dataDir=/d\n" + line + "\n").value().warning;
   };
   EXPECT_EQ(warned("maxClientCnxn=7"),
-            "these keys are not known, and have no effect: maxClientCnxn (maxClientCnxns?)");
+            "these keys are unknown and have no effect: maxClientCnxn (maxClientCnxns?)");
   EXPECT_EQ(warned("zookeeper.letAnySaslUserDoXY=7\nwhatever=1\nleaderServes=no"),
-            "these keys are not known, and have no effect: zookeeper.letAnySaslUserDoXY "
+            "these keys are unknown and have no effect: zookeeper.letAnySaslUserDoXY "
             "(letAnySaslUserDoX?), whatever; these keys have no effect here: leaderServes");
   // It may ask for a protection.
   EXPECT_EQ(parse_zoo_config("dataDir=/d\nssl.keystore.location=/k\n").error().message,
@@ -96,8 +96,8 @@ TEST(ZooKeys, what_is_not_obeyed_is_said_with_what_to_do) {
       parse_zoo_config("dataDir=/d\nzookeeper.ensembleAuthName=a\nmetricsProvider.httpsPort=-1\n");
   ASSERT_TRUE(config.ok());
   EXPECT_EQ(config->not_obeyed,
-            "line 2: ensembleAuthName: not supported: clients cannot tell by a name which ensemble "
-            "they mean; give each ensemble ports or certificates of its own. Remove this line");
+            "line 2: ensembleAuthName: not supported: clients cannot select an ensemble by name; "
+            "give each ensemble its own ports or certificates. Remove this line");
   EXPECT_EQ(config->warning, "");
 }
 

@@ -49,8 +49,9 @@ class LoginReader {
     SYNOD_TRY_ASSIGN(const Token token, next());
     return token.kind == Token::Kind::mark && token.text == mark
                ? Status()
-               : Status(error(fmt::format("expected {}, found {}", mark,
-                                          token.text.empty() ? "the end" : token.text)));
+               : Status(
+                     error(fmt::format("expected {}, found {}", mark,
+                                       token.text.empty() ? "the end of the file" : token.text)));
   }
 
  private:
@@ -88,7 +89,7 @@ class LoginReader {
       i += rest_[i] == '\\' && i + 1 < rest_.size() ? 1 : 0;
       text += rest_[i];
     }
-    return error("a quotation mark has no partner");
+    return error("unterminated quotation mark");
   }
 
   std::string_view rest_;
@@ -118,7 +119,7 @@ Result<LoginOptions> read_options(LoginReader& reader) {
       return reader.error(name.text + " has no value");
     }
     if (value.text.find("${") != std::string::npos) {
-      return reader.error(name.text + ": properties of Java are not known here");
+      return reader.error(name.text + ": Java system properties are not supported");
     }
     options[name.text] = value.text;
   }
@@ -195,7 +196,7 @@ Result<LoginSection> parse_logins(std::string_view saved, std::string_view secti
   for (;;) {
     SYNOD_TRY_ASSIGN(const Token name, reader.next());
     if (name.kind == Token::Kind::end) {
-      return Error{ErrorCode::invalid_argument, fmt::format("there is no section {}", section)};
+      return Error{ErrorCode::invalid_argument, fmt::format("section {} is missing", section)};
     }
     if (name.kind == Token::Kind::mark) {
       return reader.error("expected the name of a section, found " + name.text);

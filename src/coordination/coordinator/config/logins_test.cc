@@ -29,20 +29,20 @@ TEST(Logins, of_the_section_that_is_asked_for) {
 }
 
 TEST(Logins, mistakes_name_their_line) {
-  EXPECT_EQ(wrong(""), "there is no section Server");
+  EXPECT_EQ(wrong(""), "section Server is missing");
   EXPECT_EQ(wrong("Server {\n" + module + " required user_a=\"b\n\";};"),
-            "line 2: a quotation mark has no partner");
+            "line 2: unterminated quotation mark");
   EXPECT_EQ(wrong("Server {\n" + module + " required user_a \"b\";};"),
             "line 2: expected =, found b");
   EXPECT_EQ(wrong("Server {\n" + module + " required user_a=\"b\"\n};"),
             "line 3: expected NAME=\"VALUE\", such as user_ann=\"her password\", or ;");
   EXPECT_EQ(wrong("Server {\n" + module + " required user_a=\"b\";\n}"),
-            "line 3: expected ;, found the end");
+            "line 3: expected ;, found the end of the file");
   EXPECT_EQ(wrong("Server {\n com.sun.security.auth.module.LdapLoginModule required;\n};"),
             "line 2: com.sun.security.auth.module.LdapLoginModule is not supported: " + module +
                 " is, with users and passwords, and " + kerberos);
   EXPECT_EQ(wrong("Server {" + module + " required user_a=\"${x}\";};"),
-            "line 1: user_a: properties of Java are not known here");
+            "line 1: user_a: Java system properties are not supported");
 }
 
 TEST(Logins, the_key_of_a_server_in_kerberos) {

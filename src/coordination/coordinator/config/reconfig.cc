@@ -82,14 +82,15 @@ Status join(ZooConfig& config, std::string_view joining) {
     SYNOD_TRY_ASSIGN(const ZooConfig lines, parse_server_lines(next_item(joining)));
     if (lines.servers.size() != 1 || client_text(lines.servers[0]).empty()) {
       return Error{ErrorCode::invalid_argument,
-                   "a joiner is server.N=host:port:electionPort[:role];[client host:]client port"};
+                   "a joining server is written server.N=host:port:electionPort[:role];[client "
+                   "host:]client port"};
     }
     const ServerLine& line = lines.servers[0];
     erase_server(config, line.id);
     for (const ServerLine& other : config.servers) {
       if (collide(line, other)) {
         return Error{ErrorCode::invalid_argument,
-                     fmt::format("server.{} has an address of server.{}", number_of(line.id),
+                     fmt::format("server.{} has the same address as server.{}", number_of(line.id),
                                  number_of(other.id))};
       }
     }
@@ -107,7 +108,7 @@ Result<ZooConfig> wanted(const paxos::Membership& now, const zkwire::ReconfigReq
   SYNOD_TRY_ASSIGN(ZooConfig config, parse_server_lines(members_text(now)));
   if (!config.groups.empty()) {
     return Error{ErrorCode::invalid_argument,
-                 "members of groups are changed as a whole, not one by one"};
+                 "an ensemble with groups does not support incremental reconfiguration"};
   }
   SYNOD_TRY(leave(config, request.leaving));
   SYNOD_TRY(join(config, request.joining));
@@ -170,7 +171,7 @@ Reconfigured reconfigure(const paxos::Membership& now, const std::string& config
   const bool conditional = request.current_config_id != -1;
   if (conditional &&
       static_cast<std::uint64_t>(request.current_config_id) != version_of(config_text)) {
-    return no(Code::bad_version, "it is for another version of the members");
+    return no(Code::bad_version, "the configuration version does not match");
   }
   Result<ZooConfig> config = wanted(now, request);
   if (!config.ok()) {

@@ -26,8 +26,8 @@ Status check_rules(Slot slot, RulesVersion rules, RulesVersion known) {
     return {};
   }
   return Error{ErrorCode::unsupported,
-               fmt::format("slot {} was written by rules {}, and this release knows them through "
-                           "{}: start the release that wrote it, or a later one",
+               fmt::format("slot {} has log format version {}, but this release supports only up "
+                           "to {}: start the release that wrote it, or a later one",
                            slot.value(), rules.value(), known.value())};
 }
 

@@ -59,14 +59,14 @@ Status parse_group(const Property& p, ZooConfig& config) {
   std::uint32_t group = 0;
   if (!parse_number(std::string_view(p.key).substr(std::string_view("group.").size()), group) ||
       group == 0) {
-    return mistake(p, "a group's number is from 1 up");
+    return mistake(p, "a group id must be at least 1");
   }
   std::vector<NodeId>& members = config.groups[group];
   members.clear();  // the last line of a key counts
   for (const std::string& word : text::to_strings(text::split_trimmed(p.value, ':'))) {
     const std::optional<NodeId> id = server_of(word);
     if (!id.has_value()) {
-      return unexpected(p, "servers' numbers with ':' between them");
+      return unexpected(p, "server ids separated by ':'");
     }
     members.push_back(*id);
   }
@@ -97,7 +97,7 @@ Status parse_server(const Property& p, ZooConfig& config) {
   const std::optional<NodeId> id =
       server_of(std::string_view(p.key).substr(std::string_view("server.").size()));
   if (!id.has_value()) {
-    return mistake(p, "a server's number is from 0 to 255");
+    return mistake(p, "a server id must be from 0 to 255");
   }
   server.id = *id;
   std::string_view value = p.value;
@@ -125,7 +125,8 @@ Status parse_server(const Property& p, ZooConfig& config) {
   }
   if (ServerLine* earlier = find_line(config, server.id); earlier != nullptr) {
     if (!(*earlier == server)) {
-      config.warn(fmt::format("line {}: {} is there twice: the last line counts", p.line, p.key));
+      config.warn(
+          fmt::format("line {}: {} appears twice: the last line takes effect", p.line, p.key));
     }
     *earlier = std::move(server);
     return {};
@@ -162,7 +163,7 @@ Status place_in_groups(ZooConfig& config) {
     }
     weighs = weighs || (!server.observer && server.weight > 0);
   }
-  return weighs ? Status{} : Status(misfit("no server has any weight"));
+  return weighs ? Status{} : Status(misfit("all servers have weight 0"));
 }
 
 // Server 0, which is no other node's number.
@@ -217,7 +218,7 @@ Result<ZooConfig> parse_server_lines(std::string_view text) {
   for (const Property& p : parse_properties(text)) {
     SYNOD_TRY_ASSIGN(const bool taken, take_server_line(p, config));
     if (!taken) {
-      return mistake(p, "no line about servers");
+      return mistake(p, "not a server, group or weight line");
     }
   }
   return config;
@@ -226,13 +227,13 @@ Result<ZooConfig> parse_server_lines(std::string_view text) {
 Status take_dynamic_config(ZooConfig& config, std::string_view text) {
   if (!config.servers.empty() || !config.groups.empty() || !config.weights.empty()) {
     return misfit(
-        "server., group. and weight. lines stand in zoo.cfg or in the file that dynamicConfigFile "
-        "names, not in both");
+        "server., group. and weight. lines belong either in zoo.cfg or in the dynamicConfigFile, "
+        "not in both");
   }
   for (const Property& p : parse_properties(text)) {
     SYNOD_TRY_ASSIGN(const bool taken, take_server_line(p, config));
     if (!taken && p.key != "version") {
-      return mistake(p, "no line about servers");
+      return mistake(p, "not a server, group or weight line");
     }
   }
   config.text += "\n" + std::string(text);

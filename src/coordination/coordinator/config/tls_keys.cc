@@ -31,7 +31,7 @@ Status set_versions(const Property& p, TlsKeys& keys) {
     keys.files.version_1_2 |= version == "TLSv1.2";
     keys.files.version_1_3 |= version == "TLSv1.3";
     if (version != "TLSv1.2" && version != "TLSv1.3") {
-      return unexpected(p, "TLSv1.2, TLSv1.3 or both; older ones are not spoken");
+      return unexpected(p, "TLSv1.2, TLSv1.3 or both; older versions are not supported");
     }
   }
   return {};
@@ -40,7 +40,7 @@ Status set_versions(const Property& p, TlsKeys& keys) {
 // The newest version; enabledProtocols says more.
 Status set_newest(const Property& p, TlsKeys& keys) {
   if (p.value != "TLS" && p.value != "TLSv1.2" && p.value != "TLSv1.3") {
-    return unexpected(p, "TLSv1.2 or TLSv1.3; older ones are not spoken");
+    return unexpected(p, "TLSv1.2 or TLSv1.3; older versions are not supported");
   }
   if (!keys.versions_named) {
     keys.files.version_1_3 = p.value != "TLSv1.2";
@@ -60,7 +60,7 @@ Status set_client_auth(const Property& p, TlsKeys& keys) {
 }
 
 Status set_provider(const Property& p, TlsKeys&) {
-  return p.value == "x509" ? Status() : Status(mistake(p, "there is none but x509"));
+  return p.value == "x509" ? Status() : Status(mistake(p, "only x509 is supported"));
 }
 
 struct TlsKey {
@@ -119,23 +119,23 @@ Status check_client_tls(ZooConfig& config) {
   if (!wanted) {
     if (keys.named) {
       config.warn(
-          "clients are served in clear text: ssl.* has no effect without "
-          "secureClientPort or client.portUnification");
+          "clients are served in plaintext: ssl.* has no effect without secureClientPort or "
+          "client.portUnification");
     }
     return {};
   }
   if (config.client_port_takes_tls && !config.client_port.has_value()) {
-    return missing("client.portUnification is about clientPort, which is missing");
+    return missing("client.portUnification requires clientPort");
   }
   if (keys.files.certificate_path.empty()) {
     return missing(
-        "ssl.keyStore.location is missing: a PEM, PKCS12 or JKS file with this server's key "
-        "and certificate, for clients that speak TLS");
+        "ssl.keyStore.location is missing: a PEM, PKCS12 or JKS file with this server's key and "
+        "certificate, for TLS clients");
   }
   if (keys.client_auth != Certificates::none && keys.files.authority_path.empty()) {
     return missing(
-        "ssl.trustStore.location is missing: a PEM, PKCS12 or JKS file with who signs the "
-        "certificates of clients; with ssl.clientAuth=none they need none");
+        "ssl.trustStore.location is missing: a PEM, PKCS12 or JKS file with the CA of the client "
+        "certificates; with ssl.clientAuth=none clients need none");
   }
   return {};
 }
@@ -147,14 +147,11 @@ Status check_peer_tls(const ZooConfig& config) {
   }
   if (keys.files.certificate_path.empty() || keys.files.authority_path.empty()) {
     return missing(
-        "ssl.quorum.keyStore.location and ssl.quorum.trustStore.location are needed: "
-        "files with this server's key and certificate, and with who signs those of the "
-        "other servers");
+        "ssl.quorum.keyStore.location and ssl.quorum.trustStore.location are required: files with "
+        "this server's key and certificate, and with the CA of the other servers");
   }
   if (keys.client_auth != Certificates::need) {
-    return missing(
-        "ssl.quorum.clientAuth: servers always show each other certificates; remove "
-        "this line");
+    return missing("ssl.quorum.clientAuth: servers always use mutual TLS; remove this line");
   }
   return {};
 }
@@ -170,8 +167,7 @@ Status check_admin_tls(const ZooConfig& config) {
   if (config.admin_needs_certificates &&
       (!config.admin_speaks_tls || files.authority_path.empty())) {
     return missing(
-        "admin.needClientAuth takes admin.forceHttps=true and "
-        "ssl.quorum.trustStore.location");
+        "admin.needClientAuth requires admin.forceHttps=true and ssl.quorum.trustStore.location");
   }
   return {};
 }

@@ -61,8 +61,8 @@ TEST(TlsKeys, versions_and_ciphers) {
   EXPECT_FALSE(tls_with("ssl.enabledProtocols=TLSv1.3\n").version_1_2);
   EXPECT_EQ(tls_with("ssl.ciphersuites=A,B\n").ciphers, (std::vector<std::string>{"A", "B"}));
   EXPECT_EQ(why_not("clientPort=1\nssl.enabledProtocols=TLSv1.1\n"),
-            "line 3: ssl.enabledProtocols: expected TLSv1.2, TLSv1.3 or both; older ones are not "
-            "spoken, found \"TLSv1.1\"");
+            "line 3: ssl.enabledProtocols: expected TLSv1.2, TLSv1.3 or both; older versions are "
+            "not supported, found \"TLSv1.1\"");
 }
 
 TEST(TlsKeys, servers_among_themselves) {
@@ -98,14 +98,14 @@ TEST(TlsKeys, what_is_missing_is_named) {
   says("clientPort=1\nadmin.forceHttps=true\n", "ssl.quorum.keyStore.location");
   says("clientPort=1\nadmin.needClientAuth=true\n", "admin.forceHttps=true");
   EXPECT_EQ(configure("clientPort=1\nssl.clientAuth=need\n")->warning,
-            "clients are served in clear text: ssl.* has no effect without secureClientPort or "
+            "clients are served in plaintext: ssl.* has no effect without secureClientPort or "
             "client.portUnification");
 }
 
 TEST(ClientAuthKeys, logins_and_who_must_have_one) {
   const std::string port = "clientPort=1\n";
   EXPECT_EQ(why_not(port + "enforce.auth.enabled=true\n"),
-            "enforce.auth.schemes is missing: which schemes will do, such as x509,digest");
+            "enforce.auth.schemes is missing: list the accepted schemes, such as x509,digest");
   EXPECT_NE(why_not(port + "sessionRequireClientSASLAuth=true\n").find("JAAS"), std::string::npos);
   EXPECT_NE(why_not(port + "enforce.auth.enabled=true\nenforce.auth.schemes=x509\n")
                 .find("secureClientPort"),
@@ -126,7 +126,7 @@ TEST(ClientAuthKeys, logins_and_who_must_have_one) {
   ASSERT_TRUE(take_logins(config, logins).ok());
   EXPECT_FALSE(complete_zoo_config(config, std::nullopt).ok());
   EXPECT_EQ(take_logins(config, "Client {};").error().message,
-            "/jaas.conf: there is no section Server");
+            "/jaas.conf: section Server is missing");
 }
 
 TEST(WithoutPasswords, hides_values_and_nothing_else) {

@@ -50,7 +50,7 @@ Status parse_words(const Property& p, ZooConfig& config) {
     config.four_letter_words.insert(std::move(word));
   }
   if (!unknown.empty()) {
-    config.warn("4lw.commands.whitelist names no commands: " + unknown);
+    config.warn("4lw.commands.whitelist contains unknown commands: " + unknown);
   }
   return {};
 }
@@ -133,7 +133,7 @@ Setter size_into(Field ZooConfig::*field) {
     }
     std::uint64_t count = 0;
     if (!parse_number(text, count) || count > (std::uint64_t{1} << 50) / unit) {
-      return unexpected(p, "bytes, or a number with K, M or G behind");
+      return unexpected(p, "bytes, or a number with the suffix K, M or G");
     }
     c.*field = count * unit;
     return {};
@@ -367,8 +367,8 @@ Result<ZooConfig> parse_zoo_config(std::string_view saved) {
     constexpr std::string_view prefix = "zookeeper.";
     const bool quoted = p.value.size() > 1 && p.value.front() == '"' && p.value.back() == '"';
     if (quoted || p.value.find(" #") != std::string::npos) {  // in Java's properties, too
-      config.warn(
-          fmt::format("line {}: the value of {} is all of this: {}", p.line, p.key, p.value));
+      config.warn(fmt::format("line {}: the value of {} is the whole rest of the line: {}", p.line,
+                              p.key, p.value));
     }
     Property property = p;
     if (property.key.starts_with(prefix)) {
@@ -377,7 +377,7 @@ Result<ZooConfig> parse_zoo_config(std::string_view saved) {
     SYNOD_TRY(take_property(property, p.key, config, passed));
   }
   if (!passed.unknown.empty()) {
-    config.warn("these keys are not known, and have no effect: " + passed.unknown);
+    config.warn("these keys are unknown and have no effect: " + passed.unknown);
   }
   if (!passed.without_effect.empty()) {
     config.warn("these keys have no effect here: " + passed.without_effect);
@@ -410,7 +410,7 @@ Status complete_zoo_config(ZooConfig& config, const std::optional<std::string>& 
   if (!config.my_id.has_value()) {
     if (!config.standalone()) {
       return invalid(
-          fmt::format("{}/myid is missing: it tells which server.N this is", config.data_dir));
+          fmt::format("{}/myid is missing: it identifies which server.N this is", config.data_dir));
     }
     config.my_id = config.servers.empty() ? NodeId(1) : config.servers.front().id;
   }
@@ -420,7 +420,7 @@ Status complete_zoo_config(ZooConfig& config, const std::optional<std::string>& 
         fmt::format("there is no server.{} line for this server", number_of(*config.my_id)));
   }
   if (self != nullptr && config.peer_observes.value_or(self->observer) != self->observer) {
-    config.warn(fmt::format("peerType differs from the line of server.{}, which counts",
+    config.warn(fmt::format("peerType differs from the line of server.{}, which takes precedence",
                             number_of(self->id)));
   }
   if (self != nullptr) {

@@ -67,7 +67,7 @@ TEST(ZooConfig, SampleFileOfThree) {
 
   EXPECT_EQ(
       parse_zoo_config("dataDir=/d\nclientPort=1\n4lw.commands.whitelist=*,rouk,zzzz")->warning,
-      "4lw.commands.whitelist names no commands: rouk (ruok?), zzzz");
+      "4lw.commands.whitelist contains unknown commands: rouk (ruok?), zzzz");
 
   ZooConfig third = *config;
   EXPECT_TRUE(complete_zoo_config(third, "3\n").ok());
@@ -78,7 +78,7 @@ TEST(ZooConfig, SampleFileOfThree) {
             "clientPort is 2181, but server.1 says 2182");
   ZooConfig nobody = *config;
   EXPECT_EQ(complete_zoo_config(nobody, std::nullopt).error().message,
-            "/var/lib/zookeeper/myid is missing: it tells which server.N this is");
+            "/var/lib/zookeeper/myid is missing: it identifies which server.N this is");
   EXPECT_EQ(complete_zoo_config(nobody, "7").error().message,
             "there is no server.7 line for this server");
 }
@@ -113,7 +113,7 @@ TEST(ZooConfig, TheLineOfTheServerCountsMoreThanItsPeerType) {
   EXPECT_FALSE(edge_options(*config, 0).observer);
   EXPECT_EQ(config->warning,
             "weights have no effect without groups; peerType differs from the line of server.1, "
-            "which counts");
+            "which takes precedence");
 }
 
 // Files that others wrote: images put their own server.1 above the real ones, ordinals begin with
@@ -125,8 +125,8 @@ TEST(ZooConfig, LinesAreReadAsZooKeeperReadsThem) {
   EXPECT_EQ(config_node_text(*twice), "server.1=0.0.0.0:1:2:participant;0.0.0.0:2181\nversion=0");
   EXPECT_EQ(twice->data_dir, "/d # data");
   EXPECT_EQ(twice->warning,
-            "line 1: the value of dataDir is all of this: /d # data; line 4: "
-            "server.1 is there twice: the last line counts");
+            "line 1: the value of dataDir is the whole rest of the line: /d # data; line 4: "
+            "server.1 appears twice: the last line takes effect");
 
   Result<ZooConfig> zero = parse_zoo_config(
       "dataDir=/d\nclientPort=1\nserver.0=a:1:2\nserver.1=b:1:2\ngroup.1=0:1\nweight.0=2\n");
@@ -156,7 +156,7 @@ TEST(ZooConfig, FilesAsPeopleSaveThem) {
   }
   EXPECT_EQ(port_of(wide), "2181/d");
   EXPECT_EQ(port_of("clientport=2181\ndatadir=/d\n"),
-            "dataDir is missing (these keys are not known, and have no effect: clientport "
+            "dataDir is missing (these keys are unknown and have no effect: clientport "
             "(clientPort?), datadir (dataDir?))");
   EXPECT_EQ(port_of("clientPort=\"2181\"\ndataDir=/d\n"),
             "line 1: clientPort: expected a number from 0 to 65535, found \"\"2181\"\"");
@@ -182,8 +182,8 @@ TEST(ZooConfig, LimitsAreDividedAmongServersAndEdges) {
               LeaderQueueOptions{}.queue_bytes_max);
   }
   EXPECT_EQ(error_of("dataDir=/d\nsynod.stateLimit=lots\n"),
-            "line 2: synod.stateLimit: expected bytes, or a number with K, M or G behind, found "
-            "\"lots\"");
+            "line 2: synod.stateLimit: expected bytes, or a number with the suffix K, M or G, "
+            "found \"lots\"");
 }
 
 TEST(ZooConfig, LeasesAreNoLongerThanAnElectionWaits) {
@@ -208,7 +208,7 @@ TEST(ZooConfig, ErrorsNameTheLineAndWhatIsExpected) {
   EXPECT_EQ(error_of("dataDir=/d\n\nclientPort=x\n"),
             "line 3: clientPort: expected a number from 0 to 65535, found \"x\"");
   EXPECT_EQ(error_of("dataDir=/d\nserver.256=a:1:2\n"),
-            "line 2: server.256: a server's number is from 0 to 255");
+            "line 2: server.256: a server id must be from 0 to 255");
   EXPECT_EQ(error_of("dataDir=/d\nserver.1=a:1\n"),
             "line 2: server.1: expected host:port:electionPort[:role][;clientPort], found \"a:1\"");
   EXPECT_EQ(error_of("dataDir=/d\nserver.1=a:1:1\n"),
@@ -221,7 +221,7 @@ TEST(ZooConfig, ErrorsNameTheLineAndWhatIsExpected) {
             "group.2: server 1 is in two groups");
   EXPECT_EQ(error_of("dataDir=/d\nserver.1=a:1:2\ngroup.1=1:3\n"), "group.1: server 3 has no line");
   EXPECT_EQ(error_of("dataDir=/d\nserver.1=a:1:2\nweight.1=0\ngroup.1=1\n"),
-            "no server has any weight");
+            "all servers have weight 0");
   EXPECT_EQ(error_of("dataDir=/d\npeerType=king\n"),
             "line 2: peerType: the role is participant or observer, not \"king\"");
   EXPECT_EQ(error_of("dataDir=/d\nserver.1=a:1:2:observer\n"),
@@ -230,8 +230,8 @@ TEST(ZooConfig, ErrorsNameTheLineAndWhatIsExpected) {
 
 TEST(ZooConfig, ProtectionsThatAreMissingAreRefused) {
   EXPECT_EQ(error_of("dataDir=/d\nquorum.auth.enableSasl=true\n"),
-            "line 2: quorum.auth.enableSasl: not supported: servers do not log in to each other; "
-            "use sslQuorum=true, by which they show certificates. Remove this line");
+            "line 2: quorum.auth.enableSasl: not supported: servers do not use SASL with each "
+            "other; use sslQuorum=true for mutual TLS. Remove this line");
   for (const std::string line :
        {"quorum.auth.learnerRequireSasl=true", "quorum.auth.serverRequireSasl=true",
         "audit.impl.class=a", "ssl.crl=true", "ssl.quorum.ocsp=true",
@@ -302,7 +302,7 @@ TEST(ZooConfig, ServerLinesMayStandInAFileOfTheirOwn) {
             std::string::npos);
   ZooConfig other = parse_zoo_config(text).value();
   EXPECT_EQ(take_dynamic_config(other, "tickTime=5\n").error().message,
-            "line 1: tickTime: no line about servers");
+            "line 1: tickTime: not a server, group or weight line");
 }
 
 TEST(ZooConfig, AnyTextGivesAConfigurationOrAnError) {

@@ -63,7 +63,7 @@ void Edge::accept(std::unique_ptr<ports::Stream> stream, const MakeClient& make)
        of_address >= options_.connections_per_address_max);
   if (too_many) {
     ++stats_.connections_refused;
-    lane_.log().warning("edge", "too many connections from {}: refused", host);
+    lane_.log().warning("edge", "too many connections from {}: rejected", host);
     return;  // the stream closes
   }
   ++stats_.connections_accepted;
@@ -110,7 +110,7 @@ void Edge::drain(std::function<void()> drained) {
   connections_.each([&](ConnectionId id, Client&) { make_ready(id); });
   lane_.after(drain_max, scope_.wrap([this] {
     if (drained_) {
-      lane_.log().warning("edge", "{} connections are cut: not answered within {} ms",
+      lane_.log().warning("edge", "closing {} connections: no response within {} ms",
                           connections_.size(), drain_max.millis());
       end_drain();
     }
@@ -133,7 +133,7 @@ void Edge::bind(SessionId session, ConnectionId connection) {
   Client* other = find_session(session);
   sessions_[session] = connection;
   if (other != nullptr) {
-    other->close("the session was attached again");
+    other->close("the session was reattached");
   }
 }
 
@@ -438,7 +438,7 @@ void Edge::look_at_service(Instant now) {
                    cluster.applied > Slot();  // an empty disk has nothing to show
   const bool did = std::exchange(reads_only_, may && not_serving_for_ >= options_.read_only_after);
   if (reads_only_ && !did) {
-    lane_.log().warning("edge", "no quorum: serves clients that ask for reads alone");
+    lane_.log().warning("edge", "no quorum: serving read-only clients only");
   } else if (did && !reads_only_) {
     end_read_only();
   }
@@ -448,7 +448,7 @@ void Edge::look_at_service(Instant now) {
 void Edge::end_read_only() {
   connections_.each([](ConnectionId, Client& connection) {
     if (connection.reads_only()) {
-      connection.close("the quorum is back");
+      connection.close("the quorum is restored");
     }
   });
 }

@@ -25,8 +25,8 @@ void Edge::wake_those_who_waited() {
     if (turn_ - crowded_said_ >= crowded_said_interval) {
       crowded_said_ = turn_;
       lane_.log().warning("edge",
-                          "{} bytes of requests wait to be applied: clients that have most of them "
-                          "are not read from until there are fewer",
+                          "overloaded: {} bytes of requests are queued; throttling the heaviest "
+                          "clients until the queue shrinks",
                           shares_.held_bytes());
     }
   }
@@ -55,7 +55,7 @@ void Edge::sweep_output() {
       return;
     }
     total -= worst->unread_bytes();
-    worst->cut("too much waits for all clients, and most of it for this one");
+    worst->cut("the server is overloaded, and this client has the most queued data");
   }
 }
 

@@ -92,7 +92,7 @@ SessionWrites::Decision SessionWrites::decide(const Applied& item, WriteTurns& t
       return {false, item.sequence >= first ? "the outcome of a write is lost" : nullptr};
     case Kind::gap:
       if (item.outcome.wanted < first) {
-        return {false, "the log wants a write that was answered"};
+        return {false, "the log expects a write that was already answered"};
       }
       if (turns.now() - submitted_at_ >= gap_quiet || submitted_ < item.outcome.wanted) {
         forget_behind(Sequence(item.outcome.wanted.value() - 1), turns);

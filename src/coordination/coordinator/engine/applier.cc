@@ -110,13 +110,13 @@ void Applier::on(SnapshotContent report) {
       install_item->loader.reset();
       fed.error().code == ErrorCode::corrupt
           ? owner_.refused(report.slot, fed.error())
-          : owner_.failed(with_context("the snapshot is not a state", fed.error()));
+          : owner_.failed(with_context("the snapshot does not contain a valid state", fed.error()));
     }
     return;
   }
   Result<znode::State> state = install_item->loader->finish();
   if (!state.ok()) {
-    owner_.failed(with_context("the snapshot is not a state", state.error()));
+    owner_.failed(with_context("the snapshot does not contain a valid state", state.error()));
     return;
   }
   queue_.pop_front();
@@ -218,7 +218,7 @@ void Applier::apply_commands(EntryReader& entry, Slot slot) {
     for (std::size_t i = 0; i < commands_per_hold && !entry.at_end(); ++i) {
       const Result<const znode::Command*> command = entry.next();
       if (!command.ok()) {
-        lane_.log().error("engine", "slot {}: {}: the rest of it changes nothing", slot.value(),
+        lane_.log().error("engine", "slot {}: {}: the rest of the batch is ignored", slot.value(),
                           command.error().message);
         return;
       }
@@ -243,7 +243,7 @@ void Applier::warn(const std::string& text) {
   }
   lane_.log().warning(
       "quota", "{}{}", text,
-      warnings_ > 1 ? fmt::format(" ({} more since the last of these)", warnings_ - 1) : "");
+      warnings_ > 1 ? fmt::format(" ({} similar messages suppressed)", warnings_ - 1) : "");
   warned_ = lane_.now();
   warnings_ = 0;
 }

@@ -55,7 +55,7 @@ void Engine::compare_digests() {
 void Engine::quarantine(const std::string& why) {
   const Error error{ErrorCode::corrupt,
                     why +
-                        ": the snapshots are set aside, and at the next start the state comes "
+                        ": the snapshots are quarantined, and the next start recovers the state "
                         "from the log or from another server"};
   quarantined_ = error;
   take_no_part(error);
@@ -64,7 +64,7 @@ void Engine::quarantine(const std::string& why) {
 
 void Engine::take(SnapshotsSetAside&& r) {
   if (r.error.has_value()) {
-    lane_.log().error("engine", "and cannot be set aside: {}", r.error->message);
+    lane_.log().error("engine", "and cannot be quarantined: {}", r.error->message);
   }
   on_quarantined_(*std::exchange(quarantined_, std::nullopt));
 }

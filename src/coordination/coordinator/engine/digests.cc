@@ -121,7 +121,7 @@ std::optional<Digests::Finding> Digests::judge_one(const paxos::Membership& memb
 std::string to_string(const Digests::Finding& finding) {
   const std::uint64_t slot = finding.slot.value();
   if (finding.self) {
-    return fmt::format("the state here at slot {} is not that of a quorum", slot);
+    return fmt::format("the local state at slot {} differs from the quorum's", slot);
   }
   if (finding.undecided) {
     return fmt::format("the servers' states at slot {} differ, and no quorum agrees on one", slot);
@@ -130,7 +130,7 @@ std::string to_string(const Digests::Finding& finding) {
   for (const NodeId node : finding.others) {
     nodes += fmt::format("{}{}", nodes.empty() ? "" : ", ", node.value());
   }
-  return fmt::format("the state of server {} at slot {} is not that of a quorum", nodes, slot);
+  return fmt::format("the state of server {} at slot {} differs from the quorum's", nodes, slot);
 }
 
 }  // namespace synod::coordinator

@@ -87,7 +87,7 @@ Engine::Engine(EnginePorts ports, EngineOptions options)
       served_at_(lane_.now()) {
   const ports::WriteHold hold(shared_.gate);
   shared_.view.self = options_.self;
-  shared_.view.reason = "recovers its log";
+  shared_.view.reason = "recovering the log";
 }
 
 Engine::~Engine() = default;
@@ -232,7 +232,7 @@ void Engine::take(Flushed&& r) {
   queue_.flushed(flushed_);
   step(paxos::Durable{lane_.now(), r.ballot, r.lsn});
   if (slow) {
-    hand_over("the own disk is slow, those of the others are not");
+    hand_over("the local disk is slower than those of the other servers");
   }
 }
 
@@ -288,7 +288,7 @@ void Engine::take(LogShortened&& r) { step(paxos::LogTrimmed{r.log_first}); }
 void Engine::take(JournalFull&& r) {
   disk_full_ = r.full;
   if (r.full) {
-    hand_over("the own disk is full");
+    hand_over("the local disk is full");
     make_room();
   }
   if (phase_ == Phase::running) {
@@ -298,7 +298,7 @@ void Engine::take(JournalFull&& r) {
 
 void Engine::take(RoomLow&& r) {
   if (make_room()) {
-    lane_.log().warning("engine", "only {} bytes are free: a snapshot makes room in the log",
+    lane_.log().warning("engine", "only {} bytes are free: taking a snapshot to shrink the log",
                         r.available_bytes);
   }
 }
@@ -322,7 +322,7 @@ void Engine::take(RotFound&& r) { rot_ = std::move(r.what); }
 
 void Engine::hand_over(const char* why) {
   if (role_.role == paxos::Role::leader) {
-    lane_.log().warning("engine", "hands over: {}", why);
+    lane_.log().warning("engine", "transferring leadership: {}", why);
     step(paxos::HandOver{lane_.now()});
   }
 }
@@ -336,11 +336,11 @@ void Engine::leave(std::function<void()> left) {
   }
   lane_.after(leave_max, scope_.wrap([this] {
     if (left_) {
-      lane_.log().warning("engine", "nobody took over within {} ms", leave_max.millis());
+      lane_.log().warning("engine", "no server took over within {} ms", leave_max.millis());
       end_leave();
     }
   }));
-  hand_over("it is told to stop");
+  hand_over("the server is shutting down");
 }
 
 // All are told to stop at once: nobody is left who could take over.
@@ -361,7 +361,7 @@ void Engine::end_leave() {
 void Engine::take(JournalFailed&& r) { fail(r.error); }
 
 void Engine::take_no_part(const Error& error) {
-  lane_.log().error("engine", "takes no part any more: {}", to_string(error));
+  lane_.log().error("engine", "no longer participating in the ensemble: {}", to_string(error));
   phase_ = Phase::failed;
   repair_.end();
   lane_.cancel(alarm_);
@@ -540,18 +540,18 @@ void Engine::update_view() {
   view.rot = rot_;
   if (disk_full_) {
     view.reason += view.reason.empty() ? "" : "; ";
-    view.reason += "the disk of this server is full: what it should write waits for room";
+    view.reason += "the disk of this server is full: writes wait for free space";
   }
   watch_state_limit();
   view.state_limit_bytes = options_.state_limit_bytes;
   view.state_full = state_full_;
   if (state_full_) {
     view.reason += view.reason.empty() ? "" : "; ";
-    view.reason += "the state is at its limit: what makes it larger is refused";
+    view.reason += "the state is at its size limit: writes that enlarge it are rejected";
   }
   if (!options_.not_obeyed.empty()) {
     view.reason += view.reason.empty() ? "" : "; ";
-    view.reason += "zoo.cfg asks for what is not done: " + options_.not_obeyed;
+    view.reason += "zoo.cfg has settings that are not applied: " + options_.not_obeyed;
   }
   say_why(view);
   tell_members();

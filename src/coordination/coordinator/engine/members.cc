@@ -27,8 +27,8 @@ zkwire::Code code_of(paxos::ChangeVerdict verdict) {
 
 const char* words_of(paxos::ChangeVerdict verdict) {
   return verdict == paxos::ChangeVerdict::older_rules
-             ? "a server is of a release that does not know changes of members: upgrade it first"
-             : "no quorum of the new members is connected and has the log";
+             ? "a server runs a release without reconfiguration support: upgrade it first"
+             : "no quorum of the new members is connected and caught up";
 }
 
 }  // namespace
@@ -38,7 +38,7 @@ const char* words_of(paxos::ChangeVerdict verdict) {
 // Precondition: the queue begins with a reconfig. False if it must wait.
 bool Engine::judge_reconfig() {
   if (change_ > applier_.applied()) {
-    fail_reconfig(zkwire::Code::reconfig_in_progress, "another one is under way");
+    fail_reconfig(zkwire::Code::reconfig_in_progress, "another reconfiguration is in progress");
     return true;
   }
   if (!role_.serving || applier_.applied() < core_->last()) {
@@ -62,7 +62,7 @@ bool Engine::judge_reconfig() {
   }
   if (changed.names_secure_ports && !all_know(znode::rules_version_of_quotas)) {
     fail_reconfig(zkwire::Code::unimplemented,
-                  "a server is of a release that does not know TLS ports in server lines");
+                  "a server runs a release that does not support TLS ports in server lines");
     return true;
   }
   const paxos::ChangeVerdict verdict = core_->may_change(lane_.now(), changed.members);
@@ -72,14 +72,14 @@ bool Engine::judge_reconfig() {
   }
   const zkwire::Code allowed = shared_.state.may_write_config(*command, shared_.switches);
   if (allowed != zkwire::Code::ok) {
-    fail_reconfig(allowed, "its client may not");
+    fail_reconfig(allowed, "the client is not authorized");
     return true;
   }
   znode::Command write = *command;
   write.request = znode::ConfigWrite{changed.text};
   queue_.take_reconfig();
   change_ = core_->last().next();
-  lane_.log().info("engine", "changes the members to: {}", changed.text);
+  lane_.log().info("engine", "changing the membership to: {}", changed.text);
   step(paxos::ProposeChange{lane_.now(), changed.members,
                             znode::encode_batch(batch_header(znode::rules_version_of_changes),
                                                 {znode::encode_command(write)})});
@@ -93,7 +93,7 @@ void Engine::fail_reconfig(zkwire::Code code, const std::string& why) {
     return;
   }
   if (!why.empty()) {
-    lane_.log().info("engine", "a reconfig is refused ({}): {}", zkwire::to_string(code), why);
+    lane_.log().info("engine", "reconfig rejected ({}): {}", zkwire::to_string(code), why);
   }
   command->request = znode::FailWrite{code};
   queue_.put_back(znode::encode_command(*command));
@@ -101,7 +101,7 @@ void Engine::fail_reconfig(zkwire::Code code, const std::string& why) {
 
 void Engine::perform(paxos::ChangeRefused&& e) {
   // Asked just before: only a planted bug or an error of ours comes here. The edge asks again.
-  lane_.log().error("engine", "a change of members was refused: {}",
+  lane_.log().error("engine", "membership change rejected: {}",
                     zkwire::to_string(code_of(e.verdict)));
   renew_path_later();
 }
@@ -129,8 +129,8 @@ std::string Engine::objection(const peer::Hello& hello) const {
     return "";
   }
   return fmt::format(
-      "node {} is of a release that knows rules through {}: it cannot read the log of this "
-      "ensemble, which was written by rules {}",
+      "node {} supports log format versions only up to {}: it cannot read this ensemble's log, "
+      "which has version {}",
       hello.from.value(), hello.rules.value(), needed.value());
 }
 
@@ -197,16 +197,16 @@ void Engine::compare_with_file() {
   for (const paxos::Member& configured : options_.members) {
     if (!members.empty() && members.find(configured.node) == nullptr) {
       text += fmt::format(
-          "; server.{0} is no member. If it has left for good, its line may go. If it runs, it "
-          "learns and serves, and does not vote: `synod zk reconfig --add server.{0}=...` makes it "
-          "a member, with reconfigEnabled=true in each zoo.cfg",
+          "; server.{0} is not a member. If it was removed permanently, delete its line. If it is "
+          "running, it replicates and serves but does not vote: `synod zk reconfig --add "
+          "server.{0}=...` makes it a member, with reconfigEnabled=true in each zoo.cfg",
           number_of(configured.node));
     }
   }
   const paxos::Membership file(options_.members);
   for (const paxos::Member& member : members.members()) {
     if (file.find(member.node) == nullptr) {
-      text += fmt::format("; server.{} is a member, and has no line", number_of(member.node));
+      text += fmt::format("; server.{} is a member but has no line", number_of(member.node));
     }
   }
   if (!text.empty() && text != file_said_) {

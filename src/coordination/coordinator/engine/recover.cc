@@ -21,12 +21,12 @@ constexpr std::size_t replayed_log_size_bytes = 4 << 20;
 
 void Engine::take(Opened&& r) {
   if (std::exchange(phase_, Phase::recovering) == Phase::repairing) {
-    lane_.log().info("engine", "the log is whole again");
+    lane_.log().info("engine", "the log is repaired");
     repair_.end();
     guests_.clear();
     links_.reset();  // whom we are may have changed; the others connect again
     const ports::WriteHold hold(shared_.gate);
-    shared_.view.reason = "recovers its log";
+    shared_.view.reason = "recovering the log";
   }
   applier_.abandon();
   recovered_ = paxos::Recovered{};
@@ -58,7 +58,7 @@ void Engine::take(Opened&& r) {
   recovered_.chosen = id.slot;
   recovered_.chosen_chain = paxos::Chain(id.chain);
   if (!paxos::decode(id.meta, recovered_.membership)) {
-    fail(Error{ErrorCode::corrupt, "the snapshot names no members"});
+    fail(Error{ErrorCode::corrupt, "the snapshot lists no members"});
     return;
   }
   const Status known =
@@ -93,17 +93,16 @@ bool Engine::begin_without_log() {
 
 void Engine::take(RepairNeeds&& r) {
   repair_.need(std::move(r));
-  const std::string text = fmt::format("repairs its log from peers: {} missing ({})",
+  const std::string text = fmt::format("repairing the log from peers: {} missing ({})",
                                        repair_.missing(), repair_.reason());
   {
     const ports::WriteHold hold(shared_.gate);
     shared_.view.reason = text;
   }
   if (wanted_peers().empty()) {
-    fail(Error{ErrorCode::corrupt,
-               fmt::format("{} cannot be read, and there is no peer to ask: {}. Restore a backup, "
-                           "or see `synod data`",
-                           repair_.missing(), repair_.reason())});
+    fail(Error{ErrorCode::corrupt, fmt::format("{} cannot be read, and there is no peer to repair "
+                                               "from: {}. Restore a backup, or see `synod data`",
+                                               repair_.missing(), repair_.reason())});
     return;
   }
   if (phase_ != Phase::repairing) {

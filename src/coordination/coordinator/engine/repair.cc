@@ -72,7 +72,7 @@ void Repair::ask(bool same) {
     }
     const bool all_were_asked = next <= asked_;
     if (all_were_asked && ++rounds_ % 25 == 2) {
-      lane_.log().error("engine", "{} cannot be read here, and no peer that answers has them",
+      lane_.log().error("engine", "{} cannot be read here, and no reachable peer has them",
                         missing());
     }
     asked_ = next;

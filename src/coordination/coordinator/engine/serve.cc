@@ -178,8 +178,8 @@ void Engine::refuse_too_large(std::vector<Bytes>& commands, RulesVersion known) 
     Result<znode::Command> command = znode::decode_command(bytes);
     if (command.ok() && znode::is_sequenced(command->request)) {
       lane_.log().warning("engine",
-                          "a request of {} bytes is refused: a server is of a release that cannot "
-                          "keep it, upgrade it first",
+                          "a request of {} bytes is rejected: a server runs a release that cannot "
+                          "store it; upgrade it first",
                           bytes.size());
       command->request = znode::FailWrite{zkwire::Code::marshalling_error};
       bytes = znode::encode_command(*command);
@@ -225,7 +225,8 @@ void Engine::forward_gathered() {
     if (forward.commands.empty()) {
       // Of which release the leader is, is known once there is a connection to it.
       if (links_->up(role_.leader)) {
-        fail_reconfig(zkwire::Code::unimplemented, "the leader is of a release without it");
+        fail_reconfig(zkwire::Code::unimplemented,
+                      "the leader runs a release that does not support this");
       } else {
         fail_reconfig(zkwire::Code::new_config_no_quorum, "the leader is not connected yet");
       }
@@ -296,7 +297,7 @@ void Engine::tick() {
     return;
   }
   if (disk_watch_.stalled(lane_.now(), core_->chosen())) {
-    hand_over("the own disk does not answer, those of the others do");
+    hand_over("the local disk is unresponsive, unlike those of the other servers");
     return;
   }
   const bool leaps = options_.planted == PlantedBug::expire_by_wall_clock ||
@@ -306,7 +307,7 @@ void Engine::tick() {
     znode::Command command;
     command.session = id;
     command.request = znode::ExpireSession{shared_.state.find_session(id)->generation};
-    lane_.log().info("engine", "session 0x{:x} is silent: expired",
+    lane_.log().info("engine", "session 0x{:x} timed out: expired",
                      static_cast<std::uint64_t>(id.value()));
     tally_.session_expired();
     propose_own(std::move(command));

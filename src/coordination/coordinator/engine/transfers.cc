@@ -175,8 +175,8 @@ bool Transfers::on(const SnapshotFileRead& report) {
   bool sent = true;
   if (job->offset == 0) {
     job->ref = report.ref;
-    lane_.log().info("engine", "sends the snapshot of slot {} to node {}", job->ref.id.slot.value(),
-                     to.value());
+    lane_.log().info("engine", "sending the snapshot of slot {} to node {}",
+                     job->ref.id.slot.value(), to.value());
     sent = owner_.send(to, peer::SnapshotBegin{job->ballot, job->ref.id, job->ref.file_size_bytes});
   }
   const bool end = report.bytes.empty() || job->offset >= job->ref.file_size_bytes;
@@ -209,7 +209,7 @@ void Transfers::on(NodeId from, const peer::SnapshotBegin& m, paxos::Ballot prom
     return;
   }
   receipt_ = Receipt{from, m.ballot, m.id, m.size_bytes, ++last_ticket_, 0, lane_.now(), false};
-  lane_.log().info("engine", "takes the snapshot of slot {} from node {}, {} bytes",
+  lane_.log().info("engine", "receiving the snapshot of slot {} from node {}, {} bytes",
                    m.id.slot.value(), from.value(), m.size_bytes);
   owner_.journal(BeginReceive{receipt_->ticket});
 }
@@ -224,7 +224,7 @@ bool Transfers::goes_on(NodeId from, const peer::SnapshotBegin& m) {
   receipt_->from = from;
   receipt_->ballot = m.ballot;
   receipt_->heard = lane_.now();
-  lane_.log().info("engine", "goes on with the snapshot of slot {} from node {}, at {} of {} bytes",
+  lane_.log().info("engine", "resuming the snapshot of slot {} from node {}, at {} of {} bytes",
                    m.id.slot.value(), from.value(), receipt_->offset, m.size_bytes);
   owner_.send(from, peer::SnapshotFrom{m.ballot, m.id.slot, receipt_->offset});
   return true;
@@ -275,12 +275,12 @@ void Transfers::on_link_up(NodeId to) {
 bool Transfers::stage(const Receipt& receipt, const SnapshotReceived& report) {
   paxos::Membership membership;
   if (report.error.has_value() || !report.ref.has_value()) {
-    lane_.log().warning("engine", "snapshot from node {} is of no use: {}", receipt.from.value(),
-                        report.error.has_value() ? report.error->message : "not whole");
+    lane_.log().warning("engine", "snapshot from node {} is unusable: {}", receipt.from.value(),
+                        report.error.has_value() ? report.error->message : "incomplete");
     return false;
   }
   if (!paxos::decode(report.ref->id.meta, membership)) {
-    lane_.log().warning("engine", "snapshot from node {} names no members", receipt.from.value());
+    lane_.log().warning("engine", "snapshot from node {} lists no members", receipt.from.value());
     return false;
   }
   owner_.core(paxos::SnapshotStaged{lane_.now(), receipt.ballot, report.ref->id.slot,

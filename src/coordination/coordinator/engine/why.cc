@@ -38,32 +38,34 @@ std::string Engine::why_lost() const {
   }
   const bool alone = wanted_peers().empty();
   std::string text = fmt::format(
-      "the log of this server is gone: {} is new, and {} is not. If it lies elsewhere, put it back "
-      "or name its directory as dataLogDir. ",
+      "the log of this server is missing: {} is new, but {} is not. If the log is elsewhere, move "
+      "it back or set dataLogDir to its directory. ",
       lost_->log_directory, lost_->snapshot_directory);
-  text +=
-      alone ? "" : "The other servers are asked for what it held; if they have lost theirs, too, ";
+  text += alone ? ""
+                : "Its contents are being requested from the other servers; if they have lost "
+                  "their logs too, ";
   if (lost_->snapshot == Slot()) {
     return text + fmt::format(
-                      "{} restore a backup (synod restore): there is no snapshot either. To "
-                      "begin with an empty tree, remove {}",
-                      alone ? "Else" : "then", lost_->snapshot_directory);
+                      "{} restore a backup (synod restore): there is no snapshot either. To start "
+                      "with an empty tree, remove {}",
+                      alone ? "Otherwise" : "then", lost_->snapshot_directory);
   }
   return text + fmt::format(
-                    "{} go on from the snapshot of slot {}, without what was written after "
-                    "it: synod data recover --dir={}{} --id={}{} --yes",
-                    alone ? "Else" : "then", lost_->snapshot.value(), logs,
+                    "{} continue from the snapshot of slot {}, losing later writes: synod data "
+                    "recover --dir={}{} --id={}{} --yes",
+                    alone ? "Otherwise" : "then", lost_->snapshot.value(), logs,
                     logs == data ? "" : " --snapshots=" + data, options_.self.value(),
                     alone ? "" : " --members=" + others.substr(1));
 }
 
 std::string Engine::why_not_serving() const {
   if (role_.role == paxos::Role::leader) {
-    return "leads, and its first entry is not chosen yet";
+    return "this server is the leader, but its first entry is not committed yet";
   }
   if (role_.leader != NodeId()) {
-    return fmt::format("server {} leads and is heard, and cannot be reached from here",
-                       role_.leader.value());
+    return fmt::format(
+        "server {} is the leader and its messages arrive, but it is unreachable from here",
+        role_.leader.value());
   }
   std::vector<NodeId> away;  // voters that this server has no connection to
   std::vector<paxos::Member> voters;
@@ -81,15 +83,15 @@ std::string Engine::why_not_serving() const {
     return why_lost();
   }
   if (!founded && away.empty()) {
-    return "the ensemble is being founded";
+    return "the ensemble is bootstrapping";
   }
   if (!founded) {
     const auto first = std::min_element(
         voters.begin(), voters.end(), [](const auto& a, const auto& b) { return a.node < b.node; });
     return fmt::format(
-        "waits to found the ensemble, or for one who knows it: no connection to server {}. If all "
-        "are new, a majority may begin: put a file `initialize` beside the myid of server {} and "
-        "start that one again",
+        "waiting to bootstrap or join the ensemble: no connection to server {}. If all servers are "
+        "new, a majority can bootstrap: create a file `initialize` beside the myid of server {} "
+        "and restart that server",
         names_of(away), first->node.value());
   }
   const bool quorum = core_->membership().quorum([&](const paxos::Member& member) {
@@ -98,17 +100,19 @@ std::string Engine::why_not_serving() const {
   std::string text;
   if (!quorum) {
     text = fmt::format(
-        "no leader: {} of {} voters can be reached from here (no connection to server {}), which "
-        "is no quorum",
+        "no leader: {} of {} voters are reachable from here (no connection to server {}), which is "
+        "no quorum",
         voters.size() - away.size(), voters.size(), names_of(away));
   } else if (role_.role == paxos::Role::learner) {
-    text = "no leader is known; this server learns, and has no vote yet";
+    text = "no leader is known; this server is catching up and cannot vote yet";
   } else {
-    text = fmt::format("no leader is known: an election is under way (ballot {}.{} was promised)",
+    text = fmt::format("no leader is known: an election is in progress (ballot {}.{} was promised)",
                        role_.ballot.number, role_.ballot.node.value());
   }
   if (core_->identity().in_doubt) {
-    text += "; the end of this server's log is in doubt: it counts once all voters have answered";
+    text +=
+        "; the tail of this server's log is in doubt: its vote counts once all voters have "
+        "responded";
   }
   return text;
 }
@@ -139,14 +143,13 @@ void Engine::watch_state_limit() {
   const std::uint64_t size = size_bytes(shared_.state.counts());
   if (!state_full_ && size > limit - limit / 50) {
     state_full_ = true;
-    lane_.log().warning(
-        "engine",
-        "the state takes {} bytes, its limit (synod.stateLimit) is {}: what makes it "
-        "larger is refused with code {}, everything else is served",
-        size, limit, static_cast<int>(state_limit_code));
+    lane_.log().warning("engine",
+                        "the state takes {} bytes and its limit (synod.stateLimit) is {}: writes "
+                        "that enlarge it are rejected with code {}, all other requests are served",
+                        size, limit, static_cast<int>(state_limit_code));
   } else if (state_full_ && size < limit - limit / 20) {
     state_full_ = false;
-    lane_.log().info("engine", "the state has room again: {} of {} bytes", size, limit);
+    lane_.log().info("engine", "the state is below its limit again: {} of {} bytes", size, limit);
   }
 }
 

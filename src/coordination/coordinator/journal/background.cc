@@ -63,7 +63,7 @@ void Journal::Impl::low_step() {
 bool Journal::Impl::drop_damaged(Slot slot, const Error& error) {
   lane_.log().error("journal", "snapshot of slot {} is damaged: {}", slot.value(), error.message);
   if (Status aside = snapshots_->set_aside(slot); !aside.ok()) {
-    lane_.log().error("journal", "and cannot be set aside: {}", aside.error().message);
+    lane_.log().error("journal", "and cannot be quarantined: {}", aside.error().message);
     return false;
   }
   if (checking_ || written_) {
@@ -195,7 +195,7 @@ void Journal::Impl::perform(const FinishSnapshot& command) {
     return;
   }
   Result<storage::SnapshotRef> ref =
-      writer_error_.value_or(Error{ErrorCode::internal, "no snapshot is under way"});
+      writer_error_.value_or(Error{ErrorCode::internal, "no snapshot is in progress"});
   if (writer_ != nullptr) {
     const Status named = writer_->finish(packer_.ref());
     ref = named.ok() ? Result<storage::SnapshotRef>(packer_.ref()) : named.error();
@@ -335,7 +335,7 @@ void Journal::Impl::perform(const ShortenLog& command) {
   const Slot first = first_given();
   const auto oldest = snapshots_->remove_old(command.covered);
   if (!oldest.ok()) {
-    lane_.log().warning("journal", "old snapshots stay: {}", oldest.error().message);
+    lane_.log().warning("journal", "cannot delete old snapshots: {}", oldest.error().message);
     return;
   }
   if (!oldest->has_value()) {
@@ -357,7 +357,8 @@ bool Journal::Impl::step_shortening() {
     removed = log_->remove_step(shortening_->covered, shortening_->keep_slots);
   }
   if (!removed.ok()) {
-    lane_.log().warning("journal", "old snapshots or segments stay: {}", removed.error().message);
+    lane_.log().warning("journal", "cannot delete old snapshots or segments: {}",
+                        removed.error().message);
   }
   if (removed.ok() && *removed) {
     next_low_ = pace_.own_next(next_low_, lane_.now(), storage::Removal::step_size_bytes);

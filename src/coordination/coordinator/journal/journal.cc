@@ -154,7 +154,7 @@ void Journal::Impl::retry_full() {
 void Journal::Impl::say_full(const std::string& why) {
   if (!full_) {
     full_ = true;
-    lane_.log().error("journal", "no room for the log, trying again: {}", why);
+    lane_.log().error("journal", "no disk space for the log, retrying: {}", why);
     report(JournalFull{true});
   }
 }
@@ -192,7 +192,7 @@ bool Journal::Impl::give_up_retired(const Error& error) {
   if (error.code != ErrorCode::full || log_ == nullptr || !log_->give_up_retired()) {
     return false;
   }
-  lane_.log().warning("journal", "the disk is full: gave up a part of the log kept for backups");
+  lane_.log().warning("journal", "the disk is full: deleted part of the log retained for backups");
   return true;
 }
 
@@ -202,7 +202,8 @@ bool Journal::Impl::give_up_ballast() {
   }
   const bool gone = disk_.remove(options_.log_directory + "/ballast").ok();
   if (gone) {
-    lane_.log().warning("journal", "gave up the ballast of {} bytes", options_.ballast_size_bytes);
+    lane_.log().warning("journal", "released the reserved disk space of {} bytes",
+                        options_.ballast_size_bytes);
   }
   return gone;
 }
@@ -218,7 +219,7 @@ void Journal::Impl::end_full() {
     return;
   }
   full_ = false;
-  lane_.log().info("journal", "there is room for the log again");
+  lane_.log().info("journal", "there is disk space for the log again");
   report(JournalFull{false});
 }
 
@@ -313,7 +314,7 @@ void Journal::Impl::fill_later(Duration delay) {
     }
     const auto more = log_->prepare_step();
     if (!more.ok()) {
-      lane_.log().warning("journal", "the next segment cannot be filled ahead: {}",
+      lane_.log().warning("journal", "cannot preallocate the next segment: {}",
                           more.error().message);
       fill_later(Duration::seconds(5));
     } else if (*more) {
@@ -334,7 +335,7 @@ void Journal::Impl::finish(Slot chosen) {
     written = log_->flush_witness();
   }
   if (!written.ok()) {
-    lane_.log().warning("journal", "no witness behind the last group: {}",
+    lane_.log().warning("journal", "cannot write the witness record after the last group: {}",
                         to_string(written.error()));
   }
 }

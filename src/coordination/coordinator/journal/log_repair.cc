@@ -131,7 +131,7 @@ std::optional<RepairNeeds> LogRepair::needs() const {
                                 gap.offset, gap.reason);
   }
   if (needs.reason.empty()) {
-    needs.reason = fmt::format("the log begins behind slot {} and no sound snapshot covers that",
+    needs.reason = fmt::format("the log starts after slot {} and no valid snapshot covers the gap",
                                start_.value());
   }
   return needs;
@@ -190,18 +190,18 @@ Status LogRepair::finish(std::uint64_t nonce) {
   plan.start = start_;
   plan.start_chain = start_chain_;
   Slot next = start_.next();
-  return storage::rebuild_log(disk_, directory_, nonce, plan,
-                              [&]() -> Result<std::optional<storage::SlotValue>> {
-                                if (next > verified_) {
-                                  return std::optional<storage::SlotValue>{};
-                                }
-                                SYNOD_TRY_ASSIGN(auto found, value(next));
-                                if (!found.has_value()) {
-                                  return Error{ErrorCode::corrupt, "went bad meanwhile"};
-                                }
-                                next = next.next();
-                                return found;
-                              });
+  return storage::rebuild_log(
+      disk_, directory_, nonce, plan, [&]() -> Result<std::optional<storage::SlotValue>> {
+        if (next > verified_) {
+          return std::optional<storage::SlotValue>{};
+        }
+        SYNOD_TRY_ASSIGN(auto found, value(next));
+        if (!found.has_value()) {
+          return Error{ErrorCode::corrupt, "became corrupt since it was written"};
+        }
+        next = next.next();
+        return found;
+      });
 }
 
 Result<std::vector<storage::SlotValue>> LogRepair::read(Slot from, Slot through,
@@ -210,13 +210,13 @@ Result<std::vector<storage::SlotValue>> LogRepair::read(Slot from, Slot through,
   std::vector<storage::SlotValue> out;
   const Slot end = std::min(through, verified_);
   if (from <= start_) {
-    return Error{ErrorCode::not_found, "not in what is readable of a damaged log"};
+    return Error{ErrorCode::not_found, "not in the readable part of a damaged log"};
   }
   before_chain = start_chain_;
   if (from > start_.next()) {
     SYNOD_TRY_ASSIGN(const auto before, value(Slot(from.value() - 1)));
     if (!before.has_value()) {
-      return Error{ErrorCode::not_found, "not in what is readable of a damaged log"};
+      return Error{ErrorCode::not_found, "not in the readable part of a damaged log"};
     }
     before_chain = before->chain;
   }

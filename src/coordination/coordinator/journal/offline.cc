@@ -180,7 +180,7 @@ Result<Replayed> replay(ports::Disk& disk, const DataPlace& place, const ReplayL
     replayed.node = state.identity->node;
     if (replayed.membership.empty() &&
         !paxos::decode(state.identity->founders, replayed.membership)) {
-      return Error{ErrorCode::corrupt, "the founders in the log are malformed"};
+      return Error{ErrorCode::corrupt, "the bootstrap record in the log is malformed"};
     }
   }
   Replaying replaying(replayed, all);
@@ -209,7 +209,7 @@ Result<Replayed> replay(ports::Disk& disk, const DataPlace& place, const ReplayL
   }
   if (replayed.slot == Slot() && (replayed.missing != Slot() || replayed.cluster == ClusterId())) {
     return Error{ErrorCode::not_found,
-                 fmt::format("{} and {} hold no sound snapshot and no log from its beginning",
+                 fmt::format("{} and {} contain neither a valid snapshot nor a complete log",
                              place.snapshots, place.log)};
   }
   return replayed;
@@ -261,7 +261,7 @@ Status write_founded(ports::Disk& disk, const DataPlace& place, Replayed& from,
   options.boot_id = founding.boot_id;
   SYNOD_TRY_ASSIGN(storage::OpenedLog opened, storage::Log::open(disk, place.log, options, nonce));
   if (opened.log == nullptr || !opened.fresh) {
-    return Error{ErrorCode::already_exists, fmt::format("{} holds a log already", place.log)};
+    return Error{ErrorCode::already_exists, fmt::format("{} already contains a log", place.log)};
   }
   storage::Identity identity;
   identity.cluster = founding.cluster;

@@ -57,8 +57,7 @@ Status Journal::Impl::try_open() {
   if (!report_opened.snapshot.has_value() && log_->first_slot().value() > 1) {
     log_.reset();
     return begin_repair(
-        fmt::format("{} does not begin with slot 1, and no sound snapshot in {} "
-                    "covers what came before",
+        fmt::format("{} does not start at slot 1, and no valid snapshot in {} covers the gap",
                     options_.log_directory, options_.snapshot_directory));
   }
   SYNOD_TRY(read_tail(report_opened));
@@ -85,8 +84,8 @@ Status Journal::Impl::check_owner(const std::optional<storage::Identity>& identi
     return {};
   }
   return Error{ErrorCode::invalid_argument,
-               fmt::format("this dataDir is server {}'s: {} is its log, and myid says that this is "
-                           "server {}. Give each server its own disk, or correct myid",
+               fmt::format("this dataDir belongs to server {}: {} is its log, but myid says that "
+                           "this is server {}. Give each server its own disk, or correct myid",
                            number_of(node), options_.log_directory, number_of(options_.self))};
 }
 
@@ -129,7 +128,7 @@ Status Journal::Impl::move_out(const std::vector<Slot>& slots, const char* why) 
   }
   SYNOD_TRY_ASSIGN(const std::string kept, snapshots_->move_out(slots));
   for (const Slot slot : slots) {
-    lane_.log().warning("journal", "the snapshot of slot {} {}: it is kept in {}, and not used",
+    lane_.log().warning("journal", "the snapshot of slot {} {}: it is kept in {} and not used",
                         slot.value(), why, kept);
   }
   return {};
@@ -150,7 +149,7 @@ void Journal::Impl::remember_owner() {
     done = same ? Status() : write_owner(disk_, options_.snapshot_directory, owner);
   }
   if (!done.ok()) {
-    lane_.log().warning("journal", "{} does not say where the log lies: {}",
+    lane_.log().warning("journal", "{} does not record the location of the log: {}",
                         options_.snapshot_directory, done.error().message);
   }
 }
@@ -163,9 +162,9 @@ Status Journal::Impl::take_newer(const storage::SnapshotRef& ref) {
   if (paxos::decode(ref.id.meta, members) && members.members().size() == 1) {
     return Error{
         ErrorCode::corrupt,
-        fmt::format("the log in {} ends at slot {}, and the snapshot in {} is of slot {}: "
-                    "this is an old copy of the log, or its end is lost. If the right one "
-                    "is found nowhere: move {} away, and start the server again",
+        fmt::format("the log in {} ends at slot {}, but the snapshot in {} is of slot {}: this is "
+                    "an old copy of the log, or its tail is lost. If the right log cannot be "
+                    "found, move {} away and restart the server",
                     options_.log_directory, state.last.value(), options_.snapshot_directory,
                     ref.id.slot.value(), options_.log_directory)};
   }
@@ -192,7 +191,7 @@ Result<std::optional<storage::SnapshotRef>> Journal::Impl::usable_snapshot() {
       continue;
     }
     if (other_cluster || (chain.has_value() && *chain != ref.id.chain)) {
-      SYNOD_TRY(move_out({slot}, "is of another history than the log"));
+      SYNOD_TRY(move_out({slot}, "belongs to a different history than the log"));
       continue;
     }
     if (slot >= state.base && slot.value() + 1 >= log_->first_slot().value()) {

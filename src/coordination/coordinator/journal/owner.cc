@@ -87,7 +87,7 @@ Result<std::optional<DataOwner>> read_owner(ports::Disk& disk,
       sum != std::string::npos && bytes->substr(sum) == sum_of(bytes->substr(0, sum));
   if (!is_whole || !known || node == 0 || cluster == 0 || owner.log_directory.empty()) {
     return Error{ErrorCode::corrupt,
-                 path_of(snapshot_directory) + " does not say whose data these are"};
+                 path_of(snapshot_directory) + " does not record which server owns this data"};
   }
   return std::optional<DataOwner>(std::move(owner));
 }
@@ -120,8 +120,8 @@ Result<std::string> use_data_where_it_lies(ports::Disk& disk, ZooConfig& config)
       holds_log(disk, config.data_dir + "/log")) {
     std::swap(config.data_dir, config.data_log_dir);
     return fmt::format(
-        "dataDir and dataLogDir are exchanged in zoo.cfg: the snapshots lie in {}, the log lies in "
-        "{}. Both are used where they lie",
+        "dataDir and dataLogDir are swapped in zoo.cfg: the snapshots are in {} and the log is in "
+        "{}. Both are used in place",
         config.data_dir, config.data_log_dir);
   }
   if (holds_log(disk, config.data_log_dir + "/log")) {
@@ -134,8 +134,8 @@ Result<std::string> use_data_where_it_lies(ports::Disk& disk, ZooConfig& config)
   }
   const std::string wanted = std::exchange(config.data_log_dir, parent_of(log));
   return fmt::format(
-      "the log lies in {} and goes on there, although zoo.cfg names {} for it. To move it, stop "
-      "this server, run mv {} {}/log, and start it again",
+      "the log is in {} and stays there, although zoo.cfg specifies {}. To move it, stop this "
+      "server, run mv {} {}/log, and restart it",
       log, wanted, log, wanted);
 }
 

@@ -82,7 +82,7 @@ TEST_F(OwnerTest, ACopyThatWasLeftInDataDirIsNotTheLog) {
 TEST_F(OwnerTest, ExchangedDirectoriesAreUsedAsTheyAre) {
   write("/data/log/segment-0000000000000001");
   write("/fast/snapshots/manifest");
-  EXPECT_NE(use().find("exchanged"), std::string::npos);
+  EXPECT_NE(use().find("swapped"), std::string::npos);
   EXPECT_EQ(config_.data_dir, "/fast");
   EXPECT_EQ(config_.data_log_dir, "/data");
 }

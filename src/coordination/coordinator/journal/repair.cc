@@ -36,7 +36,7 @@ void Journal::Impl::step_repair(bool helped) {
     fail(with_context("the log cannot be repaired", done.error()));
     return;
   }
-  lane_.log().warning("journal", "the log is whole again; what was damaged is kept in {}.damaged-*",
+  lane_.log().warning("journal", "the log is repaired; the damaged files are kept in {}.damaged-*",
                       options_.log_directory);
   repair_.reset();
   repaired_ = true;
@@ -154,7 +154,7 @@ void Journal::Impl::scrub_snapshots() {
 void Journal::Impl::say_rot(std::string what) {
   if (what != rot_) {
     rot_ = what;
-    lane_.log().error("journal", "went bad on the disk: {}", what);
+    lane_.log().error("journal", "corrupted on disk: {}", what);
     report(RotFound{std::move(what)});
   }
 }

@@ -92,7 +92,7 @@ Result<RecoveredNode> to_paxos(const storage::LogState& state) {
     node.identity.incarnation = state.identity->incarnation;
     paxos::Membership founders;
     if (!paxos::decode(state.identity->founders, founders)) {
-      return Error{ErrorCode::malformed, "the founders in the log are malformed"};
+      return Error{ErrorCode::malformed, "the bootstrap record in the log is malformed"};
     }
     node.identity.founders = founders.members();
   }
@@ -108,7 +108,7 @@ Result<RecoveredNode> to_paxos(const storage::LogState& state) {
     ByteReader in(lease->second);
     node.lease = Duration::millis(in.u32());
     if (!in.done()) {
-      return Error{ErrorCode::malformed, "the note on leases in the log is malformed"};
+      return Error{ErrorCode::malformed, "the lease record in the log is malformed"};
     }
   }
   node.promised = to_paxos(state.promised);

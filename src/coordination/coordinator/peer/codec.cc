@@ -274,7 +274,7 @@ Result<Frame> decode_own(ByteReader& in) {
   M m;
   if constexpr (std::is_same_v<M, Hello>) {
     if (in.u32() != hello_magic) {
-      return Error{ErrorCode::malformed, "peer frame: no hello of ours"};
+      return Error{ErrorCode::malformed, "peer frame: not a Synod hello"};
     }
     m.format = in.u16();
   }

@@ -70,7 +70,7 @@ class Links::Incoming final : public ports::StreamHandler {
       stream_->write(encode_frame(Pong{}));
     } else if (auto* message = std::get_if<PeerMessage>(&frame)) {
       if (format_of(*message) > links_.options_.format) {
-        links_.lane_.log().warning("peer", "node {} sent what format {} does not know",
+        links_.lane_.log().warning("peer", "node {} sent a message that is not part of format {}",
                                    from_.value(), links_.options_.format);
         end();
         return;
@@ -87,7 +87,7 @@ class Links::Incoming final : public ports::StreamHandler {
     const bool refused = !answer.refusal.empty();
     stream_->write(encode_frame(answer));
     if (refused) {
-      links_.lane_.log().warning("peer", "node {} at {} refused: {}", hello.from.value(),
+      links_.lane_.log().warning("peer", "node {} at {} rejected: {}", hello.from.value(),
                                  to_string(stream_->peer().address), answer.refusal);
       end();
       return;
@@ -216,9 +216,8 @@ void Links::listen() {
 void Links::listen_later(const Error& error) {
   if (!std::exchange(listen_told_, true)) {
     lane_.log().warning("peer",
-                        "the other servers cannot reach this one yet, which tries until they can: "
-                        "own address {}: {}. Behind a NAT or a service's address "
-                        "quorumListenOnAllIPs=true is needed",
+                        "the other servers cannot reach this one yet; retrying: own address {}: "
+                        "{}. Behind NAT or a service address, set quorumListenOnAllIPs=true",
                         ports::to_string(options_.listen), error.message);
   }
   lane_.after(listen_interval, scope_.wrap([this] { listen(); }));
@@ -257,7 +256,7 @@ std::string Links::refusal(const Hello& hello) const {
     return "this ensemble has no such server";
   }
   if (hello.to != options_.self) {
-    return "this is another server than the one that was dialled";
+    return "this is not the server that was dialled";
   }
   if (hello.format < 1) {
     return "no common format";

@@ -42,7 +42,7 @@ bool Links::Outgoing::send(const PeerMessage& message) {
   }
   stream_->write(encode_frame(message));
   if (stream_->buffered() > options_.unsent_bytes_max) {
-    drop("it takes nothing");
+    drop("the peer is not reading");
     return false;
   }
   return true;
@@ -162,7 +162,7 @@ void Links::Outgoing::take(const Frame& frame) {
     return;  // a pong: on_bytes has noted the time
   }
   if (!hello->refusal.empty() || hello->from != peer_) {
-    drop(hello->refusal.empty() ? "another server answers there" : hello->refusal);
+    drop(hello->refusal.empty() ? "a different server responds at that address" : hello->refusal);
     return;
   }
   if (const std::string objection = owner_.objection(*hello); !objection.empty()) {
@@ -228,7 +228,7 @@ void Links::Outgoing::drop(const std::string& why) {
 void Links::Outgoing::ping() {
   ping_timer_ = lane_.after(options_.ping_interval, scope_.wrap([this] {
     if (stream_ != nullptr && lane_.now() - heard_ > options_.silence_max) {
-      drop("silent for too long");
+      drop("unresponsive for too long");
     } else if (up_) {
       stream_->write(encode_frame(Ping{}));
     }

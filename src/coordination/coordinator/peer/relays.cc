@@ -85,7 +85,7 @@ void Relays::break_paths(const std::function<bool(NodeId to, const Path&)>& whic
     }
   }
   for (const NodeId to : broken) {
-    lane_.log().info("peer", "the way to node {} through node {} is broken", to.value(),
+    lane_.log().info("peer", "the route to node {} through node {} is broken", to.value(),
                      paths_[to].through.value());
     if (lane_.now() - paths_[to].opened < short_life) {
       not_before_[to] = lane_.now() + short_life;
@@ -163,7 +163,7 @@ void Relays::take_at_target(NodeId through, const Relayed& m) {
   Result<Frame> frame = decode_payload(m.payload);
   auto* message = frame.ok() ? std::get_if<PeerMessage>(&*frame) : nullptr;
   if (message == nullptr || format_of(*message) >= format_of_relays) {
-    lane_.log().warning("peer", "what node {} sends through node {} is no message", m.from.value(),
+    lane_.log().warning("peer", "node {} sent a malformed message through node {}", m.from.value(),
                         through.value());
     heard_.erase(path);
     owner_.send(through, RelayBroken{m.from, m.to, m.path});

@@ -53,7 +53,7 @@ void EdgeConnection::on_bytes(ByteView bytes) {
   edge().wake();
 }
 
-void EdgeConnection::on_eof() { close("the client has gone"); }
+void EdgeConnection::on_eof() { close("the client disconnected"); }
 
 void EdgeConnection::on_drained() {
   if (paused_) {
@@ -227,7 +227,7 @@ void EdgeConnection::go_on() {
 // The server stops, and everything that was read has been taken.
 void EdgeConnection::leave() {
   if (work_->pending.empty()) {
-    close("this server stops");
+    close("this server is shutting down");
   } else if (!std::exchange(paused_, true)) {
     stream_->pause_reading();
   }
@@ -494,11 +494,11 @@ void EdgeConnection::sweep(Instant now, bool serving_lost) {
     touch();
   }
   if (serving_lost) {
-    close("this replica has lost the ensemble");
+    close("this replica lost contact with the ensemble");
   } else if (!waits && now - heard_ > Duration::millis(timeout_ms_)) {
-    close("nothing was heard for the session's timeout");
+    close("the client was idle for the session timeout");
   } else if (!takes_output(now)) {
-    cut("the client does not read what it is sent");
+    cut("the client does not read its responses");
   } else {
     sweep_writes(now);
   }
@@ -515,7 +515,7 @@ bool EdgeConnection::takes_output(Instant now) {
 }
 
 void EdgeConnection::cut(const char* why) {
-  edge().lane().log().warning("edge", "cuts {} session=0x{:x}: {}, {} bytes wait for it",
+  edge().lane().log().warning("edge", "disconnecting {} session=0x{:x}: {}, {} bytes queued",
                               ports::to_string(address()),
                               static_cast<std::uint64_t>(session_.value()), why, unread_bytes());
   ++edge().stats().clients_cut;

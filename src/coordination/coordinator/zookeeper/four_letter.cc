@@ -128,7 +128,7 @@ std::string dump(const EdgeFacts& facts) {
 
 std::string envi(const EdgeOptions& options) {
   return "Environment:\nzookeeper.version=" + options.version +
-         "\njava.version=none (synod is no Java program)\n";
+         "\njava.version=none (Synod does not use Java)\n";
 }
 
 std::string mntr(const EdgeFacts& facts, const EdgeOptions& options) {
@@ -350,7 +350,7 @@ std::string answer_four_letter(std::string_view word, const EdgeFacts& facts,
     return "0";  // nothing is traced
   }
   if (word == "stmk") {
-    return "stmk is not executed: there are no traces to choose from.\n";
+    return "stmk is not executed: there is no trace mask.\n";
   }
   const bool serving = facts.cluster.serving || facts.reads_only;
   if (word == "ruok") {

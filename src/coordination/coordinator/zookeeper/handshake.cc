@@ -86,13 +86,13 @@ void EdgeConnection::connect(ByteView frame) {
     return;
   }
   if (behind) {
-    close("the client has seen more than this replica");
+    close("the client has seen a later zxid than this replica");
     return;
   }
   const bool attaches = request->session_id != 0;
   if (edge().reads_only() &&
       (!request->read_only.value_or(false) || (attaches && (!known || wrong_password)))) {
-    close("without a quorum this server answers those alone who ask for no more than reads");
+    close("without a quorum this server accepts only read-only clients");
     return;
   }
   phase_ = Phase::opening;

@@ -131,7 +131,7 @@ void EdgeConnection::answer_kerberos(const zkwire::RequestHeader& header,
     if (user.has_value() && add_identities(login_identities(*user, auth))) {
       push_ready(header, 0, zkwire::Code::ok, zkwire::SaslReply{}, false);  // by none it knows
     } else {
-      refuse_login(header, step.ok() ? ": " + step->principal + " is of another realm"
+      refuse_login(header, step.ok() ? ": " + step->principal + " belongs to another realm"
                                      : ": " + step.error().message);
     }
   }

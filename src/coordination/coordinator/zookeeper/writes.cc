@@ -65,7 +65,7 @@ void EdgeConnection::decided(const Applied& item) {
   } else if (decision.of_first) {
     Pending& entry = work_->pending[work_->first_open()];
     if (entry.kind == Pending::Kind::early) {
-      close("a read before a write would show far more than when it was asked");
+      close("a read queued before a write would return far more data than when it was received");
       return;
     }
     SYNOD_CHECK(entry.kind == Pending::Kind::write &&

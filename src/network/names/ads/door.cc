@@ -57,14 +57,14 @@ void Door::listen() {
   std::erase_if(closed_, [&](const ports::Address& at) {
     const Status opened = server_.listen(at);
     if (opened.ok()) {
-      lane_.log().info("names", "answers ADS at {}", ports::to_string(at));
+      lane_.log().info("names", "serving ADS on {}", ports::to_string(at));
     } else {
       trouble = opened.error().message;
     }
     return opened.ok();
   });
   if (trouble != trouble_ && !trouble.empty()) {
-    lane_.log().info("names", "{}: tried again each second", trouble);
+    lane_.log().info("names", "{}: retrying every second", trouble);
   }
   trouble_ = trouble;
   if (!closed_.empty()) {

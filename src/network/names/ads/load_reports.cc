@@ -54,7 +54,7 @@ void LoadReports::serve(http::Router& router) {
 
 void LoadReports::begin(const http::Request& request, http::Responder responder) {
   if (!request.headers.get("content-type").starts_with("application/grpc")) {
-    return responder.respond(http::error_response(415, "this is told by gRPC, over HTTP/2"));
+    return responder.respond(http::error_response(415, "this endpoint requires gRPC over HTTP/2"));
   }
   const std::uint64_t number = ++streams_made_;
   http::RequestBody body = responder.body();

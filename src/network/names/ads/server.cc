@@ -168,7 +168,7 @@ class Server::Stream final : public xds::Shelf {
 
   void note_refusal(const Status& error, const std::string& type) const {
     if (error.code() != 0 || !error.message().empty()) {
-      server_.lane_.log().warning("names", "{} refuses {}: {}", id_, type, error.message());
+      server_.lane_.log().warning("names", "{} rejected {}: {}", id_, type, error.message());
     }
   }
 
@@ -310,11 +310,11 @@ void Server::serve(http::Router& router) {
 
 void Server::follow(const http::Request& request, http::Responder responder, bool is_delta) {
   if (!request.headers.get("content-type").starts_with("application/grpc")) {
-    return responder.respond(http::error_response(415, "this is asked by gRPC, over HTTP/2"));
+    return responder.respond(http::error_response(415, "this endpoint requires gRPC over HTTP/2"));
   }
   if (!directory_.is_known()) {
-    return responder.respond(http::grpc_refusal(http::GrpcStatus::unavailable,
-                                                "what runs is not known yet to this server"));
+    return responder.respond(http::grpc_refusal(
+        http::GrpcStatus::unavailable, "this server has not loaded the service table yet"));
   }
   const std::uint64_t number = ++streams_made_;
   http::RequestBody body = responder.body();

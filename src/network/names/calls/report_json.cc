@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t report_bytes_max = limits::report_rows.value * 1024;
 
 Error bad_report(const std::string& why) {
-  return Error{ErrorCode::invalid_argument, "a report of calls " + why};
+  return Error{ErrorCode::invalid_argument, "a traffic report " + why};
 }
 
 Result<Numbers> numbers_of(const json::Value& row) {
@@ -28,7 +28,7 @@ Result<Numbers> numbers_of(const json::Value& row) {
   }
   if (numbers.count > reported_max || numbers.failed > numbers.count ||
       numbers.timed() > numbers.count || times.size() > numbers.by_time.size()) {
-    return bad_report("has numbers that do not fit together");
+    return bad_report("has inconsistent numbers");
   }
   return numbers;
 }
@@ -73,7 +73,7 @@ Result<Tally> tally_of(ByteView report) {
   SYNOD_TRY_ASSIGN(const json::Value json, json::parse(report));
   const json::Value& rows = json["calls"];
   if (!rows.is_array()) {
-    return bad_report("is a list \"calls\"");
+    return bad_report("must have a list \"calls\"");
   }
   if (rows.items().size() > limits::report_rows.value) {
     return Error{ErrorCode::invalid_argument, limits::past(limits::report_rows)};

@@ -68,7 +68,7 @@ Result<std::string> host_list(const std::vector<std::string>& hosts) {
   std::string list;
   for (const std::string& host : hosts) {
     if (host.empty() || host.find_first_of(", \t\r\n") != std::string::npos) {
-      return Error{ErrorCode::invalid_argument, "\"" + host + "\" is no host"};
+      return Error{ErrorCode::invalid_argument, "\"" + host + "\" is not a valid host"};
     }
     list += (list.empty() ? "" : ",") + std::string(is_address(host) ? "IP:" : "DNS:") + host;
   }
@@ -197,7 +197,7 @@ Result<Identity> make_certificate(const Identity& authority, const CertificateWi
   const auto issuer = read_back<Certificate>(authority.certificate, PEM_read_bio_X509);
   const auto issuer_key = read_back<Key>(authority.key, PEM_read_bio_PrivateKey);
   if (issuer == nullptr || issuer_key == nullptr) {
-    return signing_error("the authority's certificate and key");
+    return signing_error("the CA's certificate and key");
   }
   SYNOD_TRY_ASSIGN(const std::string hosts, host_list(wish.hosts));
   const Key key(EVP_EC_gen("P-256"));
@@ -213,7 +213,7 @@ Result<Identity> make_certificate(const Identity& authority, const CertificateWi
 Result<Identity> app_authority(const std::string& secret) {
   const Key key = key_from(secret);
   if (key == nullptr) {
-    return signing_error("the authority of apps");
+    return signing_error("the workload CA");
   }
   CertificateWish wish;
   wish.name = "apps";
@@ -222,7 +222,7 @@ Result<Identity> app_authority(const std::string& secret) {
   // The same on all masters, and however often it is made: programs may keep it.
   if (ASN1_TIME_set_string(X509_getm_notBefore(certificate.get()), "20200101000000Z") != 1 ||
       ASN1_TIME_set_string(X509_getm_notAfter(certificate.get()), "99991231235959Z") != 1) {
-    return signing_error("the authority of apps");
+    return signing_error("the workload CA");
   }
   return authority_by(key, std::move(certificate), wish.name);
 }
@@ -247,7 +247,7 @@ Result<std::string> sign_app(const Identity& authority, const std::string& publi
     return signing_error("the public key of " + uri);
   }
   if (uri.find_first_of(", \t\r\n") != std::string::npos) {  // OpenSSL reads a list here
-    return Error{ErrorCode::invalid_argument, "\"" + uri + "\" cannot stand in a certificate"};
+    return Error{ErrorCode::invalid_argument, "\"" + uri + "\" is not valid in a certificate"};
   }
   CertificateWish wish;
   wish.days = days;

@@ -87,11 +87,11 @@ Result<Key> reveal(ByteView kept, const std::string& password) {
     plain[i] = static_cast<char>(plain[i] ^ stream[i % digest_size]);
   }
   if (sha1_of(password, plain) != bytes.substr(bytes.size() - digest_size)) {
-    return bad_jks("the key in it has another password than the store");
+    return bad_jks("the key's password differs from the store's");
   }
   const auto* info = reinterpret_cast<const unsigned char*>(plain.data());
   Key key(d2i_AutoPrivateKey(nullptr, &info, static_cast<long>(plain.size())));
-  return key == nullptr ? Result<Key>(bad_jks("the key in it is of an unknown kind"))
+  return key == nullptr ? Result<Key>(bad_jks("the key in it is of an unknown type"))
                         : Result<Key>(std::move(key));
 }
 
@@ -128,11 +128,11 @@ Status take_entries(ByteReader& in, const std::string& password, KeyStore& store
     }
     for (; certificates > 0; --certificates) {
       if ((kind != 1 && kind != 2) || !take_certificate(in, version, store)) {
-        return bad_jks("a JKS store that is damaged");
+        return bad_jks("a damaged JKS store");
       }
     }
   }
-  return in.done() ? Status() : Status(bad_jks("a JKS store that is damaged"));
+  return in.done() ? Status() : Status(bad_jks("a damaged JKS store"));
 }
 
 }  // namespace
@@ -141,13 +141,13 @@ bool is_java_key_store(std::string_view bytes) { return bytes.starts_with(jks_ma
 
 Result<KeyStore> read_java_key_store(std::string_view bytes, std::string_view password) {
   if (!is_java_key_store(bytes) || bytes.size() < jks_magic.size() + digest_size) {
-    return bad_jks("a JKS store that is damaged");
+    return bad_jks("a damaged JKS store");
   }
   const std::string_view whole = bytes.substr(0, bytes.size() - digest_size);
   const std::string word = wide(password);
   const std::string check = sha1_of(word + std::string(whitener), whole);
   if (!password.empty() && check != bytes.substr(whole.size())) {
-    return bad_jks("its password is another one, or it is damaged");
+    return bad_jks("wrong password, or the store is damaged");
   }
   ERR_clear_error();
   KeyStore store;

@@ -131,7 +131,7 @@ class Exchange {
     switch (stage_) {
       case Stage::tickets: return take_ticket(token);
       case Stage::offer:
-        return token.empty() ? offer() : Result<KerberosStep>(refused("a token too many"));
+        return token.empty() ? offer() : Result<KerberosStep>(refused("an unexpected extra token"));
       case Stage::choice: return take_choice(token);
     }
     return refused("nothing was asked");
@@ -200,11 +200,11 @@ class Exchange {
     }
     const Bytes choice = take_buffer(gss, output);
     if (choice.size() < layers_size || choice.front() != no_layer) {
-      return refused("the client wants a layer of protection, and TLS has them");
+      return refused("the client requests a SASL security layer, which is not supported; use TLS");
     }
     const std::string wanted = choice.substr(layers_size);
     if (!wanted.empty() && wanted != principal_) {
-      return refused(principal_ + " wants to be " + wanted);
+      return refused(principal_ + " requests the identity " + wanted);
     }
     return KerberosStep{"", principal_};
   }

@@ -124,7 +124,7 @@ Result<KeyStore> read_pkcs12(const std::string& bytes, const std::string& word) 
   const unsigned long number = ERR_peek_last_error();
   if (ERR_GET_REASON(number) == PKCS12_R_MAC_VERIFY_FAILURE) {
     ERR_clear_error();
-    return Error{ErrorCode::invalid_argument, "its password is another one"};
+    return Error{ErrorCode::invalid_argument, "wrong password"};
   }
   return broken(
       "PKCS12 that cannot be read; if an old program wrote it, import it into a new one: keytool "
@@ -184,7 +184,7 @@ Status order_chain(KeyStore& store) {
   });
   ERR_clear_error();  // of those that did not fit
   if (!owned) {
-    return Error{ErrorCode::invalid_argument, "no certificate belongs to the key"};
+    return Error{ErrorCode::invalid_argument, "no certificate matches the key"};
   }
   while (take([&](const Certificate& one) {
     return X509_check_issued(one.get(), chain.back().get()) == X509_V_OK;

@@ -50,7 +50,7 @@ TEST_F(KeyStoreTest, pem_in_any_order_and_as_editors_save_it) {
 
   auto strange = read_key_store(write("strange.pem", authority.certificate + one.key), {});
   ASSERT_TRUE(strange.ok());
-  EXPECT_EQ(order_chain(*strange).error().message, "no certificate belongs to the key");
+  EXPECT_EQ(order_chain(*strange).error().message, "no certificate matches the key");
 }
 
 TEST_F(KeyStoreTest, a_certificate_is_for_the_hosts_that_it_names) {
@@ -74,8 +74,8 @@ TEST_F(KeyStoreTest, pkcs12_by_content_with_its_password) {
   EXPECT_NE(store->key, nullptr);
   EXPECT_EQ(store->certificates.size(), 2U);
   EXPECT_TRUE(read_key_store(path, {.path = write("word", "geheim\n")}).ok());
-  EXPECT_EQ(why(path, {.text = "other"}), "its password is another one");
-  EXPECT_EQ(why(path), "its password is another one");
+  EXPECT_EQ(why(path, {.text = "other"}), "wrong password");
+  EXPECT_EQ(why(path), "wrong password");
   EXPECT_TRUE(read_key_store(write("open.p12", pkcs12("")), {}).ok());
 }
 
@@ -119,8 +119,8 @@ TEST_F(KeyStoreTest, javas_own_kind) {
   ASSERT_NE(store->key, nullptr);
   ASSERT_TRUE(order_chain(*store).ok()) << "the certificate belongs to the key";
   EXPECT_EQ(subject_text(X509_get_subject_name(store->certificates[0].get())), "CN=zk1");
-  EXPECT_EQ(why(path, {.text = "other"}), "its password is another one, or it is damaged");
-  EXPECT_EQ(why(path), "the key in it has another password than the store");
+  EXPECT_EQ(why(path, {.text = "other"}), "wrong password, or the store is damaged");
+  EXPECT_EQ(why(path), "the key's password differs from the store's");
 
   const std::string trusted = write("trust.jks", from_hex(jks_of_certificates));
   for (const char* word : {"changeit", ""}) {

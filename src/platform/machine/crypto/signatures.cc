@@ -47,7 +47,7 @@ class CjoseSignatures final : public ports::Signatures {
     std::size_t size = 0;
     if (!cjose_.verify(signed_token.get(), with.get(), &why) ||
         !cjose_.text_of(signed_token.get(), &text, &size, &why)) {
-      return refused("the signature is not that of its key", why);
+      return refused("the signature does not match the key", why);
     }
     return Bytes(reinterpret_cast<const char*>(text), size);
   }

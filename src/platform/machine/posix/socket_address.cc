@@ -86,7 +86,7 @@ Result<std::string> own_address_towards(const ports::Address& other) {
   SYNOD_TRY_ASSIGN(const SocketAddress target, to_socket_address(other));
   const Descriptor socket(::socket(target.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket.is_open() || ::connect(socket.get(), target.get(), target.size) != 0) {
-    return last_error("no way to " + ports::to_string(other));
+    return last_error("no route to " + ports::to_string(other));
   }
   return local_address_of(socket.get()).host;
 }
