@@ -65,7 +65,7 @@ void Admin::add_routes() {
   router_.add(
       "GET", "/metrics", {Right::see, Where::open},
       [this](const http::Request&, http::Responder responder) {
-        responder.respond(http::text_response(200, metrics_text(edge_.facts({}), edge_.options())));
+        responder.respond(http::metrics_response(metrics_text(edge_.facts({}), edge_.options())));
       });
   if (!options_.only_metrics) {
     add_commands();

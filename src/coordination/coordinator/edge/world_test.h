@@ -19,10 +19,14 @@
 
 namespace synod::coordinator {
 
-class SilentLog final : public Log {
+class WarningLog final : public Log {
  public:
-  bool enabled(LogLevel) const override { return false; }
-  void write(LogLevel, std::string_view, std::string_view) override {}
+  bool enabled(LogLevel level) const override { return level >= LogLevel::warning; }
+  void write(LogLevel, std::string_view, std::string_view line) override {
+    lines.append(line).append("\n");
+  }
+
+  std::string lines;
 };
 
 class SeededEntropy final : public ports::Entropy {
@@ -48,6 +52,7 @@ class ManualLane final : public ports::Lane {
   Instant now() const override { return now_; }
   WallTime wall() const override { return {now_.millis()}; }
   Log& log() override { return log_; }
+  std::string take_warnings() { return std::exchange(log_.lines, {}); }
   ports::Entropy& entropy() override { return entropy_; }
 
   void drain() {
@@ -84,7 +89,7 @@ class ManualLane final : public ports::Lane {
   std::deque<ports::Task> posted_;
   std::map<std::pair<Instant, std::uint64_t>, ports::Task> timers_;
   std::uint64_t last_ = 0;
-  SilentLog log_;
+  WarningLog log_;
   SeededEntropy entropy_;
 };
 

@@ -204,6 +204,9 @@ void EdgeConnection::run_requests() {
     const std::optional<ByteView> frame = work_->frames.next_view();
     if (!frame.has_value()) {
       if (work_->frames.bad()) {
+        if (phase_ == Phase::fresh) {
+          door_.warn_of_wrong_protocol(address(), "TLS, an unknown command or another protocol");
+        }
         close("a frame has an impossible length");
       } else if (edge().draining()) {
         leave();

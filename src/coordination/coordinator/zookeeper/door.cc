@@ -59,4 +59,18 @@ std::optional<std::string> ZooKeeperDoor::four_letter_word(std::string_view word
   return answer_four_letter(word, edge_.facts(wanted), edge_.options());
 }
 
+void ZooKeeperDoor::warn_of_wrong_protocol(const ports::Address& from, std::string_view what) {
+  const Instant now = edge_.lane().now();
+  if (protocol_warned_at_ && now - *protocol_warned_at_ < Duration::seconds(60)) {
+    ++protocol_warnings_suppressed_;
+    return;
+  }
+  protocol_warned_at_ = now;
+  const std::uint64_t suppressed = std::exchange(protocol_warnings_suppressed_, 0);
+  edge_.lane().log().warning(
+      "edge", "closed the connection from {}: it sent {} to the ZooKeeper client port{}",
+      ports::to_string(from), what,
+      suppressed == 0 ? "" : fmt::format(" ({} similar messages suppressed)", suppressed));
+}
+
 }  // namespace synod::coordinator

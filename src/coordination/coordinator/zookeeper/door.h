@@ -37,6 +37,9 @@ class ZooKeeperDoor {
   void take_back(std::unique_ptr<EdgeWork> work);
   // The answer to a four-letter word; nullopt if it is none that is known.
   std::optional<std::string> four_letter_word(std::string_view word);
+  // Logs that a new connection sent something other than ZooKeeper's protocol. A probe does so
+  // every few seconds, so this logs once a minute at most.
+  void warn_of_wrong_protocol(const ports::Address& from, std::string_view what);
   // From which connections have their ids of the scheme synod. Few have any.
   using RightsLogins = std::map<Edge::ConnectionId, std::vector<RightsLogin>>;
   RightsLogins& rights_logins() { return rights_logins_; }
@@ -45,6 +48,8 @@ class ZooKeeperDoor {
   Edge& edge_;
   std::vector<std::unique_ptr<EdgeWork>> spare_work_;
   RightsLogins rights_logins_;
+  std::optional<Instant> protocol_warned_at_;
+  std::uint64_t protocol_warnings_suppressed_ = 0;
 };
 
 }  // namespace synod::coordinator

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
 #include "coordination/coordinator/zookeeper/connection.h"
@@ -14,6 +15,10 @@ constexpr std::size_t word_size = 4;
 constexpr std::size_t password_size = 16;
 // A session that was asked for is asked for again after this.
 constexpr Duration request_patience = Duration::seconds(1);
+
+// The first four bytes of a request; PRI is the preface of HTTP/2.
+constexpr std::array<std::string_view, 10> http_methods{"GET ", "HEAD", "POST", "PUT ", "DELE",
+                                                        "OPTI", "PATC", "CONN", "TRAC", "PRI "};
 
 constexpr std::string_view http_misled =
     "This port speaks ZooKeeper's protocol, not HTTP. The admin server, which does, is at "
@@ -46,14 +51,10 @@ bool EdgeConnection::answer_four_letter_word() {
     return false;
   }
   const ByteView word = waiting.substr(0, word_size);
-  if (word == "GET " || word == "HEAD" || word == "POST" || word == "PUT ") {
-    out_ = answer_to_http();
-    close("HTTP was spoken at a port for ZooKeeper's clients");
-    return true;
-  }
-  if (word == "PRI ") {
-    out_ = answer_to_http2();
-    close("HTTP/2 was spoken at a port for ZooKeeper's clients");
+  if (std::find(http_methods.begin(), http_methods.end(), word) != http_methods.end()) {
+    out_ = word == "PRI " ? answer_to_http2() : answer_to_http();
+    door_.warn_of_wrong_protocol(address(), "HTTP (which belongs at admin.serverPort)");
+    close("HTTP on the client port");
     return true;
   }
   const std::optional<std::string> answer = door_.four_letter_word(word);
@@ -68,6 +69,7 @@ bool EdgeConnection::answer_four_letter_word() {
 void EdgeConnection::connect(ByteView frame) {
   const Result<zkwire::ConnectRequest> request = zkwire::decode_connect_request(frame);
   if (!request.ok()) {
+    door_.warn_of_wrong_protocol(address(), "a malformed connect request");
     close("a malformed connect request");
     return;
   }

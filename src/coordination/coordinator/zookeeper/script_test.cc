@@ -14,6 +14,7 @@
 //   edge require SCHEME            where clients must prove who they are;  edge drain, or
 //   edge kerberos [bare]           where they log in by tickets: "ticket", then "as:ann@HOME"
 //   expire NAME;  serving on|off;  after MS;  snapshot;  pause MS (the machine stands still)
+//   log                            the warnings since the last time
 // Every command prints what clients received and which connections ended.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -120,6 +121,8 @@ class Conversation final : public script::Handler {
       lane_.advance(Duration::millis(std::stoll(c.word(0))));
     } else if (verb == "pause") {
       lane_.pause(Duration::millis(std::stoll(c.word(0))));
+    } else if (verb == "log") {
+      note_ = lane_.take_warnings();
     } else if (verb == "snapshot") {
       push(StateReplaced{shared_.state.last_zxid()});
     } else if (verb == "expire") {
