@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "platform/http/framing.h"
 #include "platform/http/members.h"
 #include "platform/ports/entropy.h"
 
@@ -10,7 +9,6 @@ namespace synod::names {
 namespace {
 
 constexpr char word_header[] = "X-Synod-Window";
-constexpr std::size_t window_untaken_max = 4 << 20;
 
 std::string fresh_word(ports::Lane& lane) {
   std::string word;
@@ -40,62 +38,20 @@ WindowServer::WindowServer(ports::Lane& lane, ports::Network& network, Directory
 }
 
 void Window::serve(http::Router& router) {
+  http::Relay::Upstream upstream;
+  upstream.to = at_;
+  upstream.headers = {{word_header, word_}};
+  upstream.timeout = Duration::seconds(660);  // Consul's clients wait for changes
+  upstream.on_failure = [](const Error&, http::Responder responder) {
+    responder.respond(
+        http::error_response(503, "service discovery is unavailable; try again soon"));
+  };
   for (const char* path : api_paths) {
     router.add("GET", path, {access::Right::see, access::Where::root},
-               [this](const http::Request& request, http::Responder responder) {
-                 show(request, std::move(responder));
+               [this, upstream](const http::Request& request, http::Responder responder) {
+                 relay_.forward(upstream, request, std::move(responder));
                });
   }
-}
-
-void Window::show(const http::Request& request, http::Responder responder) {
-  const std::uint64_t number = ++asked_;
-  http::Request asks;
-  asks.target = request.target;
-  asks.headers = {{"Accept", std::string(request.headers.get("Accept"))}, {word_header, word_}};
-  http::CallOptions options;
-  options.timeout = Duration::seconds(660);  // Consul's clients wait for changes
-  http::StreamConsumer consumer;
-  consumer.on_head = scope_.wrap([this, number](const http::Response& head) {
-    const auto it = shown_.find(number);
-    if (it != shown_.end()) {
-      http::Response told{head.status, http::end_to_end(head.headers), ""};
-      it->second.stream = it->second.responder.stream(std::move(told));
-      it->second.stream->on_closed(scope_.wrap([this, number] { shown_.erase(number); }));
-    }
-  });
-  consumer.on_body = scope_.wrap([this, number](ByteView piece) {
-    const auto it = shown_.find(number);
-    if (it != shown_.end() && it->second.stream != nullptr) {
-      it->second.stream->write_record(piece);
-      if (it->second.stream->buffered() > window_untaken_max) {
-        it->second.call->pause();
-        it->second.stream->on_drained(scope_.wrap([this, number] {
-          if (const auto open = shown_.find(number); open != shown_.end()) {
-            open->second.call->resume();
-          }
-        }));
-      }
-    }
-  });
-  consumer.on_end = scope_.wrap([this, number](const Status& end) {
-    const auto it = shown_.find(number);
-    if (it == shown_.end()) {
-      return;
-    }
-    if (it->second.stream == nullptr) {
-      it->second.responder.respond(
-          http::error_response(503, "names cannot be told at the moment; ask again soon"));
-    } else if (!end.ok()) {
-      it->second.stream->cut();
-    }
-    // On a later turn: its call is at work.
-    lane_.after(Duration(), scope_.wrap([this, number] { shown_.erase(number); }));
-  });
-  responder.on_closed(scope_.wrap([this, number] { shown_.erase(number); }));
-  Shown& shown = shown_[number];
-  shown.responder = std::move(responder);
-  shown.call = client_.stream(at_, std::move(asks), options, std::move(consumer));
 }
 
 }  // namespace synod::names

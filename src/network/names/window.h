@@ -6,15 +6,11 @@
 // Threads  Window: the Lane of the server that shows it. WindowServer: that of the Directory.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <map>
-#include <memory>
 #include <string>
 
 #include "network/names/api.h"
 #include "network/names/directory.h"
-#include "platform/http/client.h"
+#include "platform/http/proxy_relay.h"
 #include "platform/http/router.h"
 #include "platform/http/server.h"
 #include "platform/ports/lane.h"
@@ -42,26 +38,14 @@ class WindowServer {
 class Window {
  public:
   Window(ports::Lane& lane, ports::Network& network, const ports::Address& at, std::string word)
-      : lane_(lane), client_(lane, network), at_{at.host, at.port}, word_(std::move(word)) {}
+      : relay_(lane, network), at_{at.host, at.port}, word_(std::move(word)) {}
 
   void serve(http::Router& router);
 
  private:
-  struct Shown {
-    std::unique_ptr<http::Call> call;
-    http::Responder responder;
-    std::unique_ptr<http::ResponseStream> stream;
-  };
-
-  void show(const http::Request& request, http::Responder responder);
-
-  ports::Lane& lane_;
-  http::Client client_;
+  http::Relay relay_;
   const ports::HostPort at_;
   const std::string word_;
-  std::map<std::uint64_t, Shown> shown_;
-  std::uint64_t asked_ = 0;
-  ports::Scope scope_;
 };
 
 }  // namespace synod::names
