@@ -1,0 +1,282 @@
+"""A real Prometheus scrapes every kind of server. No alert fires while the cluster is healthy, every query of the
+dashboard returns data, and then every alert is made to fire by the fault that it describes.
+
+The rules are the shipped ones without their `for`, which the unit tests of promtool cover.
+"""
+import contextlib
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import urllib.error
+import urllib.parse
+import urllib.request
+
+import yaml
+from kazoo.client import KazooClient
+from kazoo.exceptions import SystemZookeeperError
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, '../../test/system'))
+from cluster import Cluster, Failed, wait_for  # noqa: E402
+from ports import free_base_port  # noqa: E402
+from servers import Server, demand, wait_until_served  # noqa: E402
+
+MONITORING = os.path.join(HERE, '../../package/monitoring')
+SYNOD = os.environ['SYNOD']
+PATIENCE_SECONDS = 90
+STATE_LIMIT = 4 << 20
+OWN_MOUNTS = ['unshare', '--mount', *([] if os.getuid() == 0 else ['--map-root-user'])]
+# Holds as many bytes as a file says.
+BALLOON = '''exec /usr/bin/python3 -c "
+import os, time
+held = []
+while True:
+    if len(held) << 20 < int(open(os.environ['SIZE']).read() or 0): held.append(b'x' * (1 << 20))
+    else: time.sleep(0.1)"'''
+
+
+def call(address, path, method='GET', body=None, headers=None):
+    """Status and body; status 0 if nobody answers."""
+    request = urllib.request.Request(f'http://{address}{path}', method=method,
+                                     data=None if body is None else json.dumps(body).encode(),
+                                     headers={'Content-Type': 'application/json', **(headers or {})})
+    try:
+        with urllib.request.urlopen(request, timeout=20) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+    except OSError:
+        return 0, ''
+
+
+def start(stack, log, *command):
+    process = subprocess.Popen(command, stderr=stack.enter_context(open(log, 'w')))
+    stack.callback(process.wait)
+    stack.callback(process.kill)
+    return process
+
+
+class Prometheus:
+    def __init__(self, stack, directory, address, targets):
+        self.address, self.fired = address, set()
+        with open(f'{MONITORING}/alerts.yml') as f:
+            rules = yaml.safe_load(f)
+        self.alerts = set()
+        for rule in (rule for group in rules['groups'] for rule in group['rules']):
+            rule.pop('for', None)
+            self.alerts.add(rule['alert'])
+        config = {'global': {'scrape_interval': '1s', 'evaluation_interval': '1s'}, 'rule_files': ['rules.yml'],
+                  'scrape_configs': [{'job_name': f'synod-{role}', 'static_configs': [{'targets': addresses}]}
+                                     for role, addresses in targets.items()]}
+        for name, content in (('rules.yml', rules), ('prometheus.yml', config)):
+            with open(f'{directory}/{name}', 'w') as f:
+                yaml.safe_dump(content, f)
+        start(stack, f'{directory}/prometheus.log', 'prometheus', f'--config.file={directory}/prometheus.yml',
+              f'--storage.tsdb.path={directory}/tsdb', f'--web.listen-address={address}')
+
+    def query(self, expression):
+        status, text = call(self.address, '/api/v1/query?' + urllib.parse.urlencode({'query': expression}))
+        demand(status in (0, 200, 503), f'{expression}: {status} {text}')
+        return json.loads(text)['data']['result'] if status == 200 else []
+
+    def wait(self, expression, meanwhile=lambda: None):
+        """The value of the first series, once there is one."""
+        def look():
+            meanwhile()
+            return self.query(expression)
+        return float(wait_for(expression, look, timeout=PATIENCE_SECONDS, interval=0.2)[0]['value'][1])
+
+    def fires(self, alert, meanwhile=lambda: None, **labels):
+        selector = ''.join(f',{name}="{value}"' for name, value in labels.items())
+        self.wait(f'ALERTS{{alertname="{alert}",alertstate="firing"{selector}}}', meanwhile)
+        self.fired.add(alert)
+        print(f' {alert} fires', flush=True)
+
+
+class Scenario:
+    def __init__(self, stack, directory):
+        self.stack, self.directory = stack, directory
+        base = free_base_port()
+        self.coordinators = [
+            Server(SYNOD, directory, base, n, 3, snapshots=100_000,
+                   more=f'admin.serverPort={base + 30 + n}\nsynod.stateLimit={STATE_LIMIT}\n') for n in (1, 2, 3)]
+        self.small = self.coordinators[2]
+        self.small.front = [*OWN_MOUNTS, 'sh', '-c', 'mount -t tmpfs -o size=48m tmpfs "$0" && exec "$@"',
+                            self.small.directory]
+        for server in self.coordinators:
+            stack.callback(server.kill)
+            server.start()
+        wait_until_served(self.coordinators)
+        self.hosts = ','.join(server.client for server in self.coordinators)
+        self.zk = f'zk://{self.hosts}/mesos'
+        self.cluster = stack.enter_context(Cluster(SYNOD, zk=self.zk, masters=2, agents=1, services=2))
+        self.ingress, self.spare_agent, ingress_metrics, own = (f'127.0.0.1:{base + n}' for n in (40, 41, 42, 43))
+        start(stack, f'{directory}/ingress.log', SYNOD, 'ingress', f'--zk={self.zk}', '--ip=127.0.0.1',
+              f'--port={base + 40}', f'--metrics_port={base + 42}')
+        self.prometheus = Prometheus(stack, directory, own, {
+            'coordinator': [f'127.0.0.1:{base + 30 + n}' for n in (1, 2, 3)],
+            'master': self.cluster.addresses('master'), 'scheduler': self.cluster.addresses('services'),
+            'agent': [*self.cluster.addresses('agent'), self.spare_agent], 'ingress': [ingress_metrics]})
+
+    def send(self, method, path, body=None):
+        scheduler = self.cluster.addresses('services')[0]
+
+        def answered():
+            answer = call(scheduler, path, method, body)
+            return answer[0] not in (0, 503) and answer
+        status, text = wait_for(f'{method} {path}', answered, timeout=PATIENCE_SECONDS, interval=0.2)
+        demand(status < 300, f'{method} {path}: {status} {text}')
+
+    def put_app(self, name, cmd, **more):
+        self.send('PUT', f'/v2/apps/{name}?force=true', {'id': f'/{name}', 'cmd': cmd, 'cpus': 0.01, 'mem': 64, **more})
+
+    def run_job(self, name, cmd):
+        self.send('POST', '/v1/jobs', {'id': name, 'run': {'cmd': cmd, 'cpus': 0.01, 'mem': 32, 'disk': 0}})
+        self.send('POST', f'/v1/jobs/{name}/runs')
+
+    @contextlib.contextmanager
+    def client(self):
+        client = KazooClient(hosts=self.hosts)
+        client.start(timeout=PATIENCE_SECONDS)
+        try:
+            yield client
+        finally:
+            client.stop()
+            client.close()
+
+    def healthy(self):
+        """Only the agent that has not been started yet is reported."""
+        self.put_app('shop/web', 'exec /usr/bin/python3 -m http.server --bind 127.0.0.1 $PORT0',
+                     labels={'ingress': 'web.example.com'}, portDefinitions=[{'port': 0}])
+        self.run_job('good', 'true')
+        self.prometheus.wait('synod_deployment_state{app="shop/web",state="succeeded"}')
+        self.prometheus.wait('synod_job_last_success_timestamp_seconds{job_name="good"} > 0')
+        self.prometheus.fires('SynodServerDown', instance=self.spare_agent)
+        self.prometheus.wait('count(ALERTS) == 1')
+
+    def dashboard(self):
+        with open(f'{MONITORING}/grafana-dashboard.json') as f:
+            dashboard = json.load(f)
+        queries = [target['expr'] for panel in dashboard['panels'] for target in panel.get('targets', [])]
+        demand(queries, 'the dashboard has no queries')
+        with self.client() as client:
+            def traffic():
+                call(self.ingress, '/', headers={'Host': 'web.example.com'})
+                client.set('/', client.get('/')[0])
+            for app in ('.*', 'shop/web'):
+                for query in queries:
+                    query = query.replace('${app:pipe}', app).replace('$app', app).replace('$__rate_interval', '1m')
+                    self.prometheus.wait(f'({query}) > -Inf', traffic)  # NaN is no data
+        print(f' {len(queries)} queries of the dashboard return data', flush=True)
+
+    def failing_workloads(self):
+        self.put_app('crash', 'exit 3', backoffSeconds=0.2, backoffFactor=1, labels={'ingress': 'crash.example.com'},
+                     portDefinitions=[{'port': 0}], healthChecks=[{'path': '/'}])
+        never_healthy = {'portDefinitions': [{'port': 0}], 'healthChecks': [{'path': '/'}]}
+        self.put_app('stuck', 'sleep 1000', **never_healthy)
+        self.put_app('late', 'sleep 1000', **never_healthy, upgradeStrategy={'progressDeadlineSeconds': 2})
+        self.put_app('shop/web', 'sleep 1000', **never_healthy,
+                     upgradeStrategy={'progressDeadlineSeconds': 2, 'autoRevert': True})
+        self.run_job('bad', 'exit 1')
+        fires = self.prometheus.fires
+        fires('SynodAppDown', app='stuck')
+        fires('SynodAppInstancesMissing', app='stuck')
+        fires('SynodDeploymentStuck', app='stuck')
+        fires('SynodDeploymentFailed', app='late')
+        fires('SynodDeploymentRolledBack', app='shop/web')
+        fires('SynodJobFailed', job_name='bad')
+        fires('SynodAppCrashLooping', app='crash')
+        fires('SynodAppRestartingOften', app='crash')
+        fires('SynodIngressErrors', lambda: call(self.ingress, '/', headers={'Host': 'crash.example.com'}), to='/crash')
+        for name in ('crash', 'stuck', 'late'):
+            self.send('DELETE', f'/v2/apps/{name}?force=true')
+
+    def scarce_resources(self):
+        size = os.path.join(self.directory, 'size')
+        with open(size, 'w') as f:
+            self.put_app('balloon', BALLOON, mem=256, env={'SIZE': size},
+                         cpus=round(0.91 * self.prometheus.wait('master_cpus_total > 0'), 2))
+            self.prometheus.wait('synod_app_instances_ready{app="balloon"} == 1')
+            used = self.prometheus.wait('synod_task_memory_bytes{name=~"balloon.*"} > 0')
+            limit = self.prometheus.wait('synod_task_memory_limit_bytes{name=~"balloon.*"}')
+            f.write(str(int(0.93 * limit - used)))
+        self.prometheus.fires('SynodCapacityLow')
+        self.prometheus.fires('SynodTaskMemoryNearLimit')
+        self.send('DELETE', '/v2/apps/balloon?force=true')
+
+    def failing_agent(self):
+        """No disk is as large as its reserve."""
+        agent = start(self.stack, f'{self.directory}/agent.log', SYNOD, 'agent', f'--master={self.zk}',
+                      f'--work_dir={self.directory}/agent', f'--port={self.spare_agent.split(":")[1]}',
+                      '--disk_reserve_mb=1000000000', '--dns_port=0', '--xds_port=0', '--service_ports=off',
+                      '--launcher=posix')
+        self.prometheus.fires('SynodAgentNotAcceptingTasks', instance=self.spare_agent)
+        self.prometheus.wait('master_slaves_connected == 2')
+        agent.kill()
+        self.prometheus.fires('SynodAgentUnreachable')
+
+    def elections(self):
+        def restart_leader():
+            leader = next((server for server in self.coordinators if server.leads()), None)
+            if leader is not None:
+                instance = f'127.0.0.1:{leader.peer_port + 20}'
+                self.prometheus.wait(f'synod_elections{{instance="{instance}"}} > 0')
+                leader.stop()
+                leader.start()
+                wait_for('its vote', leader.votes, timeout=PATIENCE_SECONDS)
+                self.prometheus.wait(f'synod_elections{{instance="{instance}"}} == 0')
+        self.prometheus.fires('SynodFrequentElections', restart_leader)
+
+    def full_coordinators(self):
+        with self.client() as client:
+            with open(f'/proc/{self.small.process.pid}/root{self.small.directory}/filler', 'wb', buffering=0) as f, \
+                    contextlib.suppress(OSError):
+                for _ in range(64):
+                    f.write(bytes(1 << 20))
+            client.create('/large')
+            self.prometheus.fires('SynodCoordinatorDiskFull', lambda: client.retry(client.set, '/large', bytes(500_000)))
+            self.small.kill()
+            with contextlib.suppress(SystemZookeeperError):
+                for _ in range(STATE_LIMIT // 100_000 + 1):
+                    client.retry(client.create, '/large/n', bytes(100_000), sequence=True)
+        self.prometheus.fires('SynodStateNearLimit')
+        weights = [{'role': f'role{n}', 'weight': 2} for n in range(100)]
+        for master in self.cluster.addresses('master'):  # the leader does not answer while it cannot write
+            threading.Thread(target=call, args=(master, '/weights', 'PUT', weights), daemon=True).start()
+        self.prometheus.fires('SynodClusterStateWritesFailing')
+
+    def no_quorum(self):
+        self.coordinators[1].kill()
+        self.prometheus.fires('SynodCoordinatorNotServing')
+        self.prometheus.fires('SynodNoLeadingMaster')
+        self.prometheus.fires('SynodNoLeadingScheduler')
+
+    def run(self):
+        for step in (self.healthy, self.dashboard, self.failing_workloads, self.scarce_resources, self.failing_agent,
+                     self.elections, self.full_coordinators, self.no_quorum):
+            step()
+        silent = self.prometheus.alerts - self.prometheus.fired
+        demand(not silent, f'no step makes these fire: {sorted(silent)}')
+
+
+def main():
+    if subprocess.run([*OWN_MOUNTS, 'true'], capture_output=True).returncode != 0:
+        print('prometheus: skipped: a full disk needs root or user namespaces', file=sys.stderr)
+        return 77
+    directory = tempfile.mkdtemp(prefix='synod_prometheus_')
+    try:
+        with contextlib.ExitStack() as stack:
+            Scenario(stack, directory).run()
+    except Failed as failure:
+        print(f'prometheus: FAILED: {failure}\nkept: {directory}', file=sys.stderr)
+        return 1
+    shutil.rmtree(directory)
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())

@@ -1,0 +1,233 @@
+# promtool test rules alerts_test.yml
+# One sample a minute. A check without exp_alerts expects silence.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a missed scrape is no alert, and other jobs are ignored
+    interval: 1m
+    input_series:
+      - {series: 'up{job="synod-agent",instance="h1"}', values: 1 0 1 0 0}
+      - {series: 'up{job="node",instance="h1"}', values: 0x4}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: SynodServerDown}
+      - eval_time: 4m
+        alertname: SynodServerDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: synod-agent, instance: h1}
+            exp_annotations: {summary: "synod-agent at h1 cannot be scraped."}
+
+  - name: a coordinator without a quorum or disk space
+    interval: 1m
+    input_series:
+      - {series: 'synod_serving{instance="h1"}', values: 1 0 0}
+      - {series: 'synod_disk_full{instance="h1"}', values: 0 1}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: SynodCoordinatorNotServing}
+      - eval_time: 2m
+        alertname: SynodCoordinatorNotServing
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: h1}
+            exp_annotations: {summary: "Coordinator h1 serves no clients. Its /ready gives the reason."}
+      - {eval_time: 0m, alertname: SynodCoordinatorDiskFull}
+      - eval_time: 1m
+        alertname: SynodCoordinatorDiskFull
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: h1}
+            exp_annotations: {summary: "The disk of coordinator h1 is full."}
+
+  - name: a state limit of 0 is no limit
+    interval: 1m
+    input_series:
+      - {series: 'synod_state_bytes{instance="h1"}', values: 90x30}
+      - {series: 'synod_state_limit_bytes{instance="h1"}', values: 0x14 100x15}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: SynodStateNearLimit}
+      - eval_time: 25m
+        alertname: SynodStateNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The znodes use 90% of synod.stateLimit."}
+
+  - name: a restart is no election
+    interval: 1m
+    input_series:
+      - {series: 'synod_elections{instance="h1"}', values: 9x9 0x10 1+1x5}
+      - {series: 'synod_elections{instance="h2"}', values: 0x9 1x16}
+    alert_rule_test:
+      - {eval_time: 15m, alertname: SynodFrequentElections}
+      - eval_time: 25m
+        alertname: SynodFrequentElections
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The coordinators changed their leader more than three times in 15 minutes."}
+
+  - name: no leader, also when no server can be scraped
+    interval: 1m
+    input_series:
+      - {series: 'up{job="synod-master",instance="h1"}', values: 1 1 0 0}
+      - {series: 'master_elected{job="synod-master",instance="h1"}', values: 1 1 stale}
+      - {series: 'up{job="synod-scheduler",instance="h1"}', values: 1 1 0 0}
+      - {series: 'synod_scheduler_leader{job="synod-scheduler",instance="h1"}', values: 1 1 stale}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: SynodNoLeadingMaster}
+      - eval_time: 3m
+        alertname: SynodNoLeadingMaster
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "No master is the leader. Running tasks continue, but none can start."}
+      - {eval_time: 2m, alertname: SynodNoLeadingScheduler}
+      - eval_time: 3m
+        alertname: SynodNoLeadingScheduler
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "No app scheduler is the leader. Apps are not restarted, and app alerts cannot fire."}
+
+  - name: a master failover does not restart the wait
+    interval: 1m
+    input_series:
+      - {series: 'master_slaves_unreachable{instance="h1"}', values: 1 1 1 stale}
+      - {series: 'master_slaves_unreachable{instance="h2"}', values: _ _ _ 1 1 1}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: SynodAgentUnreachable}
+      - eval_time: 5m
+        alertname: SynodAgentUnreachable
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "Unreachable agents: 1."}
+
+  - name: full servers
+    interval: 1m
+    input_series:
+      - {series: 'synod_state_write_failing{instance="h1"}', values: 1 1}
+      - {series: 'synod_agent_accepts_tasks{instance="h1"}', values: 0x10}
+      - {series: 'master_cpus_percent{instance="h1"}', values: 0.5x30}
+      - {series: 'master_mem_percent{instance="h1"}', values: 0.95x30}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: SynodClusterStateWritesFailing}
+      - eval_time: 1m
+        alertname: SynodClusterStateWritesFailing
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "The coordination service rejects the master's writes of the cluster state."}
+      - {eval_time: 9m, alertname: SynodAgentNotAcceptingTasks}
+      - eval_time: 10m
+        alertname: SynodAgentNotAcceptingTasks
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: h1}
+            exp_annotations: {summary: "Agent h1 accepts no tasks: its disk is full, or it is leaving."}
+      - {eval_time: 29m, alertname: SynodCapacityLow}
+      - eval_time: 30m
+        alertname: SynodCapacityLow
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "95% of the cluster's CPU or memory is allocated."}
+
+  - name: a stopped app is not down
+    interval: 1m
+    input_series:
+      - {series: 'synod_app_instances_desired{app="web"}', values: 2x15}
+      - {series: 'synod_app_instances_ready{app="web"}', values: 0x5 1x9}
+      - {series: 'synod_app_instances_desired{app="stopped"}', values: 0x15}
+      - {series: 'synod_app_instances_ready{app="stopped"}', values: 0x15}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: SynodAppDown}
+      - eval_time: 5m
+        alertname: SynodAppDown
+        exp_alerts:
+          - exp_labels: {severity: critical, app: web}
+            exp_annotations: {summary: "web has no ready instance. Run: synod describe web"}
+      - {eval_time: 6m, alertname: SynodAppDown}
+      - {eval_time: 14m, alertname: SynodAppInstancesMissing}
+      - eval_time: 15m
+        alertname: SynodAppInstancesMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, app: web}
+            exp_annotations: {summary: "web lacks ready instances: 1."}
+
+  - name: old restarts do not count again after a scheduler failover
+    interval: 1m
+    input_series:
+      - {series: 'synod_app_restarts_total{app="web",instance="h1"}', values: 50x9 stale}
+      - {series: 'synod_app_restarts_total{app="web",instance="h2"}', values: _x10 50x9 51+1x9}
+      - {series: 'synod_app_status{app="web",state="Degraded",reason="CrashLoop"}', values: _x20 1x9}
+    alert_rule_test:
+      - {eval_time: 19m, alertname: SynodAppRestartingOften}
+      - eval_time: 29m
+        alertname: SynodAppRestartingOften
+        exp_alerts:
+          - exp_labels: {severity: warning, app: web}
+            exp_annotations: {summary: "web restarted more than five times in an hour."}
+      - {eval_time: 24m, alertname: SynodAppCrashLooping}
+      - eval_time: 25m
+        alertname: SynodAppCrashLooping
+        exp_alerts:
+          - exp_labels: {severity: warning, app: web}
+            exp_annotations: {summary: "web is in a crash loop. Run: synod logs web"}
+
+  - name: deployments
+    interval: 1m
+    input_series:
+      - {series: 'synod_deployment_state{app="a",state="failed"}', values: _ 1}
+      - {series: 'synod_deployment_state{app="b",state="rolled_back"}', values: 1x70}
+      - {series: 'synod_deployment_state{app="c",state="running"}', values: 1x29 stale}
+      - {series: 'synod_deployment_state{app="c",state="paused"}', values: _x30 1x30}
+      - {series: 'synod_deployment_state{app="d",state="succeeded"}', values: 1x70}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: SynodDeploymentFailed}
+      - eval_time: 1m
+        alertname: SynodDeploymentFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, app: a}
+            exp_annotations: {summary: "The latest deployment of a failed."}
+      - eval_time: 59m
+        alertname: SynodDeploymentRolledBack
+        exp_alerts:
+          - exp_labels: {severity: info, app: b}
+            exp_annotations: {summary: "A deployment of b was rolled back."}
+      - {eval_time: 61m, alertname: SynodDeploymentRolledBack}
+      - {eval_time: 59m, alertname: SynodDeploymentStuck}
+      - eval_time: 60m
+        alertname: SynodDeploymentStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, app: c}
+            exp_annotations: {summary: "A deployment of c has been running or paused for an hour."}
+
+  - name: a successful run resolves the alert of a job
+    interval: 1m
+    input_series:
+      - {series: 'synod_job_last_run_failed{job_name="report"}', values: 1 0}
+    alert_rule_test:
+      - eval_time: 0m
+        alertname: SynodJobFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job_name: report}
+            exp_annotations: {summary: "The last run of the job report failed."}
+      - {eval_time: 1m, alertname: SynodJobFailed}
+
+  - name: a task without a memory limit is never near it
+    interval: 1m
+    input_series:
+      - {series: 'synod_task_memory_bytes{name="web.1"}', values: 95x15}
+      - {series: 'synod_task_memory_limit_bytes{name="web.1"}', values: 100x15}
+      - {series: 'synod_task_memory_bytes{name="free.1"}', values: 95x15}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: SynodTaskMemoryNearLimit}
+      - eval_time: 15m
+        alertname: SynodTaskMemoryNearLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, name: web.1}
+            exp_annotations: {summary: "web.1 uses 95% of its memory limit."}
+
+  - name: only 5xx responses are errors
+    interval: 1m
+    input_series:
+      - {series: 'synod_requests_total{to="/web",code="200"}', values: 0+90x10}
+      - {series: 'synod_requests_total{to="/web",code="503"}', values: 0+10x10}
+      - {series: 'synod_requests_total{to="/api",code="404"}', values: 0+90x10}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: SynodIngressErrors}
+      - eval_time: 10m
+        alertname: SynodIngressErrors
+        exp_alerts:
+          - exp_labels: {severity: warning, to: /web}
+            exp_annotations: {summary: "10% of the ingress requests to /web fail."}
