@@ -145,7 +145,7 @@ class Story:
 
     def is_logged(self, why: str) -> bool:
         with open(self.c.of_role('master')[0]['log'], encoding='utf-8', errors='replace') as log:
-            return any('log-in' in line and why in line for line in log)
+            return any('single sign-on' in line and why in line for line in log)
 
     def nobody_else_s_browser_ends_a_log_in(self) -> None:
         status, text, _ = Browser().ask(f'{self.back}?code=x&state=y')

@@ -172,7 +172,7 @@ class Cases(Company):
             os.kill(master['pid'], signal.SIGKILL)
             for name in ('ann', 'olga'):
                 status, body = wait_for('the next master', lambda name=name: self.said_by(master['address'], name))
-                demand(status == 503 and 'who may do what' in body, f'{name}: {status} {body}')
+                demand(status == 503 and 'loaded the permissions' in body, f'{name}: {status} {body}')
             demand(self.ask_at(master['address'], 'GET', '/health', None, None)[0] == 200, '/health')
             curl = ['curl', '-sS', '--unix-socket', socket, 'http://localhost/flags']
             out = subprocess.run(curl, capture_output=True, text=True, timeout=20, check=False)

@@ -79,7 +79,7 @@ def an_ingress_gets_a_port_that_an_app_had(cluster):
     command = [cluster.synod, 'ingress', '--dir', cluster.directory, f'--port={port}']
     with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as ingress:
         try:
-            demand(any('listens at' in line for line in ingress.stderr), 'the ingress does not start')
+            demand(any('listening on' in line for line in ingress.stderr), 'the ingress does not start')
             explains(cluster, 'shop', "in use by Synod's ingress")
         finally:
             ingress.terminate()
