@@ -58,8 +58,8 @@ def metrics(master, agent, framework):
     snapshot = json.loads(get(agent, '/metrics/snapshot'))
     expect(f'the counters of the agent: {snapshot}', snapshot.get('slave/tasks_failed') == 1 and
            snapshot['slave/tasks_finished'] == 0 and snapshot['slave/recovery_errors'] == 0)
-    wait_for('the memory of a task', lambda: re.search(
-        r'^synod_task_memory_bytes\{task_id="plain",name="plain",framework_id=".+"\} [1-9]', get(agent, '/metrics'), re.M))
+    memory = r'^synod_task_memory_bytes\{task_id="plain",name="plain",framework_id=".+"\} [1-9]'
+    wait_for('the memory of a task', lambda: re.search(memory, get(agent, '/metrics'), re.M))
     text = get(agent, '/metrics')
     for line in ('synod_task_cpu_seconds_total{task_id="plain"', '\nslave_tasks_failed 1\n', '\nslave_registered 1\n'):
         expect(f'{line} in {text}', line in text)
@@ -79,10 +79,12 @@ def problems(master):
 
 def crash_loop(cluster, master):
     wait_for('a healthy cluster', lambda: problems(master) == [])
-    status = post(cluster.addresses('services')[0], '/v2/apps', {'id': 'crashes', 'cmd': 'exit 3', 'cpus': 0.1, 'mem': 32})
+    status = post(cluster.addresses('services')[0], '/v2/apps',
+                  {'id': 'crashes', 'cmd': 'exit 3', 'cpus': 0.1, 'mem': 32})
     expect(f'the app: {status}', status[0] == 201)
-    wait_for('the crash loop', lambda: [(app['id'], app['reason']) for app in
-                                        json.loads(get(master, '/synod/v1/cluster'))['apps']] == [('crashes', 'CrashLoop')])
+    wait_for('the crash loop', lambda: [
+        (app['id'], app['reason']) for app in json.loads(get(master, '/synod/v1/cluster'))['apps']
+    ] == [('crashes', 'CrashLoop')])
     expect('the health', problems(master) == ['AppUnhealthy'])
     cluster.run('kill', 'crashes')
     wait_for('a healthy cluster', lambda: problems(master) == [])

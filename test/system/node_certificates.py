@@ -82,7 +82,8 @@ class Story(Company):
 
     def is_refused(self, certificate: str, work: str) -> bool:
         with self.agent(certificate, work):
-            wait_for('the master to decide', lambda: 'rejected this agent' in read(self.log) or 'registered' in read(self.log))
+            wait_for('the master to decide',
+                     lambda: 'master rejected' in read(self.log) or 'registered' in read(self.log))
             return 'node certificate' in read(self.log)
 
     def notices(self) -> list[str]:
@@ -168,7 +169,7 @@ def without_tls(synod: str, folder: str) -> None:
                  '--xds_port=0', f'--port={free_base_port()}', f'--work_dir={home}/work'],
                 user=nobody, cwd=home, stdout=out, stderr=out) as agent:
             try:
-                wait_for('the master to decide', lambda: 'rejected this agent' in read(log) or 'registered' in read(log))
+                wait_for('the master to decide', lambda: 'master rejected' in read(log) or 'registered' in read(log))
             finally:
                 agent.kill()
         demand('Unix user nobody' in read(log), 'another Unix user registers an agent')

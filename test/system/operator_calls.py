@@ -80,7 +80,8 @@ def every_task_has_its_events(master, listener):
     short.state('long', 'TASK_RUNNING')
     teardown = {'type': 'TEARDOWN', 'teardown': {'framework_id': offer['framework_id']}}
     expect('TEARDOWN', post(master, '/api/v1', teardown)[0] == 200)
-    listener.heard('FRAMEWORK_REMOVED', lambda e: e['framework_removed']['framework_info']['id'] == offer['framework_id'])
+    listener.heard('FRAMEWORK_REMOVED',
+                   lambda e: e['framework_removed']['framework_info']['id'] == offer['framework_id'])
     short.stop()
     heard = {}
     for event in list(listener.events):
@@ -104,7 +105,8 @@ def a_read_sees_what_was_acknowledged(master):
                 f'http://{master}/api/v1/scheduler', data=json.dumps(call).encode(),
                 headers={'Content-Type': 'application/json'}), timeout=30) as stream:
             stream.read(int(stream.readline()))
-            expect('/state lacks a subscribed framework', f'fresh-{number}' in [f['name'] for f in state()['frameworks']])
+            names = [framework['name'] for framework in state()['frameworks']]
+            expect('/state lacks a subscribed framework', f'fresh-{number}' in names)
 
 
 def other_calls(master):

@@ -119,6 +119,9 @@ void Core::removed_known(Agent& agent, const Pending& done) {
     forget_agent(agent, TaskState::gone_by_operator, TaskState::lost,
                  reason::agent_removed_by_operator, std::nullopt, "the operator marked it gone");
   } else {
+    if (agent.state != AgentState::admitting) {  // of a lost agent the updates of its tasks tell
+      log_change(Change::Kind::agent_removed, agent);
+    }
     forget_agent(agent, TaskState::lost, TaskState::lost, reason::agent_removed, std::nullopt,
                  "the agent was removed");
   }
@@ -177,9 +180,6 @@ void Core::forget_agent(Agent& agent, TaskState aware, TaskState unaware, std::i
     end_executor(agent, ExecutorKey(agent.executors.begin()->first));
   }
   set_silent(agent, false);
-  if (booked && !lost_agents_.contains(id)) {  // of a lost one the updates of its tasks tell
-    log_change(Change::Kind::agent_removed, agent);
-  }
   if (booked) {
     allocate(allocator::RemoveAgent{key});
     ledger_.remove_agent(key);

@@ -477,14 +477,12 @@ class Core {
   void changed(Agent& agent) { agent.piece = nullptr; }
   void changed(Framework& framework) { framework.piece = nullptr; }
 
-  // changes.cc
+  // view.cc
   void log_change(Change::Kind kind, const Framework& framework);
   void log_change(Change::Kind kind, const Agent& agent);
   void log_added(const Task& task);
   void log_update(const Task& task, const TaskStatus& status, TaskState latest);
   void log_task(Change::Kind kind, const Framework& framework, TaskView task);
-
-  // view.cc
   static std::shared_ptr<FrameworkView> outline_of(const Framework& framework);
   static const TaskViews::Shared& shown(const Task& task);
   std::shared_ptr<const AgentView> make_piece(const Agent& agent) const;
