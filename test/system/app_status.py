@@ -127,6 +127,7 @@ class Checks:
 
     def all_of_it_survives_a_failover(self):
         restarts = self.app('loop')['status']['restarts']
+        started = next(task['started_at_ms'] for task in self.app('web')['tasks'] if task['ready'])
         leader = self.leader()
         processes = self.cluster.of_role('services')
         self.address = next(p['address'] for p in processes if p['address'] != leader)
@@ -141,8 +142,10 @@ class Checks:
             return status['restarts'] > restarts + 1
         wait_for('two more crashes', crashed_again, interval=0.1)
         web = self.app('web')
-        expect('events', [note['kind'] for note in web['notes'] if note['kind'] in ('running', 'deployment_failed')],
-               ['deployment_failed'])
+        expect('the failure is an event', 'deployment_failed' in [note['kind'] for note in web['notes']], True)
+        old = next(task['task_id'] for task in web['tasks'] if task['ready'])
+        expect('a task is as old as it was', [note['at_ms'] <= started for note in web['notes']
+                                              if (note['kind'], note['task_id']) == ('running', old)], [True])
         expect('marks', self.marks(), ['stable', 'failed', 'failed'])
         expect('rollback', [version['number'] for version in web['versions'] if version['rollback_target']], [1])
         expect('apps that are not well', {app['id']: app['state'] for app in self.get('/synod/v1/health')['apps']},

@@ -95,7 +95,9 @@ class Shop:
     def nothing_ends_for_a_lower_one(self):
         before = {task['id'] for task in self.app('shop/web')['tasks']}
         self.c.run('quota', '/shop', 'instances=1')
-        wait_for('it', lambda: self.ask('GET', '/synod/v1/quotas')[1]['quotas'][0]['limits']['instances'] == 1)
+        # The scheduler that was killed answers 503 while it restarts.
+        wait_for('it', lambda: any(quota['limits']['instances'] == 1
+                                   for quota in self.ask('GET', '/synod/v1/quotas')[1].get('quotas', [])))
         status, answer = self.put('shop/api', instances=1, labels={'a': 'b'})
         demand(status == 200, f'who wants no more is not held up: {status} {answer}')
         demand({task['id'] for task in self.app('shop/web')['tasks']} == before, 'all of it runs on')

@@ -318,7 +318,7 @@ struct Progress {
   Kind kind = Kind::begun;
   Plan plan;
 };
-// The kind of a Note that is no event: a new leader has learnt that a task still runs.
+// The kind of a Note by which a new leader says that a task, begun earlier, still runs.
 inline constexpr char reconciled_note[] = "reconciled";
 // What happened to an app, in words, for `synod run` and the page.
 struct Note {

@@ -462,6 +462,19 @@ TEST_F(AppStatusTest, a_new_leader_knows_all_versions_that_run) {
   EXPECT_EQ(entry().overtaken, overtaken);
 }
 
+TEST_F(AppStatusTest, only_a_bridged_task_has_an_address_of_its_own) {
+  for (const bool bridged : {false, true}) {
+    App web = app("ok");
+    web.bridged = bridged;
+    deploy(web);
+    pass(1);
+    Update update{now, entry().instances.at(1).task_id, "A1", TaskState::running, "u", "", ""};
+    update.address = "172.17.0.2";
+    step(update);
+    EXPECT_EQ(entry().instances.at(1).address, bridged ? "172.17.0.2" : "");
+  }
+}
+
 App random_app(Prng& prng) {
   const char* const commands[] = {"ok", "ok 2", "503", "crash 0", "crash 3", "crash 70"};
   App app = StatusRig::app(commands[prng.below(6)], static_cast<std::uint32_t>(prng.below(4)));

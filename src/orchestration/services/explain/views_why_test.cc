@@ -86,6 +86,15 @@ TEST_F(WhyTest, whoever_is_excluded_is_named_and_for_what) {
             "is available, or the app's requirements change");
 }
 
+TEST_F(WhyTest, a_host_port_that_no_agent_has_is_named) {
+  entry_.app.bridged = true;
+  entry_.app.ports.emplace_back().outside = 80;
+  wait(1);
+  around_.rooms[need_of(entry_.app)] = {true, "1 of 1 agents have it free", ""};
+  offered("a1", core::Misfit::ports);
+  EXPECT_TRUE(why().starts_with("excluded: no agent has port 80 free")) << why();
+}
+
 TEST_F(WhyTest, a_failure_tells_how_often_what_it_said_and_when_it_is_tried_again) {
   core::Instance& instance = wait(2);
   instance.phase = Phase::restarting;

@@ -458,6 +458,11 @@ void Api::see(const core::Effect& effect) {
 void Api::on_note(const core::Note& note) {
   events_.tell_note(core_, note);
   if (note.kind == core::reconciled_note) {
+    if (const core::Instance* instance = core_.look_up(note.task_id).second) {
+      core::Note running = note;
+      running.kind = "running";
+      notes_.add(running, instance->started_ms != 0 ? instance->started_ms : lane_.wall().millis);
+    }
     return;
   }
   const auto app = core_.apps().find(note.app);
