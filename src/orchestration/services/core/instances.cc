@@ -504,9 +504,7 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   if (!asked && !recovered) {
     blame(entry, instance, event);
   }
-  if (!asked) {
-    record_end(entry, instance, event, lived);
-  }
+  record_end(entry, instance, event, lived);
   drop_task(entry, instance);
   instance.is_late = false;
   const bool never_ran = std::exchange(instance.home_is_new, false) && !event.agent_gone;

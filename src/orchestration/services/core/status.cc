@@ -201,9 +201,11 @@ void Core::begin_deployment(Entry& entry, const App* before, const Deploy& event
   status.is_stalled = false;
 }
 
-// Called while the instance still has the task, which nobody here asked to stop.
+// Called while the instance still has the task that ended.
 void Core::record_end(Entry& entry, Instance& instance, const Update& event, Duration lived) {
-  if (event.state == TaskState::finished && entry.app.restart != RestartPolicy::always) {
+  const bool was_asked = instance.phase == Phase::stopping || instance.phase == Phase::leaving;
+  if (was_asked ||
+      (event.state == TaskState::finished && entry.app.restart != RestartPolicy::always)) {
     return;
   }
   ++entry.status.restarts;

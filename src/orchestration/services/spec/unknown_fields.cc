@@ -82,7 +82,7 @@ void reject_unknown_fields(const json::Value& object, const std::string& path,
   for (const auto& [name, value] : object.members()) {
     if (!says_nothing(value) && faults->size() < faults_told_max &&
         std::find(known.begin(), known.end(), name) == known.end()) {
-      faults->push_back({path + "/" + name, unknown_field_text(name, known)});
+      faults->push_back({(path + "/").append(name), unknown_field_text(name, known)});
     }
   }
 }
