@@ -5,6 +5,7 @@ The rules are the shipped ones without their `for`, which the unit tests of prom
 """
 import contextlib
 import json
+import logging
 import os
 import shutil
 import subprocess
@@ -240,9 +241,10 @@ class Scenario:
             client.create('/large')
             self.prometheus.fires('SynodCoordinatorDiskFull', lambda: client.retry(client.set, '/large', bytes(500_000)))
             self.small.kill()
-            with contextlib.suppress(SystemZookeeperError):
-                for _ in range(STATE_LIMIT // 100_000 + 1):
-                    client.retry(client.create, '/large/n', bytes(100_000), sequence=True)
+            for size in (100_000, 2_000, 0):  # until not even an empty znode fits
+                with contextlib.suppress(SystemZookeeperError):
+                    for _ in range(100):
+                        client.retry(client.create, '/large/n', bytes(size), sequence=True)
         self.prometheus.fires('SynodStateNearLimit')
         weights = [{'role': f'role{n}', 'weight': 2} for n in range(100)]
         for master in self.cluster.addresses('master'):  # the leader does not answer while it cannot write
@@ -264,6 +266,7 @@ class Scenario:
 
 
 def main():
+    logging.basicConfig(level=logging.CRITICAL)
     if subprocess.run([*OWN_MOUNTS, 'true'], capture_output=True).returncode != 0:
         print('prometheus: skipped: a full disk needs root or user namespaces', file=sys.stderr)
         return 77
