@@ -515,7 +515,7 @@ TEST(AppStatusProperty, failures_are_never_healthy_and_deployments_end) {
     }
     rig.pass(150);
     EXPECT_FALSE(is_deploying(rig.entry().status)) << rig.health().cause.message;
-    const App& app = rig.entry().app;
+    const App app = rig.entry().app;  // a failover replaces the entry
     for (int sample = 0; sample < 30; ++sample) {
       if (prng.chance(1, 5)) {
         rig.fail_over();
