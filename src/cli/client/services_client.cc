@@ -86,8 +86,8 @@ Result<http::Response> call_services(Session& session, const Target& target,
   } while ((!known || !target.services.empty()) && session.lane().now() < deadline &&
            (!target.file || may_recover(session, target)) && session.wait(pause));
   if (target.file && !may_recover(session, target)) {
-    last.message =
-        "nothing runs in " + target.directory + " (" + last.message + "); start it with `synod up`";
+    last.message = "no cluster is running in " + target.directory + " (" + last.message +
+                   "); start it with `synod up`";
   }
   return last;
 }

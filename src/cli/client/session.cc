@@ -444,8 +444,8 @@ Result<http::Response> call_master(Session& session, const Target& target,
       return response.error();
     }
     if (!may_recover(session, target) && (is_own || !is_there)) {
-      return is_own ? Error{ErrorCode::unreachable, "nothing runs in " + target.directory + " (" +
-                                                        response.error().message +
+      return is_own ? Error{ErrorCode::unreachable, "no cluster is running in " + target.directory +
+                                                        " (" + response.error().message +
                                                         "); start it with `synod up`"}
                     : response.error();
     }
