@@ -188,8 +188,10 @@ class Session:
         if self.c.processes_left():
             raise Failed('down left something behind')
         for arguments, code, words in [
-                (['down'], 0, 'nothing runs from'), (['status'], 3, 'no cluster is running in'), (['ps'], 3, 'start it with `synod up`'),
-                (['run', '--', 'x'], 3, 'no cluster is running in'), (['zk', 'ls', '/'], 3, 'nothing runs in')]:
+                (['down'], 0, 'nothing runs from'), (['status'], 3, 'no cluster is running in'),
+                (['ps'], 3, 'start it with `synod up`'),
+                (['run', '--', 'x'], 3, 'no cluster is running in'),
+                (['zk', 'ls', '/'], 3, 'no cluster is running in')]:
             started = time.monotonic()
             out = subprocess.run(['synod', *arguments], capture_output=True, text=True, timeout=60, env=self.env)
             if out.returncode != code or words not in out.stdout + out.stderr or time.monotonic() - started > 3:
