@@ -296,8 +296,9 @@ def listen_by_tls(synod, release):
         with ApacheEnsemble(release, extra=extra) as ensemble:
             ensemble.mirrors = []
             zk = ['--zk', ','.join(ensemble.addresses), '--to']
-            for arguments, says in (([*zk, f'{ensemble.directory}/a'], 'name one\'s zoo.cfg'),
-                                    ([*zk, f'{ensemble.directory}/b', '--config', ensemble.configs[0]], 'following the leader')):
+            for arguments, says in (([*zk, f'{ensemble.directory}/a'], 'pass the zoo.cfg'),
+                                    ([*zk, f'{ensemble.directory}/b', '--config', ensemble.configs[0]],
+                                     'following the leader')):
                 mirror = Mirror(ensemble, synod, *arguments)
                 mirror.wait_for(says)
                 mirror.process.terminate()

@@ -16,7 +16,8 @@ from cluster import Cluster, Failed, wait_for  # noqa: E402
 from ports import free_base_port  # noqa: E402
 
 FORGED = {'none': 'signed with "none"', 'public-key': 'signed with "HS256"', 'audience': '(aud)', 'nonce': '(nonce)',
-          'ended': 'has expired', 'issuer': 'different issuer', 'another-key': 'signature', 'another-sub': 'different user'}
+          'ended': 'has expired', 'issuer': 'different issuer', 'another-key': 'signature',
+          'another-sub': 'different user'}
 
 
 def demand(condition: object, what: str) -> None:

@@ -15,8 +15,10 @@ import threading
 import urllib.error
 import urllib.parse
 import urllib.request
+from collections.abc import Callable, Iterator
+from typing import Any
 
-import yaml
+import yaml  # type: ignore[import]
 from kazoo.client import KazooClient
 from kazoo.exceptions import SystemZookeeperError
 
@@ -40,7 +42,8 @@ while True:
     else: time.sleep(0.1)"'''
 
 
-def call(address, path, method='GET', body=None, headers=None):
+def call(address: str, path: str, method: str = 'GET', body: object = None,
+         headers: dict[str, str] | None = None) -> tuple[int, str]:
     """Status and body; status 0 if nobody answers."""
     request = urllib.request.Request(f'http://{address}{path}', method=method,
                                      data=None if body is None else json.dumps(body).encode(),
@@ -54,7 +57,7 @@ def call(address, path, method='GET', body=None, headers=None):
         return 0, ''
 
 
-def start(stack, log, *command):
+def start(stack: contextlib.ExitStack, log: str, *command: str) -> subprocess.Popen[bytes]:
     process = subprocess.Popen(command, stderr=stack.enter_context(open(log, 'w')))
     stack.callback(process.wait)
     stack.callback(process.kill)
@@ -62,11 +65,12 @@ def start(stack, log, *command):
 
 
 class Prometheus:
-    def __init__(self, stack, directory, address, targets):
-        self.address, self.fired = address, set()
+    def __init__(self, stack: contextlib.ExitStack, directory: str, address: str, targets: dict[str, list[str]]):
+        self.address = address
+        self.fired: set[str] = set()
         with open(f'{MONITORING}/alerts.yml') as f:
             rules = yaml.safe_load(f)
-        self.alerts = set()
+        self.alerts: set[str] = set()
         for rule in (rule for group in rules['groups'] for rule in group['rules']):
             rule.pop('for', None)
             self.alerts.add(rule['alert'])
@@ -79,19 +83,19 @@ class Prometheus:
         start(stack, f'{directory}/prometheus.log', 'prometheus', f'--config.file={directory}/prometheus.yml',
               f'--storage.tsdb.path={directory}/tsdb', f'--web.listen-address={address}')
 
-    def query(self, expression):
+    def query(self, expression: str) -> list[Any]:
         status, text = call(self.address, '/api/v1/query?' + urllib.parse.urlencode({'query': expression}))
         demand(status in (0, 200, 503), f'{expression}: {status} {text}')
         return json.loads(text)['data']['result'] if status == 200 else []
 
-    def wait(self, expression, meanwhile=lambda: None):
+    def wait(self, expression: str, meanwhile: Callable[[], object] = lambda: None) -> float:
         """The value of the first series, once there is one."""
-        def look():
+        def look() -> list[Any]:
             meanwhile()
             return self.query(expression)
         return float(wait_for(expression, look, timeout=PATIENCE_SECONDS, interval=0.2)[0]['value'][1])
 
-    def fires(self, alert, meanwhile=lambda: None, **labels):
+    def fires(self, alert: str, meanwhile: Callable[[], object] = lambda: None, **labels: str) -> None:
         selector = ''.join(f',{name}="{value}"' for name, value in labels.items())
         self.wait(f'ALERTS{{alertname="{alert}",alertstate="firing"{selector}}}', meanwhile)
         self.fired.add(alert)
@@ -99,7 +103,7 @@ class Prometheus:
 
 
 class Scenario:
-    def __init__(self, stack, directory):
+    def __init__(self, stack: contextlib.ExitStack, directory: str):
         self.stack, self.directory = stack, directory
         base = free_base_port()
         self.coordinators = [
@@ -123,24 +127,24 @@ class Scenario:
             'master': self.cluster.addresses('master'), 'scheduler': self.cluster.addresses('services'),
             'agent': [*self.cluster.addresses('agent'), self.spare_agent], 'ingress': [ingress_metrics]})
 
-    def send(self, method, path, body=None):
+    def send(self, method: str, path: str, body: object = None) -> None:
         scheduler = self.cluster.addresses('services')[0]
 
-        def answered():
+        def answered() -> object:
             answer = call(scheduler, path, method, body)
             return answer[0] not in (0, 503) and answer
         status, text = wait_for(f'{method} {path}', answered, timeout=PATIENCE_SECONDS, interval=0.2)
         demand(status < 300, f'{method} {path}: {status} {text}')
 
-    def put_app(self, name, cmd, **more):
+    def put_app(self, name: str, cmd: str, **more: object) -> None:
         self.send('PUT', f'/v2/apps/{name}?force=true', {'id': f'/{name}', 'cmd': cmd, 'cpus': 0.01, 'mem': 64, **more})
 
-    def run_job(self, name, cmd):
+    def run_job(self, name: str, cmd: str) -> None:
         self.send('POST', '/v1/jobs', {'id': name, 'run': {'cmd': cmd, 'cpus': 0.01, 'mem': 32, 'disk': 0}})
         self.send('POST', f'/v1/jobs/{name}/runs')
 
     @contextlib.contextmanager
-    def client(self):
+    def client(self) -> Iterator[Any]:
         client = KazooClient(hosts=self.hosts)
         client.start(timeout=PATIENCE_SECONDS)
         try:
@@ -149,7 +153,7 @@ class Scenario:
             client.stop()
             client.close()
 
-    def healthy(self):
+    def healthy(self) -> None:
         """Only the agent that has not been started yet is reported."""
         self.put_app('shop/web', 'exec /usr/bin/python3 -m http.server --bind 127.0.0.1 $PORT0',
                      labels={'ingress': 'web.example.com'}, portDefinitions=[{'port': 0}])
@@ -159,13 +163,13 @@ class Scenario:
         self.prometheus.fires('SynodServerDown', instance=self.spare_agent)
         self.prometheus.wait('count(ALERTS) == 1')
 
-    def dashboard(self):
+    def dashboard(self) -> None:
         with open(f'{MONITORING}/grafana-dashboard.json') as f:
             dashboard = json.load(f)
         queries = [target['expr'] for panel in dashboard['panels'] for target in panel.get('targets', [])]
         demand(queries, 'the dashboard has no queries')
         with self.client() as client:
-            def traffic():
+            def traffic() -> None:
                 call(self.ingress, '/', headers={'Host': 'web.example.com'})
                 client.set('/', client.get('/')[0])
             for app in ('.*', 'shop/web'):
@@ -174,7 +178,7 @@ class Scenario:
                     self.prometheus.wait(f'({query}) > -Inf', traffic)  # NaN is no data
         print(f' {len(queries)} queries of the dashboard return data', flush=True)
 
-    def failing_workloads(self):
+    def failing_workloads(self) -> None:
         self.put_app('crash', 'exit 3', backoffSeconds=0.2, backoffFactor=1, labels={'ingress': 'crash.example.com'},
                      portDefinitions=[{'port': 0}], healthChecks=[{'path': '/'}])
         never_healthy = {'portDefinitions': [{'port': 0}], 'healthChecks': [{'path': '/'}]}
@@ -196,7 +200,7 @@ class Scenario:
         for name in ('crash', 'stuck', 'late'):
             self.send('DELETE', f'/v2/apps/{name}?force=true')
 
-    def scarce_resources(self):
+    def scarce_resources(self) -> None:
         size = os.path.join(self.directory, 'size')
         with open(size, 'w') as f:
             self.put_app('balloon', BALLOON, mem=256, env={'SIZE': size},
@@ -209,7 +213,7 @@ class Scenario:
         self.prometheus.fires('SynodTaskMemoryNearLimit')
         self.send('DELETE', '/v2/apps/balloon?force=true')
 
-    def failing_agent(self):
+    def failing_agent(self) -> None:
         """No disk is as large as its reserve."""
         agent = start(self.stack, f'{self.directory}/agent.log', SYNOD, 'agent', f'--master={self.zk}',
                       f'--work_dir={self.directory}/agent', f'--port={self.spare_agent.split(":")[1]}',
@@ -220,8 +224,8 @@ class Scenario:
         agent.kill()
         self.prometheus.fires('SynodAgentUnreachable')
 
-    def elections(self):
-        def restart_leader():
+    def elections(self) -> None:
+        def restart_leader() -> None:
             leader = next((server for server in self.coordinators if server.leads()), None)
             if leader is not None:
                 instance = f'127.0.0.1:{leader.peer_port + 20}'
@@ -232,14 +236,15 @@ class Scenario:
                 self.prometheus.wait(f'synod_elections{{instance="{instance}"}} == 0')
         self.prometheus.fires('SynodFrequentElections', restart_leader)
 
-    def full_coordinators(self):
+    def full_coordinators(self) -> None:
         with self.client() as client:
             with open(f'/proc/{self.small.process.pid}/root{self.small.directory}/filler', 'wb', buffering=0) as f, \
                     contextlib.suppress(OSError):
                 for _ in range(64):
                     f.write(bytes(1 << 20))
             client.create('/large')
-            self.prometheus.fires('SynodCoordinatorDiskFull', lambda: client.retry(client.set, '/large', bytes(500_000)))
+            self.prometheus.fires('SynodCoordinatorDiskFull',
+                                  lambda: client.retry(client.set, '/large', bytes(500_000)))
             self.small.kill()
             for size in (100_000, 2_000, 0):  # until not even an empty znode fits
                 with contextlib.suppress(SystemZookeeperError):
@@ -251,13 +256,13 @@ class Scenario:
             threading.Thread(target=call, args=(master, '/weights', 'PUT', weights), daemon=True).start()
         self.prometheus.fires('SynodClusterStateWritesFailing')
 
-    def no_quorum(self):
+    def no_quorum(self) -> None:
         self.coordinators[1].kill()
         self.prometheus.fires('SynodCoordinatorNotServing')
         self.prometheus.fires('SynodNoLeadingMaster')
         self.prometheus.fires('SynodNoLeadingScheduler')
 
-    def run(self):
+    def run(self) -> None:
         for step in (self.healthy, self.dashboard, self.failing_workloads, self.scarce_resources, self.failing_agent,
                      self.elections, self.full_coordinators, self.no_quorum):
             step()
@@ -265,7 +270,7 @@ class Scenario:
         demand(not silent, f'no step makes these fire: {sorted(silent)}')
 
 
-def main():
+def main() -> int:
     logging.basicConfig(level=logging.CRITICAL)
     if subprocess.run([*OWN_MOUNTS, 'true'], capture_output=True).returncode != 0:
         print('prometheus: skipped: a full disk needs root or user namespaces', file=sys.stderr)

@@ -84,7 +84,7 @@ def a_framework_is_resumed_by_the_roles_that_it_has(story: Company) -> None:
 def a_framework_without_roles_needs_a_grant(story: Company) -> None:
     framework, why = subscribe(story, story.tokens['gil'], '', roles=[])
     framework.close()
-    demand('does not have the permission change' in why, f'gil may only see, and subscribes: {why!r}')
+    demand('may change nothing' in why, f'gil may only see, and subscribes: {why!r}')
 
 
 def a_revoked_grant_ends_the_stream(story: Company) -> None:

@@ -192,7 +192,8 @@ class Company:
         demand('ann may change /shop/web, not enter it' in why, f'exec of ann: {why}')
         listed = self.ann.run('files', 'shop/web').stdout
         demand('stdout' in listed, f'ann may read the files of her tasks: {listed}')
-        demand('does not have the permission read' in self.gil.refused('files', 'shop/web'), 'gil only sees, and lists files')
+        demand('does not have the permission read' in self.gil.refused('files', 'shop/web'),
+               'gil only sees, and lists files')
         out = self.olga.run('exec', 'pay/db', '--', 'echo', 'inside').stdout
         demand(out == 'inside\n', f'exec of olga: {out}')
 
@@ -209,7 +210,7 @@ class Company:
         program.run('scale', 'shop/web', '2')
         program.refused('scale', 'shop/api', '2')
         cut = Person(self.c, os.path.join(self.folder, 'ci'), token[:-1]).refused('ps')
-        demand('whole' in cut and token[:-1] not in cut, f'a token that was cut short: {cut}')
+        demand('incomplete' in cut and token[:-1] not in cut, f'a token that was cut short: {cut}')
         narrow = self.ann.run('token', 'new', 'ann', '--only', 'see /shop').stdout.strip()
         Person(self.c, os.path.join(self.folder, 'narrow'), narrow).refused('scale', 'shop/web', '1')
         listed = self.olga.told('token', 'list')['tokens']

@@ -103,7 +103,7 @@ class Cases(Company):
         today = time.strftime('%Y-%m-%d', time.gmtime())
         said = wait_for('the token to end', lambda: self.refusal_of(ended))
         demand(today[:8] in said, f'the day is not named: {said}')
-        demand('whole' in self.refusal_of(token[:-1]), 'a token that was cut short')
+        demand('incomplete' in self.refusal_of(token[:-1]), 'a token that was cut short')
 
     def refusal_of(self, token: str) -> str:
         status, body, _ = self.ask('services', 'GET', '/v2/apps', {'Authorization': f'Bearer {token}'})
@@ -154,7 +154,7 @@ class Cases(Company):
             return '"cmd"' in subprocess.run(curl, capture_output=True, text=True, timeout=20, check=False).stdout
         wait_for('rights to be rehearsed', asks)
         told = self.olga.run('rights', 'rehearsed').stdout
-        demand('synod rights grant pia' in told and '/shop/web' in told, f'rehearsed: {told}')
+        demand('synod acl grant pia' in told and '/shop/web' in told, f'rehearsed: {told}')
         self.olga.run('rights', 'on')
         wait_for('rights to be on', self.pia_is_refused)
 
