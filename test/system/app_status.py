@@ -158,6 +158,8 @@ class Checks:
         expect('the rollback', self.outcome(revert), ('succeeded', 'Ready'))
         expect('the app', self.get('/v2/apps/web')['app']['env'], {'STATUS': '200'})
         expect('marks', self.marks(), ['stable', 'failed', 'failed', 'failed', 'stable'])
+        expect('the metric', 'synod_deployment_state{app="web",state="rolled_back"} 1' in
+               self.request('GET', '/metrics', accept='text/plain'), True)
         deletion = self.request('DELETE', '/v2/apps/web')['deploymentId']
         expect('its deletion', self.outcome(deletion), ('succeeded', 'Ready'))
 

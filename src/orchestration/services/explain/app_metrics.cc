@@ -13,6 +13,18 @@ constexpr char restarts_metric[] = "synod_app_restarts_total";
 constexpr char status_metric[] = "synod_app_status";
 constexpr char deployment_metric[] = "synod_deployment_state";
 
+// A rollback that succeeded must not hide the deployment that it reverted.
+core::DeploymentState exported_deployment_state(const core::Core::Entry& entry) {
+  const std::vector<core::AppDeployment>& all = entry.status.deployments;
+  if (all.size() > 1 && all.back().state == core::DeploymentState::succeeded) {
+    const core::AppDeployment& before = all[all.size() - 2];
+    if (before.state == core::DeploymentState::rolled_back && before.next == all.back().id) {
+      return before.state;
+    }
+  }
+  return shown_state(entry, all.back());
+}
+
 }  // namespace
 
 AppMetrics::AppMetrics() {
@@ -44,7 +56,7 @@ void AppMetrics::add(const core::Core::Entry& entry) {
           {{"app", app}, {"state", core::to_string(health.state)}, {"reason", health.cause.reason}},
           1);
   if (!entry.status.deployments.empty()) {
-    const core::DeploymentState state = shown_state(entry, entry.status.deployments.back());
+    const core::DeploymentState state = exported_deployment_state(entry);
     MetricFamily(deployments_, deployment_metric)
         .add({{"app", app}, {"state", core::to_string(state)}}, 1);
   }
