@@ -272,7 +272,7 @@ def servers_say_what_they_cannot_do(synod: str, folder: str) -> None:
             (['master', zk, '--credentials=/no/such/file'], '/no/such/file'),
             (['master', zk, '--acls={"run_task": []}'], 'run_tasks'),
             (['agent', '--master=127.0.0.1:1', f'--work_dir={folder}', '--credential=/no/such/file'], '/no/such/file'),
-            (['services', zk, '--plugin_dir=/plugins'], 'synod rights grant'),
+            (['services', zk, '--plugin_dir=/plugins'], 'synod acl grant'),
             (['services', zk, '--http_credentials=user'], 'NAME:PASSWORD')):
         out = subprocess.run([synod, *words], capture_output=True, text=True, timeout=20)
         demand(out.returncode != 0 and why in out.stderr, f'{words}: {out}')
