@@ -1,6 +1,11 @@
 # Three precompiled headers, each built once and shared by all targets: standard headers (pch.h), these with
 # the Mesos messages (mesos_pch.h), and these with GoogleTest (test_pch.h).
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # CMake would also name the header itself, by an absolute path that differs in each checkout.
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+endif()
+
 # synod_precompiled_header(NAME [LINKS...]): cmake/NAME.h as the target synod_NAME.
 function(synod_precompiled_header name)
   set(target synod_${name})
