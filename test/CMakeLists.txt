@@ -331,3 +331,7 @@ foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirro
     set_tests_properties(interop_${name} PROPERTIES SKIP_RETURN_CODE 77)
   endif()
 endforeach()
+# The alert rules by promtool; and a real Prometheus beside a real cluster in which each of them is made to fire.
+synod_system_test(interop_alert_rules 120 "${PROJECT_SOURCE_DIR}/interop/prometheus/run" rules)
+synod_system_test(interop_prometheus 600 BUSY HUNT "${PROJECT_SOURCE_DIR}/interop/run" prometheus)
+set_tests_properties(interop_alert_rules interop_prometheus PROPERTIES SKIP_RETURN_CODE 77)

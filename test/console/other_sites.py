@@ -31,7 +31,7 @@ def refused_by_name(page, master):
     """A page of another site's name, which leads here: the browser takes the master for a part of that site."""
     port = master.rsplit(':', 1)[1]
     page.open(f'http://{OTHER_SITE}:{port}/')
-    page.says('is no name of it')
+    page.says('is not a host name that browsers may use')
     for options in ({}, LIKE_A_PROGRAM):
         status = page.run(f'fetch("/state", {json.dumps(options)}).then((answer) => answer.status)')
         if status != 403:
@@ -44,7 +44,7 @@ def refused_as_script(page, master):
     threading.Thread(target=server.serve_forever, daemon=True).start()
     try:
         page.open(f'http://{OTHER_SITE}:{server.server_address[1]}/')
-        page.says('another site')
+        page.says('Cross-origin reads are not allowed')
         got = page.run(f"""new Promise((done) => {{
           window.got = (answer) => done(JSON.stringify(answer));
           const script = document.createElement("script");

@@ -51,16 +51,16 @@ def runs_apps_from_elsewhere(cluster, there):
     for name, how in (('far', zk), ('near', f'--master={follower}'), ('url', f'--master=http://{leader}/')):
         out = there.text('run', how, '--name', name, '--mem', '0.0625GB', '--',
                          f'echo hello from {name}; exec sleep 1000')
-        require('run', f'{name}: 1 wanted' in out, out)
+        require('run', f'{name}: 1 desired' in out, out)
         require('ps', f'{name}.1' in there.text('ps', how), name)
-        require('explain', '1 wanted, 1 running' in there.text('explain', how, name), name)
+        require('explain', '1 desired, 1 running' in there.text('explain', how, name), name)
         wait_for('its output', lambda: f'hello from {name}' in there.text('logs', how, name))
         app = json.loads(there.text('explain', how, '--output=json', name))
         require('0.0625GB are 64 MiB', app['mem'] == 64, app['mem'])
         line = json.loads(there.text('logs', how, '--output=json', name).splitlines()[0])
         told = (line['task'], line['stream'], line['data'][:5])
         require('logs as JSON', told == (f'{name}.1', 'stdout', 'hello'), line)
-        require('kill', f'{name} ended' in there.text('kill', how, name), name)
+        require('kill', f'{name} was deleted' in there.text('kill', how, name), name)
     health = json.loads(there.text('explain', zk, '--output=json'))['health']
     require('explain as JSON', health['ok'], health)
 
@@ -117,7 +117,7 @@ def drains_an_agent(cluster):
                       and t['state'] == 'TASK_RUNNING')
     wait_for('both instances', lambda: len(agents_of_app()) == 2)
     out = cluster.run('drain', 'a1', '--grace', '5s').stdout
-    require('drain', 'a1: 1 instance of apps, until others serve elsewhere' in out and 'a1 is empty' in out, out)
+    require('drain', 'a1: 1 instance of apps, until their replacements' in out and 'a1 is drained' in out, out)
     notes = [n['kind'] for n in json.loads(cluster.run('explain', '--output=json', 'moves').stdout)['notes']]
     require('the next one runs first', notes[:notes.index('killed')].count('running') == 3, notes)
     wait_for('both on the other agent', lambda: agents_of_app() == ['a2', 'a2'])
@@ -126,7 +126,7 @@ def drains_an_agent(cluster):
     ended = [t['message'] for t in cluster.status()['tasks'] if t['agent'] == 'a1' and t['state'] == 'TASK_KILLED']
     require('what was there', ended, cluster.status()['tasks'])
     out = cluster.run('drain', 'a1', '--off').stdout
-    require('back', 'a1 may have tasks again' in out, out)
+    require('back', 'a1 accepts tasks again' in out, out)
     wait_for('status without a1', lambda: 'a1 is' not in cluster.run('status').stdout)
     cluster.run('kill', 'moves')
 
@@ -216,8 +216,8 @@ def reads_names_in_one_way(cluster):
         require(' '.join(arguments), out.returncode == code and words in told, (out.returncode, told))
     task = next(t['id'] for t in cluster.status()['tasks'] if t['name'] == 'team/shop.1')
     for name in ('team/shop', '/team/shop', 'team/shop.1', '/team/shop.1', task, task[:-1]):
-        says('team/shop: 2 wanted, 2 running', 'explain', name)
-        says('the first that is known', 'history', name)
+        says('team/shop: 2 desired, 2 running', 'explain', name)
+        says('first recorded version', 'history', name)
     for name in ('team/shop.1', '/team/shop.1', task):
         says('hello', 'exec', name, '--', 'echo', 'hello')
         says('stdout', 'files', name)
@@ -233,8 +233,8 @@ def reads_names_in_one_way(cluster):
         says('did you mean team/shop?', command[0], 'team/shpo', *command[1:],
              code=125 if command[0] == 'exec' else 1)
     says('synod restart team/shop', 'restart', 'team/shop.1', code=2)
-    says('starts another one', 'kill', '/team/shop.2')
-    wait_for('another instance', lambda: '2 wanted, 2 running' in cluster.run('explain', 'team/shop').stdout)
+    says('starts a replacement', 'kill', '/team/shop.2')
+    wait_for('another instance', lambda: '2 desired, 2 running' in cluster.run('explain', 'team/shop').stdout)
     cluster.run('job', 'rm', '/report')
 
 
@@ -243,7 +243,7 @@ def stops_and_starts(cluster):
     require('ps', 'synod start team/shop' in cluster.run('ps').stdout.replace(' --dir=' + cluster.directory, ''), '')
     require('again', 'stopped already' in cluster.run('stop', 'team/shop').stdout, '')
     cluster.run('start', 'team/shop')
-    require('as many as before', '2 wanted, 2 running' in cluster.run('explain', 'team/shop').stdout, '')
+    require('as many as before', '2 desired, 2 running' in cluster.run('explain', 'team/shop').stdout, '')
     require('not stopped', 'not stopped' in cluster.run('start', 'team/shop').stdout, '')
     cluster.run('kill', '/team/shop')
 
@@ -262,7 +262,7 @@ def speaks_as_files_are_written(cluster, folder):
     apply(sleep, 'mem: 0.03125GB', 'env: {DB_PASSWORD: hunter1}')
     require('32 MiB', json.loads(cluster.run('explain', '--output=json', 'written').stdout)['mem'] == 32, '')
     out = apply(sleep, 'mem: 1 lot', code=2)
-    require('size', 'mem: "1 lot" is no size such as 128 (MiB), 512MB or 2GB' in out, out)
+    require('size', 'mem: "1 lot" is not a size such as 128 (MiB), 512MB or 2GB' in out, out)
     out = apply(sleep, 'instances: many', code=2)
     require('number', 'instances must be a number, not "many"' in out, out)
     out = apply('container: {type: DOCKER, docker: {image: alpine, parameters: [{key: gpus, value: all}]}}', code=2)
@@ -290,7 +290,7 @@ def says_what_it_waits_for(cluster, folder):
                   '- {id: /never, cmd: sleep 1000, cpus: 0.1}\n')
     out = cluster.run('apply', path, '--timeout=5s', check=False)
     require('apply at its time limit', out.returncode == 4, out)
-    for words in ('huge: waits, because no agent has 99 cpus', 'the change goes on', ' done: small\n',
+    for words in ('huge: waiting: no agent has 99 cpus', 'the deployment continues', ' done: small\n',
                   ' not changed: never\n'):
         require('what is done and what not', words in out.stdout, out.stdout)
     cluster.run('kill', 'small', 'huge')

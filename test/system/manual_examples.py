@@ -28,11 +28,11 @@ PATIENCE = 45
 # These change nothing, so they are repeated until they show the expected state: a reader is slower than a test.
 OBSERVES = re.compile(r'curl |synod (ps|names|explain|logs|run --foreground)\b')
 # Whether a deployment is seen halfway depends on timing.
-PROGRESS = re.compile(r'[01] of 2 run version')
+PROGRESS = re.compile(r'[01]/2 ready on version')
 VARIES = re.compile('|'.join((
     r'\d{4}-\d\d-\d\dT[\d:.]+Z', r'\b[\d.]+ ?m?s\b', r'\b\d+m\b',  # times
     r'\b\d{5}\b', r'\ba\d(, a\d)?\b',  # ports and agents
-    r'(?<=web\.)\d(?= ended)', r'\d\.[0-9a-f]{8}-\d+',  # which task ends
+    r'(?<=web\.)\d(?= failed)', r'\d\.[0-9a-f]{8}-\d+',  # which task ends
     r'\d+%', r'\d+(?=/\d+ MiB)', r'\d+ failures?', r'\w+@\S+')))
 CURL = "curl -sS -H 'Host: shop.example.com' http://127.0.0.1:8000/"
 
@@ -134,13 +134,13 @@ def follows_the_tutorial(shell):
 
 
 def web_app(shell):
-    shell.expect('synod apply examples/web.yaml', 'shop/web: 2 of 2 run version 1')
+    shell.expect('synod apply examples/web.yaml', 'shop/web: 2/2 ready on version 1')
     shell.expect('synod ingress --ip 127.0.0.1 --port 8000 2>ingress.log &')
     shell.expect(CURL, 'shop v1')
 
 
 def canary(shell):
-    shell.expect('synod apply examples/canary.yaml', '... is held: the new version has 20 % of the calls ...')
+    shell.expect('synod apply examples/canary.yaml', 'shop/web: paused: ... synod promote shop/web')
     seen = collections.Counter()
 
     def both_answered():
@@ -149,7 +149,7 @@ def canary(shell):
     wait_for('answers of both versions', both_answered, PATIENCE, interval=0)
     if set(seen) != {'shop v1', 'shop v2'} or seen['shop v2'] >= seen['shop v1']:
         raise Failed(f'the canary should answer a minority of the requests: {seen}')
-    shell.expect('synod apply --go-on shop/web', 'shop/web: 2 of 2 run version 2')
+    shell.expect('synod promote shop/web', 'shop/web: 2/2 ready on version 2')
     promoted = {shell.type(CURL)[1].strip() for _ in range(10)}
     if promoted != {'shop v2'}:
         raise Failed(f'after the promotion: {promoted}')

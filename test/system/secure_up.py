@@ -61,7 +61,7 @@ class Secured:
     # ---- members
 
     def says_so(self):
-        demand(re.search(r'^ page +https://', self.c.up_output, re.M), f'up names no https page: {self.c.up_output}')
+        demand(re.search(r'^ console +https://', self.c.up_output, re.M), f'up names no https page: {self.c.up_output}')
         demand(re.search(r'^ secured ', self.c.up_output, re.M), f'up says nothing of security: {self.c.up_output}')
         demand(re.search(r'^ secured ', self.c.run('status').stdout, re.M), 'status does not say that it is secured')
         demand(self.c.status()['secured'] is True, 'status --output json does not say that it is secured')
