@@ -119,7 +119,7 @@ class Ensemble {
 
 extern "C" {
 
-[[gnu::noipa]] void measured_zkwire_decode_set_data(const Bytes* body, int count) {
+[[gnu::noinline]] void measured_zkwire_decode_set_data(const Bytes* body, int count) {
   for (int i = 0; i < count; ++i) {
     ByteView rest(*body);
     require(zkwire::decode_request_header(rest).ok());
@@ -127,27 +127,28 @@ extern "C" {
   }
 }
 
-[[gnu::noipa]] void measured_zkwire_encode_get_data_reply(const zkwire::Reply* reply, int count) {
+[[gnu::noinline]] void measured_zkwire_encode_get_data_reply(const zkwire::Reply* reply,
+                                                             int count) {
   for (int i = 0; i < count; ++i) {
     require(!zkwire::encode_reply({i, i, 0}, *reply).empty());
   }
 }
 
-[[gnu::noipa]] void measured_znode_apply_set_data(znode::State* state,
-                                                  const std::vector<znode::Command>* commands) {
+[[gnu::noinline]] void measured_znode_apply_set_data(znode::State* state,
+                                                     const std::vector<znode::Command>* commands) {
   for (const znode::Command& command : *commands) {
     require(state->apply(header(), command).outcome.code == zkwire::Code::ok);
   }
 }
 
-[[gnu::noipa]] void measured_znode_apply_create(znode::State* state,
-                                                const std::vector<znode::Command>* commands) {
+[[gnu::noinline]] void measured_znode_apply_create(znode::State* state,
+                                                   const std::vector<znode::Command>* commands) {
   for (const znode::Command& command : *commands) {
     require(state->apply(header(), command).outcome.code == zkwire::Code::ok);
   }
 }
 
-[[gnu::noipa]] void measured_storage_append(storage::Log* log, int count) {
+[[gnu::noinline]] void measured_storage_append(storage::Log* log, int count) {
   for (int i = 0; i < count; ++i) {
     const Slot slot = log->state().last.next();
     log->append(storage::Value{{1, NodeId(1)}, slot, slot.value() + 7, Bytes(data_size + 60, 'v')});
@@ -155,7 +156,7 @@ extern "C" {
 }
 
 // Segments of a hundred groups each: what one costs must not depend on how many there are.
-[[gnu::noipa]] void measured_storage_forget_segment(storage::LogIndex* index, int count) {
+[[gnu::noinline]] void measured_storage_forget_segment(storage::LogIndex* index, int count) {
   for (std::uint64_t generation = 1; generation <= static_cast<std::uint64_t>(count);
        ++generation) {
     require(index->reach_of(generation) < index->last());
@@ -163,7 +164,7 @@ extern "C" {
   }
 }
 
-[[gnu::noipa]] void measured_paxos_write_of_three(Ensemble* ensemble, int count) {
+[[gnu::noinline]] void measured_paxos_write_of_three(Ensemble* ensemble, int count) {
   for (int i = 0; i < count; ++i) {
     ensemble->propose(paxos::make_entry(paxos::EntryKind::batch, Bytes(data_size + 60, 'v')));
   }

@@ -2,7 +2,7 @@
 // counts with bench/instructions.txt. Alone it only does the work once.
 #include "bench/instructions/cases.h"
 
-extern "C" [[gnu::noipa]] void synod::bench::counting_begins() { asm volatile(""); }
+extern "C" [[gnu::noinline]] void synod::bench::counting_begins() { asm volatile(""); }
 
 int main() {
   constexpr int count = 500;

@@ -23,30 +23,30 @@ void require_resources(bool good) {
 
 extern "C" {
 
-[[gnu::noipa]] void measured_allocator_give_back(Cluster* cluster) {
+[[gnu::noinline]] void measured_allocator_give_back(Cluster* cluster) {
   cluster->give_back(std::nullopt);
 }
 
-[[gnu::noipa]] void measured_allocator_offer(Cluster* cluster) { cluster->cycle(); }
+[[gnu::noinline]] void measured_allocator_offer(Cluster* cluster) { cluster->cycle(); }
 
-[[gnu::noipa]] void measured_master_task_life(Launches* launches) { launches->fill_and_drain(); }
+[[gnu::noinline]] void measured_master_task_life(Launches* launches) { launches->fill_and_drain(); }
 
-[[gnu::noipa]] void measured_mesos_offer_json(const master::core::ToFramework* offers,
-                                              const master::Identity* identity, int count) {
+[[gnu::noinline]] void measured_mesos_offer_json(const master::core::ToFramework* offers,
+                                                 const master::Identity* identity, int count) {
   for (int i = 0; i < count; ++i) {
     require_resources(!framework_event(*offers, {"f"}, *identity, mesos::Encoding::json).empty());
   }
 }
 
-[[gnu::noipa]] void measured_mesos_offer_protobuf(const master::core::ToFramework* offers,
-                                                  const master::Identity* identity, int count) {
+[[gnu::noinline]] void measured_mesos_offer_protobuf(const master::core::ToFramework* offers,
+                                                     const master::Identity* identity, int count) {
   for (int i = 0; i < count; ++i) {
     require_resources(
         !framework_event(*offers, {"f"}, *identity, mesos::Encoding::protobuf).empty());
   }
 }
 
-[[gnu::noipa]] void measured_http_read_request(const Bytes* bytes, int count) {
+[[gnu::noinline]] void measured_http_read_request(const Bytes* bytes, int count) {
   for (int i = 0; i < count; ++i) {
     http::RequestReader reader({64 << 10, 1 << 20});
     require_resources(reader.feed(*bytes).ok() && reader.is_done());

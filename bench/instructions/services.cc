@@ -79,20 +79,20 @@ void change_some(core::Core* apps, int count) {
 
 extern "C" {
 
-[[gnu::noipa]] void measured_services_change_among_100(core::Core* apps, int count) {
+[[gnu::noinline]] void measured_services_change_among_100(core::Core* apps, int count) {
   change_some(apps, count);
 }
 
-[[gnu::noipa]] void measured_services_change_among_1000(core::Core* apps, int count) {
+[[gnu::noinline]] void measured_services_change_among_1000(core::Core* apps, int count) {
   change_some(apps, count);
 }
 
-[[gnu::noipa]] void measured_services_change_among_10000(core::Core* apps, int count) {
+[[gnu::noinline]] void measured_services_change_among_10000(core::Core* apps, int count) {
   change_some(apps, count);
 }
 
 // All in one request.
-[[gnu::noipa]] void measured_services_change_of_1000(core::Core* apps, core::Deploy* all) {
+[[gnu::noinline]] void measured_services_change_of_1000(core::Core* apps, core::Deploy* all) {
   change(apps, std::move(*all));
 }
 

@@ -17,8 +17,8 @@ void Reconfigurer::think() {
   if (std::exchange(thinking_, true)) {
     return;
   }
-  const auto pause = Duration::nanos(prng_.between(0, options_.gap_max.nanos()));
-  lane_.after(pause, scope_.wrap([this] {
+  const auto gap = Duration::nanos(prng_.between(0, options_.gap_max.nanos()));
+  lane_.after(gap, scope_.wrap([this] {
     thinking_ = false;
     send();
   }));
