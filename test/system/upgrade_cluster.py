@@ -156,7 +156,7 @@ class Upgrade:
         self.tasks()
         self.is_as_it_was(stored, answers)
         status = self.c.run('status').stdout
-        demand(self.tls or not self.was_open or 'synod rights' in status or '--local' in status,
+        demand(self.tls or not self.was_open or 'synod acl' in status or '--local' in status,
                f'how to close it: {status}')
         print(' by down and up: the same', flush=True)
 

@@ -154,7 +154,7 @@ class Walls(Company):
     def nobody_is_root_by_saying_so(self) -> None:
         app: dict[str, Any] = {'id': '/shop/root', 'cmd': 'id -u; sleep 1000', 'cpus': 0.1, 'mem': 32, 'user': 'root'}
         status, body, _ = self.ask('services', 'POST', '/v2/apps', self.as_bearer('ann'), app)
-        demand(status == 422 and 'not as root' in body and 'synod rights limit /shop' in body, f'{status} {body}')
+        demand(status == 422 and 'not as root' in body and 'synod acl limit /shop' in body, f'{status} {body}')
         image: dict[str, Any] = {'type': 'DOCKER', 'docker': {'image': 'debian'},
                                  'volumes': [{'containerPath': '/x', 'hostPath': '/etc', 'mode': 'RO'}]}
         app = {**app, 'user': None, 'container': image}

@@ -7,6 +7,7 @@
 
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/mount_words.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
 
@@ -25,8 +26,7 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
 
 // "64m", "1gb", "4096"
 std::optional<std::uint64_t> bytes_of(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  text = text::to_lower(text);
   if (text.size() > 1 && text.back() == 'b') {
     text.pop_back();
   }

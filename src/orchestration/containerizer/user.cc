@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "orchestration/containerizer/bundle.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
 
@@ -16,23 +17,11 @@ std::optional<std::uint32_t> id_number(std::string_view text) {
                                                               : std::nullopt;
 }
 
-std::vector<std::string_view> parts_of(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const std::size_t end = text.find(separator);
-    parts.push_back(text.substr(0, end));
-    if (end == std::string_view::npos) {
-      return parts;
-    }
-    text.remove_prefix(end + 1);
-  }
-}
-
 // The first line whose name or number is that; with `fields_min` fields at least.
 std::vector<std::string_view> find_line(const std::string& file, std::string_view wanted,
                                         std::size_t fields_min) {
-  for (const std::string_view line : parts_of(file, '\n')) {
-    auto fields = parts_of(line, ':');
+  for (const std::string_view line : text::split(file, '\n')) {
+    auto fields = text::split(line, ':');
     if (fields.size() >= fields_min && !wanted.empty() &&
         (fields[0] == wanted || fields[2] == wanted)) {
       return fields;
@@ -43,12 +32,12 @@ std::vector<std::string_view> find_line(const std::string& file, std::string_vie
 
 std::vector<std::uint32_t> groups_with(const std::string& file, std::string_view member) {
   std::vector<std::uint32_t> groups;
-  for (const std::string_view line : parts_of(file, '\n')) {
-    const auto fields = parts_of(line, ':');
+  for (const std::string_view line : text::split(file, '\n')) {
+    const auto fields = text::split(line, ':');
     if (fields.size() < 4) {
       continue;
     }
-    for (const std::string_view name : parts_of(fields[3], ',')) {
+    for (const std::string_view name : text::split(fields[3], ',')) {
       if (const auto number = id_number(fields[2]); name == member && number) {
         groups.push_back(*number);
         break;

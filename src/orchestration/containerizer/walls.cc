@@ -13,8 +13,8 @@ using access::Walls;
 // Who owns the folder above can set it.
 std::string beyond_walls(const Walls& walls, const std::string& what, const std::string& setting) {
   const std::string top = access::top_of(walls.place);
-  return "tasks of " + top + " " + what + "; an owner of / can allow it: synod rights limit " +
-         top + " " + setting;
+  return "tasks of " + top + " " + what + "; an owner of / can allow it: synod acl limit " + top +
+         " " + setting;
 }
 
 // Of its passwd nobody here knows anything: a name may be anybody there.

@@ -273,7 +273,7 @@ std::string ApiServer::why_no_rights() const {
   if (const std::string& flag = options_.guests.wanted_open; !flag.empty()) {
     return "This master was started with " + flag +
            ", and access control authenticates every caller. Start it without this flag; for "
-           "anonymous read access use `synod rights grant anyone see /`";
+           "anonymous read access use `synod acl grant anyone see /`";
   }
   if (const auto old = reports_.before(mesos::internal_protocol_of_rights); !old.empty()) {
     return "The agent at " + old.front() +

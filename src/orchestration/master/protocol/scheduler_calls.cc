@@ -10,6 +10,7 @@
 #include "orchestration/translate/framework.h"
 #include "orchestration/translate/resources.h"
 #include "orchestration/translate/task.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::master {
 
@@ -231,12 +232,7 @@ bool has_member(const Call& call) {
 }
 
 // Name of the member that a call of this type must have.
-std::string member_name(const Call& call) {
-  std::string name = Call::Type_Name(call.type());
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return name;
-}
+std::string member_name(const Call& call) { return text::to_lower(Call::Type_Name(call.type())); }
 
 std::optional<std::string> subscribe_error(const Call& call) {
   if (call.framework_id().value() != call.subscribe().framework_info().id().value()) {

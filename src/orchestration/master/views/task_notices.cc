@@ -57,7 +57,7 @@ void add_root_notices(const NoticeFacts& facts, std::vector<Notice>* notices) {
     notices->push_back({"root_namespace",
                         "tasks of " + place + " run as root, so whoever may change " + place +
                             " is root on agents",
-                        "synod rights limit " + place + " run_as=own"});
+                        "synod acl limit " + place + " run_as=own"});
   }
   for (const auto& [place, is_app] : started_unrestricted(facts)) {
     if (!roots.contains(access::top_of(place))) {

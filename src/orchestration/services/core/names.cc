@@ -4,23 +4,12 @@
 #include <vector>
 
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services::core {
 namespace {
 
 constexpr std::size_t label_size_max = 63;  // of names of hosts
-
-std::vector<std::string_view> parts_of(std::string_view text, char border) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const std::size_t end = std::min(text.find(border), text.size());
-    parts.push_back(text.substr(0, end));
-    if (end == text.size()) {
-      return parts;
-    }
-    text.remove_prefix(end + 1);
-  }
-}
 
 bool is_label(std::string_view label) {
   if (label.empty() || label.size() > label_size_max || label.front() == '-' ||
@@ -38,8 +27,8 @@ std::optional<std::string> wrong_with_name(std::string_view name) {
   if (name.size() > limits::app_name.value) {
     return limits::past(limits::app_name);
   }
-  for (const std::string_view element : parts_of(name, '/')) {
-    for (const std::string_view label : parts_of(element, '.')) {
+  for (const std::string_view element : text::split(name, '/')) {
+    for (const std::string_view label : text::split(element, '.')) {
       if (!is_label(label)) {
         return "the name \"" + std::string(name) +
                "\" must be 1 to 63 of a-z, 0-9 and -, and begin and end with a letter or digit; "
@@ -57,7 +46,7 @@ std::optional<std::string> wrong_with_name(std::string_view name) {
 std::string absolute_name(std::string_view written, std::string_view group) {
   std::vector<std::string_view> elements;
   const auto go = [&elements](std::string_view path) {
-    for (const std::string_view element : parts_of(path, '/')) {
+    for (const std::string_view element : text::split(path, '/')) {
       if (element == ".." && !elements.empty()) {
         elements.pop_back();
       } else if (!element.empty() && element != "." && element != "..") {

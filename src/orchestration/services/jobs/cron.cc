@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "platform/base/text/strings.h"
+
 namespace synod::services::jobs {
 namespace {
 
@@ -37,17 +39,6 @@ constexpr Named macros[] = {{"@YEARLY", "0 0 1 1 *"},  {"@ANNUALLY", "0 0 1 1 *"
 
 std::int64_t floor_of(std::int64_t value, std::int64_t unit) {
   return value / unit - (value % unit < 0 ? 1 : 0);
-}
-
-std::vector<std::string_view> split(std::string_view text, std::string_view separators) {
-  std::vector<std::string_view> parts;
-  std::size_t from = 0;
-  while (from <= text.size()) {
-    const std::size_t end = std::min(text.find_first_of(separators, from), text.size());
-    parts.push_back(text.substr(from, end - from));
-    from = end + 1;
-  }
-  return parts;
 }
 
 Error bad(const Field& field, std::string_view item, const std::string& what) {
@@ -159,7 +150,7 @@ class CronReader {
   Result<Cron> read(std::string_view text) {
     const std::string loud = text::to_upper(text);
     std::vector<std::string_view> fields;
-    for (const std::string_view part : split(loud, " \t")) {
+    for (const std::string_view part : text::fields(loud, " \t")) {
       if (!part.empty()) {
         fields.push_back(part);
       }
@@ -205,7 +196,7 @@ class CronReader {
   }
 
   static Status read_plain(const Field& field, std::string_view text, std::uint64_t* values) {
-    for (const std::string_view item : split(text, ",")) {
+    for (const std::string_view item : text::split(text, ',')) {
       SYNOD_TRY_ASSIGN(const std::uint64_t some, values_of(field, item));
       *values |= some;
     }
@@ -214,7 +205,7 @@ class CronReader {
 
   Status read_years(std::string_view text) {
     cron_.years_.reset();
-    for (const std::string_view item : split(text, ",")) {
+    for (const std::string_view item : text::split(text, ',')) {
       SYNOD_TRY_ASSIGN(const Values range, range_of(year_field, item));
       for (std::uint32_t year = range.from; year <= range.to; year += range.step) {
         cron_.years_.set(year - year_field.low);
@@ -224,7 +215,7 @@ class CronReader {
   }
 
   Status read_days(std::string_view text) {
-    for (const std::string_view item : split(text, ",")) {
+    for (const std::string_view item : text::split(text, ',')) {
       if (item == "L") {
         cron_.before_last_ |= 1;
       } else if (item.starts_with("L-")) {
@@ -248,7 +239,7 @@ class CronReader {
   }
 
   Status read_weekdays(std::string_view text) {
-    for (const std::string_view item : split(text, ",")) {
+    for (const std::string_view item : text::split(text, ',')) {
       const std::size_t hash = item.find('#');
       const bool last = item.size() > 1 && item.ends_with('L');
       if (hash != std::string_view::npos || last) {
