@@ -149,7 +149,7 @@ class Confinement(Company):
     # ---- before the framework takes the offers
 
     def what_runs_as_root_is_named(self) -> None:
-        step = 'rights limit /old run_as=own'
+        step = 'acl limit /old run_as=own'
         demand(step in self.said_by_rights_on, f'rights on: {self.said_by_rights_on}')
         demand(step in self.notices() and '/pay' not in self.notices(), f'status: {self.notices()}')
         self.olga.run(*step.split())

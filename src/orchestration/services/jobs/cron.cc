@@ -149,12 +149,7 @@ class CronReader {
  public:
   Result<Cron> read(std::string_view text) {
     const std::string loud = text::to_upper(text);
-    std::vector<std::string_view> fields;
-    for (const std::string_view part : text::fields(loud, " \t")) {
-      if (!part.empty()) {
-        fields.push_back(part);
-      }
-    }
+    const std::vector<std::string_view> fields = text::fields(loud, " \t");
     if (!fields.empty() && fields[0].starts_with('@')) {
       return read_word(fields);
     }
