@@ -112,6 +112,28 @@ void add_oversubscription_flags(Flags& flags, AgentFlags& given) {
                         "the revocable amount is fixed and reported to masters immediately");
 }
 
+void add_container_flags(Flags& flags, AgentFlags& given) {
+  agent::Options& options = given.options;
+  flags.text("isolation", &given.isolation,
+             "auto, or a list of posix/cpu, posix/mem, cgroups/cpu, cgroups/mem");
+  flags.text("launcher", &given.launcher, "posix: without cgroups");
+  flags.text("containerizers", &given.containerizers,
+             "mesos, docker: both are enabled if the machine supports them");
+  flags.text("cgroups_hierarchy=DIR", &options.cgroups.hierarchy, "where cgroups are mounted");
+  flags.text("cgroups_root", &options.cgroups.root, "parent cgroup of all containers");
+  flags.toggle("cgroups_enable_cfs", &options.cgroups_enable_cfs,
+               "enforce CPU limits with CFS quotas");
+  flags.text("sandbox_directory=DIR", &options.sandbox_directory,
+             "where the sandbox is mounted in a container");
+  flags.text("docker_config", &given.docker_config,
+             "config.json with credentials for registries: a path or the text itself");
+  flags.text("docker_registry=HOST", &given.docker_registry,
+             "registry for image names without a host");
+  flags.text("container_network=CIDR", &given.container_network,
+             "address range for containers with their own network");
+  flags.duration("image_unused_max", &options.image_unused_max, "how long an unused image is kept");
+}
+
 void add_flags(Flags& flags, AgentFlags& given) {
   agent::Options& options = given.options;
   flags.environment_prefix("MESOS_");
@@ -137,26 +159,9 @@ void add_flags(Flags& flags, AgentFlags& given) {
   flags.toggle("authenticate_http_executors", &options.asks_executors,
                "require executors to authenticate with a token from the agent");
   flags.without_meaning("jwt_secret_key", "the agent generates its own key for executor tokens");
-  flags.text("authenticatee", &given.authenticatee, "crammd5 alone");
+  flags.text("authenticatee", &given.authenticatee, "only crammd5 is supported");
   add_socket_flags(flags, given.socket);
-  flags.text("isolation", &given.isolation,
-             "auto, or a list of posix/cpu, posix/mem, cgroups/cpu, cgroups/mem");
-  flags.text("launcher", &given.launcher, "posix: without cgroups");
-  flags.text("containerizers", &given.containerizers,
-             "mesos, docker: both are enabled if the machine supports them");
-  flags.text("cgroups_hierarchy=DIR", &options.cgroups.hierarchy, "where cgroups are mounted");
-  flags.text("cgroups_root", &options.cgroups.root, "parent cgroup of all containers");
-  flags.toggle("cgroups_enable_cfs", &options.cgroups_enable_cfs,
-               "enforce CPU limits with CFS quotas");
-  flags.text("sandbox_directory=DIR", &options.sandbox_directory,
-             "where the sandbox is mounted in a container");
-  flags.text("docker_config", &given.docker_config,
-             "config.json with credentials for registries: a path or the text itself");
-  flags.text("docker_registry=HOST", &given.docker_registry,
-             "registry for image names without a host");
-  flags.text("container_network=CIDR", &given.container_network,
-             "address range for containers with their own network");
-  flags.duration("image_unused_max", &options.image_unused_max, "how long an unused image is kept");
+  add_container_flags(flags, given);
   add_sandbox_flags(flags, given);
   add_oversubscription_flags(flags, given);
   flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
