@@ -138,6 +138,17 @@ def a_failed_deployment_exits_with_1(cluster):
     expect(cluster, 'delete web')
 
 
+def an_unchanged_crash_loop_is_no_success(cluster):
+    write('loop.json', {'id': 'loop', 'cmd': 'sleep 2; exit 3', 'cpus': 0.1, 'mem': 32, 'backoffFactor': 1})
+    expect(cluster, 'apply loop.json', 'loop: done')
+    wait_for('a crash loop', lambda: 'Failed (CrashLoop)' in cluster.run('explain', 'loop', check=False).stdout)
+    wait_for('it to run again', lambda: ' running ' in cluster.run('ps', 'loop').stdout)
+    expect(cluster, 'apply loop.json', 'exit status 3', code=1)
+    write('loop.json', {'id': 'loop', 'cmd': 'exec sleep 1000', 'cpus': 0.1, 'mem': 32})
+    expect(cluster, 'apply loop.json', 'loop: done')
+    expect(cluster, 'delete loop')
+
+
 def a_missing_scheduler_is_reported(cluster):
     wait_for('a healthy cluster', lambda: cluster.status()['health']['ok'], interval=0.2)
     standby = next(one['name'] for one in cluster.status()['schedulers'] if not one['leader'])
@@ -148,7 +159,7 @@ def a_missing_scheduler_is_reported(cluster):
 
 CHECKS = (init_writes_a_valid_file, errors_name_file_line_and_field, jobs_are_named_like_apps, logs_tail,
           inspect_prints_what_apply_accepts, usual_names_work, a_failed_deployment_exits_with_1,
-          a_missing_scheduler_is_reported)
+          an_unchanged_crash_loop_is_no_success, a_missing_scheduler_is_reported)
 
 
 def main():

@@ -84,14 +84,32 @@ class DeploymentFollower {
       return exit_success;
     }
     if (state == "succeeded") {
-      for (const Json& app : deployment["apps"].items()) {
-        print(fmt::format(" {}: done in {:.1f} s", app["name"].as_string(),
-                          static_cast<double>(waiting_.elapsed().millis()) / 1000));
-      }
-      return exit_success;
+      return show_succeeded(deployment);
     }
     show_wait(name, deployment["reason"].as_string(), std::string(message));
     return std::nullopt;
+  }
+
+  int show_succeeded(const Json& deployment) {
+    int exit = exit_success;
+    for (const Json& app : deployment["apps"].items()) {
+      const std::string name(app["name"].as_string());
+      // Applying an unchanged file succeeds at once, also between two crashes.
+      if (options_.command == "apply") {
+        const auto now = find_app(session_, target_, name);
+        if (now.ok() && (*now)["status"]["state"].as_string() == "Failed") {
+          const Json& status = (*now)["status"];
+          print(fmt::format(" {}: Failed ({}): {}", name, status["reason"].as_string(),
+                            status["message"].as_string()));
+          show_advice(app);
+          exit = exit_failed;
+          continue;
+        }
+      }
+      print(fmt::format(" {}: done in {:.1f} s", name,
+                        static_cast<double>(waiting_.elapsed().millis()) / 1000));
+    }
+    return exit;
   }
 
   void show_failed(const Json& deployment) const {

@@ -196,7 +196,7 @@ std::string change_in_words(const Json& app) {
     return "is updated in place; its instances keep running";
   }
   if (action == "none") {
-    return app["changing"].as_bool() ? "nothing changes; its last deployment is still in progress"
+    return app["changing"].as_bool() ? "nothing changes; its last deployment has not succeeded"
                                      : "nothing changes";
   }
   const bool ends_first = app["ends_first"].as_bool();
