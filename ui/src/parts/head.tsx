@@ -128,7 +128,7 @@ export function Head({ store, tab, text, find }: Props) {
           <input
             id="find"
             type="search"
-            placeholder="Search apps, tasks, agents, znodes"
+            placeholder="Search apps, tasks, znodes"
             value={text}
             onInput={(event) => find(event.currentTarget.value)}
           />

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { App, Job, Version } from '../data/shapes';
 import { jobOfTask } from '../data/store';
-import { need } from '../views/overview';
+import { need, running } from '../views/overview';
 import { statusOf } from './versions';
 
 const app = (state: string) => ({ running: 2, instances: 2, why: null, status: { state } }) as App;
@@ -22,4 +22,9 @@ test('the task of a failed run belongs to its job', () => {
   const job = { job: { id: 'tax' }, runs: [], succeeded: [], failed: [{ tasks: [{ id: 't1' }] }] } as unknown as Job;
   assert.equal(jobOfTask([job], 't1'), 'tax');
   assert.equal(jobOfTask([job], 't2'), '');
+});
+
+test('a rolling update does not show more instances than desired as a fraction', () => {
+  assert.equal(running({ ...app('Progressing'), running: 4 }), '2, 2 extra');
+  assert.equal(running({ ...app('Degraded'), running: 1 }), '1 of 2');
 });

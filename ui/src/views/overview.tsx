@@ -49,8 +49,11 @@ export function running(app: App): string {
   }
   // What is tried out runs beside all that is wanted.
   const trial = trialWord(app);
-  const enough = app.running === app.instances || (trial && app.running > app.instances);
-  const run = enough ? String(app.instances) : `${app.running} of ${app.instances}`;
+  const extra = trial ? 0 : app.running - app.instances;
+  const run =
+    app.running < app.instances
+      ? `${app.running} of ${app.instances}`
+      : `${app.instances}${extra > 0 ? `, ${extra} extra` : ''}`;
   const failed = app.failures ? `, after ${plural(app.failures, 'failure')}` : '';
   return `${run}${failed}${trial && `, ${trial}`}`;
 }
@@ -211,6 +214,8 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
   const now = store.now();
   const used = usedByApp(store.rows.tasks, store.rows.used, servicesId(store));
   const of = (app: App) => used.get(app.name) ?? [0, 0];
+  // A rolling update runs more instances than desired.
+  const allocated = (app: App) => Math.max(app.instances, app.running);
   const columns: Column<App>[] = [
     { head: 'App', value: (app) => app.name },
     { head: 'Status', value: (app) => app.status?.state ?? '', width: '104px', hide: true },
@@ -263,8 +268,8 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
         <State status={app.status} />,
         <Instances counts={countsOf(app)} text={running(app)} />,
         <span title={fully(app.configured_at_ms ?? 0)}>v{app.version}</span>,
-        `${amount(of(app)[0])} of ${amount(Math.round(app.cpus * app.instances * 100) / 100)}`,
-        partOf(of(app)[1], app.mem * app.instances),
+        `${amount(of(app)[0])} of ${amount(Math.round(app.cpus * allocated(app) * 100) / 100)}`,
+        partOf(of(app)[1], app.mem * allocated(app)),
         since(app.since_at_ms, now),
       ]}
       because={because}
