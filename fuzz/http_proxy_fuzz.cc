@@ -22,6 +22,7 @@ void one(ByteView input) {
 }
 
 std::vector<Bytes> seeds() {
+  // NOLINTBEGIN(bugprone-suspicious-missing-comma): long seeds are split over two lines
   return {
       "\x07POST /a/%2e%2e/b;c?d HTTP/1.1\r\nHost: h:80\r\nConnection: Content-Length, X\r\nX: 1\r\n"
       "Content-Length: 2\r\n\r\nab",
@@ -32,6 +33,7 @@ std::vector<Bytes> seeds() {
       "1\r\na\r\n0\r\n\r\n",
       "\x27HTTP/1.0 200 OK\r\nConnection: Content-Length\r\nContent-Length: 1, 1\r\n\r\na",
       "\x47HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n"};
+  // NOLINTEND(bugprone-suspicious-missing-comma)
 }
 
 SYNOD_FUZZ_TARGET(http_proxy, one, seeds);

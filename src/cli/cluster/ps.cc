@@ -64,7 +64,7 @@ std::vector<std::string> row_of(const Json& instance, const Json& app, const Clu
   const std::string last = !progress.empty() ? progress
                            : !probe.empty()  ? probe
                                              : std::string(instance["last"].as_string());
-  const auto dash = [](std::string text) { return text.empty() ? "-" : text; };
+  const auto dash = [](const std::string& text) { return text.empty() ? "-" : text; };
   return {
       std::string(instance["name"].as_string()),
       phase_of(instance, task),

@@ -191,8 +191,6 @@ class LabelReader {
   void check_proxy_label(const std::string& name, const std::string& value) {
     if (name.starts_with(haproxy_prefix)) {
       check_haproxy_label(name, value);
-    } else if (restricts_at_other_proxy(name)) {
-      block(std::nullopt, unenforced(name));
     } else if (name == "ingress.port") {
       if (!value.empty() && !port_named(value)) {
         block(std::nullopt, "label ingress.port names no port of the app");
@@ -201,7 +199,7 @@ class LabelReader {
       if (!is_one_of(value, {"only", "", "false", "off"})) {
         block(std::nullopt, "label ingress.https must be \"only\" or \"off\"");
       }
-    } else if (name.starts_with("ingress.")) {
+    } else if (name.starts_with("ingress.") || restricts_at_other_proxy(name)) {
       block(std::nullopt, unenforced(name));
     }
   }

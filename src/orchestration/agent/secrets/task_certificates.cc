@@ -14,7 +14,7 @@ using json::Value;
 // How long a start waits for a master.
 constexpr Duration certificate_patience = Duration::seconds(5);
 constexpr Duration pause_between_tries = Duration::millis(200);
-constexpr Duration half_a_day = Duration::seconds(12 * 3600);
+constexpr Duration half_a_day = Duration::seconds(3600) * 12;
 // After a try that failed, while the task runs.
 constexpr Duration pause_between_renewals = Duration::seconds(60);
 
