@@ -176,15 +176,16 @@ TEST_F(Spelled, no_path_opens_a_secured_server_but_that_of_executors) {
           continue;
         }
         EXPECT_THAT(ask(*router, "POST", spelling, "application/json"),
-                    StartsWith(is_open ? "503 " : "403 Here at https://"))
+                    StartsWith(is_open ? "503 " : "403 On this server at https://"))
             << name << " " << spelling;
       }
       for (const std::string& spelling :
            {path + open, open + "/.." + "/../.." + path + "/x", path + "?" + open,
             path + "%2F" + open, path + "%3F" + open, open + "/" + path}) {
         const std::string type = "application/recordio";
-        EXPECT_THAT(ask(*router, "POST", spelling, type),
-                    StartsWith(is_open && spelling == path + "?" + open ? "503 " : "403 Here"))
+        EXPECT_THAT(
+            ask(*router, "POST", spelling, type),
+            StartsWith(is_open && spelling == path + "?" + open ? "503 " : "403 On this server"))
             << name << " " << spelling;
       }
       for (const char* method : {"GET", "HEAD", "OPTIONS", "ODD"}) {

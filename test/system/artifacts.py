@@ -279,7 +279,7 @@ class Artifacts:
         wait_for('curl to end', lambda: not self.children())
         self.s.flows.set()
         expect('the next one', self.finishes('after', 'wc -c <big', f'{self.s.url}/big'), '5000000\n')
-        ends = {s['uuid'] for s in self.f.updates['lost'] if s['state'] in TERMINAL}
+        ends = {s.get('uuid') for s in self.f.updates['lost'] if s['state'] in TERMINAL}  # the master's has none
         expect('ends', len(ends), 1)
 
     def run(self):

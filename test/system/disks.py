@@ -188,11 +188,10 @@ class Scene:
             open(filler, 'wb').close()
             second.start()
             self.wait()
-            with open(filler, 'wb') as f:
+            with open(filler, 'wb', buffering=0) as f:  # closing would fail on what is left in a buffer
                 try:
                     while True:
                         f.write(bytes(1 << 16))
-                        f.flush()
                 except OSError:
                     pass
             self.write(60, self.servers[0], self.servers[2])

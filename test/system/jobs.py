@@ -90,7 +90,7 @@ def commands(world: 'World') -> None:
             (['job', 'show', 'nightly'], 0, '0 3 * * * Europe/Berlin'),
             (['job', 'run', 'never', '--cron', '0 0 31 2 *', '--', 'true'], 2,
              'schedules.0.cron specifies a date that never'),
-            (['job', 'run', 'mars', '--cron', '@daily', '--timezone', 'Mars/Base', '--', 'true'], 2, 'no time zone'),
+            (['job', 'run', 'mars', '--cron', '@daily', '--timezone', 'Mars/Base', '--', 'true'], 2, 'not a time zone'),
             (['job', 'run', 'long', '--detach', '--', 'exec sleep 80000'], 0, 'started'),
             (['job', 'rm', 'long'], 1, 'long has active runs'),
             (['job', 'stop', 'long'], 0, 'stopped'),

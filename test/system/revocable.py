@@ -125,7 +125,7 @@ def the_rest_is_refused(agent):
                         ([f'--resource_estimator={ESTIMATOR}'], 'needs the parameter resources'),
                         ([f'--qos_controller={CONTROLLER}'], 'needs the parameter load_threshold_5min'),
                         (flags('ports:[1-2]'), 'ports'), (flags('cpus(db):1'), 'without a role'),
-                        (flags(load_threshold_5min='high'), 'is a number'),
+                        (flags(load_threshold_5min='high'), 'must be a number'),
                         (flags(load_threshold_1min='1'), 'unknown parameter load_threshold_1min')):
         answer = agent.refuses(*given)
         expect(f'{given}: {answer}', said in answer, True)

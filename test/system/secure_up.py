@@ -192,7 +192,9 @@ class Secured:
                 if context is None:
                     # Four bytes are less than a TLS header: the server would wait for more until it times out.
                     plain.shutdown(socket.SHUT_WR)
-                return connection.recv(100)
+                answer = connection.recv(100)
+                is_tls_alert = context is None and answer.startswith(b'\x15\x03')
+                return b'' if is_tls_alert else answer
         except (ssl.SSLError, ConnectionError):
             return b''
 

@@ -54,7 +54,7 @@ class Walls(Company):
         why = self.ann.run('exec', 'shop/web', '--', 'true', code=125).stderr
         demand('ann may change /shop/web, not enter it' in why and 'olga can grant' in why, f'exec of ann: {why}')
         why = self.gil.refused('files', 'shop/web')
-        demand('gil may' in why and 'read' in why, f'files of gil: {why}')
+        demand('gil does not have the permission read' in why, f'files of gil: {why}')
 
     def who_may_enter_one_folder_runs_commands_there(self) -> None:
         self.olga.run('rights', 'grant', '@shop', 'enter', '/shop')

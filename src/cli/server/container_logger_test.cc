@@ -30,7 +30,8 @@ TEST(ContainerLogger, nothing_is_moved_aside_unless_it_is_asked_for) {
       {"name":"org_apache_mesos_LogrotateContainerLogger","parameters":[
         {"key":"max_stdout_size","value":"much"}]}]}]})");
   ASSERT_FALSE(wrong.ok());
-  EXPECT_EQ(wrong.error().message, "--modules: max_stdout_size: \"much\" is no size such as 10MB");
+  EXPECT_EQ(wrong.error().message,
+            "--modules: max_stdout_size: \"much\" is not a size such as 10MB");
 }
 
 }  // namespace
