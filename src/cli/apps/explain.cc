@@ -366,8 +366,8 @@ int explain_main(const std::vector<std::string>& arguments) {
   Flags flags("explain");
   add_target_flags(flags, &options);
   flags.rest("NAME", &names,
-             "an app (web), its name (web.synod), an instance (web.1), a job or a task ID; the "
-             "cluster if absent");
+             "an app (web), its name (web.synod), an instance (web.1), a job or a task ID "
+             "(default: the cluster)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

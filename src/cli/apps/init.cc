@@ -85,7 +85,7 @@ int init_main(const std::vector<std::string>& arguments) {
   std::string path;
   Flags flags("init");
   flags.path("file,-f", &path, "the file to write instead of NAME.yaml; - is standard output");
-  flags.rest("NAME", &names, "the app's name; web if absent");
+  flags.rest("NAME", &names, "the app's name (default: web)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

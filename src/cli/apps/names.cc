@@ -74,7 +74,7 @@ std::string answered_by(const Json& app) {
     text += (text.empty() ? "" : ", ") + std::string(instance["address"].as_string()) +
             (ports.empty() ? "" : ":" + std::to_string(ports.front().as_int()));
   }
-  return text.empty() ? "nobody"
+  return text.empty() ? "none"
                       : text + (told <= most ? "" : fmt::format(" and {} more", told - most));
 }
 
@@ -97,7 +97,7 @@ int list_names(const Json& names, const std::vector<std::string>& wanted) {
     }
   }
   if (rows.size() == 1) {
-    std::printf(" no app runs here yet: %s\n",
+    std::printf(" no apps yet: %s\n",
                 as_typed("synod run --name web --port 8080 -- COMMAND").c_str());
     return exit_success;
   }
@@ -253,7 +253,7 @@ int names_main(const std::vector<std::string>& arguments) {
   bool wants_calls = false;
   flags.toggle("calls", &wants_calls,
                "show the traffic metrics of the last minute: requests, errors and latency");
-  flags.rest("NAME", &wanted, "an app (shop/web) or its name (web.shop.synod); all if absent");
+  flags.rest("NAME", &wanted, "an app (shop/web) or its name (web.shop.synod) (default: all)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -380,7 +380,7 @@ int run_main(const std::vector<std::string>& arguments) {
   RunOptions options;
   Flags flags("run");
   add_target_flags(flags, &target_options);
-  flags.text("name=NAME", &options.name, "the app's name; generated if absent");
+  flags.text("name=NAME", &options.name, "the app's name (default: generated)");
   flags.text("cpus=NUMBER", &options.cpus, "CPUs of each instance");
   flags.text("mem=SIZE", &options.mem, "memory of each instance: MiB, or with a unit such as 2GB");
   flags.text("disk=SIZE", &options.disk, "disk space of each instance");

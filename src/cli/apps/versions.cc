@@ -84,7 +84,7 @@ Result<std::string> version_of(const Json& app, const std::string& typed) {
   if (typed.empty() && versions.size() > 1 && versions[0]["by"].as_string() == "synod") {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{0} was already rolled back automatically, because version {1} "
-                             "failed; name a version to deploy it anyway",
+                             "failed; give a version number to deploy one anyway",
                              name, versions[1]["number"].as_int())};
   }
   if (typed.empty() && app.find("status") != nullptr) {
@@ -93,8 +93,9 @@ Result<std::string> version_of(const Json& app, const std::string& typed) {
         return std::string(version["version"].as_string());
       }
     }
-    return Error{ErrorCode::not_found,
-                 name + " has no earlier stable version; name a version to deploy it anyway"};
+    return Error{
+        ErrorCode::not_found,
+        name + " has no earlier stable version; give a version number to deploy one anyway"};
   }
   if (typed.empty()) {
     return versions.size() < 2

@@ -182,11 +182,11 @@ bool Session::wait(Duration duration) {
 void add_target_flags(Flags& flags, TargetOptions* options) {
   flags.set_common(true);
   flags.text("dir=DIR", &options->directory,
-             "the cluster's directory; without it SYNOD_DIR, then ./.synod");
+             "the cluster's directory (default: SYNOD_DIR, then ./.synod)");
   flags.text("zk=URL", &options->zk, "the coordinators: zk://host:port,.../mesos");
   flags.text("master=ADDRESS", &options->master, "a master: HOST, HOST:PORT or its master.sock");
   flags.text("tls=FILE", &options->tls,
-             "client key, certificate and CA in one file, for HTTPS; without it SYNOD_TLS");
+             "client key, certificate and CA in one file, for HTTPS (default: SYNOD_TLS)");
   flags.text("output=text|json", &options->output, "the output format");
   flags.set_common(false);
 }

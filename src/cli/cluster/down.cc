@@ -176,7 +176,7 @@ int down_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
   Flags flags("down");
   flags.text("dir=DIR", &options.directory,
-             "the cluster's directory; without it SYNOD_DIR, then ./.synod");
+             "the cluster's directory (default: SYNOD_DIR, then ./.synod)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -184,7 +184,7 @@ JoinPlan plan_join(JoinWishes wishes, const coordinator::ZooConfig& members,
             (wishes.closed || !login.empty() ? "?" : "") +
             (wishes.closed ? "tls=" + wishes.tls + (login.empty() ? "" : "&") : "") + login;
   plan.settings = fmt::format(
-      "# Written by `synod join`; what synod.conf says counts more.\n"
+      "# Written by `synod join`; synod.conf takes precedence.\n"
       "SYNOD_IP={}\nSYNOD_ZK={}\n",
       wishes.own_address, plan.zk);
   if (!wishes.tls.empty()) {
