@@ -17,7 +17,7 @@ from ports import free_base_port  # noqa: E402
 
 FORGED = {'none': 'signed with "none"', 'public-key': 'signed with "HS256"', 'audience': '(aud)', 'nonce': '(nonce)',
           'ended': 'has expired', 'issuer': 'different issuer', 'another-key': 'signature',
-          'another-sub': 'different user'}
+          'another-sub': 'belongs to another account'}
 
 
 def demand(condition: object, what: str) -> None:

@@ -44,7 +44,7 @@ def refused_as_script(page, master):
     threading.Thread(target=server.serve_forever, daemon=True).start()
     try:
         page.open(f'http://{OTHER_SITE}:{server.server_address[1]}/')
-        page.says('Cross-origin reads are not allowed')
+        page.says('another site')
         got = page.run(f"""new Promise((done) => {{
           window.got = (answer) => done(JSON.stringify(answer));
           const script = document.createElement("script");
