@@ -188,7 +188,7 @@ class Fairness(Scene):
         """The ordinary client goes on meanwhile."""
         def is_cut():
             demand(ordinary.write() < 1000 * WRITE_SECONDS_MAX, f'slow while a {one.kind} client is cut')
-            return f'cuts {one.address} ' in self.log_of(self.follower)
+            return f'disconnecting {one.address} ' in self.log_of(self.follower)
         wait_for(f'the {one.kind} client is cut', is_cut, timeout=60)
         wait_for('its connection is gone', lambda: one.address not in self.connections(), timeout=60)
 
