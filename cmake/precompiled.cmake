@@ -26,6 +26,14 @@ function(synod_precompiled_header name)
     CONTENT "${name}\n")
 endfunction()
 
+# For the folders that link the Mesos messages. They are most of the code and little of the tests' time, and
+# optimizing instrumented code more than doubles the time to compile it.
+function(synod_unoptimized_if_sanitized target)
+  if(SYNOD_SANITIZE)
+    target_compile_options(${target} PRIVATE -O0)
+  endif()
+endfunction()
+
 function(synod_links_messages target result)
   set(open ${target})
   set(seen "")
@@ -55,6 +63,7 @@ function(synod_precompile target)
   # gcc reads a precompiled header whole, which costs more than it saves where the messages are not used.
   if(messages AND TARGET synod_mesos_pch AND NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     target_precompile_headers(${target} REUSE_FROM synod_mesos_pch)
+    synod_unoptimized_if_sanitized(${target})
   else()
     target_precompile_headers(${target} REUSE_FROM synod_pch)
   endif()
