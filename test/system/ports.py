@@ -10,8 +10,10 @@ import tempfile
 from typing import IO
 
 FIRST, LAST = 20000, 30000
-# What `synod up --base-port P` may use: the roles' ports and those of tasks.
+# The ports of the servers of `synod up --base-port P`.
 BLOCK = 50
+# Its tasks get ports from P+50 on, and those of a second agent from P+550: both between every third block.
+STRIDE = 3
 
 _held: list[IO[str]] = []
 
@@ -21,8 +23,9 @@ def free_base_port() -> int:
     folder = os.path.join(tempfile.gettempdir(), f'synod_ports_{os.getuid()}')
     os.makedirs(folder, exist_ok=True)
     blocks = (LAST - FIRST) // BLOCK
-    for attempt in range(blocks):
-        base = FIRST + (os.getpid() * 7 + attempt) % blocks * BLOCK
+    numbers = [(os.getpid() * 7 + attempt) % blocks for attempt in range(blocks)]
+    for number in sorted(numbers, key=lambda number: number % STRIDE != 0):
+        base = FIRST + number * BLOCK
         lock = open(os.path.join(folder, str(base)), 'w', encoding='utf-8')
         try:
             # Not inherited by servers: it ends with this process, however that ends.

@@ -24,6 +24,10 @@ class PortsTest(unittest.TestCase):
         for one, next_one in zip(bases, bases[1:]):
             self.assertGreaterEqual(next_one - one, BLOCK)
 
+    def test_tasks_do_not_get_the_ports_of_another_cluster(self):
+        bases = {free_base_port() for _ in range(12)}
+        self.assertFalse(bases & {base + offset for base in bases for offset in (50, 550)})
+
     def test_a_port_that_somebody_listens_on_is_not_free(self):
         with socket.socket() as s:
             s.bind(('127.0.0.1', 0))
