@@ -332,7 +332,7 @@ class Checks:
         require('it is wanted again', wanted == {'EDITION': 'one'}, wanted)
         wait_for('the end of that change', lambda: not self.ask('GET', '/v2/apps/tried')['app']['deployments'])
         self.ask('PUT', '/v2/apps/tried', {**tried, 'cmd': 'sleep 1; exit 3'})
-        self.page.says('The last deployment was rolled back')
+        self.page.says('it was rolled back automatically, because the canary failed')
 
     def by_the_page_alone(self) -> None:
         """Why an app fails, its last words, mended, seen mended, taken back. Commands and the API say the same."""

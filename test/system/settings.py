@@ -37,7 +37,7 @@ CASES = {
                                   'org.apache.zookeeper.server.quorum.QuorumPeerMain /conf/zoo.cfg'),
                        files={'/conf/zoo.cfg': 'dataDir=/data\nclientPort=2181\n', '/data/myid': '3\n3\n'},
                        command='zkServer.sh status', answer='Mode: standalone'),
-    'master-of-others': Case({}, words=('master', '--zk=zk://zoo1:2181/mesos'), says='say --ip=0.0.0.0'),
+    'master-of-others': Case({}, words=('master', '--zk=zk://zoo1:2181/mesos'), says='pass --ip=0.0.0.0'),
     'unknown': Case({'ZOO_MY_ID': '1', 'ZOO_NOT_KNOWN': 'x'}, says='no effect here: ZOO_NOT_KNOWN',
                     command='zkServer.sh status', answer='Mode: standalone'),
     'logins': Case({'ZOO_ENABLE_AUTH': 'yes', 'ZOO_SERVER_USERS': 'ann', 'ZOO_SERVER_PASSWORDS': 'secret'},
