@@ -118,8 +118,8 @@ export interface AppStatus {
   // Healthy, Progressing, Pending, Degraded, Failed or Stopped
   state: string;
   reason: string;
-  message: string;
-  since_at_ms: number;
+  // Not in the rows of the list.
+  since_at_ms?: number;
 }
 
 export interface App {

@@ -11,7 +11,7 @@ export function severityOf(status: AppStatus): 0 | 1 | 2 {
 
 export function State({ status }: { status?: AppStatus }) {
   return status ? (
-    <span class={['trouble', 'warn', 'soft'][severityOf(status)]} title={status.message}>
+    <span class={['trouble', 'warn', 'soft'][severityOf(status)]} title={status.reason}>
       {status.state}
     </span>
   ) : null;
@@ -25,7 +25,7 @@ export function StatusLine({ status, now }: { status: AppStatus; now: number }) 
         <State status={status} />
       </b>
       {severityOf(status) < 2 && ` (${status.reason})`}
-      {status.since_at_ms > 0 && ` since ${when(status.since_at_ms, now)}`}.
+      {!!status.since_at_ms && ` since ${when(status.since_at_ms, now)}`}.
     </p>
   );
 }

@@ -23,6 +23,20 @@ void choose(const Names& names, const NameOf& name_of, std::string& last,
   }
 }
 
+// A console receives the rows of all apps before it shows any. It fetches the details of one.
+json::Value without_status_details(const json::Value& row) {
+  json::Value brief = json::Value::object();
+  for (const auto& [name, value] : row.members()) {
+    if (name == "status") {
+      brief.append_member(
+          name, json::Value::object({{"state", value["state"]}, {"reason", value["reason"]}}));
+    } else if (name != "last_deployment") {
+      brief.append_member(name, value);
+    }
+  }
+  return brief;
+}
+
 }  // namespace
 
 void AppRows::all_changed() {
@@ -52,7 +66,7 @@ bool AppRows::make_one(const Surroundings& around, json::Rows& to) {
   const json::Value row = app_row(app->second, around);
   row["why"].is_null() ? static_cast<void>(unsettled_.erase(name))
                        : static_cast<void>(unsettled_.insert(name));
-  to.put("apps", name, json::to_string(row));
+  to.put("apps", name, json::to_string(without_status_details(row)));
   return true;
 }
 
