@@ -362,8 +362,8 @@ class Checks:
         page.find('table', '^Versions').run('function () { this.querySelector("tbody button").click(); }')
         page.says('This version failed')
         page.find('button', '^Roll back to v1$').click()
+        wait_for('the rollback', lambda: self.ask('GET', '/v2/apps/prices')['app']['env'] == {'REGION': 'moon'})
         page.wait('what it was', '/exit status 3/.test(document.querySelector(".title .why")?.innerText)')
-        require('it is taken back', self.ask('GET', '/v2/apps/prices')['app']['env'] == {'REGION': 'moon'})
         self.ask('DELETE', '/v2/apps/prices?force=true')
 
     def statuses(self) -> None:
