@@ -117,11 +117,12 @@ endif()
 set(SYNOD_PURE_FOLDERS
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
-  orchestration/services/jobs network/names/core network/names/dns network/names/xds)
+  orchestration/services/jobs network/names/core network/names/dns network/names/xds coordination/keyspace)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
   platform/machine platform/access coordination/znode coordination/zkdata coordination/mirror coordination/storage
+  coordination/keyspace coordination/etcdwire
   orchestration/translate orchestration/allocator coordination/zkclient
   platform/http orchestration/mesosclient orchestration/containerizer coordination/election
   orchestration/rights orchestration/master/core
@@ -130,7 +131,7 @@ set(SYNOD_FOLDERS
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/marathon orchestration/services/metronome
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
-  network/ingress
+  network/ingress network/dataplane
   orchestration/jvm cli)
 if(SYNOD_TESTS)
   add_subdirectory(test/script)
