@@ -127,7 +127,8 @@ set(SYNOD_FOLDERS
   platform/http orchestration/mesosclient orchestration/containerizer coordination/election
   orchestration/rights orchestration/master/core
   orchestration/agent/core orchestration/services/core orchestration/services/jobs
-  network/names/core network/names/dns network/names/xds network/names/calls network/names network/names/ads
+  network/names/core network/names/dns network/names/xds network/names/calls network/proxy network/names
+  network/names/ads
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/marathon orchestration/services/metronome
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
