@@ -15,12 +15,12 @@
 #include <array>
 #include <memory>
 
+#include "platform/machine/crypto/certificate_facts.h"
 #include "platform/machine/crypto/key_store.h"
 
 namespace synod::machine {
 namespace {
 
-constexpr long backdated_s = 3600;  // for clocks that are a little behind
 constexpr long day_s = 24 * 3600;
 
 Error signing_error(const std::string& what) {
@@ -86,7 +86,7 @@ Result<Certificate> begin_certificate(const CertificateWish& wish, EVP_PKEY* key
   BN_free(serial);
   X509_NAME* name = X509_get_subject_name(one);
   if (!numbered || X509_set_version(one, X509_VERSION_3) != 1 ||
-      X509_gmtime_adj(X509_getm_notBefore(one), -backdated_s) == nullptr ||
+      X509_gmtime_adj(X509_getm_notBefore(one), -certificate_backdating_s) == nullptr ||
       X509_gmtime_adj(X509_getm_notAfter(one), wish.days * day_s) == nullptr ||
       X509_set_pubkey(one, key) != 1 || !add_name(name, "O", wish.organization) ||
       !add_name(name, "CN", wish.name)) {
@@ -208,6 +208,63 @@ Result<Identity> make_certificate(const Identity& authority, const CertificateWi
     return signing_error("certificate of " + wish.name);
   }
   return identity_of(one, key.get());
+}
+
+Result<Identity> make_intermediate(const Identity& root, const std::string& name) {
+  const auto issuer = read_back<Certificate>(root.certificate, PEM_read_bio_X509);
+  const auto issuer_key = read_back<Key>(root.key, PEM_read_bio_PrivateKey);
+  if (issuer == nullptr || issuer_key == nullptr) {
+    return signing_error("the CA's certificate and key");
+  }
+  const Key key(EVP_EC_gen("P-256"));
+  SYNOD_TRY_ASSIGN(const Certificate certificate, begin_certificate({.name = name}, key.get()));
+  X509* one = certificate.get();
+  if (X509_set1_notAfter(one, X509_get0_notAfter(issuer.get())) != 1 ||
+      X509_set_issuer_name(one, X509_get_subject_name(issuer.get())) != 1 ||
+      !add_extension(one, issuer.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
+      !add_extension(one, issuer.get(), NID_key_usage, "critical,keyCertSign") ||
+      !add_extension(one, issuer.get(), NID_subject_key_identifier, "hash") ||
+      !add_extension(one, issuer.get(), NID_authority_key_identifier, "keyid") ||
+      X509_sign(one, issuer_key.get(), EVP_sha256()) == 0) {
+    return signing_error("certificate of " + name);
+  }
+  return identity_of(one, key.get());
+}
+
+Result<std::string> renew_certificate(const Identity& authority, const std::string& certificate,
+                                      const std::string& public_key, long seconds) {
+  const auto issuer = read_back<Certificate>(authority.certificate, PEM_read_bio_X509);
+  const auto issuer_key = read_back<Key>(authority.key, PEM_read_bio_PrivateKey);
+  const auto former = read_back<Certificate>(certificate, PEM_read_bio_X509);
+  const auto key = read_back<Key>(public_key, PEM_read_bio_PUBKEY);
+  if (issuer == nullptr || issuer_key == nullptr || former == nullptr || key == nullptr) {
+    return signing_error("the certificate to renew");
+  }
+  SYNOD_TRY_ASSIGN(const Certificate renewed, begin_certificate({}, key.get()));
+  X509* one = renewed.get();
+  X509_EXTENSION* hosts =
+      X509_get_ext(former.get(), X509_get_ext_by_NID(former.get(), NID_subject_alt_name, -1));
+  if (hosts == nullptr || X509_add_ext(one, hosts, -1) != 1 ||
+      X509_set_subject_name(one, X509_get_subject_name(former.get())) != 1 ||
+      X509_gmtime_adj(X509_getm_notAfter(one), seconds) == nullptr ||
+      !end_certificate(one, issuer.get(), issuer_key.get(), "serverAuth,clientAuth", "")) {
+    return signing_error("the renewed certificate");
+  }
+  return written_by([&](BIO* bio) { PEM_write_bio_X509(bio, one); });
+}
+
+Result<Identity> extend_authority(const Identity& root, int days) {
+  const auto former = read_back<Certificate>(root.certificate, PEM_read_bio_X509);
+  const auto key = read_back<Key>(root.key, PEM_read_bio_PrivateKey);
+  if (former == nullptr || key == nullptr) {
+    return signing_error("the CA's certificate and key");
+  }
+  SYNOD_TRY_ASSIGN(Certificate certificate,
+                   begin_certificate({.name = "", .days = days}, key.get()));
+  if (X509_set_subject_name(certificate.get(), X509_get_subject_name(former.get())) != 1) {
+    return signing_error("the CA's certificate");
+  }
+  return authority_by(key, std::move(certificate), "the CA");
 }
 
 Result<Identity> app_authority(const std::string& secret) {

@@ -28,6 +28,14 @@ Result<Identity> make_authority(const CertificateWish& wish);
 // With hosts it serves and dials, without them it is a client's.
 Result<Identity> make_certificate(const Identity& authority, const CertificateWish& wish);
 
+// A CA below `root` that signs certificates and no further CAs. It expires with the root.
+Result<Identity> make_intermediate(const Identity& root, const std::string& name);
+// The same subject and hosts for another key, from now on.
+Result<std::string> renew_certificate(const Identity& authority, const std::string& certificate,
+                                      const std::string& public_key, long seconds);
+// The same root with a later expiry: what it has signed stays valid.
+Result<Identity> extend_authority(const Identity& root, int days);
+
 // --- apps
 
 // The authority of a cluster's apps. It is made of a secret that all masters of the cluster have:
