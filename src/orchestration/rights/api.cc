@@ -107,6 +107,7 @@ void Api::serve(http::Router& router) {
   on("DELETE", "/synod/v1/rights/provider", {Right::own, Where::root}, &Api::drop_provider);
   on("GET", "/synod/v1/rights", {Right::see, Where::behind}, &Api::tell);
   on("POST", "/synod/v1/rights/state", {Right::own, Where::root}, &Api::set_state);
+  on("POST", "/synod/v1/rights/key", {Right::own, Where::root}, &Api::rotate_key);
   on("POST", "/synod/v1/rights/grant", {Right::own, Where::behind}, &Api::grant);
   on("POST", "/synod/v1/rights/revoke", {Right::own, Where::behind}, &Api::revoke);
   on("POST", "/synod/v1/rights/limits", {Right::see, Where::behind}, &Api::set_limits);
@@ -492,10 +493,12 @@ void Api::drop_name(const http::Request& request, http::Responder responder) {
 
 void Api::list_tokens(const http::Request& request, http::Responder responder) {
   const bool shows_all = owns(request, "/");
+  const Asker asker = asker_of(request);
   Value tokens = Value::array();
   const auto rules = book();
   for (const auto& [hash, token] : rules->tokens) {
-    if (shows_all || (!token.name.empty() && token.name == request.pass.who().name)) {
+    if (shows_all || (!token.name.empty() && token.name == request.pass.who().name) ||
+        is_team_token(asker, *rules, token)) {
       tokens.push(token_to_json(*rules, hash, token));
     }
   }
@@ -543,6 +546,21 @@ void Api::make_token(const http::Request& request, http::Responder responder) {
     answer.set("parent", parent);
   }
   obey(to_add_token(hash, std::move(token), asker), std::move(responder), json::to_string(answer));
+}
+
+// The grace period covers a login. Agents replace workload identities every hour.
+void Api::rotate_key(const http::Request& request, http::Responder responder) {
+  const auto body = body_of(request, responder);
+  if (!body) {
+    return;
+  }
+  ByteWriter random;
+  for (int i = 0; i < 4; ++i) {
+    random.u64(lane_.entropy().next());
+  }
+  const std::int64_t grace_ms = (*body)["now"].as_bool() ? 0 : login_life_ms;
+  obey(to_rotate_key(random.take(), grace_ms, asker_of(request)), std::move(responder),
+       json::to_string(Value::object({{"former_valid_until", now_ms() + grace_ms}})));
 }
 
 void Api::end_token(const http::Request& request, http::Responder responder) {

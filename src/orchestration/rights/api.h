@@ -72,6 +72,7 @@ class Api {
   void drop_name(const http::Request& request, http::Responder responder);
   void list_tokens(const http::Request& request, http::Responder responder);
   void make_token(const http::Request& request, http::Responder responder);
+  void rotate_key(const http::Request& request, http::Responder responder);
   void end_token(const http::Request& request, http::Responder responder);
 
   // Makes the change, then answers with `answer` or with the reason.

@@ -1,5 +1,6 @@
 // What people show after a log-in, on the page and at a terminal.
 #include "orchestration/rights/doors.h"
+#include "platform/access/cluster_key.h"
 #include "platform/access/digest.h"
 #include "platform/access/seal.h"
 #include "platform/access/token.h"
@@ -101,7 +102,11 @@ std::string Doors::cookie(const std::string& name, const std::string& value,
 }
 
 std::optional<access::Authentication> Doors::session_in(std::string_view cookie) const {
-  const auto kept = access::unsealed(cookie, now_ms(), key_for("login"));
+  auto kept = access::unsealed(cookie, now_ms(), key_for("login"));
+  const ByteView former = book_ == nullptr ? ByteView() : access::former_key(book_->key, now_ms());
+  if (!kept && !former.empty()) {
+    kept = access::unsealed(cookie, now_ms(), access::hmac_sha256(former, "login"));
+  }
   if (!kept || !kept->authentication.sessions.empty()) {
     return kept ? std::optional(kept->authentication) : std::nullopt;
   }

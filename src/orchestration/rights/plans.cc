@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "platform/access/cluster_key.h"
 #include "platform/access/pass.h"
 #include "platform/access/records.h"
 #include "platform/access/token.h"
@@ -184,6 +185,55 @@ bool is_taken(const Book& book, const std::string& name) {
          std::any_of(book.places.begin(), book.places.end(), is_granted) ||
          std::any_of(book.tokens.begin(), book.tokens.end(),
                      [&name](const auto& token) { return token.second.name == name; });
+}
+
+// Whether the asker owns everything that the name can do: it is no person, and all its grants and
+// tokens are restricted to the asker's paths. True of a name that nobody has yet.
+bool is_service_account_of(const Asker& asker, const Book& book, const std::string& name) {
+  const auto owns = [&](const std::string& place) {
+    return !missing(asker, book, Right::own, place);
+  };
+  const auto known = book.names.find(name);
+  if (name == access::own_principal || name == "known" || name == "anyone" ||
+      name.starts_with('@') || (known != book.names.end() && known->second != access::Name())) {
+    return false;
+  }
+  bool has_grant = false;
+  for (const auto& [place, grants] : book.places) {
+    const bool is_here = std::ranges::any_of(grants, [&](const Grant& g) { return g.who == name; });
+    if (is_here && !owns(place)) {
+      return false;
+    }
+    has_grant = has_grant || is_here;
+  }
+  return (has_grant || known == book.names.end()) &&
+         std::ranges::all_of(book.tokens, [&](const auto& one) {
+           const access::Token& token = one.second;
+           return token.name != name || (token.only && owns(token.only->place));
+         });
+}
+
+// The grant that the token of a team's service account needs, if the name lacks it.
+Result<Writes> service_account_writes(const Asker& asker, const Book& book,
+                                      const access::Token& token, const Error& refusal) {
+  if (!token.only || missing(asker, book, Right::own, token.only->place)) {
+    return refuse(refusal.message +
+                  ". The owner of a path can create a token that is restricted to it: synod token "
+                  "new NAME --only 'change PATH'");
+  }
+  if (!is_service_account_of(asker, book, token.name)) {
+    return refuse("The name " + token.name +
+                  " is in use outside of your paths: choose another one");
+  }
+  if (!book.names.contains(token.name) && book.names.size() >= limits::rights_names.value) {
+    return wrong(limits::past(limits::rights_names));
+  }
+  const Grant& only = *token.only;
+  const auto has = book.greatest({.name = token.name}, only.place, asker.now_ms);
+  return has && *has >= only.right && book.names.contains(token.name)
+             ? Writes()
+             : to_grant({token.name, only.right, only.place, 0, "a service account", ""},
+                        asker)(book);
 }
 
 // The name of somebody who logs in at the provider for the first time.
@@ -515,8 +565,9 @@ Plan to_forget(std::string name, Asker asker) {
 
 Plan to_add_token(std::string hash, access::Token token, Asker asker) {
   return [=](const Book& book) -> Result<Writes> {
+    Writes writes;
     if (const auto error = missing_for(asker, book, token.name)) {
-      return *error;
+      SYNOD_TRY_ASSIGN(writes, service_account_writes(asker, book, token, *error));
     }
     SYNOD_TRY_ASSIGN(const access::Token made, created_by(asker, book, token));
     SYNOD_TRY(check_name(token.name, "name"));
@@ -526,7 +577,7 @@ Plan to_add_token(std::string hash, access::Token token, Asker asker) {
     if (static_cast<std::uint64_t>(of_name) >= limits::rights_tokens.value) {
       return wrong(limits::past(limits::rights_tokens));
     }
-    Writes writes{{"tokens/" + hash, access::record_of(made)}};
+    writes["tokens/" + hash] = access::record_of(made);
     // Those that have ended a month ago tell nobody anything.
     constexpr std::int64_t month_ms = 30LL * 24 * 3600 * 1000;
     for (const auto& [other, old] : book.tokens) {
@@ -541,6 +592,24 @@ Plan to_add_token(std::string hash, access::Token token, Asker asker) {
   };
 }
 
+bool is_team_token(const Asker& asker, const Book& book, const access::Token& token) {
+  return token.only && !missing(asker, book, Right::own, token.only->place) &&
+         is_service_account_of(asker, book, token.name);
+}
+
+Plan to_rotate_key(Bytes random, std::int64_t grace_ms, Asker asker) {
+  return [=](const Book& book) -> Result<Writes> {
+    if (const auto error = missing(asker, book, Right::own, "/")) {
+      return *error;
+    }
+    if (book.key.starts_with(random)) {
+      return Writes();  // stored already, by a write whose answer was lost
+    }
+    return Writes{{"key", access::rotated_key(book.key, random,
+                                              grace_ms == 0 ? 0 : asker.now_ms + grace_ms)}};
+  };
+}
+
 Plan to_end_token(std::string id, Asker asker) {
   return [=](const Book& book) -> Result<Writes> {
     const auto it = book.tokens.lower_bound(id);
@@ -549,7 +618,7 @@ Plan to_end_token(std::string id, Asker asker) {
     if (id.size() < 4 || it == book.tokens.end() || !it->first.starts_with(id)) {
       return unknown;
     }
-    if (missing_for(asker, book, it->second.name)) {
+    if (missing_for(asker, book, it->second.name) && !is_team_token(asker, book, it->second)) {
       return unknown;
     }
     if (next != book.tokens.end() && next->first.starts_with(id)) {

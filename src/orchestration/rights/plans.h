@@ -51,6 +51,10 @@ Plan to_log_out(access::Authentication session, std::int64_t now_ms);
 Plan to_forget(std::string name, Asker asker);
 // It becomes a child of the asker's credential (platform/access/validity.h).
 Plan to_add_token(std::string hash, access::Token token, Asker asker);
+// Whether it belongs to a service account within the asker's paths, who may list and revoke it.
+bool is_team_token(const Asker& asker, const access::Book& book, const access::Token& token);
+// Replaces Book::key (platform/access/cluster_key.h).
+Plan to_rotate_key(Bytes random, std::int64_t grace_ms, Asker asker);
 // `id`: as people name it, the beginning of its hash.
 Plan to_end_token(std::string id, Asker asker);
 

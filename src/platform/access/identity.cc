@@ -11,6 +11,7 @@
 #include <array>
 #include <memory>
 
+#include "platform/access/cluster_key.h"
 #include "platform/access/digest.h"
 #include "platform/base/check.h"
 #include "platform/json/value.h"
@@ -179,8 +180,11 @@ std::optional<TaskIdentity> identity_in(std::string_view text, std::int64_t now_
   }
   const json::Value header = document_in(text.substr(0, first));
   const auto numbers = from_base64url(text.substr(last + 1));
-  if (header["alg"].as_string() != "ES256" || header.find("crit") != nullptr || !numbers ||
-      !is_signed(text.substr(0, last), *numbers, keys_of(key))) {
+  const auto has_signature_of = [&](ByteView one) {
+    return numbers && !one.empty() && is_signed(text.substr(0, last), *numbers, keys_of(one));
+  };
+  if (header["alg"].as_string() != "ES256" || header.find("crit") != nullptr ||
+      (!has_signature_of(key) && !has_signature_of(former_key(key, now_ms)))) {
     return std::nullopt;
   }
   const json::Value claims = document_in(text.substr(first + 1, last - first - 1));
@@ -205,10 +209,13 @@ Who who_is(const TaskIdentity& identity) {
   return who;
 }
 
-std::string identity_keys(ByteView key) {
+std::string identity_keys(ByteView key, ByteView former) {
   json::Value all = json::Value::array();
-  if (!key.empty()) {
-    const Keys keys = keys_of(key);
+  for (const ByteView one : {key, former}) {
+    if (one.empty()) {
+      continue;
+    }
+    const Keys keys = keys_of(one);
     all.push(json::Value::object({{"kty", "EC"},
                                   {"crv", "P-256"},
                                   {"use", "sig"},

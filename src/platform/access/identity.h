@@ -66,6 +66,6 @@ std::optional<TaskIdentity> identity_in(std::string_view text, std::int64_t now_
 Who who_is(const TaskIdentity& identity);
 
 // The public half, as /.well-known/jwks.json has it: {"keys":[...]}.
-std::string identity_keys(ByteView key);
+std::string identity_keys(ByteView key, ByteView former = {});
 
 }  // namespace synod::access

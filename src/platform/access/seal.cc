@@ -1,5 +1,6 @@
 #include "platform/access/seal.h"
 
+#include "platform/access/cluster_key.h"
 #include "platform/access/digest.h"
 #include "platform/access/records.h"
 #include "platform/json/value.h"
@@ -44,8 +45,12 @@ std::string executor_token(ByteView key, std::string_view framework, std::string
 
 std::optional<Who> unsealed(std::string_view text, std::int64_t now_ms, ByteView key) {
   const std::size_t dot = text.find('.');
-  if (key.empty() || dot == std::string_view::npos ||
-      !is_same_secret(text.substr(dot + 1), to_base64url(hmac_sha256(key, text.substr(0, dot))))) {
+  const auto is_sealed_by = [&](ByteView one) {
+    return !one.empty() && is_same_secret(text.substr(dot + 1),
+                                          to_base64url(hmac_sha256(one, text.substr(0, dot))));
+  };
+  if (dot == std::string_view::npos ||
+      (!is_sealed_by(key) && !is_sealed_by(former_key(key, now_ms)))) {
     return std::nullopt;
   }
   const auto bytes = from_base64url(text.substr(0, dot));

@@ -5,6 +5,7 @@
 #include "orchestration/mesos/certificates.h"
 #include "orchestration/mesos/internal.h"
 #include "orchestration/rights/audit_subjects.h"
+#include "platform/access/cluster_key.h"
 #include "platform/http/members.h"
 #include "platform/http/packed.h"
 
@@ -104,7 +105,8 @@ void ApiServer::add_routes() {
   router_.add("GET", "/.well-known/jwks.json", {Right::see, Where::open},
               [this](const http::Request&, http::Responder responder) {
                 const Bytes key = doors_.book() == nullptr ? Bytes() : doors_.book()->key;
-                responder.respond(http::json_response(200, access::identity_keys(key)));
+                const ByteView former = access::former_key(key, lane_.wall().millis);
+                responder.respond(http::json_response(200, access::identity_keys(key, former)));
               });
   for (const auto& asset : options_.assets) {
     router_.add("GET", asset.first, {Right::see, Where::open},
