@@ -127,7 +127,8 @@ void Core::take_in(const Record& record, Instant now) {
     if (planted_ == PlantedTaskBug::new_leader_launches_again) {
       instance.task_id.clear();
     }
-    instance.home_is_new = false;  // whether it ran there only the leader before knew
+    // Whether a task ran there, only the leader before knew.
+    instance.home_is_new = stored.home_is_new && stored.task_id.empty();
     if (instance.home.empty() && entry.app.keeps == Keeps::volumes &&
         (stored.generation == 0 || !stored.task_id.empty())) {
       instance.home = stored.agent_id;  // of a task that runs, or of an earlier release

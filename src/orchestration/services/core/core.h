@@ -173,6 +173,8 @@ struct Wipe {
   std::string app;
   std::vector<std::uint32_t> instances;
   std::int64_t at_ms = 0;
+  // Set: one instance without a task has its volumes, named ones too, on this agent from now on.
+  std::optional<std::pair<std::string, std::string>> home = {};  // id and name; empty: any
 };
 // What apps run on the agent is to run elsewhere: each instance ends once another one serves in its
 // place, as in a change. Single runs stay.
@@ -696,6 +698,7 @@ class Core {
   void rest(Entry& entry, Instance& instance, Instant now);
   bool release(const Offer& offer, Effects& effects);
   void on(const Wipe& event, Effects& effects);
+  void relocate(Entry& entry, const Wipe& event, Effects& effects);
   void abandon_volumes(Entry& entry, Instance& instance);
   void add_wiped(const Offer& offer, Accept* accept);
   // Why the app cannot have the volumes that it names; "": it can.

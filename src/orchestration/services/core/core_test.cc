@@ -197,6 +197,10 @@ class CoreScript : public script::Handler {
     if (verb == "wipe") {
       return Wipe{now_, 14, c.word(0), {1}, c.number("at_ms", 5)};
     }
+    if (verb == "relocate") {
+      const std::string agent = c.text("to");
+      return Wipe{now_, 14, c.word(0), {1}, c.number("at_ms", 5), std::pair(agent, agent)};
+    }
     if (verb == "end") {
       return EndTask{now_, 10, c.word(0)};
     }

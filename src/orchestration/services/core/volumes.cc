@@ -68,6 +68,10 @@ void Core::on(const Wipe& event, Effects& effects) {
     return;
   }
   Entry& entry = app->second;
+  if (event.home) {
+    relocate(entry, event, effects);
+    return;
+  }
   std::vector<Instance*> chosen;
   for (const std::uint32_t index : event.instances) {
     const auto found = entry.instances.find(index);
@@ -93,6 +97,43 @@ void Core::on(const Wipe& event, Effects& effects) {
     effects.push_back(Note{entry.app.name, instance->index, "wiped",
                            "its persistent volumes are deleted, as requested", "", ""});
   }
+  answer_with(store(entry), event.request);
+}
+
+// An instance that is not wanted now rests, so that it finds its volumes when it is.
+void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
+  const std::uint32_t index = event.instances.front();
+  const auto known = entry.instances.find(index);
+  const bool has_task = known != entry.instances.end() && !known->second.task_id.empty();
+  if (entry.removed || entry.app.keeps != Keeps::volumes || has_task) {
+    effects.push_back(
+        Reply{event.request,
+              event.app + (has_task ? " still has a task: stop it first" : " has no volumes")});
+    return;
+  }
+  Instance& instance = entry.instances[index];
+  instance.index = index;
+  const auto& [agent, name] = *event.home;
+  if (instance.home != agent) {
+    if (!entry.app.volumes.empty()) {
+      instance.next_generation = std::max(event.at_ms, instance.generation + 1);
+      if (instance.home.empty()) {
+        instance.generation = std::exchange(instance.next_generation, 0);
+      } else {
+        abandon_volumes(entry, instance);
+      }
+    }
+    lost_.erase(std::exchange(instance.lost_task, ""));
+    instance.home = instance.agent_id = agent;
+    instance.home_name = instance.agent_name = name;
+    instance.home_is_new = !agent.empty() && !entry.app.volumes.empty();
+    effects.push_back(Note{entry.app.name, index, agent.empty() ? "wiped" : "moved",
+                           agent.empty() ? "its volumes are given up, as requested"
+                                         : "its volumes are on " + name + " now",
+                           "", ""});
+  }
+  set_phase(entry, instance, entry.places.contains(index) ? Phase::waiting : Phase::resting,
+            event.now);
   answer_with(store(entry), event.request);
 }
 

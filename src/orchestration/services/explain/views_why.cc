@@ -90,20 +90,19 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app,
 }
 
 // What makes the scheduler forget where the volumes are.
-std::string way_to_give_up(const core::App& app) {
-  return app.name.starts_with(core::run_prefix) ? "delete the job and create it again"
-         : !app.volumes.empty()
-             ? "DELETE /v2/apps/" + app.name + "/tasks?wipe=true at the app scheduler"
-             : "synod scale " + app.name + " 0, then synod scale " + app.name + " " +
-                   std::to_string(app.instances);
+std::string way_to_give_up(const core::App& app, const core::Instance& instance) {
+  const std::string name = app.name + "." + std::to_string(core::place_of(instance.index));
+  return app.name.starts_with(core::run_prefix)
+             ? "discard the data and start elsewhere: delete the job and create it again"
+             : "start elsewhere from a backup: synod volume restore " + name +
+                   " FILE, or discard the data: synod volume rm " + name + " --yes";
 }
 
 // It writes to volumes, which lie on one agent, and goes nowhere else.
 Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::Instance& instance) {
   const std::string& name = instance.home_name.empty() ? instance.home : instance.home_name;
   Why why{"no_room", true, "its volumes are on " + name + ", which is not accepting tasks",
-          "starts there once it does; if it never will, discard the data and start elsewhere: " +
-              way_to_give_up(entry.app)};
+          "starts there once it does; if it never will, " + way_to_give_up(entry.app, instance)};
   const auto last = entry.tried.last().find(instance.home);
   if (last != entry.tried.last().end()) {
     const core::Offer& offer = *last->second.offer;

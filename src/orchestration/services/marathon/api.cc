@@ -148,6 +148,8 @@ void Api::serve(http::Router& router,
   on("PUT", "/v2/groups/{id...}", changes, &Api::change_group);
   on("DELETE", "/v2/groups/{id...}", changes, &Api::delete_group);
   on("POST", "/synod/v1/leave", {Right::change, Where::root}, &Api::leave);
+  on("GET", "/synod/v1/volumes", {Right::read, Where::behind}, &Api::list_volumes);
+  on("PUT", "/synod/v1/volumes/{id...}", {Right::change, Where::app}, &Api::place_volumes);
   on("POST", "/synod/v1/plan", {Right::read, Where::behind}, &Api::plan_if_read);
   on("GET", "/synod/v1/deployments", sees, &Api::deployment_status);
   on("GET", "/synod/v1/deployments/{id}", sees, &Api::deployment_status);

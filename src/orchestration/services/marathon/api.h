@@ -11,7 +11,7 @@
 //   api_cluster.cc  deployments, queue, info, leader, metrics
 //   api_console.cc  what the page and our own commands read
 //   api_status.cc   /synod/v1/deployments, /synod/v1/health
-//   api_leave.cc    /synod/v1/leave
+//   api_leave.cc    /synod/v1/leave, /synod/v1/volumes
 //   api_plan.cc     /synod/v1/plan
 //   api_quotas.cc   /synod/v1/quotas
 //
@@ -257,6 +257,8 @@ class Api {
 
   // api_leave.cc
   void leave(const http::Request& request, http::Responder responder);
+  void list_volumes(const http::Request& request, http::Responder responder);
+  void place_volumes(const http::Request& request, http::Responder responder);
 
   // api_plan.cc
   void plan(const http::Request& request, http::Responder responder);

@@ -1,8 +1,11 @@
-// /synod/v1/leave: apps leave an agent that is to be empty, while they serve.
+// Apps and their agents. /synod/v1/leave: apps leave an agent that is to be empty, while they
+// serve. /synod/v1/volumes: which agent has the volumes of an instance.
 #include <algorithm>
 
+#include "orchestration/services/core/names.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
+#include "orchestration/services/marathon/reach.h"
 
 namespace synod::services {
 namespace {
@@ -15,7 +18,77 @@ bool has_data_on(const core::Core::Entry& entry, const std::string& agent) {
                      [&](const auto& one) { return one.second.home == agent; });
 }
 
+json::Value volumes_row(const core::Core::Entry& entry) {
+  const core::App& app = entry.app;
+  json::Value persistent = json::Value::array();
+  for (const core::Volume& volume : app.volumes) {
+    persistent.push(
+        json::Value::object({{"path", volume.path}, {"size", volume.size_milli / 1000}}));
+  }
+  json::Value homes = json::Value::array();
+  for (const auto& [index, instance] : entry.instances) {
+    homes.push(json::Value::object({{"instance", core::place_of(index)},
+                                    {"agent_id", instance.home},
+                                    {"agent", instance.home_name},
+                                    {"has_task", !instance.task_id.empty()}}));
+  }
+  const json::Value container = json::parse(app.container).value_or({});
+  return json::Value::object({{"app", app.name},
+                              {"is_pod", !app.pod.empty()},
+                              {"instances", app.instances},
+                              {"cpus", static_cast<double>(app.cpus_milli) / 1000},
+                              {"mem", static_cast<double>(app.mem_milli) / 1000},
+                              {"persistent", std::move(persistent)},
+                              {"parameters", container["docker"]["parameters"]},
+                              {"homes", std::move(homes)}});
+}
+
 }  // namespace
+
+void Api::list_volumes(const http::Request& request, http::Responder responder) {
+  json::Value apps = json::Value::array();
+  for (const auto& [name, entry] : core_.apps()) {
+    if (entry.app.keeps == core::Keeps::volumes && !entry.removed &&
+        !name.starts_with(core::run_prefix) &&
+        request.pass.may(access::Right::read, place_of(entry))) {
+      apps.push(volumes_row(entry));
+    }
+  }
+  responder.respond(answer(200, json::Value::object({{"apps", std::move(apps)}})));
+}
+
+// {"instance": 1, "agent_id": "...", "agent": "a2"}; without an agent the volumes are given up.
+void Api::place_volumes(const http::Request& request, http::Responder responder) {
+  http::Response refused;
+  const auto json = body_of(request, &refused);
+  if (!json.ok()) {
+    responder.respond(std::move(refused));
+    return;
+  }
+  const std::string name = access::place_of_app(request.params.at("id")).substr(1);
+  const std::int64_t index = (*json)["instance"].as_int();
+  // Only who can put data on an agent may leave reservations and records for it.
+  const bool names_agent = !(*json)["agent_id"].as_string().empty();
+  if (find(request, name) == nullptr || name.starts_with(core::run_prefix)) {
+    responder.respond(refusal(404, "App '/" + name + "' does not exist"));
+  } else if (auto no =
+                 names_agent ? forbidden(request.pass, access::Right::own, "/") : std::nullopt) {
+    responder.respond(std::move(*no));
+  } else if (index < 1 || index >= core::next_place ||
+             (!names_agent && !find(name)->instances.contains(static_cast<std::uint32_t>(index)))) {
+    responder.respond(refusal(Faults{{"/instance", "must be the number of an instance", true}}));
+  } else if (!turn_away(responder)) {
+    const std::uint64_t kept =
+        keep(std::move(responder), [] { return answer(200, json::Value::object()); });
+    submit_(core::Wipe{lane_.now(),
+                       kept,
+                       name,
+                       {static_cast<std::uint32_t>(index)},
+                       lane_.wall().millis,
+                       std::pair(std::string((*json)["agent_id"].as_string()),
+                                 std::string((*json)["agent"].as_string()))});
+  }
+}
 
 // Answers which apps do. The agent is expected to be kept free of new tasks. {"data_on": AGENT}
 // changes nothing, and answers which apps have data there.
