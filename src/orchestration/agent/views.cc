@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "orchestration/agent/io/volume_api.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node.h"
 #include "orchestration/agent/runner/limits.h"
+#include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/translate/amounts.h"
@@ -23,6 +25,18 @@ constexpr char about_path[] = "/synod/v1/agent";
 double seconds_of(Duration duration) { return static_cast<double>(duration.nanos()) / 1e9; }
 double seconds_of(WallTime at) { return static_cast<double>(at.millis) / 1000.0; }
 
+bool mounts_volume(const core::Task& task, const std::string& name) {
+  v1::TaskInfo info;
+  if (core::is_terminal(task.state) || !info.ParsePartialFromString(task.spec.info)) {
+    return false;
+  }
+  const auto container = containerizer::container_from(
+      info.has_container() ? info.container() : info.executor().container(), "docker.io");
+  return container.ok() && std::ranges::any_of(container->mounts, [&](const auto& mount) {
+           return mount.is_named && mount.source == name;
+         });
+}
+
 }  // namespace
 
 Views::Views(Node& node)
@@ -34,6 +48,7 @@ Views::Views(Node& node)
                      const access::Need& need) { return fence(judge(request, need), request); },
               "slave(1)") {
   add_routes();
+  add_volume_routes();
   audit_.serve(router_);
 }
 
@@ -176,6 +191,29 @@ void Views::add_routes() {
   route("/files/read", &Views::files_read);
   route("/files/browse", &Views::files_browse);
   route("/files/download", &Views::files_download);
+}
+
+void Views::add_volume_routes() {
+  VolumeApi::Host host;
+  host.work_dir = node_.options_.work_dir;
+  host.environment = node_.environment_of_programs();
+  host.refusal = [this](const http::Request& request) -> std::optional<std::string> {
+    if (!request.pass.passes_all(access::Action::access_sandboxes)) {
+      return "the --acls of this agent restrict access_sandboxes, so it does not serve volumes";
+    }
+    if (operators_.is_from_master(request)) {
+      return std::nullopt;
+    }
+    const auto why = node_.refuse_outsider(request, access::Right::own);
+    return why ? why : access::judge(rules_, http::caller_of(request), access::Right::own);
+  };
+  host.is_mounted = [this](const std::string& name) {
+    return std::ranges::any_of(node_.core_->tasks(),
+                               [&](const auto& task) { return mounts_volume(task.second, name); });
+  };
+  volumes_ =
+      std::make_shared<VolumeApi>(node_.ports_.lane, node_.ports_.processes, std::move(host));
+  volumes_->serve(router_);
 }
 
 Json Views::containers(const Fence& fence) const {

@@ -15,6 +15,7 @@
 namespace synod::agent {
 
 class Node;
+class VolumeApi;
 
 class Views {
  public:
@@ -34,6 +35,7 @@ class Views {
   Result<access::Pass, http::Response> fence(Result<access::Pass, http::Response> verdict,
                                              const http::Request& request) const;
   void add_routes();
+  void add_volume_routes();
   json::Value state(const Fence& fence) const;
   json::Value executor_json(const core::ExecutorSpec& spec,
                             const core::ContainerId& container) const;
@@ -62,6 +64,7 @@ class Views {
   OperatorApi operators_;
   http::Audit audit_;
   http::Router router_;
+  std::shared_ptr<VolumeApi> volumes_;
   std::shared_ptr<void> also_served_;  // Options::also_serves
 };
 

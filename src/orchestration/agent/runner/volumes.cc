@@ -2,6 +2,7 @@
 
 #include "orchestration/agent/runner/sandboxes.h"
 #include "orchestration/containerizer/kept_volumes.h"
+#include "orchestration/containerizer/volume_seeds.h"
 #include "platform/ports/entropy.h"
 #include "platform/ports/submit.h"
 
@@ -33,6 +34,22 @@ Status move_out(ports::Disk& disk, const std::string& path, const std::string& n
   return disk.sync_directory(path.substr(0, path.rfind('/')));
 }
 
+// A new volume of an app begins with the data that was restored for it, if there is any.
+Status make_volume(ports::Disk& disk, const std::string& path) {
+  const std::string parent = path.substr(0, path.rfind('/') + 1);
+  if (parent.ends_with(containerizer::app_volumes_directory) &&
+      disk.exists(parent).value_or(false) && !disk.exists(path).value_or(true)) {
+    SYNOD_TRY_ASSIGN(const auto names, disk.list(parent));
+    for (const std::string& name : names) {
+      if (containerizer::matches_seed(path.substr(parent.size()), name)) {
+        SYNOD_TRY(disk.rename(parent + name, path));
+        return disk.sync_directory(parent);
+      }
+    }
+  }
+  return disk.make_directories(path);
+}
+
 Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
                        const std::string& name) {
   Arranged arranged;
@@ -41,7 +58,7 @@ Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
     note(arranged, path, move_out(disk, path, name + "." + std::to_string(i), arranged));
   }
   for (const std::string& path : order.make) {
-    note(arranged, path, disk.make_directories(path));
+    note(arranged, path, make_volume(disk, path));
     hide_names_above(disk, path, 2);  // of volumes, and of roles
   }
   return arranged;

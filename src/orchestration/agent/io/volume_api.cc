@@ -1,0 +1,295 @@
+#include "orchestration/agent/io/volume_api.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "orchestration/containerizer/volume_seeds.h"
+#include "platform/base/text/strings.h"
+#include "platform/json/value.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::agent {
+namespace {
+
+constexpr std::string_view named_prefix = "volumes/";
+constexpr std::size_t transfers_max = 1000;
+// An upload waits for the others of its restore, and for its app to stop.
+constexpr Duration transfer_idle_max = Duration::seconds(std::int64_t{6} * 3600);
+
+// All scripts run in the work directory.
+constexpr char list_script[] = R"sh(
+for volume in volumes/* persistent/*/*; do
+  [ -d "$volume" ] || continue
+  printf '%s\0%s\0%s\0' "$volume" "$(du -sxB1 -- "$volume" 2>/dev/null | cut -f1)" \
+    "$(cat "meta/volume_namespaces/${volume#volumes/}" 2>/dev/null)"
+done
+)sh";
+
+// $1 the volume, $2 the highest exit status that counts as success: 1 is "files have changed".
+constexpr char download_script[] = R"sh(
+tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system \
+  --directory="$1" . || [ $? -le "$2" ]
+)sh";
+
+// $1 where it is unpacked, $2 set if no other upload can be there.
+constexpr char upload_script[] = R"sh(
+[ -z "$2" ] || rm -rf --one-file-system volumes/.upload-* persistent/*/.upload-*
+(umask 066 && mkdir -p -- "${1%/*}") && mkdir -m 700 -- "$1" &&
+  tar --extract --file=- --numeric-owner --preserve-permissions --xattrs --xattrs-include='*' \
+    --acls --directory="$1" && cat >/dev/null && sync -f -- "$1"
+)sh";
+
+// $1 the upload, $2 the volume, $3 the namespace of a named one.
+constexpr char commit_script[] = R"sh(
+set -e
+old=${1%/*}/.replaced-${1##*/.upload-}
+[ -d "$1" ]
+if [ -n "$3" ]; then
+  mkdir -p meta/volume_namespaces
+  printf '%s\n' "$3" >"meta/volume_namespaces/${2#volumes/}"
+fi
+if [ -e "$2" ]; then mv -T -- "$2" "$old"; fi
+mv -T -- "$1" "$2"
+sync -f -- "$2"
+rm -rf --one-file-system -- "$old"
+)sh";
+
+constexpr char remove_script[] = R"sh(
+rm -rf --one-file-system -- "$1" && rm -f -- "meta/volume_namespaces/${1#volumes/}"
+)sh";
+
+std::string upload_path(const std::string& volume, const std::string& id) {
+  return volume.substr(0, volume.rfind('/')) + "/.upload-" + id;
+}
+
+std::string volumes_document(const Bytes& output) {
+  json::Value volumes = json::Value::array();
+  const auto fields = text::split(output, '\0');
+  for (std::size_t i = 0; i + 2 < fields.size(); i += 3) {
+    std::int64_t size = 0;
+    std::from_chars(fields[i + 1].data(), fields[i + 1].data() + fields[i + 1].size(), size);
+    volumes.push(json::Value::object(
+        {{"volume", fields[i]}, {"size_bytes", size}, {"namespace", fields[i + 2]}}));
+  }
+  return json::to_string(json::Value::object({{"volumes", std::move(volumes)}}));
+}
+
+std::string query_value(const http::Request& request, const char* name) {
+  const auto found = request.query.find(name);
+  return found == request.query.end() ? "" : found->second;
+}
+
+http::Response not_a_volume() {
+  return http::text_response(400, "volume must be volumes/NAME or persistent/ROLE/ID");
+}
+
+}  // namespace
+
+bool is_volume_path(const std::string& path) {
+  const auto parts = text::split(path, '/');
+  const bool has_shape = (parts.size() == 2 && parts.front() == "volumes") ||
+                         (parts.size() == 3 && parts.front() == "persistent");
+  return has_shape && path.find('\0') == std::string::npos &&
+         std::ranges::none_of(
+             parts, [](std::string_view part) { return part.empty() || part.front() == '.'; });
+}
+
+void VolumeApi::serve(http::Router& router) {
+  const auto on = [&](const char* method, const char* path, Work work) {
+    // As with the operator API, the handler judges: a master may ask from another machine.
+    router.add(method, path, {access::Right::read, access::Where::root},
+               [this, work](const http::Request& request, http::Responder responder) {
+                 if (const auto why = host_.refusal(request)) {
+                   responder.respond(http::text_response(403, *why));
+                 } else {
+                   (this->*work)(request, std::move(responder));
+                 }
+               });
+  };
+  on("GET", "/synod/v1/volumes", &VolumeApi::list);
+  on("DELETE", "/synod/v1/volumes", &VolumeApi::remove);
+  on("POST", "/synod/v1/volumes/transfers", &VolumeApi::begin);
+  on("POST", "/synod/v1/volumes/transfers/{id}", &VolumeApi::exchange);
+  on("PUT", "/synod/v1/volumes/transfers/{id}", &VolumeApi::commit);
+  on("DELETE", "/synod/v1/volumes/transfers/{id}", &VolumeApi::abort);
+}
+
+Result<std::unique_ptr<PipedProgram>> VolumeApi::start(const char* script,
+                                                       const std::vector<std::string>& arguments,
+                                                       PipedProgram::Direction direction) {
+  ports::ProcessSpec spec;
+  spec.argv = {"/bin/sh", "-c", script, "volume"};
+  spec.argv.insert(spec.argv.end(), arguments.begin(), arguments.end());
+  spec.env = host_.environment;
+  spec.directory = host_.work_dir;
+  return PipedProgram::start(lane_, processes_, std::move(spec), direction);
+}
+
+void VolumeApi::run(const char* script, const std::vector<std::string>& arguments,
+                    http::Responder responder,
+                    const std::function<std::string(const Bytes&)>& answer) {
+  auto program = start(script, arguments, PipedProgram::Direction::reads_output);
+  if (!program.ok()) {
+    responder.respond(http::text_response(500, program.error().message));
+    return;
+  }
+  const std::uint64_t number = ++scripts_started_;
+  const auto to = std::make_shared<http::Responder>(std::move(responder));
+  scripts_[number] = *std::move(program);
+  scripts_[number]->read([this, number, to, answer](const Result<Bytes>& output) {
+    if (!output.ok()) {
+      to->respond(http::text_response(500, output.error().message));
+    } else if (output->size() >= PipedProgram::piece_size_bytes) {
+      to->respond(http::text_response(500, "this agent has too many volumes to list"));
+    } else {
+      to->respond(http::json_response(200, answer ? answer(*output) : "{}"));
+    }
+    scripts_.erase(number);
+  });
+}
+
+bool VolumeApi::refuse_if_mounted(const std::string& volume, http::Responder& responder) const {
+  const std::string name =
+      volume.starts_with(named_prefix) ? volume.substr(named_prefix.size()) : "";
+  const bool is_mounted = !name.empty() && host_.is_mounted(name);
+  if (is_mounted) {
+    responder.respond(http::text_response(409, "a running task uses the volume " + name));
+  }
+  return is_mounted;
+}
+
+void VolumeApi::list(const http::Request& /*request*/, http::Responder responder) {
+  run(list_script, {}, std::move(responder), volumes_document);
+}
+
+void VolumeApi::remove(const http::Request& request, http::Responder responder) {
+  const std::string volume = query_value(request, "volume");
+  if (!is_volume_path(volume)) {
+    responder.respond(not_a_volume());
+  } else if (!volume.starts_with(named_prefix) && !containerizer::is_seed(volume)) {
+    responder.respond(
+        http::text_response(409, "a persistent volume is deleted with its reservation"));
+  } else if (!refuse_if_mounted(volume, responder)) {
+    run(remove_script, {volume}, std::move(responder));
+  }
+}
+
+void VolumeApi::begin(const http::Request& request, http::Responder responder) {
+  Transfer transfer;
+  transfer.volume = query_value(request, "volume");
+  const std::string mode = query_value(request, "mode");
+  transfer.is_upload = mode == "upload";
+  if (!is_volume_path(transfer.volume)) {
+    responder.respond(not_a_volume());
+    return;
+  }
+  if (!transfer.is_upload && mode != "download" && mode != "live") {
+    responder.respond(http::text_response(400, "mode must be upload, download or live"));
+    return;
+  }
+  if (transfers_.size() >= transfers_max) {
+    responder.respond(http::text_response(429, "too many transfers of volumes are open"));
+    return;
+  }
+  if (mode == "download" && refuse_if_mounted(transfer.volume, responder)) {
+    return;
+  }
+  const std::string id = to_string(lane_.entropy().uuid());
+  const bool is_alone = transfers_.empty() && scripts_.empty();
+  auto program = transfer.is_upload
+                     ? start(upload_script, {upload_path(transfer.volume, id), is_alone ? "1" : ""},
+                             PipedProgram::Direction::writes_input)
+                     : start(download_script, {transfer.volume, mode == "live" ? "1" : "0"},
+                             PipedProgram::Direction::reads_output);
+  if (!program.ok()) {
+    responder.respond(http::text_response(500, program.error().message));
+    return;
+  }
+  transfer.program = *std::move(program);
+  transfer.used_at = lane_.now();
+  transfers_.emplace(id, std::move(transfer));
+  expire_later(id);
+  responder.respond(http::json_response(200, json::to_string(json::Value::object({{"id", id}}))));
+}
+
+void VolumeApi::expire_later(const std::string& id) {
+  lane_.after(transfer_idle_max / 4, scope_.wrap([this, id] {
+    const auto found = transfers_.find(id);
+    if (found != transfers_.end() && lane_.now() - found->second.used_at > transfer_idle_max) {
+      transfers_.erase(found);  // the next upload removes its files
+    } else if (found != transfers_.end()) {
+      expire_later(id);
+    }
+  }));
+}
+
+VolumeApi::Transfer* VolumeApi::transfer_of(const http::Request& request,
+                                            http::Responder& responder) {
+  const auto found = transfers_.find(request.params.at("id"));
+  if (found == transfers_.end()) {
+    responder.respond(
+        http::text_response(404, "the transfer has expired, or the agent has restarted"));
+    return nullptr;
+  }
+  found->second.used_at = lane_.now();
+  return &found->second;
+}
+
+void VolumeApi::exchange(const http::Request& request, http::Responder responder) {
+  Transfer* transfer = transfer_of(request, responder);
+  if (transfer == nullptr) {
+    return;
+  }
+  if (transfer->program->is_busy()) {
+    responder.respond(http::text_response(409, "the previous piece is still under way"));
+    return;
+  }
+  const auto to = std::make_shared<http::Responder>(std::move(responder));
+  const auto done = [this, to, transfer, id = request.params.at("id"),
+                     is_last = request.body.empty()](Result<Bytes> piece) {
+    if (!piece.ok()) {
+      to->respond(http::text_response(500, piece.error().message));
+      return;
+    }
+    const bool has_ended = !transfer->is_upload && piece->empty();
+    transfer->is_complete = transfer->is_upload && is_last;
+    to->respond({200, {{"Content-Type", "application/octet-stream"}}, *std::move(piece)});
+    if (has_ended) {
+      transfers_.erase(id);
+    }
+  };
+  if (transfer->is_upload) {
+    transfer->program->write(request.body, done);
+  } else {
+    transfer->program->read(done);
+  }
+}
+
+void VolumeApi::commit(const http::Request& request, http::Responder responder) {
+  const Transfer* transfer = transfer_of(request, responder);
+  if (transfer == nullptr || refuse_if_mounted(transfer->volume, responder)) {
+    return;
+  }
+  if (!transfer->is_complete) {
+    responder.respond(http::text_response(409, "only a complete upload can be committed"));
+    return;
+  }
+  const std::string& id = request.params.at("id");
+  const std::string& volume = transfer->volume;
+  run(commit_script,
+      {upload_path(volume, id), volume,
+       volume.starts_with(named_prefix) ? query_value(request, "namespace") : ""},
+      std::move(responder));
+  transfers_.erase(id);
+}
+
+void VolumeApi::abort(const http::Request& request, http::Responder responder) {
+  if (const Transfer* transfer = transfer_of(request, responder)) {
+    const std::string upload = upload_path(transfer->volume, request.params.at("id"));
+    transfers_.erase(request.params.at("id"));
+    run(remove_script, {upload}, std::move(responder));
+  }
+}
+
+}  // namespace synod::agent
