@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <pwd.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -46,6 +47,29 @@ Status write_secret(const std::string& path, const std::string& secret, const st
   std::filesystem::rename(fresh, path, error);
   return error ? Status(Error{ErrorCode::io, path + ": " + error.message()})
                : flush_path(std::filesystem::absolute(path).parent_path());
+}
+
+Status replace_private_file(const std::string& path, const std::string& text) {
+  std::error_code error;
+  const std::filesystem::path real = std::filesystem::canonical(path, error);
+  struct stat facts {};
+  if (error || ::stat(real.c_str(), &facts) != 0) {
+    return Error{ErrorCode::not_found, path + " does not exist"};
+  }
+  // Several agents may share the file.
+  const std::string fresh = real.string() + ".new-" + std::to_string(::getpid());
+  std::filesystem::remove(fresh, error);
+  Status written = write_new_file(fresh, text);
+  if (written.ok() && (::chown(fresh.c_str(), facts.st_uid, facts.st_gid) != 0 ||
+                       ::chmod(fresh.c_str(), facts.st_mode & 0777) != 0)) {
+    written = Error{ErrorCode::permission_denied, path + " cannot keep its owner and mode"};
+  }
+  written = written.ok() ? flush_path(fresh) : written;
+  if (written.ok() && ::rename(fresh.c_str(), real.c_str()) != 0) {
+    written = Error{ErrorCode::io, path + " cannot be replaced"};
+  }
+  std::filesystem::remove(fresh, error);
+  return written.ok() ? flush_path(real.parent_path()) : written;
 }
 
 Status take_login(zkclient::ConnectString* connect) {

@@ -17,6 +17,9 @@ std::string read_secret(const std::string& path);
 Status write_secret(const std::string& path, const std::string& secret,
                     const std::string& user = "");
 
+// Replaces the content in one step, durably. Owner, group and mode stay, and so does a link to it.
+Status replace_private_file(const std::string& path, const std::string& text);
+
 // The login that connect.login_path names, for a server that writes. What stands before the @ of
 // zk://... counts more. Errors name the file.
 Status take_login(zkclient::ConnectString* connect);

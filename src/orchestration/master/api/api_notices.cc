@@ -1,9 +1,27 @@
 // Each master reports the security steps that remain for itself, the leader also the cluster's.
 
 #include "orchestration/master/api/api_server.h"
+#include "orchestration/master/model/extension.h"
 #include "orchestration/master/views/notices.h"
 
 namespace synod::master {
+
+void ApiServer::add_extensions(const rights::Secrets::Read& read) {
+  const ExtensionHost host{lane_, router_,
+                           [this](http::Handler work) { return to_leader(std::move(work)); }, read};
+  for (const auto& make : options_.extensions) {
+    extensions_.push_back(make(host));
+    notice_sources_.emplace_back([extension = extensions_.back().get()](const NoticeFacts& facts) {
+      std::vector<Notice> notices;
+      if (facts.picture != nullptr) {
+        for (const Extension::Warning& one : extension->warnings()) {
+          notices.push_back({one.id, one.text, one.step});
+        }
+      }
+      return notices;
+    });
+  }
+}
 
 void ApiServer::tell_notices(const http::Request& request, http::Responder responder) {
   // Weak spots are for operators. Others get an empty list: every `synod status` asks.

@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "orchestration/master/api/api_server.h"
+#include "orchestration/master/model/extension.h"
 #include "orchestration/master/views/documents.h"
 #include "orchestration/master/views/fence.h"
 #include "orchestration/master/views/overview.h"
@@ -333,6 +334,11 @@ void ApiServer::answer_long_pages(std::vector<LeaderPage> pages, std::string tex
 }
 
 void ApiServer::answer_page(LeaderPage& page, std::string body, Instant made_at) {
+  if (page.request.path == "/metrics") {
+    for (const auto& extension : extensions_) {
+      body += extension->metrics();
+    }
+  }
   http::Response response = page.request.path == "/metrics"
                                 ? http::metrics_response(std::move(body))
                                 : json_as_asked(page.request, std::move(body));

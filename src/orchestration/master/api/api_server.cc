@@ -63,7 +63,7 @@ access::Rules with_own_addresses(access::Rules rules, const ports::Network& netw
 ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& options,
                      Identity identity, ports::Sender<ToController> controller,
                      ports::Lane* readers, rights::Api::Change change_rights,
-                     rights::Secrets::Read read_secret)
+                     const rights::Secrets::Read& read_secret)
     : lane_(lane),
       options_(options),
       identity_(std::move(identity)),
@@ -83,8 +83,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
               [this](const access::Person& person, rights::People::Bound bound) {
                 rights_.bind(person, std::move(bound));
               }),
-      secrets_(lane, doors_, change_rights_, std::move(read_secret), options.secret_keys,
-               options.zk.digest),
+      secrets_(lane, doors_, change_rights_, read_secret, options.secret_keys, options.zk.digest),
       audit_(lane, http::named(options.audit, [this] { return address_of(identity_); })),
       router_(doors_.guard(), "master"),
       server_(lane, network, server_options(options, router_),
@@ -113,6 +112,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   audit_.serve(router_);
   describe_routes();
   notice_sources_ = {secrets_key_notices, agent_credential_notices, task_notices};
+  add_extensions(read_secret);
   rights_.give_users_of(options.task_users);
   rights_.asks_for_provider([this] { return people_.why_no_provider(); });
   rights_.also_asks([this] { return why_no_rights(); });

@@ -68,7 +68,7 @@ class ApiServer {
   ApiServer(ports::Lane& lane, ports::Network& network, const Options& options, Identity identity,
             ports::Sender<ToController> controller, ports::Lane* readers = nullptr,
             rights::Api::Change change_rights = nullptr,
-            rights::Secrets::Read read_secret = nullptr);
+            const rights::Secrets::Read& read_secret = nullptr);
   ~ApiServer() { lane_.cancel(framework_check_); }
   ApiServer(const ApiServer&) = delete;
   ApiServer& operator=(const ApiServer&) = delete;
@@ -266,6 +266,7 @@ class ApiServer {
   void tell_history(const http::Request& request, http::Responder responder);
 
   // api_notices.cc
+  void add_extensions(const rights::Secrets::Read& read);
   void tell_notices(const http::Request& request, http::Responder responder);
 
   // api_pages.cc
@@ -360,6 +361,7 @@ class ApiServer {
   OperatorStreams operator_streams_;
   Znodes znodes_;
   std::vector<std::function<std::vector<Notice>(const NoticeFacts&)>> notice_sources_;
+  std::vector<std::shared_ptr<Extension>> extensions_;
   ports::TimerId framework_check_;
   ports::Scope scope_;
 };

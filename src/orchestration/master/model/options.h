@@ -32,6 +32,9 @@ class Lane;
 
 namespace synod::master {
 
+class Extension;
+struct ExtensionHost;
+
 // One file of the page, served as it is.
 struct Asset {
   std::string media_type;
@@ -96,6 +99,9 @@ struct Options {
   using CertifyApp = std::function<Result<AppCertificate>(const std::string& public_key,
                                                           const std::string& place)>;
   CertifyApp certify_app;
+
+  // Each adds its routes (extension.h), and lives as long as the HTTP server.
+  std::vector<std::function<std::shared_ptr<Extension>(const ExtensionHost&)>> extensions;
 
   // Keeps what is known of the cluster where the next process finds it, for pages that open while
   // nobody leads; called on the readers' Lane. Empty: nothing is remembered.
