@@ -83,7 +83,7 @@ Ask question_of(const v1::HealthCheck& check, const CheckPlace& place) {
   return {};
 }
 
-Ask question_of(const v1::CheckInfo& check, const CheckPlace& place) {
+Ask question_of(const v1::CheckInfo& check, bool is_https, const CheckPlace& place) {
   switch (check.type()) {
     case v1::CheckInfo::COMMAND: return place.command(check.command().command());
     case v1::CheckInfo::TCP:
@@ -92,7 +92,7 @@ Ask question_of(const v1::CheckInfo& check, const CheckPlace& place) {
     case v1::CheckInfo::HTTP:
       return ask_by_http(place.lane, place.network,
                          HttpQuestion{address_of(place, check.http().port(), v1::NetworkInfo::IPv4),
-                                      false, path_of(check.http().path())});
+                                      is_https, path_of(check.http().path())});
     case v1::CheckInfo::UNKNOWN: break;
   }
   return {};
@@ -159,38 +159,52 @@ class Checks::Asker {
   ports::Scope scope_;
 };
 
+struct Checks::HealthProbe {
+  HealthProbe(const v1::HealthCheck& of, Instant now)
+      : check(of), health({of.consecutive_failures(), seconds(of.grace_period_seconds())}, now) {}
+
+  v1::HealthCheck check;
+  Health health;
+  bool passes = false;
+  std::string failure;  // of its last probe
+  std::unique_ptr<Asker> asker;
+};
+
 Checks::Checks(const v1::TaskInfo& task, const CheckPlace& place, CheckHandler handler)
     : lane_(place.lane), handler_(std::move(handler)) {
   const std::optional<Duration> startup = mesos::startup_probes_of(task);
-  if (task.has_health_check()) {
-    const v1::HealthCheck& check = task.health_check();
-    if (startup && handler_.on_probe) {
-      reported_ = std::make_unique<v1::HealthCheck>(check);
-    }
-    health_ = std::make_unique<Health>(
-        HealthRules{check.consecutive_failures(), seconds(check.grace_period_seconds())},
-        lane_.now());
-    health_asker_ =
+  reports_probes_ = startup && handler_.on_probe;
+  for (const v1::HealthCheck& check : mesos::health_checks_of(task)) {
+    HealthProbe* probe =
+        health_.emplace_back(std::make_unique<HealthProbe>(check, lane_.now())).get();
+    probe->asker =
         std::make_unique<Asker>(lane_, times_of(check, startup), question_of(check, place),
-                                [this](const Answer& answer, bool is_startup_probe) {
-                                  heard_health(answer, is_startup_probe);
+                                [this, probe](const Answer& answer, bool is_startup_probe) {
+                                  heard_health(*probe, answer, is_startup_probe);
                                 });
   }
   if (task.has_check()) {
     none_ = std::make_unique<v1::CheckStatusInfo>(no_result(task.check()));
-    check_asker_ = std::make_unique<Asker>(
-        lane_, times_of(task.check(), startup), question_of(task.check(), place),
-        [this](const Answer& answer, bool) { heard_check(answer); });
+    check_asker_ =
+        std::make_unique<Asker>(lane_, times_of(task.check(), startup),
+                                question_of(task.check(), mesos::has_https_check(task), place),
+                                [this](const Answer& answer, bool) { heard_check(answer); });
   }
 }
 
 Checks::~Checks() = default;
 
-void Checks::heard_health(const Answer& answer, bool is_startup_probe) {
-  if (reported_ != nullptr) {
-    handler_.on_probe(answer.passed ? "" : probe_failure(*reported_, answer));
+void Checks::heard_health(HealthProbe& probe, const Answer& answer, bool is_startup_probe) {
+  probe.passes = answer.passed;
+  probe.failure = answer.passed ? "" : probe_failure(probe.check, answer);
+  if (reports_probes_) {
+    const auto failing =
+        std::ranges::find_if(health_, [](const auto& one) { return !one->failure.empty(); });
+    handler_.on_probe(failing == health_.end() ? "" : (*failing)->failure);
   }
-  if (const auto verdict = health_->take(answer.passed, lane_.now(), is_startup_probe)) {
+  const auto verdict = probe.health.take(answer.passed, lane_.now(), is_startup_probe);
+  const bool all_pass = std::ranges::all_of(health_, [](const auto& one) { return one->passes; });
+  if (verdict && (!verdict->healthy || all_pass)) {
     handler_.on_health(*verdict, answer.words);
   }
 }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "orchestration/executor/check_rules.h"
 #include "orchestration/executor/probe.h"
@@ -50,16 +51,17 @@ class Checks {
  private:
   class Asker;
 
-  void heard_health(const Answer& answer, bool is_startup_probe);
+  struct HealthProbe;
+
+  void heard_health(HealthProbe& probe, const Answer& answer, bool is_startup_probe);
   void heard_check(const Answer& answer);
 
   ports::Lane& lane_;
   CheckHandler handler_;
-  std::unique_ptr<Health> health_;
-  std::unique_ptr<::mesos::v1::HealthCheck> reported_;  // if on_probe is called
+  bool reports_probes_ = false;
+  std::vector<std::unique_ptr<HealthProbe>> health_;    // healthy is what passes all of them
   std::unique_ptr<::mesos::v1::CheckStatusInfo> none_;  // without a result
   std::optional<int> result_;                           // the last one
-  std::unique_ptr<Asker> health_asker_;
   std::unique_ptr<Asker> check_asker_;
 };
 

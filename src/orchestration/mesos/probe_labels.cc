@@ -3,8 +3,13 @@
 #include <charconv>
 #include <cstdint>
 
+#include "platform/base/text/base64.h"
+
 namespace synod::mesos {
 namespace {
+
+constexpr char health_check_label[] = "synod.health_check";
+constexpr char check_scheme_label[] = "synod.check_scheme";
 
 void add_probe_label(const char* key, const std::string& value, ::mesos::v1::Labels* labels) {
   ::mesos::v1::Label& label = *labels->add_labels();
@@ -35,6 +40,41 @@ std::optional<Duration> startup_probes_of(const ::mesos::v1::TaskInfo& task) {
   return error == std::errc() && end == text.data() + text.size()
              ? std::optional(Duration::millis(millis))
              : std::nullopt;
+}
+
+void add_health_check(const ::mesos::v1::HealthCheck& check, ::mesos::v1::TaskInfo* task) {
+  if (task->has_health_check()) {
+    add_probe_label(health_check_label, text::to_base64(check.SerializeAsString()),
+                    task->mutable_labels());
+  } else {
+    *task->mutable_health_check() = check;
+  }
+}
+
+// No command by a label: the agent has not checked as whom it would run.
+std::vector<::mesos::v1::HealthCheck> health_checks_of(const ::mesos::v1::TaskInfo& task) {
+  using Check = ::mesos::v1::HealthCheck;
+  if (!task.has_health_check()) {
+    return {};
+  }
+  std::vector<Check> checks = {task.health_check()};
+  for (const ::mesos::v1::Label& label : task.labels().labels()) {
+    Check check;
+    if (label.key() == health_check_label && checks.size() < health_checks_max &&
+        check.ParsePartialFromString(text::from_base64(label.value()).value_or("")) &&
+        (check.type() == Check::HTTP || check.type() == Check::TCP)) {
+      checks.push_back(std::move(check));
+    }
+  }
+  return checks;
+}
+
+void request_https_check(::mesos::v1::TaskInfo* task) {
+  add_probe_label(check_scheme_label, "https", task->mutable_labels());
+}
+
+bool has_https_check(const ::mesos::v1::TaskInfo& task) {
+  return probe_label(task.labels(), check_scheme_label) == "https";
 }
 
 void set_probe_result(const std::string& result, ::mesos::v1::TaskStatus* status) {

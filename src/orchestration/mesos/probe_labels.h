@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "orchestration/mesos/v1.h"
 #include "platform/base/instant.h"
@@ -19,6 +20,15 @@ inline constexpr char probe_result_label[] = "synod.probe_result";      // of a 
 void request_startup_probes(Duration first_after, ::mesos::v1::TaskInfo* task);
 // The delay of the first one; nullopt if the task asks for none.
 std::optional<Duration> startup_probes_of(const ::mesos::v1::TaskInfo& task);
+
+// Mesos has one health check for a task. Ours may have more, by HTTP or TCP: labels carry them.
+inline constexpr std::size_t health_checks_max = 4;
+void add_health_check(const ::mesos::v1::HealthCheck& check, ::mesos::v1::TaskInfo* task);
+std::vector<::mesos::v1::HealthCheck> health_checks_of(const ::mesos::v1::TaskInfo& task);
+
+// Mesos' CheckInfo has no scheme.
+void request_https_check(::mesos::v1::TaskInfo* task);
+bool has_https_check(const ::mesos::v1::TaskInfo& task);
 
 void set_probe_result(const std::string& result, ::mesos::v1::TaskStatus* status);
 // "GET /health returned 503"; "" unless the last probe of its health check failed.
