@@ -2,6 +2,7 @@
 
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/lease.h"
 #include "orchestration/mesos/recordio.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
@@ -249,6 +250,39 @@ void ExecutorApi::accept(const core::ExecutorKey& key) {
   *subscribed->mutable_agent_info() = handler_.agent_info();
   subscribed->mutable_container_id()->set_value(to_string(executor.container));
   send(key, event);
+  if (has_lease(executor)) {
+    leased_.insert(key);
+    renew_lease(key);  // before LAUNCH, which needs it
+  }
+}
+
+bool ExecutorApi::has_lease(const core::Executor& executor) const {
+  if (executor.spec.kind != core::ExecutorKind::command || executor.tasks.empty()) {
+    return false;
+  }
+  v1::TaskInfo task;
+  task.ParsePartialFromString(core_.tasks().at(executor.tasks.front()).spec.info);
+  return mesos::lease_of(task).has_value();
+}
+
+void ExecutorApi::renew_leases() {
+  // One renewal a second is enough, however much the master says.
+  if (master_heard_ && lane_.now() - *master_heard_ < Duration::seconds(1)) {
+    return;
+  }
+  master_heard_ = lane_.now();
+  for (const core::ExecutorKey& key : leased_) {
+    renew_lease(key);
+  }
+}
+
+void ExecutorApi::renew_lease(const core::ExecutorKey& key) {
+  if (master_heard_) {
+    Event event;
+    event.set_type(Event::MESSAGE);
+    event.mutable_message()->set_data(mesos::lease_renewal(lane_.now() - *master_heard_));
+    send(key, event);
+  }
 }
 
 void ExecutorApi::on_closed(const core::ExecutorKey& key, std::uint64_t number) {
@@ -257,6 +291,7 @@ void ExecutorApi::on_closed(const core::ExecutorKey& key, std::uint64_t number) 
     return;  // an older stream's end
   }
   subscribers_.erase(it);
+  leased_.erase(key);
   handler_.step(core::ExecutorDisconnected{key});
 }
 

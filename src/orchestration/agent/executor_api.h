@@ -7,6 +7,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "orchestration/agent/core/core.h"
@@ -48,6 +50,8 @@ class ExecutorApi {
   void handle(http::Request request, http::Responder responder);
   // Performs what the core says to an executor.
   void perform(const core::ToExecutor& effect);
+  // The master with which we are registered has just been heard (mesos/lease.h).
+  void renew_leases();
 
  private:
   struct Subscriber;
@@ -60,6 +64,8 @@ class ExecutorApi {
   void on_closed(const core::ExecutorKey& key, std::uint64_t number);
   void send(const core::ExecutorKey& key, const ::mesos::v1::executor::Event& event);
   void beat();
+  bool has_lease(const core::Executor& executor) const;
+  void renew_lease(const core::ExecutorKey& key);
 
   ports::Lane& lane_;
   const core::Core& core_;
@@ -67,6 +73,8 @@ class ExecutorApi {
   std::map<core::ExecutorKey, std::unique_ptr<Subscriber>> subscribers_;
   std::unique_ptr<Attempt> attempt_;  // the SUBSCRIBE that the core looks at now
   std::uint64_t subscriptions_ = 0;
+  std::set<core::ExecutorKey> leased_;  // of the subscribers
+  std::optional<Instant> master_heard_;
   ports::TimerId heartbeat_;
   ports::Scope scope_;
 };

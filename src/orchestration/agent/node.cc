@@ -244,6 +244,9 @@ void Node::on_event(const MasterEvent& event) {
   }
   const bool was_registered = core_->registered();
   step(core::MasterSaid{from, std::move(*command)});
+  if (link_->registered()) {
+    executor_api_->renew_leases();
+  }
   if (!was_registered && core_->registered()) {
     send_usage();  // a new master knows neither pids nor usage until it is told
     identities_->renew_due();

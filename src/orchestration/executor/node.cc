@@ -7,6 +7,7 @@
 #include "orchestration/executor/end_record.h"
 #include "orchestration/executor/image_exec.h"
 #include "orchestration/mesos/last_line.h"
+#include "orchestration/mesos/lease.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
@@ -98,6 +99,7 @@ Node::Node(const Options& options, ports::Lane& lane, ports::Network& network, p
 Node::~Node() {
   lane_.cancel(kill_timer_);
   lane_.cancel(overtime_timer_);
+  lane_.cancel(lease_timer_);
 }
 
 void Node::start() { link_.start(); }
@@ -114,6 +116,11 @@ void Node::on_event(const v1::executor::Event& event) {
     case v1::executor::Event::KILL:
       if (task_ != nullptr && event.kill().task_id().value() == task_->task_id().value()) {
         kill(grace_of(event.kill().kill_policy(), grace_of(task_->kill_policy(), kill_grace)));
+      }
+      break;
+    case v1::executor::Event::MESSAGE:
+      if (const auto age = mesos::age_in_renewal(event.message().data())) {
+        master_heard_ = lane_.now() - *age;
       }
       break;
     case v1::executor::Event::ACKNOWLEDGED: finish_when_settled(); break;
@@ -136,6 +143,10 @@ void Node::launch(const v1::TaskInfo& task) {
   }
   send(v1::TASK_STARTING, "");
   output_.open();
+  watch_lease();
+  if (!lease_expired_.empty()) {
+    return end(v1::TASK_FAILED, lease_expired_, ports::ExitStatus{});
+  }
   if (!options_.image.bundle.empty()) {
     return launch_in_image();
   }
@@ -155,6 +166,22 @@ void Node::launch(const v1::TaskInfo& task) {
       processes_.watch(lane_, child_->id(),
                        scope_.wrap([this](const ports::ExitStatus& status) { on_exit(status); }));
   on_running(child_->id());
+}
+
+void Node::watch_lease() {
+  const auto lease = mesos::lease_of(*task_);
+  if (!lease || phase_ == Phase::ended) {
+    return;
+  }
+  if (master_heard_ && lane_.now() < *master_heard_ + *lease) {
+    lease_timer_ =
+        lane_.after(*master_heard_ + *lease - lane_.now(), scope_.wrap([this] { watch_lease(); }));
+    return;
+  }
+  lease_expired_ = "Stopped because its node had no contact with a master for " +
+                   std::to_string(lease->seconds()) + " s";
+  lane_.log().warning("executor", "{}", lease_expired_);
+  kill(grace_of(task_->kill_policy(), kill_grace));
 }
 
 void Node::launch_in_image() {
@@ -284,6 +311,9 @@ void Node::ended(const ports::ExitStatus& status) {
   if (overtime_) {
     state = v1::TASK_FAILED;
     message = "Exceeded its max_completion_time: " + message;
+  } else if (!lease_expired_.empty()) {
+    state = v1::TASK_KILLED;
+    message = lease_expired_;
   } else if (killed_) {
     state = v1::TASK_KILLED;
     message = unhealthy_.empty() ? message : unhealthy_ + ": " + message;

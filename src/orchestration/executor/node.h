@@ -87,6 +87,7 @@ class Node {
   void on_event(const ::mesos::v1::executor::Event& event);
   void launch(const ::mesos::v1::TaskInfo& task);
   void launch_in_image();
+  void watch_lease();
   Status on_connected(const std::string& address);
   Status join_network();
   void forward_when_free(const OpenPort& port);
@@ -141,6 +142,9 @@ class Node {
   std::optional<Instant> kill_deadline_;
   ports::TimerId kill_timer_;
   ports::TimerId overtime_timer_;
+  std::optional<Instant> master_heard_;  // by the agent (mesos/lease.h)
+  ports::TimerId lease_timer_;
+  std::string lease_expired_;  // in words; empty: it has not
   bool link_gone_ = false;
   bool finishing_ = false;
   ports::Scope scope_;
