@@ -36,10 +36,10 @@ Status read_mesos_image(const v1::Image& image, const std::string& default_regis
   }
   if (image.docker().has_config()) {
     const v1::Secret& secret = image.docker().config();
-    if (secret.type() != v1::Secret::VALUE) {
-      return refused("a secret that is not of type VALUE");
+    if (auto why = unsupported_source(secret)) {
+      return Error{ErrorCode::unsupported, *std::move(why)};
     }
-    wish.credentials = secret.value().data();
+    wish.credentials = secret.value().data();  // of a REFERENCE they come with the task's secrets
   }
   SYNOD_TRY_ASSIGN(wish.image, parse_reference(image.docker().name(), default_registry));
   return {};
@@ -93,6 +93,9 @@ Status read_volumes(const v1::ContainerInfo& info, const std::string& default_re
       continue;
     }
     Mount mount;
+    if (volume.image().docker().config().type() == v1::Secret::REFERENCE) {
+      return refused("a secret of type REFERENCE for the image of a volume");
+    }
     if (volume.has_image()) {
       SYNOD_TRY(read_mesos_image(volume.image(), default_registry, mount.image.emplace()));
       mount.source = "/";  // of the image

@@ -6,6 +6,7 @@
 
 #include "orchestration/containerizer/checks.h"
 #include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/host_links.h"
 #include "orchestration/containerizer/ignored_fields.h"
 #include "orchestration/containerizer/kept_volumes.h"
 #include "orchestration/containerizer/walls.h"
@@ -41,9 +42,15 @@ std::optional<std::string> unsupported_container(const v1::ContainerInfo& contai
     if (is_shared_folder(volume)) {
       continue;
     }
+    if (is_host_link(volume) && !may_have_network) {
+      if (const auto why = unsupported_host_link(volume)) {
+        return "volumes " + *why;
+      }
+      continue;
+    }
     if (!is_secret(volume)) {
       return "volumes in ContainerInfo without an image are not supported by this agent, but for "
-             "secrets";
+             "secrets and host paths";
     }
     if (auto why = unsupported_secret(volume)) {
       return why;
@@ -390,6 +397,9 @@ std::optional<std::string> unsupported(const v1::TaskInfo& task) {
   if (task.has_executor() && has_image(task.container())) {
     return "an image for a task of a framework's own executor is not supported by this agent";
   }
+  if (task.has_executor() && std::ranges::any_of(task.container().volumes(), is_host_link)) {
+    return "host paths for a task of a framework's own executor are not supported by this agent";
+  }
   if (task.has_container() && !has_image(task.container())) {
     if (auto why = unsupported_container(task.container())) {
       return why;
@@ -606,7 +616,7 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   }
   made.sandbox_owner =
       options.switch_user && options.is_root && *user != options.own_user ? *user : "";
-  for (const auto add : {add_sandbox_volumes, add_volumes}) {
+  for (const auto add : {add_sandbox_volumes, add_volumes, add_host_links}) {
     if (const Status added = add(options, request, made); !added.ok()) {
       return Refusal{true, added.error().message};
     }

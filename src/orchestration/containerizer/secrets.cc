@@ -9,18 +9,6 @@ namespace {
 namespace v1 = ::mesos::v1;
 using SaidVariable = v1::Environment::Variable;
 
-std::optional<std::string> unsupported_source(const v1::Secret& secret) {
-  if (secret.type() == v1::Secret::VALUE && secret.has_value()) {
-    return std::nullopt;
-  }
-  if (secret.type() != v1::Secret::REFERENCE || secret.reference().name().empty()) {
-    return "a secret needs the type REFERENCE and a name, or VALUE and a value";
-  }
-  return secret.reference().has_key()
-             ? std::optional<std::string>("a key within a secret is not supported by this agent")
-             : std::nullopt;
-}
-
 SecretWish wish_for(const v1::Secret& secret, const std::string& variable,
                     const std::string& path) {
   if (secret.type() == v1::Secret::VALUE) {
@@ -38,6 +26,11 @@ void add_variables(const v1::CommandInfo& command, SecretWishes* all) {
 }
 
 void add_files(const v1::ContainerInfo& container, SecretWishes* all) {
+  if (const v1::Secret& config = container.mesos().image().docker().config();
+      config.type() == v1::Secret::REFERENCE) {
+    all->wishes.push_back(wish_for(config, "", ""));
+    all->wishes.back().is_pull_config = true;
+  }
   for (const v1::Volume& volume : container.volumes()) {
     if (is_secret(volume)) {
       all->wishes.push_back(wish_for(volume.source().secret(), "", volume.container_path()));
@@ -46,6 +39,18 @@ void add_files(const v1::ContainerInfo& container, SecretWishes* all) {
 }
 
 }  // namespace
+
+std::optional<std::string> unsupported_source(const v1::Secret& secret) {
+  if (secret.type() == v1::Secret::VALUE && secret.has_value()) {
+    return std::nullopt;
+  }
+  if (secret.type() != v1::Secret::REFERENCE || secret.reference().name().empty()) {
+    return "a secret needs the type REFERENCE and a name, or VALUE and a value";
+  }
+  return secret.reference().has_key()
+             ? std::optional<std::string>("a key within a secret is not supported by this agent")
+             : std::nullopt;
+}
 
 bool is_secret(const v1::Volume& volume) {
   return volume.source().type() == v1::Volume::Source::SECRET;

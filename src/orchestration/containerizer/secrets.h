@@ -12,6 +12,7 @@
 namespace mesos::v1 {
 class CommandInfo;
 class ContainerInfo;
+class Secret;
 class Volume;
 }  // namespace mesos::v1
 
@@ -25,6 +26,7 @@ struct SecretWish {
   std::string path;      // it is a file there, below the sandbox
   // What the framework has sent with the task: then nobody is asked, and `source` is empty.
   std::optional<std::string> value = std::nullopt;
+  bool is_pull_config = false;  // for the agent, which pulls the image; the task never sees it
 };
 
 struct SecretWishes {
@@ -38,6 +40,7 @@ struct SecretWishes {
 SecretWishes secrets_of(const Request& request, const std::string& owner);
 std::optional<std::string> unsupported_secrets(const ::mesos::v1::CommandInfo& command);
 std::optional<std::string> unsupported_secret(const ::mesos::v1::Volume& volume);
+std::optional<std::string> unsupported_source(const ::mesos::v1::Secret& secret);
 bool is_secret(const ::mesos::v1::Volume& volume);
 
 // Before the names of secrets, and of a framework's variables, in the environment of an executor or

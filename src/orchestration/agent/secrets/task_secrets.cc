@@ -133,6 +133,12 @@ void TaskSecrets::next(const std::string& container) {
 
 void TaskSecrets::give(Work& work, const Told& told) {
   const containerizer::SecretWish& wish = work.plan.secrets.wishes[work.asked];
+  if (wish.is_pull_config) {
+    if (work.plan.container) {
+      work.plan.container->credentials = told.value;
+    }
+    return;
+  }
   if (!wish.variable.empty()) {
     work.plan.process.env[containerizer::secret_variable_prefix + wish.variable] = told.value;
     return;
