@@ -238,8 +238,21 @@ void Views::runs(const http::Request& request, http::Responder responder) {
 
 namespace {
 
-// Of /proc/PID/stat, behind the name, which may hold anything: utime, stime (in hundredths of a
-// second) and rss (in pages).
+// From /proc/PID/status, which counts in KiB: the size of a page differs between machines.
+std::int64_t resident_bytes(ports::Disk& disk, std::int64_t pid) {
+  const auto file = disk.open("/proc/" + std::to_string(pid) + "/status", ports::OpenMode::read);
+  const auto text = file.ok() ? (*file)->read_at(0, 16384) : Result<Bytes>(Bytes());
+  constexpr std::string_view field = "\nVmRSS:";
+  const std::size_t at = text.ok() ? text->find(field) : std::string::npos;
+  std::int64_t kibibytes = 0;
+  if (at != std::string::npos) {
+    std::istringstream(text->substr(at + field.size())) >> kibibytes;
+  }
+  return kibibytes * 1024;
+}
+
+// Of /proc/PID/stat, behind the name, which may hold anything: utime and stime, in hundredths of a
+// second.
 Json process_json(ports::Disk& disk, const ports::RunningProcess& process) {
   std::string command;
   for (const std::string& word : process.argv) {
@@ -253,11 +266,10 @@ Json process_json(ports::Disk& disk, const ports::RunningProcess& process) {
   std::vector<std::string> fields{std::istream_iterator<std::string>(rest), {}};
   constexpr std::size_t user = 11;
   constexpr std::size_t system = 12;
-  constexpr std::size_t pages = 21;
-  if (fields.size() > pages) {
+  if (fields.size() > system) {
     out.set("cpu_ms",
             static_cast<std::int64_t>(std::stoll(fields[user]) + std::stoll(fields[system])) * 10);
-    out.set("mem_bytes", static_cast<std::int64_t>(std::stoll(fields[pages])) * 4096);
+    out.set("mem_bytes", resident_bytes(disk, process.id.pid));
   }
   return out;
 }
