@@ -5,6 +5,7 @@
 
 #include "orchestration/master/views/documents.h"
 #include "orchestration/translate/amounts.h"
+#include "platform/http/message.h"
 #include "platform/http/prometheus.h"
 #include "platform/json/writer.h"
 
@@ -64,6 +65,72 @@ void count_tasks(const core::View& view, Numbers& out) {
   }
 }
 
+// Of what is offered or allocated, as the allocator counts a role's share.
+void count_roles(const core::View& view, Numbers& out) {
+  std::map<std::string, resources::Resources> held;
+  resources::Resources total;
+  for (const auto& agent : view.agents) {
+    total.add(agent->total);
+    for (const auto& task : agent->tasks) {
+      if (!core::is_terminal(task.state)) {
+        held[task.role].add(task.resources);
+      }
+    }
+    for (const core::ExecutorView& executor : agent->executors) {
+      held[executor.role].add(executor.resources);
+    }
+    for (const core::OfferView& offer : agent->offers) {
+      held[offer.role].add(offer.resources);
+    }
+  }
+  for (const auto& [role, resources] : held) {
+    double& share = out["allocator/mesos/roles/" + role + "/shares/dominant"];
+    for (const char* name : {"cpus", "gpus", "mem", "disk"}) {
+      const double all = translate::milli_to_double(total.nonrevocable().scalar(name));
+      const double own = translate::milli_to_double(resources.nonrevocable().scalar(name));
+      share = std::max(share, all > 0 ? own / all : 0.0);
+    }
+  }
+  for (const core::QuotaRecord& record : view.quotas) {
+    const std::string prefix = "allocator/mesos/quota/roles/" + record.role + "/resources/";
+    for (const auto& [bound, amounts] :
+         {std::pair("/guarantee", &record.quota.guarantees), {"/limit", &record.quota.limits}}) {
+      for (const auto& [name, milli] : *amounts) {
+        out[prefix + name + bound] = translate::milli_to_double(milli);
+        double used = 0;
+        for (const auto& [role, resources] : held) {
+          const bool is_within = role == record.role || role.starts_with(record.role + "/");
+          used += is_within ? translate::milli_to_double(resources.scalar(name)) : 0.0;
+        }
+        out[prefix + name + "/offered_or_allocated"] = used;
+      }
+    }
+  }
+}
+
+void count_frameworks(const core::View& view, Numbers& out) {
+  std::map<core::FrameworkId, std::string> prefixes;
+  for (const auto& framework : view.frameworks) {
+    const std::string prefix = "master/frameworks/" + http::percent_encode(framework->info.name) +
+                               "/" + framework->id.value + "/";
+    prefixes[framework->id] = prefix + "tasks/active/task_";
+    out[prefix + "subscribed"] = framework->state == core::FrameworkView::State::connected ? 1 : 0;
+    for (const char* state : {"staging", "starting", "running", "killing"}) {
+      out[prefixes[framework->id] + state] = 0;
+    }
+    out[prefixes[framework->id] + "unreachable"] =
+        static_cast<double>(framework->unreachable_tasks.size());
+  }
+  for (const auto& agent : view.agents) {
+    for (const auto& task : agent->tasks) {
+      const auto prefix = prefixes.find(task.framework);
+      if (prefix != prefixes.end() && !core::is_terminal(task.state)) {
+        ++out[prefix->second + short_name(task.state)];
+      }
+    }
+  }
+}
+
 double milliseconds(Duration duration) { return static_cast<double>(duration.micros()) / 1000.0; }
 
 // As Mesos' timers: the last value under the name itself, and nothing before there is one.
@@ -111,6 +178,7 @@ Numbers numbers_of(const Facts& facts) {
   Numbers out;
   auto put = [&out](const char* name, auto value) { out[name] = static_cast<double>(value); };
   put("master/elected", 1);
+  put("registrar/log/recovered", 1);  // a master serves this page only once it has read its state
   put("master/uptime_secs",
       static_cast<double>(facts.now.millis - facts.self.started.millis) / 1000.0);
   put("master/outstanding_offers", summary.offers);
@@ -155,7 +223,11 @@ Numbers numbers_of(const Facts& facts) {
 std::string metrics_page(const Facts& facts) {
   json::Writer json;
   json.begin_object();
-  for (const auto& number : numbers_of(facts)) {
+  // Not for Prometheus, where a name must not depend on what runs.
+  Numbers numbers = numbers_of(facts);
+  count_roles(*facts.picture.view, numbers);
+  count_frameworks(*facts.picture.view, numbers);
+  for (const auto& number : numbers) {
     json.field(number.first, number.second);
   }
   json.end_object();
