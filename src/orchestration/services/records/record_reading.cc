@@ -1,5 +1,6 @@
 // What the leader before has left, read by the next one.
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <iterator>
 #include <memory>
@@ -330,8 +331,13 @@ Status RecordStore::take_intent(const std::string& name, const Bytes& data) {
     SYNOD_TRY_ASSIGN(intents_[name], intent_from_json(data));
     return {};
   }
-  SYNOD_TRY_ASSIGN(intended_[name.substr(0, dot)][std::stoul(name.substr(dot + 1))],
-                   intent_part_from_json(data));
+  std::size_t part = 0;
+  const char* end = name.data() + name.size();
+  const auto number = std::from_chars(name.data() + dot + 1, end, part);
+  if (number.ec != std::errc() || number.ptr != end) {
+    return Error{ErrorCode::malformed, "its name does not end with the number of a part"};
+  }
+  SYNOD_TRY_ASSIGN(intended_[name.substr(0, dot)][part], intent_part_from_json(data));
   return {};
 }
 

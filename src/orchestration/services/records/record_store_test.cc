@@ -91,6 +91,15 @@ TEST_F(RecordsTest, apps_from_before_versions_had_times_are_as_old_as_their_reco
   EXPECT_EQ(records.front().app.configured_ms, records.front().app.changed_ms);
 }
 
+TEST_F(RecordsTest, a_znode_with_a_name_like_that_of_a_part_is_ignored) {
+  ASSERT_EQ(service.create(stranger, "/candidate", ""), "OK");
+  ASSERT_EQ(service.create(stranger, "/mesos.services", "{}"), "OK");
+  ASSERT_EQ(service.create(stranger, "/mesos.services/@intent.a.copy", "{}"), "OK");
+  ASSERT_EQ(service.create(stranger, "/mesos.services/web", record_to_json(record_of("web"))),
+            "OK");
+  EXPECT_EQ(load(options()), " web");
+}
+
 TEST_F(RecordsTest, with_credentials_nobody_else_reads_them) {
   ASSERT_EQ(service.create(stranger, "/candidate", ""), "OK");
   ASSERT_EQ(service.create(stranger, "/mesos.services", "{}"), "OK");
