@@ -139,6 +139,7 @@ class Checks:
             status = app['status']
             expect('every sample', (status['state'], status['reason'], status['last_line'], app['why']['level']),
                    ('Failed', 'CrashLoop', 'no database', 'bad'))
+            expect('healthy instances', app['states']['healthy'], 0)
             return status['restarts'] > restarts + 1
         wait_for('two more crashes', crashed_again, interval=0.1)
         web = self.app('web')
@@ -158,6 +159,11 @@ class Checks:
         expect('the rollback', self.outcome(revert), ('succeeded', 'Ready'))
         expect('the app', self.get('/v2/apps/web')['app']['env'], {'STATUS': '200'})
         expect('marks', self.marks(), ['stable', 'failed', 'failed', 'failed', 'stable'])
+        expect('explain', 'version 4 was rolled back automatically (ProgressDeadlineExceeded)' in
+               self.cluster.run('explain', 'web').stdout, True)
+        expect('history', [one['versionInfo']['mark'] for one in
+                           json.loads(self.cluster.run('history', 'web', '-o', 'json').stdout)][:2],
+               ['stable', 'failed'])
         expect('the metric', 'synod_deployment_state{app="web",state="rolled_back"} 1' in
                self.request('GET', '/metrics', accept='text/plain'), True)
         deletion = self.request('DELETE', '/v2/apps/web')['deploymentId']

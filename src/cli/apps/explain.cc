@@ -248,6 +248,11 @@ void tell_status(const Json& app) {
     text += fmt::format(" deployment: {}{}{}\n", state_in_words(last), repeats ? "" : ": ",
                         repeats ? "" : message);
   }
+  if (const Json& failed = app["last_deployment"]["reverts"]; !failed.is_null()) {
+    text += fmt::format(" version {} was rolled back automatically ({}): {}\n",
+                        failed["version"].as_int(), failed["reason"].as_string(),
+                        failed["message"].as_string());
+  }
   for (const Json& task : app["tasks"].items()) {
     if (const std::string_view probe = task["probe"].as_string(); !probe.empty()) {
       text += fmt::format(" {} (version {}) fails its health check: {}\n", task["name"].as_string(),

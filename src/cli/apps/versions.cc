@@ -60,7 +60,12 @@ int print_whole_versions(Session& session, const Target& target, const std::stri
   for (const Json& version : versions.items()) {
     const auto app = read_app_version(session, target, name, version["version"].as_string());
     if (app.ok()) {  // else it was forgotten meanwhile
-      all.push(with_values ? *app : without_values(*app));
+      // `apply` ignores versionInfo, so an item can be applied as it is.
+      Json info = (*app)["versionInfo"].is_object() ? (*app)["versionInfo"] : Json::object();
+      info.set("number", version["number"])
+          .set("mark", version["mark"].as_string())
+          .set("markReason", version["mark_reason"].as_string());
+      all.push(Json(with_values ? *app : without_values(*app)).set("versionInfo", std::move(info)));
     }
   }
   std::printf("%s\n", json::to_pretty_string(all).c_str());

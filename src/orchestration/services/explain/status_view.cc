@@ -155,7 +155,16 @@ Json last_deployment_view(const core::Core::Entry& entry, const Surroundings& ar
   const core::Cause cause = core::is_deploying(entry.status)
                                 ? cause_of(part, core::census_of(entry), around)
                                 : last.cause;
+  Json reverts;
+  for (const core::AppDeployment& earlier : entry.status.deployments) {
+    if (last.is_revert && earlier.next == last.id) {
+      reverts = Json::object({{"version", earlier.version},
+                              {"reason", earlier.cause.reason},
+                              {"message", earlier.cause.message}});
+    }
+  }
   return Json::object({{"id", last.id},
+                       {"reverts", std::move(reverts)},
                        {"state", core::to_string(part.state())},
                        {"reason", cause.reason},
                        {"message", cause.message},

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "orchestration/services/core/health.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/spec/app_json.h"
@@ -24,6 +25,9 @@ const char* state_in_console(const Entry& entry, const core::Instance& instance)
     case Phase::storing:
     case Phase::launching: return "starting";
     case Phase::running:
+      if (core::recent_crashes(entry, instance) >= core::crash_loop_min) {
+        return "failed";  // between two crashes
+      }
       return core::Core::is_good(entry, instance) ? "healthy"
              : instance.healthy == false          ? "failed"
                                                   : "starting";
