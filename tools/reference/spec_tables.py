@@ -13,7 +13,7 @@ EACH = '[]'  # in a path: every item of a list
 SECTIONS = {
     'app': {
         'app': [''],
-        'ports': ['networks', 'portDefinitions', 'ports', 'requirePorts', 'container.portMappings'],
+        'ports': ['networks', 'ipAddress', 'portDefinitions', 'ports', 'requirePorts', 'container.portMappings'],
         'container': ['container'],
         'volumes': ['container.volumes', 'residency'],
         'health checks': ['healthChecks'],

@@ -1,6 +1,7 @@
 #include "orchestration/services/pod_tasks.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/container.h"
@@ -8,7 +9,9 @@
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/time_text.h"
 #include "orchestration/services/task_info.h"
+#include "orchestration/services/volumes.h"
 #include "orchestration/translate/amounts.h"
+#include "orchestration/translate/resources.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::services {
@@ -58,7 +61,7 @@ void add_folders(const PodContainer& container, v1::TaskInfo* task) {
     volume->mutable_source()->set_type(v1::Volume::Source::SANDBOX_PATH);
     auto* path = volume->mutable_source()->mutable_sandbox_path();
     path->set_type(v1::Volume::Source::SandboxPath::PARENT);
-    path->set_path("volumes/" + folder.name);
+    path->set_path(folder.source);
   }
 }
 
@@ -87,6 +90,7 @@ void fill_container_task(const core::App& pod, const PodContainer& container,
   core::App app = container.app;
   app.name = pod.name;
   app.bridged = false;  // its network is that of the group
+  app.stops_after = pod.stops_after;
   for (const auto& more : {own_variables(pod, container), endpoints}) {
     for (const auto& [name, value] : more) {
       app.env.emplace(name, value);
@@ -109,6 +113,46 @@ void fill_container_task(const core::App& pod, const PodContainer& container,
   if (task->limits_size() > 0) {
     task->mutable_container()->set_type(v1::ContainerInfo::MESOS);
     task->mutable_container()->mutable_linux_info()->set_share_cgroups(false);
+  }
+}
+
+// Replaces each amount that `wanted` has by parts of `pool`, which may be reserved.
+void draw_from(translate::ResourceMessages& pool, translate::ResourceMessages* wanted) {
+  translate::ResourceMessages drawn;
+  for (const v1::Resource& amount : *wanted) {
+    if (!amount.has_scalar()) {
+      *drawn.Add() = amount;
+      continue;
+    }
+    std::int64_t left = std::llround(amount.scalar().value() * 1000);
+    for (v1::Resource& part : pool) {
+      const std::int64_t there = std::llround(part.scalar().value() * 1000);
+      const std::int64_t taken = std::min(left, there);
+      if (part.name() == amount.name() && !part.disk().has_persistence() && taken > 0) {
+        part.mutable_scalar()->set_value(translate::milli_to_double(taken));
+        *drawn.Add() = part;
+        part.mutable_scalar()->set_value(translate::milli_to_double(there - taken));
+        left -= taken;
+      }
+    }
+  }
+  *wanted = std::move(drawn);
+}
+
+// The instance's reservation is divided among its executor and tasks. The executor holds the
+// volumes.
+void use_reservation(const core::App& app, const core::TaskLaunch& launch,
+                     v1::Offer_Operation_LaunchGroup* group) {
+  v1::TaskInfo whole;
+  fill_amounts(app, launch, &whole);
+  draw_from(*whole.mutable_resources(), group->mutable_executor()->mutable_resources());
+  for (v1::TaskInfo& task : *group->mutable_task_group()->mutable_tasks()) {
+    draw_from(*whole.mutable_resources(), task.mutable_resources());
+  }
+  for (const v1::Resource& resource : whole.resources()) {
+    if (resource.disk().has_persistence()) {
+      *group->mutable_executor()->add_resources() = resource;
+    }
   }
 }
 
@@ -135,6 +179,9 @@ void fill_group(const core::App& app, const core::TaskLaunch& launch, const Plac
         ports.push_back({outside, endpoint.inside != 0 ? endpoint.inside : outside});
       }
     }
+  }
+  if (!app.volumes.empty()) {
+    use_reservation(app, launch, group);
   }
   if (pod.has_network) {
     executor->mutable_container()->set_type(v1::ContainerInfo::MESOS);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "orchestration/mesos/lease.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/core/names.h"
@@ -198,6 +199,8 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   const std::vector<std::uint32_t> listens_at = inside_ports(app, launch);
   if (!app.container.empty()) {
     fill_container(app.container, task->mutable_container());
+  } else if (!app.plain_container.empty()) {
+    fill_plain_container(app.plain_container, task->mutable_container());
   }
   if (app.bridged) {
     std::vector<PortPair> ports;
@@ -215,11 +218,12 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   if (!app.keeps_all_output && !app.labels.contains(translate::output_label)) {
     add_labels({{translate::output_label, translate::output_as_usual}}, task->mutable_labels());
   }
-  if (!app.health_checks.empty()) {
-    fill_health_check(app.health_checks, listens_at, task->mutable_health_check());
-  }
+  fill_health_checks(app.health_checks, listens_at, task);
   if (!app.readiness.empty()) {
-    fill_readiness(app, listens_at, task->mutable_check());
+    fill_readiness(app, listens_at, task);
+  }
+  if (app.stops_after != Duration()) {
+    mesos::request_lease(app.stops_after, task);
   }
   if (core::has_checks(app)) {
     mesos::request_startup_probes(startup_probe_delay(app.health_checks), task);

@@ -307,8 +307,10 @@ bool Core::others_serve(const Entry& entry, const Instance& instance) {
 // Whoever heard of it may send requests until it hears that it is not to be asked any more: first
 // it is taken off the lists, on which the others stand by now.
 void Core::stop(Entry& entry, Instance& instance, Instant now, Effects& effects) {
-  if (entry.app.lingers <= Duration() || !is_good(entry, instance) ||
-      !others_serve(entry, instance)) {
+  // Callers of the last instance have nowhere else to go, but an app may ask to finish their
+  // requests.
+  const bool drains = others_serve(entry, instance) || entry.app.labels.contains("discovery.drain");
+  if (entry.app.lingers <= Duration() || !is_good(entry, instance) || !drains) {
     end(entry, instance, now, effects);
     return;
   }
@@ -577,14 +579,19 @@ void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, boo
     instance.lost_task = event.task_id;
     lost_[event.task_id] = {entry.app.name, instance.index};
   }
-  if (asked || moves) {
+  // A task that stops by itself is never replaced sooner, whoever asked for it.
+  const Duration stopped_after = std::max(
+      self_stop_time(entry.app), entry.former ? self_stop_time(*entry.former) : Duration());
+  const Duration replaced_after =
+      std::max(stopped_after, asked || moves ? Duration() : entry.app.replaced_after);
+  if ((asked || moves) && (!event.agent_gone || replaced_after == Duration())) {
     return;
   }
-  if (event.agent_gone && entry.app.replaced_after > Duration()) {
+  if (event.agent_gone && replaced_after > Duration()) {
     // It may come back with its agent until then.
-    const bool waits_on = entry.app.replaced_after == never;
+    const bool waits_on = replaced_after == never;
     set_phase(entry, instance, Phase::restarting, event.now);
-    instance.until = waits_on ? Instant::max() : event.now + entry.app.replaced_after;
+    instance.until = waits_on ? Instant::max() : event.now + replaced_after;
     watch(entry, instance);
   } else if (instance.losses > 1) {
     // Whatever takes our launches and loses them is not asked without end.

@@ -69,7 +69,8 @@ bool runs_the_same(App a, const App& b) {
   a.keeps_all_output = b.keeps_all_output;
   a.instances = b.instances;
   a.dependencies = b.dependencies;
-  a.names_roles = b.names_roles;
+  a.role = b.role;
+  a.accepted_roles = b.accepted_roles;
   a.serving_min_milli = b.serving_min_milli;
   a.surplus_max_milli = b.surplus_max_milli;
   a.canary = b.canary;

@@ -80,6 +80,7 @@ struct App {
   std::vector<std::string> argv;  // run as it stands. Exactly one of the two is not empty, but:
   std::string container;          // the image it runs in, as text; it may have a command of its own
   std::string pod;                // as text, what runs together in its place; then none of these
+  std::string plain_container;    // as text, the settings of a container without an image
   std::int64_t cpus_milli = 100;
   std::int64_t mem_milli = 128'000;
   std::int64_t disk_milli = 0;
@@ -89,10 +90,13 @@ struct App {
   std::vector<Port> ports;
   bool ports_required = false;
   bool bridged = false;          // its containers have a network behind the machine's
+  std::string named_network;     // as text, if that network was asked for by a name
   Keeps keeps = Keeps::nothing;  // as its container says
   std::vector<Volume> volumes;   // of each instance
   std::vector<Constraint> constraints;
-  bool names_roles = false;  // acceptedResourceRoles is ["*"], which means the same as none
+  // As written. Only values that Synod's own choice of roles satisfies are accepted.
+  std::string role;
+  std::vector<std::string> accepted_roles;
   std::vector<std::string> dependencies;  // apps and groups that are to serve before it changes
   std::uint32_t instances = 1;
   std::map<std::string, std::string> env;
@@ -120,6 +124,8 @@ struct App {
   // What ran on an agent that is lost is replaced after this time, or never.
   Duration replaced_after;
   Duration forgotten_after;
+  // Its tasks stop when their agent has not heard from a master for so long; 0: they keep running.
+  Duration stops_after;
   // While a change is rolled out, in thousandths of `instances`: so many serve at least, and so
   // many more may run meanwhile.
   std::uint32_t serving_min_milli = 1000;
@@ -156,6 +162,10 @@ bool demands_ports(const App& app);
 inline constexpr Duration port_patience = Duration::seconds(3);
 
 Duration progress_deadline_of(const App& app);
+
+// From the report that its agent is unreachable until a task has stopped by itself; 0: it never
+// does.
+Duration self_stop_time(const App& app);
 
 // Whether its instances say by checks that they serve; else they are taken to once they run.
 bool has_checks(const App& app);

@@ -36,7 +36,8 @@ std::string changed_parts(const core::App& before, const core::App& after) {
     }
   };
   add("its command", before.command != after.command || before.argv != after.argv);
-  add("its container", before.container != after.container);
+  add("its container",
+      before.container != after.container || before.plain_container != after.plain_container);
   add_changed("env.", before.env, after.env, parts);
   add("cpus", before.cpus_milli != after.cpus_milli);
   add("mem", before.mem_milli != after.mem_milli);

@@ -148,13 +148,13 @@ TEST(RecordJson, what_a_container_cannot_have_is_named) {
     const auto app = parse(R"({"id": "/web", "container": )" + container + "}");
     return app.ok() ? "" : app.error().message;
   };
-  EXPECT_EQ(refusal(R"({"docker": {"image": "a", "network": "USER"}})"),
-            "container.docker.network must be HOST, BRIDGE or NONE");
+  EXPECT_EQ(refusal(R"({"docker": {"image": "a", "network": "OVERLAY"}})"),
+            "container.docker.network must be HOST, BRIDGE, USER or NONE");
   EXPECT_EQ(refusal(R"({"docker": {"image": "a", "pullConfig": {"secret": "s"}}})"),
-            "container.docker.pullConfig is not supported");
+            "container.docker.pullConfig needs the type MESOS");
   EXPECT_EQ(
       refusal(R"({"docker": {"image": "a"}, "linuxInfo": {"seccomp": {"profileName": "p"}}})"),
-      "container.linuxInfo is not supported");
+      "container.linuxInfo.seccomp.profileName is not supported");
   EXPECT_EQ(refusal(R"({"docker": {"image": "a"}, "volumes": [{"containerPath": "/c"}]})"),
             "container.volumes need containerPath and hostPath");
   EXPECT_EQ(refusal(R"({"type": "MESOS", "docker": {"image": "a", "privileged": true}})"),

@@ -34,7 +34,8 @@ std::string faults_of(const std::string& fields) {
 TEST(AppJson, every_field_is_honoured_or_named) {
   const std::pair<const char*, const char*> cases[] = {
       {R"("acceptedResourceRoles": ["web"])",
-       "acceptedResourceRoles apps can only use resources of the role *, not of web"},
+       "acceptedResourceRoles must include *: apps cannot use resources reserved for web; select "
+       "nodes by an attribute and a constraint"},
       {R"("constraints": [["hostname", "UNIQUE", "a"]])",
        "constraints(0) UNIQUE does not accept a value"},
       {R"("constraints": [["hostname", "NEAR"]])",
@@ -50,18 +51,22 @@ TEST(AppJson, every_field_is_honoured_or_named) {
       {R"("healthChecks": [{"portIndex": 1}])",
        "healthChecks(0).portIndex Health check port index must address an element of the ports "
        "array"},
-      {R"("healthChecks": [{}, {}])", "healthChecks only one health check is supported"},
+      {R"("healthChecks": [{}, {}, {}, {}, {}])",
+       "healthChecks at most 4 health checks are supported"},
       {R"("instances": -1)", "instances error.min"},
       {R"("killSelection": "RANDOM")", "killSelection error.unknown.enum.literal"},
       {R"("networks": [{"mode": "container/bridge"}])",
        "networks(0) container/bridge needs a container with an image"},
       {R"("networks": [{"mode": "container", "name": "dcos"}])",
-       "networks(0).mode must be host or container/bridge; networks(0).name is not supported"},
+       "networks(0) container needs a container with an image"},
+      {R"("networks": [{"mode": "host", "name": "dcos"}])",
+       "networks(0).name needs the mode container"},
+      {R"("unreachableStrategy": {"stopAfterSeconds": 5})",
+       "unreachableStrategy.stopAfterSeconds must be from 15 to 86400"},
       {R"("ports": [80, 80])", "portDefinitions Ports and their names must be unique."},
       {R"("readinessChecks": [{"name": "a"}])",
        "readinessChecks(0).portName no port is named http-api"},
       {R"("readinessChecks": [{"protocol": "HTTPS", "preserveLastResponse": true}])",
-       "readinessChecks(0).protocol only HTTP is supported; "
        "readinessChecks(0).preserveLastResponse is not supported"},
       {R"("requirePorts": "yes")", "requirePorts error.expected.jsboolean"},
       {R"("resourceLimits": {"cpus": 0.5})", "resourceLimits.cpus is below what is requested"},

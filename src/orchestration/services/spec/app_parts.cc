@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "platform/base/text/duration.h"
@@ -28,6 +29,8 @@ constexpr std::int64_t default_delay_seconds = 15;
 bool has_own_delay(std::string_view protocol) {
   return protocol == "COMMAND" || protocol.starts_with("MESOS");
 }
+
+bool is_command_check(const Json& check) { return check["protocol"].as_string() == "COMMAND"; }
 
 std::string place(const char* list, std::size_t index, const std::string& field) {
   return "/" + std::string(list) + "(" + std::to_string(index) + ")" +
@@ -119,6 +122,16 @@ bool is_told_only(std::string_view field) {
   return std::find(told_only.begin(), told_only.end(), field) != told_only.end();
 }
 
+Json without_member(const Json& object, std::string_view name) {
+  Json kept = Json::object();
+  for (const auto& [key, value] : object.members()) {
+    if (key != name) {
+      kept.append_member(key, value);
+    }
+  }
+  return kept;
+}
+
 Json sorted(const Json& value) {
   if (value.is_array()) {
     Json array = Json::array();
@@ -147,13 +160,17 @@ std::string health_checks_from(const Json& checks, std::size_t ports, Faults* fa
     faults->push_back({"/healthChecks", "error.expected.jsarray", true});
     return "";
   }
-  if (checks.items().size() > 1) {
-    faults->push_back({"/healthChecks", "only one health check is supported"});
+  if (checks.items().size() > mesos::health_checks_max) {
+    faults->push_back({"/healthChecks", "at most " + std::to_string(mesos::health_checks_max) +
+                                            " health checks are supported"});
     return "";
   }
   Json all = Json::array();
   for (std::size_t i = 0; i < checks.items().size(); ++i) {
     all.push(check_from(checks.items()[i], ports, place("healthChecks", i, ""), faults));
+  }
+  if (std::ranges::count_if(all.items(), is_command_check) > 1) {
+    faults->push_back({"/healthChecks", "only one of them may be a COMMAND check"});
   }
   return all.items().empty() ? "" : json::to_string(all);
 }
@@ -206,10 +223,10 @@ std::optional<Duration> labelled_time(const core::App& app, const std::string& n
   return time && *time <= Duration::seconds(3600) ? time : std::nullopt;
 }
 
-void fill_health_check(const std::string& text, const std::vector<std::uint32_t>& ports,
+namespace {
+
+void fill_health_check(const Json& check, const std::vector<std::uint32_t>& ports,
                        v1::HealthCheck* target) {
-  const auto checks = json::parse(text);
-  const Json check = checks.ok() && !checks->items().empty() ? checks->items().front() : Json();
   const std::string_view protocol = check["protocol"].as_string();
   const auto index = static_cast<std::size_t>(check["portIndex"].as_int());
   const std::uint32_t port = check.find("port") != nullptr
@@ -240,15 +257,32 @@ void fill_health_check(const std::string& text, const std::vector<std::uint32_t>
                                                  : static_cast<std::uint32_t>(failures));
 }
 
+}  // namespace
+
+void fill_health_checks(const std::string& text, const std::vector<std::uint32_t>& ports,
+                        v1::TaskInfo* task) {
+  const auto parsed = json::parse(text);
+  Json::Array checks = parsed.ok() ? parsed->items() : Json::Array();
+  std::stable_partition(checks.begin(), checks.end(), is_command_check);
+  for (const Json& check : checks) {
+    v1::HealthCheck filled;
+    fill_health_check(check, ports, &filled);
+    mesos::add_health_check(filled, task);
+  }
+}
+
 // Stored checks have their defaults filled in, so the default cannot be told from a 15 that was
 // set.
 Duration startup_probe_delay(const std::string& text) {
   const auto checks = json::parse(text);
-  const Json check = checks.ok() && !checks->items().empty() ? checks->items().front() : Json();
-  const std::int64_t delay = std::min<std::int64_t>(check["delaySeconds"].as_int(), UINT32_MAX);
-  const bool is_set =
-      has_own_delay(check["protocol"].as_string()) && delay != default_delay_seconds;
-  return is_set ? Duration::seconds(delay) : Duration();
+  Duration longest;
+  for (const Json& check : checks.ok() ? checks->items() : Json::Array()) {
+    const std::int64_t delay = std::min<std::int64_t>(check["delaySeconds"].as_int(), UINT32_MAX);
+    if (has_own_delay(check["protocol"].as_string()) && delay != default_delay_seconds) {
+      longest = std::max(longest, Duration::seconds(delay));
+    }
+  }
+  return longest;
 }
 
 void fill_fetch(const std::string& text, v1::CommandInfo* target) {

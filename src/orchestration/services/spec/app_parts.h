@@ -10,7 +10,7 @@
 
 namespace mesos::v1 {
 class CommandInfo;
-class HealthCheck;
+class TaskInfo;
 }  // namespace mesos::v1
 
 namespace synod::services {
@@ -19,6 +19,9 @@ namespace synod::services {
 bool says_nothing(const json::Value& value);
 // Fields that answers tell, and that mean nothing in a wish: "tasks", "deployments".
 bool is_told_only(std::string_view field);
+
+// The order of the others stays.
+json::Value without_member(const json::Value& object, std::string_view name);
 // Members in the order of their names, all the way down.
 json::Value sorted(const json::Value& value);
 
@@ -37,8 +40,8 @@ std::optional<Duration> labelled_time(const core::App& app, const std::string& n
                                       Duration otherwise);
 
 // Precondition: `text` is of the above.
-void fill_health_check(const std::string& text, const std::vector<std::uint32_t>& ports,
-                       ::mesos::v1::HealthCheck* target);
+void fill_health_checks(const std::string& text, const std::vector<std::uint32_t>& ports,
+                        ::mesos::v1::TaskInfo* task);
 // When the first startup probe is made: at once, unless the check asks for a delay. `text` may be
 // "".
 Duration startup_probe_delay(const std::string& text);

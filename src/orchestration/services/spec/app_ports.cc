@@ -13,6 +13,7 @@ namespace {
 using Json = json::Value;
 
 constexpr std::string_view bridge_mode = "container/bridge";
+constexpr std::string_view named_mode = "container";
 
 class PortReader {
  public:
@@ -53,31 +54,47 @@ class PortReader {
     return own.is_null() ? docker()["portMappings"] : own;
   }
 
+  // A name does not choose among networks: a cluster has one for all its containers.
   void read_networks() {
-    std::optional<bool> bridged;
+    Json network = network_of_marathon_1_4();
     if (fields_.networks != nullptr && !fields_.networks->items().empty()) {
-      const auto& all = fields_.networks->items();
-      if (all.size() > 1) {
+      if (fields_.networks->items().size() > 1) {
         rule("/networks", "only one network is supported");
       }
-      bridged = all.front()["mode"].as_string() == bridge_mode;
-      if (!*bridged && all.front()["mode"].as_string() != "host") {
-        rule("/networks(0)/mode", "must be host or container/bridge");
+      const Json& given = fields_.networks->items().front();
+      if (!network.is_null() && network_mode(network) != network_mode(given)) {
+        rule(says_nothing(docker()["network"]) ? "/ipAddress" : "/container/docker/network",
+             "contradicts networks");
       }
-      for (const auto& [name, value] : all.front().members()) {
-        if (name != "mode" && !says_nothing(value)) {
-          rule("/networks(0)/" + name, "is not supported");
-        }
-      }
+      network = given;
+      check_network(network, &faults_);
     }
+    if (!network.is_object()) {
+      return;
+    }
+    app_.bridged = network_mode(network) != "host";
+    app_.named_network.clear();
+    if (network_mode(network) == named_mode) {
+      app_.named_network = json::to_string(sorted(network.set("mode", named_mode)));
+    }
+  }
+  // null if its fields say nothing.
+  Json network_of_marathon_1_4() {
     const std::string_view old_form = docker()["network"].as_string();
-    if (!old_form.empty()) {
-      if (bridged && *bridged != (old_form == "BRIDGE")) {
-        rule("/container/docker/network", "contradicts networks");
-      }
-      bridged = old_form == "BRIDGE";
+    const bool has_address = fields_.address != nullptr && !says_nothing(*fields_.address);
+    if (has_address) {
+      reject_unknown_fields(*fields_.address, "/ipAddress", {"networkName"}, &faults_);
     }
-    app_.bridged = bridged.value_or(app_.bridged);
+    if (old_form == "USER" || (has_address && old_form.empty())) {
+      Json network = Json::object({{"mode", named_mode}});
+      const Json& name = part(fields_.address, "networkName");
+      return says_nothing(name) ? network : network.set("name", name);
+    }
+    if (has_address) {
+      rule("/ipAddress", "needs container.docker.network USER");
+    }
+    return old_form.empty() ? Json()
+                            : Json::object({{"mode", old_form == "BRIDGE" ? bridge_mode : "host"}});
   }
 
   std::uint32_t number(const Json& json, const std::string& path) {
@@ -143,7 +160,7 @@ class PortReader {
         read_mapping(mappings().items()[i], "/container/portMappings(" + std::to_string(i) + ")");
       }
     } else if (!was_bridged || fields_.container != nullptr) {
-      app_.ports = {core::Port()};
+      app_.ports.assign(app_.named_network.empty() ? 1 : 0, core::Port());
     }
     // Marathon 1.4 told the service ports a second time.
     for (const auto& [list, name] :
@@ -193,29 +210,35 @@ class PortReader {
   Faults& faults_;
 };
 
-// Without the member; the order stays.
-Json without(const Json& json, std::string_view name) {
-  Json kept = Json::object();
-  for (const auto& [key, value] : json.members()) {
-    if (key != name) {
-      kept.append_member(key, value);
-    }
-  }
-  return kept;
+}  // namespace
+
+std::string_view network_mode(const Json& network) {
+  return network.find("mode") == nullptr ? named_mode : network["mode"].as_string();
 }
 
-}  // namespace
+void check_network(const Json& network, Faults* faults) {
+  const std::string_view mode = network_mode(network);
+  if (!network.is_object() || (mode != "host" && mode != bridge_mode && mode != named_mode)) {
+    faults->push_back({"/networks(0)/mode", "must be host, container or container/bridge"});
+  }
+  reject_unknown_fields(network, "/networks(0)", {"mode", "name", "labels"}, faults);
+  for (const char* field : {"name", "labels"}) {
+    if (mode != named_mode && !says_nothing(network[field])) {
+      faults->push_back({std::string("/networks(0)/") + field, "needs the mode container"});
+    }
+  }
+}
 
 void read_ports(const PortFields& fields, core::App* app, Faults* faults) {
   PortReader(fields, app, faults).read();
 }
 
 Json without_ports(const Json& container) {
-  Json kept = without(container, "portMappings");
+  Json kept = without_member(container, "portMappings");
   if (kept["docker"].is_object()) {
-    Json docker = without(kept["docker"], "portMappings");
-    if (docker["network"].as_string() == "BRIDGE") {
-      docker = without(docker, "network");
+    Json docker = without_member(kept["docker"], "portMappings");
+    if (docker["network"].as_string() == "BRIDGE" || docker["network"].as_string() == "USER") {
+      docker = without_member(docker, "network");
     }
     kept.set("docker", std::move(docker));
   }
@@ -243,14 +266,15 @@ void write_ports(const core::App& app, Json* json) {
     ports.push(std::move(one));
   }
   const std::string_view mode = app.bridged ? bridge_mode : "host";
-  json->set("networks", Json::array().push(Json::object({{"mode", mode}})));
+  const auto named = json::parse(app.named_network);
+  json->set("networks", Json::array().push(named.ok() ? *named : Json::object({{"mode", mode}})));
   if (!app.bridged) {
     json->set("portDefinitions", ports);
     return;
   }
   Json container = (*json)["container"];
   // What it said before it was moved there.
-  container.set("docker", without(container["docker"], "network"));
+  container.set("docker", without_member(container["docker"], "network"));
   json->set("container", container.set("portMappings", ports));
 }
 

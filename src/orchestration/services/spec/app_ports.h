@@ -19,7 +19,12 @@ struct PortFields {
   const json::Value* required = nullptr;
   const json::Value* networks = nullptr;
   const json::Value* container = nullptr;
+  const json::Value* address = nullptr;
 };
+
+// Of an item of `networks`, of an app or a pod.
+std::string_view network_mode(const json::Value& network);
+void check_network(const json::Value& network, Faults* faults);
 
 void read_ports(const PortFields& fields, core::App* app, Faults* faults);
 

@@ -15,10 +15,12 @@
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/readiness.h"
+#include "orchestration/services/spec/roles.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
 #include "orchestration/translate/output.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -52,7 +54,7 @@ class AppReader {
     }
     read_restarts();
     refuse_others();
-    app_.keeps = app_.volumes.empty() ? kept_by(app_.container) : core::Keeps::volumes;
+    read_kept_data();
     app_.lingers = lingers_of(app_).value_or(Duration());
     app_.keeps_all_output = false;
   }
@@ -184,12 +186,13 @@ class AppReader {
     const Json* container = said == nullptr ? nullptr : &rest;
     const bool has_container = container != nullptr && !container->members().empty();
     read_ports({given("portDefinitions"), given("ports"), given("requirePorts"), given("networks"),
-                has_container ? container : nullptr},
+                has_container ? container : nullptr, given("ipAddress")},
                &app_, &faults_);
     if (has_container) {
       read_container(without_ports(*container));
     } else if (rest.is_null() && said != nullptr && !said->is_null()) {
       app_.container.clear();  // secrets need no image
+      app_.plain_container.clear();
     }
     if (const Json* residency = given("residency");
         residency != nullptr && !says_nothing(*residency)) {
@@ -198,16 +201,19 @@ class AppReader {
   }
   void read_container(const Json& container) {
     app_.volumes = volumes_from(container, &faults_);
-    const bool is_bare =
-        container["type"].as_string() == "MESOS" && without_volumes(container).is_null();
-    const Json rest = app_.volumes.empty() && !is_bare ? container : without_volumes(container);
+    const bool has_no_image =
+        container["type"].as_string() == "MESOS" && says_nothing(container["docker"]);
+    const Json rest =
+        app_.volumes.empty() && !has_no_image ? container : without_volumes(container);
+    app_.container.clear();
+    app_.plain_container.clear();
     if (rest.is_null()) {
-      app_.container.clear();  // neither volumes nor the type MESOS need an image
-      return;
+      return;  // neither volumes nor the type MESOS need an image
     }
-    auto text = container_from_json(sorted(rest));
+    auto text =
+        has_no_image ? plain_container_from_json(sorted(rest)) : container_from_json(sorted(rest));
     if (text.ok()) {
-      app_.container = std::move(*text);
+      (has_no_image ? app_.plain_container : app_.container) = std::move(*text);
     } else {
       const std::string& what = text.error().message;  // "container.docker.image is missing"
       const std::size_t space = std::min(what.find(' '), what.size());
@@ -224,18 +230,7 @@ class AppReader {
         read_constraint(constraints->items()[i], "constraints(" + std::to_string(i) + ")");
       }
     }
-    if (const Json* roles = given("acceptedResourceRoles")) {
-      app_.names_roles = !roles->items().empty();
-      for (const Json& role : roles->items()) {
-        if (role.as_string() != "*") {
-          rule("acceptedResourceRoles", "apps can only use resources of the role *, not of " +
-                                            std::string(role.as_string()));
-        }
-      }
-    }
-    if (const Json* role = given("role"); role != nullptr && role->as_string() != "*") {
-      rule("role", "must be *: apps run only in that role");
-    }
+    read_roles(given("role"), given("acceptedResourceRoles"), &app_, &faults_);
     if (const Json* dependencies = given("dependencies")) {
       app_.dependencies.clear();
       for (const Json& name : dependencies->items()) {
@@ -298,8 +293,9 @@ class AppReader {
                             &faults_);
     }
     if (const Json* selection = given("killSelection")) {
-      app_.oldest_end_first = selection->as_string() == "OLDEST_FIRST";
-      if (!app_.oldest_end_first && selection->as_string() != "YOUNGEST_FIRST") {
+      const std::string word = text::to_upper(selection->as_string());
+      app_.oldest_end_first = word == "OLDEST_FIRST";
+      if (!app_.oldest_end_first && word != "YOUNGEST_FIRST") {
         form("killSelection", "error.unknown.enum.literal");
       }
     }
@@ -308,6 +304,7 @@ class AppReader {
     }
   }
   void read_unreachable(const Json& json) {
+    read_stop_after(json["stopAfterSeconds"].as_int());
     if (json.as_string() == "disabled") {
       app_.replaced_after = app_.forgotten_after = core::never;
       return;
@@ -323,6 +320,14 @@ class AppReader {
       app_.replaced_after = Duration::seconds(inactive);
       app_.forgotten_after = Duration::seconds(expunge);
     }
+  }
+
+  // A shorter time would stop tasks during a failover of the masters.
+  void read_stop_after(std::int64_t seconds) {
+    if (seconds != 0 && (seconds < 15 || seconds > 86'400)) {
+      return rule("unreachableStrategy/stopAfterSeconds", "must be from 15 to 86400");
+    }
+    app_.stops_after = Duration::seconds(seconds);
   }
 
   void read_files() {
@@ -361,6 +366,18 @@ class AppReader {
       app_.restart = text == "never"        ? core::RestartPolicy::never
                      : text == "on_failure" ? core::RestartPolicy::on_failure
                                             : core::RestartPolicy::always;
+    }
+  }
+
+  // A database needs longer than the usual grace period to shut down cleanly.
+  void read_kept_data() {
+    const bool had_volumes = app_.keeps == core::Keeps::volumes;
+    app_.keeps = app_.volumes.empty()
+                     ? std::max(kept_by(app_.container), kept_by(app_.plain_container))
+                     : core::Keeps::volumes;
+    if (app_.keeps == core::Keeps::volumes && !had_volumes &&
+        json_.find("taskKillGracePeriodSeconds") == nullptr) {
+      app_.kill_grace = std::max(app_.kill_grace, stateful_kill_grace);
     }
   }
 
@@ -450,8 +467,10 @@ void check_rules(const core::App& app, Faults* faults) {
     faults->push_back({"/", *problem});
   }
   if (app.bridged && app.container.empty() && !is_pod(app)) {
-    faults->push_back({"/networks(0)", "container/bridge needs a container with an image"});
+    const std::string mode = app.named_network.empty() ? "container/bridge" : "container";
+    faults->push_back({"/networks(0)", mode + " needs a container with an image"});
   }
+  check_role(app, faults);
   check_readiness(app, faults);
   check_canary(app, faults);
   check_upgrade_policy(app, faults);

@@ -1,6 +1,7 @@
 #include "orchestration/services/spec/app_secrets.h"
 
 #include "orchestration/mesos/v1.h"
+#include "orchestration/services/spec/app_parts.h"
 
 namespace synod::services {
 namespace {
@@ -51,6 +52,19 @@ void read_files(const Json& container, AppSecrets* secrets, Faults* faults) {
   }
 }
 
+void read_pull_config(const Json& container, AppSecrets* secrets, Faults* faults) {
+  const Json& config = container["docker"]["pullConfig"];
+  secrets->pull_config = std::string(config["secret"].as_string());
+  if (says_nothing(config)) {
+    return;
+  }
+  if (secrets->pull_config.empty() || config.members().size() != 1) {
+    faults->push_back({"/container/docker/pullConfig", R"(must be like {"secret":"registry"})"});
+  } else if (container["type"].as_string() != "MESOS") {
+    faults->push_back({"/container/docker/pullConfig", "needs the type MESOS"});
+  }
+}
+
 v1::Secret reference_to(const std::string& source) {
   v1::Secret secret;
   secret.set_type(v1::Secret::REFERENCE);
@@ -66,6 +80,7 @@ AppSecrets secrets_of(const core::App& app) {
   if (json.ok()) {
     secrets.sources = texts_from((*json)["sources"]);
     secrets.variables = texts_from((*json)["env"]);
+    secrets.pull_config = std::string((*json)["pull"].as_string());
     for (const Json& file : (*json)["files"].items()) {
       secrets.files.push_back(
           {std::string(file["path"].as_string()), std::string(file["secret"].as_string())});
@@ -75,16 +90,21 @@ AppSecrets secrets_of(const core::App& app) {
 }
 
 std::string text_of(const AppSecrets& secrets) {
-  if (secrets.sources.empty() && secrets.variables.empty() && secrets.files.empty()) {
+  if (secrets.sources.empty() && secrets.variables.empty() && secrets.files.empty() &&
+      secrets.pull_config.empty()) {
     return "";
   }
   Json files = Json::array();
   for (const SecretFile& file : secrets.files) {
     files.push(Json::object({{"path", file.path}, {"secret", file.secret}}));
   }
-  return json::to_string(Json::object({{"sources", object_of(secrets.sources)},
-                                       {"env", object_of(secrets.variables)},
-                                       {"files", std::move(files)}}));
+  Json all = Json::object({{"sources", object_of(secrets.sources)},
+                           {"env", object_of(secrets.variables)},
+                           {"files", std::move(files)}});
+  if (!secrets.pull_config.empty()) {
+    all.set("pull", secrets.pull_config);
+  }
+  return json::to_string(all);
 }
 
 void read_secrets(const SecretFields& fields, core::App* app, Faults* faults) {
@@ -102,6 +122,7 @@ void read_secrets(const SecretFields& fields, core::App* app, Faults* faults) {
   }
   if (fields.container != nullptr) {
     read_files(*fields.container, &secrets, faults);
+    read_pull_config(*fields.container, &secrets, faults);
   }
   app->secrets = text_of(secrets);
 }
@@ -111,7 +132,8 @@ Json without_secrets(const Json& container) {
   bool had_secrets = false;
   for (const auto& [name, value] : container.members()) {
     if (name != "volumes") {
-      kept.append_member(name, value);
+      const bool pulls = name == "docker" && value.is_object();
+      kept.append_member(name, pulls ? without_member(value, "pullConfig") : value);
       continue;
     }
     Json volumes = Json::array();
@@ -121,7 +143,8 @@ Json without_secrets(const Json& container) {
     }
     kept.append_member(name, std::move(volumes));
   }
-  const bool is_bare = had_secrets && kept["docker"].is_null() && kept["volumes"].items().empty();
+  const bool is_bare = had_secrets && kept["docker"].is_null() && kept["linuxInfo"].is_null() &&
+                       kept["volumes"].items().empty();
   return is_bare ? Json() : kept;
 }
 
@@ -135,6 +158,9 @@ void check_secrets(const core::App& app, Faults* faults) {
   };
   for (const auto& [variable, secret] : secrets.variables) {
     demand(secret, "/env(" + variable + ")");
+  }
+  if (!secrets.pull_config.empty()) {
+    demand(secrets.pull_config, "/container/docker/pullConfig");
   }
   for (const SecretFile& file : secrets.files) {
     demand(file.secret, "/container/volumes");
@@ -163,6 +189,12 @@ void write_secrets(const core::App& app, Json* json) {
     env.set(name, Json::object({{"secret", secret}}));
   }
   json->set("env", std::move(env));
+  if (!secrets.pull_config.empty()) {
+    Json container = (*json)["container"];
+    Json docker = container["docker"];
+    docker.set("pullConfig", Json::object({{"secret", secrets.pull_config}}));
+    json->set("container", container.set("docker", std::move(docker)));
+  }
   if (secrets.files.empty()) {
     return;
   }
@@ -187,6 +219,13 @@ void fill_secrets(const core::App& app, v1::TaskInfo* task) {
     variable->set_name(name);
     variable->set_type(v1::Environment::Variable::SECRET);
     *variable->mutable_secret() = reference_to(source_of(secret));
+  }
+  if (!secrets.pull_config.empty()) {
+    *task->mutable_container()
+         ->mutable_mesos()
+         ->mutable_image()
+         ->mutable_docker()
+         ->mutable_config() = reference_to(source_of(secrets.pull_config));
   }
   for (const SecretFile& file : secrets.files) {
     if (!task->has_container()) {

@@ -30,6 +30,7 @@ struct AppSecrets {
   std::map<std::string, std::string> sources;    // "p": "shop/db-password"
   std::map<std::string, std::string> variables;  // "PW": "p"
   std::vector<SecretFile> files;
+  std::string pull_config;  // the secret with the credentials for its image's registry
 };
 
 AppSecrets secrets_of(const core::App& app);

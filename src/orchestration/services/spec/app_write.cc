@@ -4,6 +4,7 @@
 #include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/canary.h"
+#include "orchestration/services/spec/roles.h"
 #include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
 
@@ -54,8 +55,12 @@ Json unreachable_of(const core::App& app) {
   if (app.replaced_after == core::never) {
     return "disabled";
   }
-  return Json::object({{"inactiveAfterSeconds", app.replaced_after.seconds()},
-                       {"expungeAfterSeconds", app.forgotten_after.seconds()}});
+  Json strategy = Json::object({{"inactiveAfterSeconds", app.replaced_after.seconds()},
+                                {"expungeAfterSeconds", app.forgotten_after.seconds()}});
+  if (app.stops_after != Duration()) {
+    strategy.set("stopAfterSeconds", app.stops_after.seconds());
+  }
+  return strategy;
 }
 
 // Marathon has neither, so that only what is unusual is told.
@@ -121,13 +126,11 @@ Json app_without_canary(const core::App& app) {
     dependencies.push("/" + name);
   }
   json.set("dependencies", dependencies);
-  if (app.names_roles) {
-    json.set("acceptedResourceRoles", Json::array().push("*"));
-  }
+  write_roles(app, &json);
   if (!app.user.empty()) {
     json.set("user", app.user);
   }
-  if (const auto container = json::parse(app.container); container.ok()) {
+  if (const auto container = json::parse(app.container + app.plain_container); container.ok()) {
     json.set("container", *container);
   }
   if (const auto pod = json::parse(app.pod); pod.ok()) {

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "orchestration/containerizer/container.h"
+#include "orchestration/containerizer/host_links.h"
 #include "orchestration/containerizer/parameters.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/app_parts.h"
@@ -37,7 +38,7 @@ Status check_docker(const Json& docker) {
   }
   const std::string_view network = docker["network"].as_string();
   if (!network.empty() && network != "HOST" && network != "NONE") {
-    return unfit(".docker.network", "must be HOST, BRIDGE or NONE");
+    return unfit(".docker.network", "must be HOST, BRIDGE, USER or NONE");
   }
   for (const Json& parameter : docker["parameters"].items()) {
     if (!parameter["key"].is_string() || !parameter["value"].is_string()) {
@@ -57,19 +58,82 @@ Status check_volume(const Json& volume) {
                                                       : unfit(".volumes.mode", "must be RO or RW");
 }
 
+Status check_linux_info(const Json& info) {
+  SYNOD_TRY(refuse_others(info, ".linuxInfo", {"seccomp", "ipcInfo"}));
+  SYNOD_TRY(refuse_others(info["seccomp"], ".linuxInfo.seccomp", {"unconfined"}));
+  SYNOD_TRY(refuse_others(info["ipcInfo"], ".linuxInfo.ipcInfo", {"mode", "shmSize"}));
+  const std::string_view mode = info["ipcInfo"]["mode"].as_string();
+  if (!mode.empty() && mode != "PRIVATE" && mode != "SHARE_PARENT") {
+    return unfit(".linuxInfo.ipcInfo.mode", "must be PRIVATE or SHARE_PARENT");
+  }
+  return info["ipcInfo"]["shmSize"].as_int() > UINT32_MAX
+             ? unfit(".linuxInfo.ipcInfo.shmSize", "is too large")
+             : Status();
+}
+
+void fill_linux_info(const Json& info, v1::ContainerInfo* target) {
+  if (const Json* unconfined = info["seccomp"].find("unconfined")) {
+    target->mutable_linux_info()->mutable_seccomp()->set_unconfined(unconfined->as_bool());
+  }
+  const Json& ipc = info["ipcInfo"];
+  if (ipc["mode"].as_string() == "SHARE_PARENT") {
+    target->mutable_linux_info()->set_ipc_mode(v1::LinuxInfo::SHARE_PARENT);
+  }
+  if (const std::int64_t mebibytes = ipc["shmSize"].as_int(); mebibytes > 0) {
+    target->mutable_linux_info()->set_shm_size(static_cast<std::uint32_t>(mebibytes));
+  }
+}
+
+void fill_host_paths(const Json& volumes, v1::ContainerInfo* target) {
+  for (const Json& said : volumes.items()) {
+    v1::Volume* volume = target->add_volumes();
+    volume->set_container_path(std::string(said["containerPath"].as_string()));
+    volume->set_host_path(std::string(said["hostPath"].as_string()));
+    volume->set_mode(said["mode"].as_string() == "RO" ? v1::Volume::RO : v1::Volume::RW);
+  }
+}
+
 }  // namespace
+
+Result<std::string> plain_container_from_json(const Json& json) {
+  SYNOD_TRY(refuse_others(json, "", {"type", "volumes", "linuxInfo"}));
+  const Json& linux_info = json["linuxInfo"];
+  SYNOD_TRY(check_linux_info(linux_info));
+  // A plain task has no seccomp filter, and the machine's IPC namespace.
+  if (!says_nothing(linux_info["ipcInfo"]) || !linux_info["seccomp"]["unconfined"].as_bool(true)) {
+    return unfit(".linuxInfo", "needs an image, except for seccomp.unconfined: true");
+  }
+  for (const Json& volume : json["volumes"].items()) {
+    SYNOD_TRY(check_volume(volume));
+  }
+  v1::ContainerInfo info;
+  fill_host_paths(json["volumes"], &info);
+  for (const v1::Volume& volume : info.volumes()) {
+    if (const auto why = containerizer::unsupported_host_link(volume)) {
+      return unfit(".volumes", *why);
+    }
+  }
+  return json::to_string(json);
+}
+
+void fill_plain_container(const std::string& text, v1::ContainerInfo* target) {
+  const auto read = json::parse(text);
+  target->set_type(v1::ContainerInfo::MESOS);
+  fill_host_paths(read.ok() ? (*read)["volumes"] : Json(), target);
+}
 
 Result<std::string> container_from_json(const Json& json) {
   if (!json.is_object()) {
     return unfit("", "must be an object");
   }
-  SYNOD_TRY(refuse_others(json, "", {"type", "docker", "volumes"}));
+  SYNOD_TRY(refuse_others(json, "", {"type", "docker", "volumes", "linuxInfo"}));
+  SYNOD_TRY(check_linux_info(json["linuxInfo"]));
   const std::string_view type = json["type"].as_string();
   if (!type.empty() && type != "DOCKER" && type != "MESOS") {
     return unfit(".type", "must be DOCKER or MESOS");
   }
   if (!json["volumes"].items().empty() && json["docker"]["image"].as_string().empty()) {
-    return unfit(".volumes", "from the host need an image: container.docker.image");
+    return unfit(".volumes", "from the host need container.docker.image, or the type MESOS");
   }
   SYNOD_TRY(check_docker(json["docker"]));
   if (type == "MESOS") {
@@ -154,12 +218,8 @@ void fill_container(const std::string& text, v1::ContainerInfo* target) {
       parameter->set_value(std::string(said["value"].as_string()));
     }
   }
-  for (const Json& said : json["volumes"].items()) {
-    v1::Volume* volume = target->add_volumes();
-    volume->set_container_path(std::string(said["containerPath"].as_string()));
-    volume->set_host_path(std::string(said["hostPath"].as_string()));
-    volume->set_mode(said["mode"].as_string() == "RO" ? v1::Volume::RO : v1::Volume::RW);
-  }
+  fill_host_paths(json["volumes"], target);
+  fill_linux_info(json["linuxInfo"], target);
 }
 
 void fill_bridge(const std::vector<PortPair>& ports, v1::ContainerInfo* target) {

@@ -22,6 +22,10 @@ namespace synod::services {
 // The same in one form, or what of it cannot be given (invalid_argument).
 Result<std::string> container_from_json(const json::Value& json);
 
+// The same for a container of the type MESOS without an image.
+Result<std::string> plain_container_from_json(const json::Value& json);
+void fill_plain_container(const std::string& text, ::mesos::v1::ContainerInfo* target);
+
 // What of the container no agent gives, although it may be written: for who asks, and not for each
 // of its tasks. Precondition: `text` was given by container_from_json.
 Status check_for_agents(const std::string& text, bool bridged);

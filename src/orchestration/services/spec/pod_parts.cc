@@ -6,6 +6,8 @@
 #include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
+#include "orchestration/services/spec/volumes.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -51,10 +53,11 @@ class ContainerReader {
     reject_unknown_fields(
         json_, "",
         {"name", "exec", "resources", "resourceLimits", "endpoints", "image", "environment", "user",
-         "healthCheck", "volumeMounts", "artifacts", "labels", "lifecycle"},
+         "healthCheck", "volumeMounts", "artifacts", "labels", "lifecycle", "linuxInfo"},
         &faults_);
+    copy(json_, "linuxInfo", "linuxInfo", &container_);
     if (!container_.members().empty()) {
-      app_.set("container", container_);
+      app_.set("container", container_.set("type", "MESOS"));
     }
     return app_;
   }
@@ -95,13 +98,14 @@ class ContainerReader {
     if (says_nothing(image)) {
       return;
     }
-    if (image["kind"].as_string() != "DOCKER") {
+    if (!text::equals_ignoring_case(image["kind"].as_string(), "DOCKER")) {
       fault("/image/kind", "must be DOCKER");
     }
-    reject_unknown_fields(image, "/image", {"kind", "id", "forcePull"}, &faults_);
+    reject_unknown_fields(image, "/image", {"kind", "id", "forcePull", "pullConfig"}, &faults_);
     Json docker = Json::object({{"image", image["id"].as_string()}});
     copy(image, "forcePull", "forcePullImage", &docker);
-    container_.set("type", "MESOS").set("docker", docker);
+    copy(image, "pullConfig", "pullConfig", &docker);
+    container_.set("docker", docker);
   }
 
   // Its own variables go before those of the pod.
@@ -130,8 +134,8 @@ class ContainerReader {
       }
       if (parts_.has_network == (said.find("containerPort") == nullptr)) {
         fault(path + "/containerPort", parts_.has_network
-                                           ? "is required with a container/bridge network"
-                                           : "is valid only with a container/bridge network");
+                                           ? "is required with a container network"
+                                           : "is valid only with a container network");
       }
       const std::string protocol = protocol_of(said["protocol"], path);
       if (said.find("hostPort") != nullptr) {
@@ -150,8 +154,8 @@ class ContainerReader {
     bool udp = false;
     bool tcp = says_nothing(said);
     for (const Json& one : said.items()) {
-      udp = udp || one.as_string() == "udp";
-      tcp = tcp || one.as_string() == "tcp";
+      udp = udp || text::equals_ignoring_case(one.as_string(), "udp");
+      tcp = tcp || !text::equals_ignoring_case(one.as_string(), "udp");
     }
     if (udp && parts_.has_network) {
       fault(path + "/protocol", "udp is not supported with a container/bridge network");
@@ -181,22 +185,21 @@ class ContainerReader {
         continue;
       }
       if (const Json* host = said->find("host")) {
-        if (!has_image()) {
-          fault(path, "host paths need an image");
-        }
         volumes.push(Json::object({{"containerPath", target},
                                    {"hostPath", *host},
                                    {"mode", mount["readOnly"].as_bool() ? "RO" : "RW"}}));
       } else if (const Json* secret = said->find("secret")) {
         volumes.push(Json::object({{"containerPath", target}, {"secret", *secret}}));
-      } else if (said->members().size() > 1) {
-        fault(path, "a pod's volume must be a host path, a secret or ephemeral");
+      } else if (said->members().size() > 1 && said->find("persistent") == nullptr) {
+        fault(path, "a pod's volume must be a host path, a secret, persistent or ephemeral");
       } else {
+        if (said->find("persistent") != nullptr) {
+          app_.set("taskKillGracePeriodSeconds", stateful_kill_grace.seconds());
+        }
         if (!has_image() && target.find('/') != std::string::npos) {
           fault(path + "/mountPath", "must be a single directory name, unless there is an image");
         }
-        made_.folders.push_back(
-            {std::string(mount["name"].as_string()), target, mount["readOnly"].as_bool()});
+        made_.folders.push_back({pod_volume_path(*said), target, mount["readOnly"].as_bool()});
       }
     }
     if (!volumes.items().empty()) {
@@ -219,7 +222,7 @@ class ContainerReader {
       return check;
     }
     const bool is_http = !says_nothing(http);
-    const bool is_safe = http["scheme"].as_string() == "HTTPS";
+    const bool is_safe = text::equals_ignoring_case(http["scheme"].as_string(), "HTTPS");
     check.set("protocol", !is_http ? "MESOS_TCP" : is_safe ? "MESOS_HTTPS" : "MESOS_HTTP");
     copy(http, "path", "path", &check);
     const std::string_view name = (is_http ? http : tcp)["endpoint"].as_string();
@@ -250,6 +253,11 @@ class ContainerReader {
 };
 
 }  // namespace
+
+std::string pod_volume_path(const Json& volume) {
+  return (volume.find("persistent") == nullptr ? "volumes/" : "persistent-") +
+         std::string(volume["name"].as_string());
+}
 
 Json container_as_app(const PodParts& parts, const Json& container, PodContainer* made,
                       Faults* faults) {
@@ -292,6 +300,9 @@ Json pod_in_full(const Json& json, const Pod& pod) {
       full.set(name, *part);
     }
   }
+  if (const Json* most = json["scaling"].find("maxInstances")) {
+    full.set("scaling", Json::object({{"maxInstances", *most}}));
+  }
   return sorted(full);
 }
 
@@ -307,7 +318,11 @@ Json pod_as_app(const Json& pod, Faults* faults) {
   if (const auto kind = scaling["kind"].as_string(); !kind.empty() && kind != "fixed") {
     faults->push_back({"/scaling/kind", "must be fixed"});
   }
-  reject_unknown_fields(scaling, "/scaling", {"kind", "instances"}, faults);
+  if (app["instances"].as_int(1) > scaling["maxInstances"].as_int(INT64_MAX)) {
+    faults->push_back({"/scaling/instances", "must not be above maxInstances"});
+  }
+  reject_unknown_fields(scaling, "/scaling", {"kind", "instances", "maxInstances"}, faults);
+  copy(pod, "role", "role", &app);
   const Json& scheduling = pod["scheduling"];
   const Json& backoff = scheduling["backoff"];
   copy(backoff, "backoff", "backoffSeconds", &app);
@@ -338,7 +353,7 @@ Json pod_as_app(const Json& pod, Faults* faults) {
   reject_unknown_fields(
       pod, "",
       {"id", "labels", "version", "user", "environment", "containers", "secrets", "volumes",
-       "networks", "scaling", "scheduling", "executorResources", "servicePorts"},
+       "networks", "scaling", "scheduling", "executorResources", "servicePorts", "role"},
       faults);
   return app;
 }

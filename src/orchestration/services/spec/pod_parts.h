@@ -19,6 +19,9 @@ struct PodParts {
 json::Value container_as_app(const PodParts& parts, const json::Value& container,
                              PodContainer* made, Faults* faults);
 
+// Where an ephemeral or persistent volume lies in the executor's sandbox.
+std::string pod_volume_path(const json::Value& volume);
+
 // What its tasks depend on, with all defaults filled in: one form for one wish, whoever writes it.
 json::Value pod_in_full(const json::Value& json, const Pod& pod);
 

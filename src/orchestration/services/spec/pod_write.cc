@@ -35,8 +35,14 @@ Json pod_to_json(const core::App& app) {
   for (const auto& [name, value] : own.ok() ? own->members() : Json::Object()) {
     json.set(name, value);
   }
-  return json.set("scaling", Json::object({{"kind", "fixed"}, {"instances", app.instances}}))
-      .set("scheduling", scheduling_of(as_app));
+  if (!app.role.empty()) {
+    json.set("role", app.role);
+  }
+  Json scaling = Json::object({{"kind", "fixed"}, {"instances", app.instances}});
+  if (const Json* most = json["scaling"].find("maxInstances")) {
+    scaling.set("maxInstances", *most);
+  }
+  return json.set("scaling", std::move(scaling)).set("scheduling", scheduling_of(as_app));
 }
 
 }  // namespace synod::services

@@ -5,9 +5,11 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/field_types.h"
 #include "orchestration/services/spec/pod_parts.h"
+#include "orchestration/services/spec/volumes.h"
 #include "orchestration/translate/amounts.h"
 
 namespace synod::services {
@@ -24,16 +26,27 @@ core::App app_from(const Json& json, PodFrom from, Faults* faults) {
 
 bool read_networks(const Json& networks, Faults* faults) {
   const auto& all = networks.items();
-  const std::string_view mode = all.empty() ? "host" : all.front()["mode"].as_string();
-  const std::string_view name = all.empty() ? "" : all.front()["name"].as_string();
+  if (all.empty()) {
+    return false;
+  }
   if (all.size() > 1) {
     faults->push_back({"/networks", "more than one network is not supported"});
-  } else if (mode != "host" && mode != "container/bridge") {
-    faults->push_back({"/networks(0)/mode", "must be host or container/bridge"});
-  } else if (!name.empty() || !says_nothing(all.empty() ? Json() : all.front()["labels"])) {
-    faults->push_back({"/networks(0)", "networks with a name or labels are not supported"});
   }
-  return mode == "container/bridge";
+  check_network(all.front(), faults);
+  return network_mode(all.front()) != "host";
+}
+
+std::vector<core::Volume> read_pod_volumes(const Json& volumes, Faults* faults) {
+  std::vector<core::Volume> all;
+  for (std::size_t i = 0; i < volumes.items().size(); ++i) {
+    const Json& volume = volumes.items()[i];
+    if (const Json* persistent = volume.find("persistent")) {
+      const Json as_in_app =
+          Json::object({{"containerPath", pod_volume_path(volume)}, {"persistent", *persistent}});
+      all.push_back(volume_from(as_in_app, "/volumes(" + std::to_string(i) + ")", faults));
+    }
+  }
+  return all;
 }
 
 void read_own(const Json& resources, Pod* pod, Faults* faults) {
@@ -84,6 +97,7 @@ Pod read_pod(const Json& json, PodFrom from, Faults* faults) {
   }
   pod.has_network = read_networks(json["networks"], faults);
   read_own(json["executorResources"], &pod, faults);
+  pod.volumes = read_pod_volumes(json["volumes"], faults);
   const PodParts parts{json, pod.has_network};
   std::set<std::string> names;
   std::set<std::string> endpoints;
@@ -116,7 +130,8 @@ void sum_up(const Pod& pod, core::App* app) {
   app->disk_milli = pod.disk_milli;
   app->ports.clear();
   app->kill_grace = Duration();
-  app->keeps = core::Keeps::nothing;
+  app->volumes = pod.volumes;
+  app->keeps = pod.volumes.empty() ? core::Keeps::nothing : core::Keeps::volumes;
   // By the place of a port: what it is and where it leads. Of the agent they are ports like those
   // that lead into a container.
   app->bridged = true;
@@ -168,8 +183,8 @@ core::App pod_from_json(const Json& json, PodFrom from, Faults* faults) {
     return {};
   }
   core::App app = app_from(pod_as_app(json, faults), from, faults);
-  app.command.clear();      // only containers have any
-  app.names_roles = false;  // a pod always shows them
+  app.command.clear();         // only containers have any
+  app.accepted_roles.clear();  // a pod always shows *
   const Pod pod = read_pod(json, from, faults);
   sum_up(pod, &app);
   if (from == PodFrom::user && faults->empty()) {
@@ -194,6 +209,9 @@ core::App changed_pod(core::App app, const Json& json, Faults* faults) {
                                                              core::group_of(app.name)) == app.name;
     if (name == "instances" && value.as_int(-1) >= 0 && value.as_int() <= UINT32_MAX) {
       app.instances = static_cast<std::uint32_t>(value.as_int());
+      if (app.instances > parsed(app.pod)["scaling"]["maxInstances"].as_int(INT64_MAX)) {
+        faults->push_back({"/instances", "must not be above the pod's maxInstances"});
+      }
     } else if (!is_same && !says_nothing(value) && !is_told_only(name)) {
       faults->push_back({"/" + name, "belongs to a pod: change it through /v2/pods"});
     }

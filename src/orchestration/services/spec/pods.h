@@ -27,10 +27,11 @@ struct PodEndpoint {
   std::optional<std::size_t> place;  // among the ports of the pod; none: only its pod reaches it
 };
 
-// A folder that containers of one instance share; it ends with the instance.
+// A folder that containers of one instance share; unless it is persistent, it ends with the
+// instance.
 struct PodFolder {
-  std::string name;
-  std::string path;  // in the container
+  std::string source;  // in the executor's sandbox
+  std::string path;    // in the container
   bool read_only = false;
 };
 
@@ -45,6 +46,7 @@ struct PodContainer {
 struct Pod {
   std::vector<PodContainer> containers;
   bool has_network = false;  // of its own
+  std::vector<core::Volume> volumes;
   // Beside what the containers need.
   std::int64_t cpus_milli = 100;
   std::int64_t mem_milli = 32'000;

@@ -72,7 +72,7 @@ TEST(Pods, nothing_is_taken_and_forgotten) {
   };
   constexpr Change changes[] = {
       {R"("labels")", R"("plabels")", "/plabels"},
-      {R"("kind": "fixed")", R"("kind": "fixed", "maxInstances": 3)", "/scaling/maxInstances"},
+      {R"("kind": "fixed")", R"("kind": "fixed", "maxInstances": 0)", "/scaling/instances"},
       {R"("endpoint": "admin")", R"("endpoint": "none")", "/containers(0)/healthCheck"},
       {R"("mountPath": "www")", R"("mountPath": "/www")",
        "/containers(1)/volumeMounts(0)/mountPath"},

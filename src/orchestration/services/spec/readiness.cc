@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
@@ -54,8 +55,9 @@ void read_readiness(const Json& checks, core::App* app, Faults* faults) {
     faults->push_back({"/readinessChecks", "only one check is supported"});
   }
   const Json& json = checks.items().front();
-  if (text_or(json, "protocol", "HTTP") != "HTTP") {
-    faults->push_back({where + "/protocol", "only HTTP is supported"});
+  const std::string protocol = text_or(json, "protocol", "HTTP");
+  if (protocol != "HTTP" && protocol != "HTTPS") {
+    faults->push_back({where + "/protocol", "must be HTTP or HTTPS"});
   }
   reject_unknown_fields(json, where,
                         {"name", "protocol", "path", "portName", "intervalSeconds",
@@ -80,7 +82,7 @@ void read_readiness(const Json& checks, core::App* app, Faults* faults) {
   }
   app->readiness = json::to_string(
       Json::array().push(Json::object({{"name", text_or(json, "name", "readinessCheck")},
-                                       {"protocol", "HTTP"},
+                                       {"protocol", protocol},
                                        {"path", text_or(json, "path", "/")},
                                        {"portName", text_or(json, "portName", "http-api")},
                                        {"intervalSeconds", interval},
@@ -97,8 +99,12 @@ void check_readiness(const core::App& app, Faults* faults) {
 }
 
 void fill_readiness(const core::App& app, const std::vector<std::uint32_t>& ports,
-                    v1::CheckInfo* target) {
+                    v1::TaskInfo* task) {
   const Json check = kept_check(app);
+  if (check["protocol"].as_string() == "HTTPS") {
+    mesos::request_https_check(task);
+  }
+  v1::CheckInfo* target = task->mutable_check();
   const std::size_t index = port_index(app, check);
   target->set_type(v1::CheckInfo::HTTP);
   target->mutable_http()->set_port(index < ports.size() ? ports[index] : 0);

@@ -15,7 +15,7 @@
 #include "platform/json/value.h"
 
 namespace mesos::v1 {
-class CheckInfo;
+class TaskInfo;
 }
 
 namespace synod::services {
@@ -27,7 +27,7 @@ void check_readiness(const core::App& app, Faults* faults);
 
 // Precondition: the app has one. `ports`: where the instance listens, in the order of the app's.
 void fill_readiness(const core::App& app, const std::vector<std::uint32_t>& ports,
-                    ::mesos::v1::CheckInfo* target);
+                    ::mesos::v1::TaskInfo* task);
 
 // `readinessCheckResults`: of each instance of the newest version, while it is rolled out.
 json::Value readiness_view(const core::Core::Entry& entry);

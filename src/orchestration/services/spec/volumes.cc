@@ -17,6 +17,8 @@ constexpr double size_most = 1e9;  // MiB
 
 bool is_persistent(const Json& volume) { return !says_nothing(volume["persistent"]); }
 
+}  // namespace
+
 core::Volume volume_from(const Json& json, const std::string& where, Faults* faults) {
   const Json& persistent = json["persistent"];
   core::Volume volume;
@@ -43,8 +45,6 @@ core::Volume volume_from(const Json& json, const std::string& where, Faults* fau
   reject_unknown_fields(persistent, where + "/persistent", {"type", "size"}, faults);
   return volume;
 }
-
-}  // namespace
 
 std::vector<core::Volume> volumes_from(const Json& container, Faults* faults) {
   std::vector<core::Volume> volumes;

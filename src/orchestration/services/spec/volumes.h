@@ -12,6 +12,10 @@
 
 namespace synod::services {
 
+// The default of taskKillGracePeriodSeconds with persistent or named volumes.
+inline constexpr Duration stateful_kill_grace = Duration::seconds(30);
+
+core::Volume volume_from(const json::Value& json, const std::string& where, Faults* faults);
 // Those among the volumes of a container.
 std::vector<core::Volume> volumes_from(const json::Value& container, Faults* faults);
 // What else the container says; null if that is nothing.
