@@ -90,6 +90,12 @@ synod_system_test(system_completion 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/completion.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_marathon_details 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/marathon_details.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_marathon_definitions 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/marathon_definitions.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_cut_off_tasks 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/cut_off_tasks.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_scheduler_failover 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/scheduler_failover.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_schemas 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/schemas.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_reference 60 ${system}

@@ -1,9 +1,11 @@
 #include "cli/client/without_quorum.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdio>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "cli/client/cluster_view.h"
@@ -46,9 +48,22 @@ std::string instance_in(const std::string& task) {
   return before == std::string::npos ? task : task.substr(0, last);
 }
 
+// By this machine's processes. Without a master, an agent may be unable to check who asks it.
+std::string tasks_by_processes(Session& session, const std::string& agent) {
+  std::set<std::string> tasks;
+  for (const std::string& endpoint : {agent, "127.0.0.1" + agent.substr(agent.rfind(':'))}) {
+    for (ports::RunningProcess& process :
+         session.machine().processes().find_by_environment("MESOS_AGENT_ENDPOINT", endpoint)) {
+      tasks.insert(instance_in(process.env["MESOS_EXECUTOR_ID"]));
+    }
+  }
+  return fmt::format("{}", fmt::join(tasks, ", "));
+}
+
 }  // namespace
 
-std::optional<std::string> quorum_trouble(Session& session, const Target& target) {
+std::optional<std::string> quorum_trouble(Session& session, const Target& target,
+                                          bool* any_responds) {
   std::vector<std::unique_ptr<WordQuestion>> questions;
   for (const std::string& server : target.coordinators) {
     const auto at = ports::parse_host_port(server, 2181);
@@ -78,6 +93,9 @@ std::optional<std::string> quorum_trouble(Session& session, const Target& target
   if (serving > 0) {
     return std::nullopt;  // whoever serves has a quorum, or observes one
   }
+  if (any_responds != nullptr) {
+    *any_responds = silent < all;
+  }
   return silent == all ? fmt::format("none of {} coordinators responds", all)
                        : fmt::format("{} of {} coordinators {}, which is not a quorum",
                                      all - silent, all, all - silent == 1 ? "responds" : "respond");
@@ -98,7 +116,11 @@ std::string tasks_of_agents(Session& session, const Target& target) {
     const auto answer = session.get(agent, "/synod/v1/agent", agent_answer_patience);
     const std::string name = name_of(target, agent);
     if (!answer.ok()) {
-      text += fmt::format(" {:<8} does not respond: {}\n", name, answer.error().message);
+      const std::string found = tasks_by_processes(session, agent);
+      text +=
+          found.empty()
+              ? fmt::format(" {:<8} does not respond: {}\n", name, answer.error().message)
+              : fmt::format(" {:<8} runs {} (found among this machine's processes)\n", name, found);
       continue;
     }
     std::string tasks;
@@ -114,7 +136,8 @@ std::string tasks_of_agents(Session& session, const Target& target) {
 
 std::optional<int> tell_lost_quorum(Session& session, const Target& target,
                                     const std::string& command) {
-  const auto trouble = quorum_trouble(session, target);
+  bool any_responds = false;
+  const auto trouble = quorum_trouble(session, target, &any_responds);
   if (!trouble || (target.file && !may_recover(session, target))) {
     return std::nullopt;
   }
@@ -126,8 +149,12 @@ std::optional<int> tell_lost_quorum(Session& session, const Target& target,
   if (!target.file) {
     std::printf(" (This covers this machine only; run the command on the others too.)\n");
   }
+  if (!target.file && any_responds) {
+    std::printf(
+        " The other machines are down, or this one is cut off from them: check the network.\n");
+  }
   std::fflush(stdout);
-  const bool may_start = !target.file && has_units(session.machine().disk());
+  const bool may_start = !target.file && !any_responds && has_units(session.machine().disk());
   return fail(command, Error{ErrorCode::unreachable, *trouble},
               may_start ? "systemctl start synod.target" : "");
 }

@@ -13,7 +13,8 @@ namespace synod::cli {
 
 // What is wrong with the quorum, in words; nullopt if a majority serves, or that cannot be told.
 // Takes a moment, and 300 ms where coordinators are silent.
-std::optional<std::string> quorum_trouble(Session& session, const Target& target);
+std::optional<std::string> quorum_trouble(Session& session, const Target& target,
+                                          bool* any_responds = nullptr);
 
 // A line for each task that agents run now: those that cluster.json names, else the one of this
 // machine.

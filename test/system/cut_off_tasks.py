@@ -1,0 +1,77 @@
+#!/usr/bin/python3
+"""An app with unreachableStrategy.stopAfterSeconds never runs twice when its node is cut off.
+
+    cut_off_tasks.py --synod build/synod
+
+The agent is frozen, which is the hardest case: nothing but the executor can stop the task.
+"""
+import argparse
+import fcntl
+import json
+import os
+import signal
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from cluster import Cluster, wait_for  # noqa: E402
+from marathon_pods import Marathon, expect  # noqa: E402
+
+
+def is_locked(path):
+    with open(path, 'a') as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return True
+    return False
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    with Cluster(parser.parse_args().synod, coordinators=1, masters=1, agents=3, services=1) as cluster:
+        api = Marathon(cluster)
+
+        def starts(name):
+            with open(os.path.join(cluster.directory, f'{name}.starts'), 'a+') as file:
+                file.seek(0)
+                return file.read().split()
+
+        def create(name, **fields):
+            path = os.path.join(cluster.directory, name)
+            command = (f'exec 9>>{path}.lock; flock -w 1 9 && echo alone >>{path}.starts || echo twice >>{path}.starts;'
+                       ' exec sleep 1000')
+            status, answer, _ = api.ask('POST', 'apps', {'id': name, 'cmd': command, 'cpus': 0.05, 'mem': 32, **fields})
+            expect(f'{name}: {answer}', status, 201)
+            wait_for(f'the start of {name}', lambda: starts(name))
+            return json.loads(cluster.run('ps', name, '-o', 'json').stdout)['tasks'][0]['agent']
+
+        strategy = {'unreachableStrategy': {'stopAfterSeconds': 15}, 'taskKillGracePeriodSeconds': 1}
+        node = create('single', **strategy)
+        other = create('bystander', constraints=[['hostname', 'UNLIKE', node]], **strategy)
+        agent = next(one['pid'] for one in cluster.of_role('agent') if one['id'] == node)
+        os.kill(agent, signal.SIGSTOP)
+        try:
+            lock = os.path.join(cluster.directory, 'single.lock')
+            wait_for('the task stops by itself', lambda: not is_locked(lock), timeout=25, interval=0.2)
+            wait_for('its replacement', lambda: len(starts('single')) > 1, timeout=90, interval=0.2)
+        finally:
+            os.kill(agent, signal.SIGCONT)
+        expect('the starts', starts('single'), ['alone', 'alone'])
+        expect('a task whose node has contact', starts('bystander'), ['alone'])
+
+        frozen = [one['pid'] for one in cluster.of_role('coordinator') + cluster.of_role('agent')
+                  if one['id'] in ('c1', other)]
+        try:
+            for pid in frozen:
+                os.kill(pid, signal.SIGSTOP)
+            status = cluster.run('status', check=False).stdout
+        finally:
+            for pid in frozen:
+                os.kill(pid, signal.SIGCONT)
+        expect(f'without a quorum and its agent, status shows the task: {status}', 'bystander.1' in status, True)
+    print('cut_off_tasks: ok')
+
+
+if __name__ == '__main__':
+    main()
