@@ -158,6 +158,23 @@ Status LogTail::skip_to_last(std::uint64_t lines) {
   return {};
 }
 
+std::string LogTail::prefixed(const std::string& data) {
+  constexpr std::size_t line_max = 65536;
+  std::string lines;
+  for (const char c : data) {
+    unfinished_ += c;
+    if (c == '\n' || unfinished_.size() == line_max) {
+      lines += prefix_ + std::exchange(unfinished_, "") + (c == '\n' ? "" : "\n");
+    }
+  }
+  return lines;
+}
+
+void LogTail::finish_line(std::FILE* to) {
+  const std::string line = unfinished_.empty() ? "" : prefixed("\n");
+  std::fwrite(line.data(), 1, line.size(), to);
+}
+
 Status LogTail::print_new(std::FILE* to) {
   while (!over_) {
     SYNOD_TRY_ASSIGN(Piece piece, read());
@@ -169,6 +186,8 @@ Status LogTail::print_new(std::FILE* to) {
         line.set("replaced", piece.replaced);
       }
       piece.data = json::to_string(line) + "\n";
+    } else if (!prefix_.empty()) {
+      piece.data = prefixed(piece.data);
     }
     std::fwrite(piece.data.data(), 1, piece.data.size(), to);
     std::fflush(to);

@@ -65,6 +65,10 @@ class LogTail {
 
   // Each piece as a line {"task", "stream", "data"}.
   void print_json(const std::string& name) { json_name_ = name; }
+  // Each line behind this text. A last line without an end is held back until more comes.
+  void prefix_lines(const std::string& prefix) { prefix_ = prefix; }
+  // Prints what is held back.
+  void finish_line(std::FILE* to);
 
  private:
   struct Piece {
@@ -76,11 +80,14 @@ class LogTail {
     std::optional<int> exit_code;
   };
   Result<Piece> read();
+  std::string prefixed(const std::string& data);
 
   AgentBook& agents_;
   const Launch launch_;
   const std::string stream_;
   std::string json_name_;
+  std::string prefix_;
+  std::string unfinished_;
   std::uint64_t offset_ = 0;
   bool over_ = false;
   std::optional<int> exit_code_;

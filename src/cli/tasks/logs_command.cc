@@ -19,6 +19,7 @@ struct LogsOptions {
   std::vector<std::string> names;
   bool follow = false;
   bool previous = false;
+  bool prefix = false;
   std::string only;
   std::int64_t tail = -1;
 
@@ -104,6 +105,8 @@ class Printer {
           tails_.push_back(std::make_unique<LogTail>(agents_, launch, stream));
           if (options_.as_json()) {
             tails_.back()->print_json(name);
+          } else if (options_.prefix) {
+            tails_.back()->prefix_lines(name + " | ");
           }
         }
       }
@@ -111,7 +114,12 @@ class Printer {
   }
 
   Status print(LogTail& tail) {
-    return tail.print_new(tail.stream() == "stderr" && !options_.as_json() ? stderr : stdout);
+    std::FILE* to = tail.stream() == "stderr" && !options_.as_json() ? stderr : stdout;
+    Status printed = tail.print_new(to);
+    if (!options_.follow || tail.is_over()) {
+      tail.finish_line(to);
+    }
+    return printed;
   }
 
   Session& session_;
@@ -156,6 +164,7 @@ int logs_main(const std::vector<std::string>& arguments) {
                "stream new lines, also those of replacement instances");
   flags.toggle("previous,-p", &options.previous,
                "the logs of the previous run: before a restart, a crash or a deployment");
+  flags.toggle("prefix", &options.prefix, "begin each line with the name of its task");
   flags.text("stream=stdout|stderr", &options.only, "print only this stream");
   flags.number("tail,-n", &options.tail,
                "only the last N lines of each stream of each task; -1 is all");
