@@ -76,6 +76,14 @@ int end_app(Session& session, const Target& target, const std::string& name, con
       waiting.tell(name, "no scheduler", app.error().message);
       continue;
     }
+    // Only reservations are left, on agents that do not offer them.
+    if (count_of_tasks(*app) == 0 && waiting.elapsed() > Duration::seconds(5)) {
+      std::printf(
+          " %s was deleted; its volumes on unavailable agents are deleted if these return "
+          "within ten minutes\n",
+          name.c_str());
+      return exit_success;
+    }
     left = (*app)["tasks"].items().size();
     const std::string count = std::to_string(left);
     waiting.tell(name, count,
