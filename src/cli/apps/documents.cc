@@ -176,6 +176,12 @@ class Gatherer {
                           ? "an app has no \"id\"" + hint
                           : "the \"id\" of an app must be text, not " + json::to_string(id));
     }
+    if (json.find("containers") != nullptr) {
+      return unfit_at(at_, {"containers"},
+                      std::string(id.as_string()) +
+                          " is a pod; send it to an app scheduler's /v2/pods, or write "
+                          "\"container\" for an app");
+    }
     Json app = json;
     const std::string name = services::core::absolute_name(id.as_string(), group);
     if (!names_.insert(name).second) {
