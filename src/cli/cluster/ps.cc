@@ -8,6 +8,7 @@
 #include "cli/client/end_task.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
+#include "cli/cluster/ps.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
@@ -36,14 +37,6 @@ std::string ports_of(const Json& task) {
     text += (text.empty() ? "" : ",") + std::to_string(port.as_int());
   }
   return text.empty() ? "-" : text;
-}
-
-// The master hears of an exit before the scheduler does.
-std::string phase_of(const Json& instance, const Json& task) {
-  const std::string_view phase = instance["phase"].as_string();
-  const std::string_view state = task["state"].as_string();
-  const bool exited = state == "TASK_FAILED" || state == "TASK_FINISHED" || state == "TASK_KILLED";
-  return std::string(phase == "running" && exited ? "exited" : phase);
 }
 
 std::string health_of(const Json& instance) {
@@ -160,6 +153,13 @@ Json tasks_of_apps(const Json& apps, const ClusterView& view) {
 }
 
 }  // namespace
+
+std::string phase_of(const Json& instance, const Json& task) {
+  const std::string_view phase = instance["phase"].as_string();
+  const std::string_view state = task["state"].as_string();
+  const bool exited = state == "TASK_FAILED" || state == "TASK_FINISHED" || state == "TASK_KILLED";
+  return std::string(phase == "running" && exited ? "exited" : phase);
+}
 
 int ps_main(const std::vector<std::string>& arguments) {
   TargetOptions options;
