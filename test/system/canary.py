@@ -53,6 +53,12 @@ class Canary:
                 continue
         return {}
 
+    def addresses(self):
+        try:
+            return ask(self.dns, 'web.shop.synod')[1]
+        except ConnectionRefusedError:  # the resolver is still starting
+            return []
+
     def share(self, edition):
         """How many of a hundred calls it answers."""
         heard = []
@@ -65,7 +71,7 @@ class Canary:
 
     def it_gets_its_share(self):
         self.c.run('apply', self.write('one'))
-        self.url = f'http://{wait_for("an address", lambda: ask(self.dns, "web.shop.synod")[1])[0]}:{PORT}/'
+        self.url = f'http://{wait_for("an address", self.addresses)[0]}:{PORT}/'
         wait_for('the app at its address', lambda: self.share('one') == 100)
         out = self.c.run('apply', self.write('two', seconds=3, hold=True), '--canary', '20')
         demand('synod promote' in out.stdout, f'it waits, and says for what: {out.stdout}')
