@@ -66,6 +66,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // The head of the open stream, if it still waits.
   virtual void send_head(std::uint64_t exchange) = 0;
   virtual bool write_record(std::uint64_t exchange, ByteView record) = 0;
+  virtual void set_trailers(std::uint64_t /*exchange*/, Headers& /*taken*/) {}
   virtual void end_stream(std::uint64_t exchange) = 0;
   virtual void cut(std::uint64_t exchange) = 0;
   virtual std::size_t buffered(std::uint64_t exchange) const = 0;

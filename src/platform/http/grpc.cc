@@ -43,6 +43,11 @@ Response grpc_head() {
   return head;
 }
 
+Headers grpc_trailers(GrpcStatus status, std::string_view why) {
+  return {{"grpc-status", std::to_string(static_cast<int>(status))},
+          {"grpc-message", percent_encode(why)}};
+}
+
 Response grpc_refusal(GrpcStatus status, std::string_view why) {
   Response refusal;
   refusal.headers = {{"Content-Type", "application/grpc"},

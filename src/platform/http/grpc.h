@@ -15,11 +15,19 @@ namespace synod::http {
 
 enum class GrpcStatus : std::uint8_t {
   ok = 0,
+  cancelled = 1,
+  unknown = 2,
   invalid_argument = 3,
+  deadline_exceeded = 4,
+  not_found = 5,
   permission_denied = 7,
   resource_exhausted = 8,
+  failed_precondition = 9,
+  out_of_range = 11,
   unimplemented = 12,
+  internal = 13,
   unavailable = 14,
+  unauthenticated = 16,
 };
 
 // Takes messages out of a body that comes in pieces.
@@ -44,6 +52,8 @@ Bytes grpc_message(ByteView message);
 
 // The head of an answer with messages. If nothing else happens, it ends well.
 Response grpc_head();
+// For ResponseStream::end, if it does not.
+Headers grpc_trailers(GrpcStatus status, std::string_view why);
 // An answer without any.
 Response grpc_refusal(GrpcStatus status, std::string_view why);
 

@@ -14,7 +14,8 @@
 namespace synod::http {
 namespace {
 
-constexpr std::uint32_t streams_max = 256;
+// Queued bodies each fill their first window: this many times the room of one body.
+constexpr std::size_t queued_bodies_factor = 32;
 constexpr std::int32_t stream_window = 256 << 10;
 constexpr std::int32_t connection_window = 1 << 20;
 
@@ -111,7 +112,7 @@ Http2Connection::Http2Connection(std::uint64_t id, const Owner& owner,
   nghttp2_option_del(option);
   nghttp2_session_callbacks_del(callbacks);
   const std::array<nghttp2_settings_entry, 3> settings{
-      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max},
+      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, owner_.options.http2_streams_max},
        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, static_cast<std::uint32_t>(stream_window)},
        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE,
         static_cast<std::uint32_t>(owner_.options.header_size_bytes_max)}}};
@@ -166,13 +167,37 @@ void Http2Connection::take_body(std::uint64_t id, Exchange& exchange, ByteView b
     touched_[id] = true;
     return;
   }
-  nghttp2_session_consume_stream(session_, stream_id(id), bytes.size());
-  bodies_size_ += bytes.size();
   if (!exchange.is_answered) {
+    bodies_size_ += bytes.size();
     exchange.request.body.append(bytes);
   }
-  if (bodies_size_ > owner_.options.body_size_bytes_max) {
-    touched_[id] = true;  // and it is refused there
+  const bool is_crowded = bodies_size_ > owner_.options.body_size_bytes_max;
+  if (is_crowded && owner_.options.http2_queues_bodies && id != favoured_) {
+    withheld_[id] += bytes.size();
+  } else {
+    nghttp2_session_consume_stream(session_, stream_id(id), bytes.size());
+  }
+  if (is_crowded) {
+    touched_[id] = true;  // look_at() may refuse it
+  }
+}
+
+std::size_t Http2Connection::bodies_size_max() const {
+  return owner_.options.body_size_bytes_max *
+         (owner_.options.http2_queues_bodies ? queued_bodies_factor : 1);
+}
+
+// While the bodies exceed their room only one of them grows, so that one is always completed.
+void Http2Connection::open_windows() {
+  while (!withheld_.empty()) {
+    const Exchange* const favoured = find(favoured_);
+    if (bodies_size_ > owner_.options.body_size_bytes_max && favoured != nullptr &&
+        !favoured->is_handed_on) {
+      return;
+    }
+    const auto next = withheld_.extract(withheld_.begin());
+    favoured_ = next.key();
+    nghttp2_session_consume_stream(session_, stream_id(favoured_), next.mapped());
   }
 }
 
@@ -214,7 +239,8 @@ void Http2Connection::look_at(std::uint64_t id) {
     return refuse(id, 431,
                   limits::past(limits::http_header_size, owner_.options.header_size_bytes_max));
   }
-  if (bodies_size_ > owner_.options.body_size_bytes_max) {
+  if (bodies_size_ > bodies_size_max() ||
+      exchange->request.body.size() > owner_.options.body_size_bytes_max) {
     return refuse(id, 413,
                   limits::past(limits::http_body_size, owner_.options.body_size_bytes_max));
   }

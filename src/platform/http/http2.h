@@ -5,8 +5,8 @@
 // trailers: fields that the answer's field `Trailer` names leave behind its body.
 //
 // Source   RFC 9113; frames and header compression are libnghttp2's.
-// Bounds   streams_max exchanges; bodies of one connection that are not whole yet have the room of
-//          one body together. A client that takes nothing of an answer for the idle timeout loses
+// Bounds   http2_streams_max exchanges; unfinished bodies of one connection have the room of one
+//          body together. A client that takes nothing of an answer for the idle timeout loses
 //          it; one that is silent for that long is asked whether it is there.
 // Threads  the Server's Lane.
 // Memory   What a client has not taken of its answers; windows bound what comes.
@@ -43,6 +43,7 @@ class Http2Connection final : public Connection, public ports::StreamHandler {
   bool begin_stream(std::uint64_t exchange, Response head, StreamHead leaves) override;
   void send_head(std::uint64_t /*exchange*/) override {}  // it never waits
   bool write_record(std::uint64_t exchange, ByteView record) override;
+  void set_trailers(std::uint64_t exchange, Headers& taken) override;
   void end_stream(std::uint64_t exchange) override;
   void cut(std::uint64_t exchange) override;
   std::size_t buffered(std::uint64_t exchange) const override;
@@ -99,6 +100,8 @@ class Http2Connection final : public Connection, public ports::StreamHandler {
   void take_field(Exchange& exchange, std::string_view name, std::string_view value) const;
   bool comes_in_pieces(const Exchange& exchange) const;
   void take_body(std::uint64_t id, Exchange& exchange, ByteView bytes);
+  std::size_t bodies_size_max() const;
+  void open_windows();
   void submit(std::uint64_t id, Exchange& exchange, const Response& head, bool has_body);
   bool send_trailers(std::uint64_t id, const Exchange& exchange);
   void forget(std::uint64_t exchange);
@@ -113,9 +116,11 @@ class Http2Connection final : public Connection, public ports::StreamHandler {
   std::unique_ptr<ports::Stream> stream_;
   nghttp2_session* session_ = nullptr;
   std::map<std::uint64_t, Exchange> exchanges_;
-  std::map<std::uint64_t, bool> touched_;  // by what came: looked at once all of it is read
-  std::size_t bodies_size_ = 0;            // of requests that are not whole
-  bool is_inside_ = false;                 // a call of the session that must not be called again
+  std::map<std::uint64_t, bool> touched_;          // by what came: looked at once all of it is read
+  std::size_t bodies_size_ = 0;                    // of requests that are not whole
+  std::map<std::uint64_t, std::size_t> withheld_;  // window not given back yet, by stream
+  std::uint64_t favoured_ = 0;                     // the body that may grow while the others wait
+  bool is_inside_ = false;  // a call of the session that must not be called again
   bool is_draining_ = false;
   bool is_asked_ = false;  // whether it is there
   Instant heard_at_;

@@ -167,11 +167,20 @@ bool Http2Connection::write_record(std::uint64_t id, ByteView record) {
   if (untaken == 0) {
     exchange->deadline = owner_.lane.now() + owner_.options.idle_timeout;
   }
+  if (exchange->sent > untaken) {  // a reader that never quite catches up
+    exchange->out.erase(0, std::exchange(exchange->sent, 0));
+  }
   exchange->out.append(record);
   exchange->tells_drained = true;
   nghttp2_session_resume_data(session_, static_cast<std::int32_t>(id));
   flush();
   return true;
+}
+
+void Http2Connection::set_trailers(std::uint64_t id, Headers& taken) {
+  if (serves(id)) {
+    find(id)->trailers = std::move(taken);
+  }
 }
 
 void Http2Connection::end_stream(std::uint64_t id) {
@@ -229,6 +238,7 @@ void Http2Connection::flush() {
     return;  // whoever is inside does it
   }
   const auto keep = shared_from_this();
+  open_windows();
   is_inside_ = true;
   Bytes piece;
   while (stream_->buffered() <= output_ahead_max) {

@@ -96,6 +96,44 @@ TEST_F(Http2Test, ManyExchangesAtATimeAreAnsweredInAnyOrder) {
   EXPECT_EQ(answer_of(late).body, "at last");
 }
 
+TEST_F(Http2Test, AStreamEndsWithTheTrailersGivenAtItsEnd) {
+  serve([](const Request&, Responder responder) {
+    Response head;
+    head.headers = {{"Trailer", "grpc-status"}, {"grpc-status", "0"}};
+    const auto stream = responder.stream(std::move(head));
+    stream->write_record("first");
+    stream->end({{"grpc-status", "14"}});
+  });
+  connect();
+  const Answer answer = answer_of(get("/"));
+  EXPECT_EQ(answer.body, "first");
+  EXPECT_EQ(answer.trailers, (std::map<std::string, std::string>{{"grpc-status", "14"}}));
+}
+
+TEST_F(Http2Test, QueuedBodiesArriveOneAfterTheOther) {
+  ServerOptions options;
+  options.body_size_bytes_max = 1 << 20;
+  options.http2_queues_bodies = true;
+  serve(
+      [](const Request& request, Responder responder) {
+        responder.respond(text_response(200, std::to_string(request.body.size())));
+      },
+      options);
+  connect();
+  std::vector<std::int32_t> asked;
+  std::int32_t too_large = 0;
+  real.on_lane([&] {
+    too_large = client->ask(post("/"), Bytes(1'100'000, 'x'));
+    for (int i = 0; i < 8; ++i) {
+      asked.push_back(client->ask(post("/"), Bytes(900'000, 'x')));
+    }
+  });
+  for (const std::int32_t id : asked) {
+    EXPECT_EQ(answer_of(id).body, "900000");
+  }
+  EXPECT_EQ(answer_of(too_large).fields.at(":status"), "413");
+}
+
 TEST_F(Http2Test, FieldsThatTrailerNamesFollowTheBody) {
   serve([](const Request& request, Responder responder) {
     Response response;

@@ -95,6 +95,13 @@ void ResponseStream::end() {
   }
 }
 
+void ResponseStream::end(Headers trailers) {
+  if (const auto connection = connection_.lock()) {
+    connection->set_trailers(exchange_, trailers);
+    connection->end_stream(exchange_);
+  }
+}
+
 void ResponseStream::cut() {
   if (const auto connection = connection_.lock()) {
     connection->on_gone(exchange_, nullptr);
@@ -208,8 +215,8 @@ ports::Address Server::address() const {
   return parts_->listeners.front()->address();
 }
 
-void Server::adopt(std::unique_ptr<ports::Stream> stream) {
-  parts_->adopt(std::move(stream), false);
+void Server::adopt(std::unique_ptr<ports::Stream> stream, bool on_loopback) {
+  parts_->adopt(std::move(stream), on_loopback);
 }
 
 std::size_t Server::connections() const { return parts_->connections.size(); }

@@ -79,6 +79,8 @@ class ResponseStream {
   bool write_record(ByteView record);
   // The last chunk; the connection may then serve the next request.
   void end();
+  // The same, with these trailers in place of those that the head declared. HTTP/1.1 sends none.
+  void end(Headers trailers);
   // Drops the connection without the last chunk: the client sees a broken stream.
   void cut();
   bool is_open() const;
@@ -139,6 +141,10 @@ struct ServerOptions {
   std::size_t body_size_bytes_max = limits::http_body_size_bytes_max;
   std::size_t stream_unread_bytes_max = limits::stream_unread_bytes_max;
   std::size_t connections_max = limits::http_connections.value;
+  std::uint32_t http2_streams_max = 256;  // per connection
+  // The unfinished bodies of an HTTP/2 connection share body_size_bytes_max. Beyond it they are
+  // rejected; with this, flow control makes them arrive one after the other instead.
+  bool http2_queues_bodies = false;
   // True for requests that are handed over once their head is there, without a body: that follows
   // by Responder::body().
   std::function<bool(const Request& head)> in_pieces = {};
@@ -162,7 +168,7 @@ class Server {
   // Of the first listen().
   ports::Address address() const;
   // Serves a connection that somebody else accepted; not yet attached.
-  void adopt(std::unique_ptr<ports::Stream> stream);
+  void adopt(std::unique_ptr<ports::Stream> stream, bool on_loopback = false);
   std::size_t connections() const;
   // Stops listening; open exchanges go on, idle connections close.
   void drain();
