@@ -2,7 +2,8 @@ synod_folder(cli/server LINKS synod_machine_posix synod_machine_crypto synod_age
   synod_base synod_json synod_ports synod_machine synod_access synod_http synod_zkdata synod_coordinator_journal
   synod_coordinator_edge synod_coordinator_admin synod_coordinator synod_election synod_names_ads synod_names
   synod_ingress synod_mesos synod_resources synod_translate synod_containerizer synod_executor synod_master
-  synod_agent synod_services synod_cli_config synod_cli_client synod_cli_apps
+  synod_agent synod_services synod_cli_config synod_cli_client synod_cli_apps synod_agent_io synod_rights
+  synod_zkclient
   TEST_LINKS synod_cli synod_sim)
 
 # The page: TypeScript and styles bundled by esbuild, embedded as one document.

@@ -25,6 +25,7 @@
 #include "cli/server/container_logger.h"
 #include "cli/server/domain.h"
 #include "cli/server/guest_flags.h"
+#include "cli/server/node_upkeep.h"
 #include "cli/server/oversubscription.h"
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/paths.h"
@@ -501,6 +502,7 @@ int serve(const AgentFlags& given) {
     std::fprintf(stderr, "synod agent: %s\n", names.error().message.c_str());
     return exit_usage;
   }
+  const NodeUpkeep upkeep(machine, &options);
   machine.call(lane, [&] {
     node = std::make_unique<agent::Node>(
         options,
