@@ -53,7 +53,44 @@ TEST(Balancer, EjectionOutranksTheZoneAndExpires) {
   EXPECT_EQ(four_choices(balancer, web, start), "aaaa");
   EXPECT_EQ(four_choices(balancer, web, start, {"a"}), "bbbb");
   EXPECT_EQ(four_choices(balancer, web, start, {"a", "b"}), "----");
+  EXPECT_EQ(four_choices(balancer, web, start + Duration::seconds(2)), "baaa");
+  balancer.restore("b");
   EXPECT_EQ(four_choices(balancer, web, start + Duration::seconds(2)), "bbbb");
+}
+
+// Milliseconds until "a" is chosen again, after it failed at `*now`, which is advanced to then.
+std::int64_t ejected_for(Balancer& balancer, Instant* now, DialFailure failure) {
+  const Row web = row_of_two("web");
+  const Instant start = *now;
+  balancer.eject("a", start, failure);
+  balancer.eject("a", start, failure);
+  while (four_choices(balancer, web, *now) == "bbbb") {
+    *now = *now + Duration::millis(100);
+  }
+  return (*now - start).millis();
+}
+
+TEST(Balancer, EjectionBacksOffUntilASuccess) {
+  Balancer balancer;
+  Instant now;
+  for (const int millis : {2000, 16'000, 30'000, 30'000}) {
+    EXPECT_EQ(ejected_for(balancer, &now, DialFailure::silent), millis);
+  }
+  balancer.restore("a");
+  EXPECT_EQ(ejected_for(balancer, &now, DialFailure::silent), 2000);
+  for (const int millis : {500, 1000, 2000, 4000, 4000}) {
+    EXPECT_EQ(ejected_for(balancer, &now, DialFailure::refused), millis);
+  }
+}
+
+TEST(Balancer, OneCallAtATimeTriesAnInstanceThatWasEjected) {
+  const Row web = row_of_two("web");
+  const Instant later = Instant() + Duration::seconds(2);
+  Balancer balancer;
+  balancer.eject("a", {}, DialFailure::silent);
+  EXPECT_EQ(four_choices(balancer, web, later), "abbb");
+  balancer.restore("a");
+  EXPECT_EQ(four_choices(balancer, web, later), "abab");
 }
 
 }  // namespace
