@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
 
 #include "platform/base/text/strings.h"
 
@@ -33,17 +32,28 @@ bool is_connection_field(std::string_view name) {
   constexpr std::string_view names[] = {
       "connection", "content-length",    "keep-alive", "proxy-connection", "te",
       "trailer",    "transfer-encoding", "upgrade",    "content_length",   "transfer_encoding"};
-  return std::any_of(std::begin(names), std::end(names),
-                     [name](std::string_view one) { return equals_ignoring_case(name, one); });
+  return std::any_of(std::begin(names), std::end(names), [name](std::string_view one) {
+    return name.size() == one.size() && equals_ignoring_case(name, one);
+  });
+}
+
+HopByHop::HopByHop(const Headers& headers) {
+  each_member(headers, "Connection", [this](std::string_view member) {
+    if (!is_connection_field(member)) {
+      named_.insert(text::to_lower(member));
+    }
+  });
+}
+
+bool HopByHop::contains(std::string_view name) const {
+  return is_connection_field(name) || (!named_.empty() && named_.contains(text::to_lower(name)));
 }
 
 Headers end_to_end(const Headers& headers) {
-  std::set<std::string> named;
-  each_member(headers, "Connection",
-              [&named](std::string_view member) { named.insert(text::to_lower(member)); });
+  const HopByHop hop_by_hop(headers);
   Headers kept;
   for (const auto& [name, value] : headers) {
-    if (!is_connection_field(name) && (named.empty() || !named.contains(text::to_lower(name)))) {
+    if (!hop_by_hop.contains(name)) {
       kept.add(name, value);
     }
   }
@@ -88,10 +98,44 @@ std::string framing_field(const Framing& framing) {
 }
 
 Bytes framed(Framing::Kind kind, ByteView piece) {
+  Bytes out;
+  append_framed(&out, kind, piece);
+  return out;
+}
+
+void append_framed(Bytes* out, Framing::Kind kind, ByteView piece) {
   // An empty chunk would end the body.
-  return kind == Framing::Kind::chunked && !piece.empty()
-             ? fmt::format("{:x}\r\n{}\r\n", piece.size(), piece)
-             : Bytes(piece);
+  if (kind == Framing::Kind::chunked && !piece.empty()) {
+    out->append(fmt::format("{:x}\r\n", piece.size())).append(piece).append("\r\n");
+  } else {
+    out->append(piece);
+  }
+}
+
+void append_body_end(Bytes* out, Framing::Kind kind, const Headers& trailers) {
+  if (kind != Framing::Kind::chunked) {
+    return;
+  }
+  out->append("0\r\n");
+  for (const auto& [name, value] : trailers) {
+    append_field(out, name, value);
+  }
+  out->append("\r\n");
+}
+
+void append_field(Bytes* out, std::string_view name, std::string_view value) {
+  out->append(name).append(": ").append(value).append("\r\n");
+}
+
+// A request line ends with its version, except in HTTP/0.9, which has only GET.
+bool could_pass_as_request(ByteView body) {
+  for (std::size_t at = body.find('/', 4); at != ByteView::npos; at = body.find('/', at + 1)) {
+    if ((body[at - 1] == 'P' || body[at - 1] == 'p') &&
+        equals_ignoring_case(body.substr(at - 4, 4), "HTTP")) {
+      return true;
+    }
+  }
+  return body.find("GET") != ByteView::npos && body.find('\n') != ByteView::npos;
 }
 
 ByteView body_end(Framing::Kind kind) { return kind == Framing::Kind::chunked ? "0\r\n\r\n" : ""; }

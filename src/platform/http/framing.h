@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -20,7 +21,17 @@ namespace synod::http {
 
 // Hop-by-hop and framing fields: whoever writes a message generates them.
 bool is_connection_field(std::string_view name);
-// The fields that a proxy may forward: no connection field, and none that Connection names.
+// Which fields of one message a proxy may not forward: connection fields, and those that its
+// Connection names.
+class HopByHop {
+ public:
+  explicit HopByHop(const Headers& headers);
+  bool contains(std::string_view name) const;
+
+ private:
+  std::set<std::string> named_;
+};
+// All the others.
 Headers end_to_end(const Headers& headers);
 // Whether any field of that name lists the token.
 bool has_token(const Headers& headers, std::string_view name, std::string_view token);
@@ -46,6 +57,13 @@ std::string framing_field(const Framing& framing);
 // A piece of the body, and the end of the body, as they are sent.
 Bytes framed(Framing::Kind kind, ByteView piece);
 ByteView body_end(Framing::Kind kind);
+// The same, appended. Only a chunked body can carry the trailers.
+void append_framed(Bytes* out, Framing::Kind kind, ByteView piece);
+void append_body_end(Bytes* out, Framing::Kind kind, const Headers& trailers);
+void append_field(Bytes* out, std::string_view name, std::string_view value);
+
+// Whether a server that leaves this body unread could take a part of it for a request.
+bool could_pass_as_request(ByteView body);
 
 // Statuses whose responses never have a body.
 bool is_bodiless(int status);

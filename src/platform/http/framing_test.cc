@@ -58,5 +58,14 @@ TEST(Framing, an_empty_piece_does_not_end_a_chunked_body) {
   EXPECT_EQ(framed(Framing::Kind::chunked, "0123456789"), "a\r\n0123456789\r\n");
 }
 
+TEST(Framing, bodies_that_could_pass_as_requests) {
+  for (const char* body : {"GET /x HTTP/1.1\r\n", "a=1\nPUT /x\thttp/1.0", "GET /x\r\n"}) {
+    EXPECT_TRUE(could_pass_as_request(body)) << body;
+  }
+  for (const char* body : {"", "/", R"({"url": "http://a/b", "method": "GET"})", "a\nb\n"}) {
+    EXPECT_FALSE(could_pass_as_request(body)) << body;
+  }
+}
+
 }  // namespace
 }  // namespace synod::http

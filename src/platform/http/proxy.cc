@@ -1,9 +1,8 @@
 #include "platform/http/proxy.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
+#include "platform/base/text/strings.h"
 #include "platform/http/target.h"
 
 namespace synod::http {
@@ -33,7 +32,7 @@ bool is_authority(std::string_view text) {
 }
 
 // Fills in host and target. The host of an absolute target replaces the field.
-Status read_destination(const Request& head, ProxiedRequest* request) {
+Status read_destination(const Request& head, bool is_transparent, ProxiedRequest* request) {
   const auto hosts = std::count_if(head.headers.begin(), head.headers.end(), [](const auto& field) {
     return equals_ignoring_case(field.first, "Host");
   });
@@ -41,6 +40,13 @@ Status read_destination(const Request& head, ProxiedRequest* request) {
     return bad_message("A request must have exactly one Host field.");
   }
   request->host = head.headers.get("Host");
+  if (is_transparent) {
+    request->target = head.target;
+    if (hosts == 0 || head.method == "CONNECT" || head.headers.has("Upgrade")) {
+      return bad_message("The request has no host, or asks for another protocol.");
+    }
+    return {};
+  }
   std::string target = head.target;
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (equals_ignoring_case(std::string_view(target).substr(0, scheme.size()), scheme)) {
@@ -63,50 +69,73 @@ Status read_destination(const Request& head, ProxiedRequest* request) {
 
 // Fields from which servers take the client's address, scheme, host or path. Many of them do not
 // tell an underscore from a dash.
-bool is_forwarding_field(std::string name) {
-  std::replace(name.begin(), name.end(), '_', '-');
-  constexpr std::string_view prefix = "x-forwarded-";
+bool is_forwarding_field(std::string_view name) {
+  const auto starts_with = [name](std::string_view lower) {
+    return name.size() >= lower.size() &&
+           std::equal(lower.begin(), lower.end(), name.begin(), [](char wanted, char c) {
+             return wanted == (c == '_' ? '-' : text::to_lower(c));
+           });
+  };
   constexpr std::string_view others[] = {"forwarded",    "x-real-ip",      "x-client-ip",
                                          "client-ip",    "true-client-ip", "x-original-url",
                                          "x-rewrite-url"};
-  return equals_ignoring_case(std::string_view(name).substr(0, prefix.size()), prefix) ||
-         std::any_of(std::begin(others), std::end(others),
-                     [&name](std::string_view one) { return equals_ignoring_case(name, one); });
+  return starts_with("x-forwarded-") ||
+         std::any_of(std::begin(others), std::end(others), [&](std::string_view one) {
+           return name.size() == one.size() && starts_with(one);
+         });
 }
 
 void copy_request_fields(const Request& head, const Downstream& from, ProxiedRequest* request) {
   Headers& headers = request->headers;
+  const HopByHop hop_by_hop(head.headers);
   std::string earlier;  // addresses; a proxy may add a line of its own below the client's
-  for (const auto& [name, value] : end_to_end(head.headers)) {
-    const bool is_believed = from.is_trusted_proxy && name.find('_') == std::string::npos;
-    if (equals_ignoring_case(name, "Host") || equals_ignoring_case(name, "Expect") ||
-        (!is_believed && is_forwarding_field(name))) {
+  for (const auto& [name, value] : head.headers) {
+    const bool is_believed =
+        from.is_transparent || (from.is_trusted_proxy && name.find('_') == std::string::npos);
+    if (hop_by_hop.contains(name) || equals_ignoring_case(name, "Host") ||
+        equals_ignoring_case(name, "Expect") || (!is_believed && is_forwarding_field(name))) {
       continue;
     }
-    if (!equals_ignoring_case(name, "X-Forwarded-For")) {
+    if (from.is_transparent || !equals_ignoring_case(name, "X-Forwarded-For")) {
       headers.add(name, value);
     } else if (!value.empty()) {
       earlier += value + ", ";
     }
   }
+  if (from.is_transparent) {
+    return;
+  }
   headers.add("X-Forwarded-For", earlier + from.address);
-  if (!headers.has("X-Forwarded-Proto")) {
+  if (!from.is_trusted_proxy || !headers.has("X-Forwarded-Proto")) {
     headers.add("X-Forwarded-Proto", from.by_tls ? "https" : "http");
   }
-  if (!headers.has("X-Forwarded-Host")) {
+  if (!from.is_trusted_proxy || !headers.has("X-Forwarded-Host")) {
     headers.add("X-Forwarded-Host", request->host);
   }
   if (!from.is_trusted_proxy) {
     headers.add("X-Real-IP", from.address);
   }
-  request->is_https = from.by_tls || (has_token(headers, "X-Forwarded-Proto", "https") &&
-                                      !has_token(headers, "X-Forwarded-Proto", "http"));
+  request->is_https =
+      from.by_tls || (from.is_trusted_proxy && has_token(headers, "X-Forwarded-Proto", "https") &&
+                      !has_token(headers, "X-Forwarded-Proto", "http"));
 }
 
-void append_field_lines(Bytes* out, const Headers& headers) {
-  for (const auto& [name, value] : headers) {
-    out->append(name).append(": ").append(value).append("\r\n");
+// Room for a usual head and a short body.
+constexpr std::size_t head_capacity = 1024;
+
+// Without framing, and without the empty line.
+Bytes response_lines(const Response& head) {
+  Bytes out;
+  out.reserve(head_capacity);
+  out.append("HTTP/1.1 ").append(std::to_string(head.status)).append(" ");
+  out.append(reason_of(head.status)).append("\r\n");
+  const HopByHop hop_by_hop(head.headers);
+  for (const auto& [name, value] : head.headers) {
+    if (!hop_by_hop.contains(name)) {
+      append_field(&out, name, value);
+    }
   }
+  return out;
 }
 
 // No other protocol is let through: its requests would bypass the routes.
@@ -126,22 +155,43 @@ Result<ProxiedRequest> proxied_request(const Request& head, const Downstream& fr
     return bad_message("The length of the request is ambiguous.");
   }
   request.framing = *framing;
-  SYNOD_TRY(read_destination(head, &request));
+  SYNOD_TRY(read_destination(head, from.is_transparent, &request));
   copy_request_fields(head, from, &request);
   request.wants_websocket = !request.has_body() && !from.is_old_version &&
                             names_websocket(head.headers) &&
                             has_token(head.headers, "Connection", "upgrade");
+  request.expects_continue =
+      !from.is_old_version && has_token(head.headers, "Expect", "100-continue");
+  request.accepts_trailers = has_token(head.headers, "TE", "trailers");
   return request;
 }
 
 Bytes upstream_head(const ProxiedRequest& request, bool keeps_alive) {
-  Bytes head =
-      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n", request.method, request.target, request.host);
-  append_field_lines(&head, request.headers);
+  Bytes head;
+  head.reserve(head_capacity);
+  head.append(request.method).append(" ").append(request.target).append(" HTTP/1.1\r\n");
+  append_field(&head, "Host", request.host);
+  for (const auto& [name, value] : request.headers) {
+    append_field(&head, name, value);
+  }
   head += framing_field(request.framing);
   head += request.wants_websocket ? websocket_fields : keeps_alive ? "" : "Connection: close\r\n";
-  return head + "\r\n";
+  head += "\r\n";
+  return head;
 }
+
+Headers proxied_trailers(const Headers& trailers) {
+  Headers kept;
+  for (const auto& [name, value] : trailers) {
+    if (!is_connection_field(name) && !is_forwarding_field(name) &&
+        !equals_ignoring_case(name, "Host")) {
+      kept.add(name, value);
+    }
+  }
+  return kept;
+}
+
+Bytes interim_head(const Response& head) { return response_lines(head) + "\r\n"; }
 
 Result<ProxiedResponse> proxied_response(const ProxiedRequest& request, const Response& head,
                                          bool keeps_alive) {
@@ -164,8 +214,7 @@ Result<ProxiedResponse> proxied_response(const ProxiedRequest& request, const Re
   response.body = has_body ? framing->kind : Framing::Kind::none;
   response.keeps_alive =
       keeps_alive && !switches && (!has_body || framing->kind != Framing::Kind::none);
-  response.head = fmt::format("HTTP/1.1 {} {}\r\n", head.status, reason_of(head.status));
-  append_field_lines(&response.head, end_to_end(head.headers));
+  response.head = response_lines(head);
   response.head += framing_field(*framing);
   response.head += switches                 ? websocket_fields
                    : !response.keeps_alive  ? "Connection: close\r\n"

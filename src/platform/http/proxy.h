@@ -20,6 +20,9 @@ struct Downstream {
   bool by_tls = false;
   bool is_trusted_proxy = false;  // its forwarding fields are believed
   bool is_old_version = false;    // HTTP/1.0
+  // The client believes that it talks to the server itself: nothing is routed by the request, so
+  // its target and forwarding fields stay as they are. Any upgrade is an error.
+  bool is_transparent = false;
 };
 
 struct ProxiedRequest {
@@ -31,6 +34,8 @@ struct ProxiedRequest {
   bool is_old_version = false;
   bool is_https = false;  // for the client, which may be behind a trusted proxy
   bool wants_websocket = false;
+  bool expects_continue = false;
+  bool accepts_trailers = false;
 
   bool has_body() const { return framing.kind == Framing::Kind::chunked || framing.length != 0; }
 };
@@ -39,6 +44,8 @@ struct ProxiedRequest {
 Result<ProxiedRequest> proxied_request(const Request& head, const Downstream& from);
 // The head for the upstream server.
 Bytes upstream_head(const ProxiedRequest& request, bool keeps_alive);
+// Without the fields that a server which merges them into the head must not get from a client.
+Headers proxied_trailers(const Headers& trailers);
 
 struct ProxiedResponse {
   Bytes head;
@@ -49,5 +56,8 @@ struct ProxiedResponse {
 // `keeps_alive`: whether the client's connection should. An error: a bad gateway.
 Result<ProxiedResponse> proxied_response(const ProxiedRequest& request, const Response& head,
                                          bool keeps_alive);
+
+// A 1xx other than 101.
+Bytes interim_head(const Response& head);
 
 }  // namespace synod::http

@@ -1,11 +1,12 @@
 #include "platform/http/reader.h"
 
 #include <boost/asio/buffer.hpp>
-#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/basic_parser.hpp>
 #include <optional>
 
 #include "platform/base/check.h"
 #include "platform/base/input_limits.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/framing.h"
 
 namespace synod::http {
@@ -13,48 +14,52 @@ namespace {
 
 namespace beast = boost::beast::http;
 
-Headers headers_of(const beast::fields& fields) {
+// Collects the head and the trailer, and hands the body on in pieces. Beast's own message type
+// would allocate every field once more.
+template <bool is_request>
+class Collector final : public beast::basic_parser<is_request> {
+ public:
+  std::string method;
+  std::string target;
+  int status = 0;
+  int version = 0;
   Headers headers;
-  for (const auto& field : fields) {
-    headers.add(std::string(field.name_string()), std::string(field.value()));
+  Headers trailers;
+  const ResponseReader::Piece* piece = nullptr;
+
+ private:
+  using Text = boost::beast::string_view;
+  using Fault = boost::system::error_code;
+
+  void on_request_impl(beast::verb, Text verb, Text path, int number, Fault&) override {
+    method.assign(verb.data(), verb.size());
+    target.assign(path.data(), path.size());
+    version = number;
   }
-  return headers;
-}
-
-// A body that is handed on piece by piece.
-struct PieceBody {
-  using value_type = const ResponseReader::Piece*;
-
-  class reader {
-   public:
-    template <bool is_request, class Fields>
-    reader(beast::header<is_request, Fields>&, value_type& piece) : piece_(piece) {}
-
-    void init(const boost::optional<std::uint64_t>&, boost::system::error_code& fault) {
-      fault = {};
-    }
-    template <class Buffers>
-    std::size_t put(const Buffers& buffers, boost::system::error_code& fault) {
-      fault = {};
-      std::size_t total = 0;
-      for (auto at = boost::asio::buffer_sequence_begin(buffers);
-           at != boost::asio::buffer_sequence_end(buffers); ++at) {
-        const boost::asio::const_buffer buffer = *at;
-        (*piece_)(ByteView(static_cast<const char*>(buffer.data()), buffer.size()));
-        total += buffer.size();
-      }
-      return total;
-    }
-    void finish(boost::system::error_code& fault) { fault = {}; }
-
-   private:
-    value_type& piece_;  // the message's body, set after the parser is made
-  };
+  void on_response_impl(int code, Text, int number, Fault&) override {
+    status = code;
+    version = number;
+  }
+  void on_field_impl(beast::field, Text name, Text value, Fault&) override {
+    (this->is_header_done() ? trailers : headers)
+        .add(std::string(name.data(), name.size()),
+             std::string(text::trim({value.data(), value.size()}, " \t")));
+  }
+  std::size_t on_body_impl(Text body, Fault&) override {
+    (*piece)(ByteView(body.data(), body.size()));
+    return body.size();
+  }
+  std::size_t on_chunk_body_impl(std::uint64_t, Text body, Fault& fault) override {
+    return on_body_impl(body, fault);
+  }
+  void on_header_impl(Fault&) override {}
+  void on_body_init_impl(const boost::optional<std::uint64_t>&, Fault&) override {}
+  void on_chunk_header_impl(std::uint64_t, Text, Fault&) override {}
+  void on_finish_impl(Fault&) override {}
 };
 
-// Beast keeps the size of a field in 16 bits, and throws if one is longer. It bounds the fields of
-// a head by its header limit, but not those of a trailer, nor the line before a chunk: so it is
-// never shown more than this of a body at once.
+// Beast bounds the fields of a head by its header limit, but not those of a trailer, nor the line
+// before a chunk: so it is never shown more than this of a body at once.
 constexpr std::size_t window_bytes = 64 << 10;
 
 struct BytesTaken {
@@ -92,11 +97,9 @@ std::size_t put_bounded(Parser& parser, ByteView input, std::size_t head_size_ma
 }  // namespace
 
 struct RequestReader::Parser {
-  // Not Beast's string_body, which reserves as much memory as Content-Length claims.
-  beast::request_parser<PieceBody> beast;
+  Collector<true> beast;
   Bytes body;
   const ResponseReader::Piece append = [this](ByteView piece) { body.append(piece); };
-  Headers headers;  // of the head: Beast adds the trailer's to its own
   std::optional<Refusal> refusal;
   BytesTaken taken;
   bool stops_at_head = false;
@@ -108,7 +111,7 @@ RequestReader::RequestReader(const ReadBounds& bounds) : parser_(std::make_uniqu
   parser_->stops_at_head = bounds.stops_at_head;
   parser_->header_size_bytes_max = bounds.header_size_bytes_max;
   parser_->body_size_bytes_max = bounds.body_size_bytes_max;
-  parser_->beast.get().body() = &parser_->append;
+  parser_->beast.piece = &parser_->append;
   parser_->beast.header_limit(static_cast<std::uint32_t>(bounds.header_size_bytes_max));
   if (bounds.stops_at_head) {
     parser_->beast.body_limit(boost::none);
@@ -137,8 +140,7 @@ Result<std::size_t, RequestReader::Refusal> RequestReader::feed(ByteView input) 
     } else if (fault && fault != beast::error::need_more) {
       parser.refusal = {400, "this is not HTTP"};
     } else if (!had_head && has_head()) {
-      parser.headers = headers_of(parser.beast.get());
-      if (!framing_of(parser.headers, is_old_version())) {
+      if (!framing_of(parser.beast.headers, is_old_version())) {
         parser.refusal = {400, "a body needs either one Content-Length or chunked coding alone"};
       } else if (parser.stops_at_head) {
         break;
@@ -157,21 +159,15 @@ bool RequestReader::is_done() const { return parser_->beast.is_done(); }
 
 bool RequestReader::awaits_continue() const {
   const auto& parser = parser_->beast;
-  return parser.is_header_done() && !parser.is_done() && parser.get().version() >= 11 &&
-         equals_ignoring_case(std::string_view(parser.get()[beast::field::expect].data(),
-                                               parser.get()[beast::field::expect].size()),
-                              "100-continue");
+  return parser.is_header_done() && !parser.is_done() && !is_old_version() &&
+         equals_ignoring_case(parser.headers.get("Expect"), "100-continue");
 }
 
 bool RequestReader::keep_alive() const { return parser_->beast.keep_alive(); }
-bool RequestReader::is_old_version() const { return parser_->beast.get().version() < 11; }
+bool RequestReader::is_old_version() const { return parser_->beast.version < 11; }
 
 Request RequestReader::take() {
-  const auto& message = parser_->beast.get();
-  Request request;
-  request.method = std::string(message.method_string());
-  request.target = std::string(message.target());
-  request.headers = std::move(parser_->headers);
+  Request request = take_head();
   request.body = std::move(parser_->body);
   return request;
 }
@@ -179,13 +175,22 @@ Request RequestReader::take() {
 bool RequestReader::has_head() const { return parser_->beast.is_header_done(); }
 
 Request RequestReader::look_at_head() const {
-  const auto& message = parser_->beast.get();
   Request request;
-  request.method = std::string(message.method_string());
-  request.target = std::string(message.target());
-  request.headers = parser_->headers;
+  request.method = parser_->beast.method;
+  request.target = parser_->beast.target;
+  request.headers = has_head() ? parser_->beast.headers : Headers();
   return request;
 }
+
+Request RequestReader::take_head() {
+  Request request;
+  request.method = parser_->beast.method;
+  request.target = parser_->beast.target;
+  request.headers = std::move(parser_->beast.headers);
+  return request;
+}
+
+Headers RequestReader::take_trailers() { return std::move(parser_->beast.trailers); }
 
 bool RequestReader::bound_body() {
   const auto length = parser_->beast.content_length();
@@ -196,8 +201,7 @@ bool RequestReader::bound_body() {
 Bytes RequestReader::take_piece() { return std::exchange(parser_->body, {}); }
 
 struct ResponseReader::Parser {
-  beast::response_parser<PieceBody> beast;
-  Headers headers;
+  Collector<false> beast;
   std::optional<Error> error;
   BytesTaken taken;
   bool head_taken = false;
@@ -214,7 +218,7 @@ void ResponseReader::begin() {
   parser_ = std::make_unique<Parser>();
   parser_->beast.header_limit(window_bytes);
   parser_->beast.body_limit(boost::none);
-  parser_->beast.get().body() = &piece_;
+  parser_->beast.piece = &piece_;
   if (expect_ == Expect::no_body) {
     parser_->beast.skip(true);
   }
@@ -250,13 +254,12 @@ Result<std::size_t> ResponseReader::feed(ByteView input) {
   if (had_head || !parser.beast.is_header_done()) {
     return used;
   }
-  const auto& message = parser.beast.get();
-  parser.headers = headers_of(message);
-  if (!framing_of(parser.headers, message.version() < 11)) {
+  if (!framing_of(parser.beast.headers, parser.beast.version < 11)) {
     parser.error = Error{ErrorCode::malformed, "HTTP response: its length is ambiguous"};
     return *parser.error;
   }
-  if (message.result_int() / 100 == 1 && message.result_int() != 101) {
+  if (parser.beast.status / 100 == 1 && parser.beast.status != 101) {
+    interim_ = take_head();
     begin();
   }
   return used;
@@ -285,12 +288,13 @@ bool ResponseReader::has_head() const {
 Response ResponseReader::take_head() {
   SYNOD_CHECK(has_head());
   parser_->head_taken = true;
-  const auto& message = parser_->beast.get();
   Response head;
-  head.status = static_cast<int>(message.result_int());
-  head.headers = std::move(parser_->headers);
+  head.status = parser_->beast.status;
+  head.headers = std::move(parser_->beast.headers);
   return head;
 }
+
+Headers ResponseReader::take_trailers() { return std::move(parser_->beast.trailers); }
 
 bool ResponseReader::is_done() const { return parser_->beast.is_done(); }
 bool ResponseReader::keep_alive() const { return parser_->beast.keep_alive(); }

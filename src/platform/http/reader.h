@@ -1,7 +1,7 @@
 // Beast's parsers behind plain interfaces.
 //
-// Both reject a message whose framing is ambiguous (framing.h), and discard trailer fields. After
-// an error they take no more input.
+// Both reject a message whose framing is ambiguous (framing.h), and keep trailer fields apart from
+// the head. After an error they take no more input.
 //
 // Source   RFC 9112.
 // Threads  confined to one connection.
@@ -9,6 +9,8 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "platform/base/result.h"
 #include "platform/http/message.h"
@@ -47,8 +49,11 @@ class RequestReader {
   // reader that stops at the head bounds the body only from bound_body() on; false: it is too long.
   bool has_head() const;
   Request look_at_head() const;
+  // Moves the fields out: awaits_continue() is false afterwards.
+  Request take_head();
   bool bound_body();
   Bytes take_piece();
+  Headers take_trailers();
 
  private:
   struct Parser;
@@ -72,6 +77,9 @@ class ResponseReader {
   bool has_head() const;
   // Precondition: has_head(), once.
   Response take_head();
+  // The last interim response that feed() has skipped, once.
+  std::optional<Response> take_interim() { return std::exchange(interim_, std::nullopt); }
+  Headers take_trailers();
   bool is_done() const;
   bool keep_alive() const;
 
@@ -80,6 +88,7 @@ class ResponseReader {
   void begin();
   Expect expect_;
   Piece piece_;
+  std::optional<Response> interim_;
   std::unique_ptr<Parser> parser_;
 };
 

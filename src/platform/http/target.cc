@@ -72,6 +72,10 @@ bool hides_parent_segment(std::string_view segment) {
 }  // namespace
 
 std::optional<std::string> normalized_target(std::string_view target) {
+  const auto lacks = [target](auto part) { return target.find(part) == std::string_view::npos; };
+  if (target.starts_with('/') && lacks('%') && lacks('#') && lacks('\\') && lacks("/.")) {
+    return std::string(target);  // as most are
+  }
   const std::size_t question = std::min(target.find('?'), target.size());
   const auto path = with_unreserved_decoded(target.substr(0, question));
   if (!path || !path->starts_with('/') || target.find('#') != std::string_view::npos) {
