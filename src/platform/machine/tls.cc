@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <tuple>
 
 #include "platform/machine/crypto/key_store.h"
 #include "platform/machine/crypto/subject.h"
@@ -150,20 +151,48 @@ Status set_ciphers(SSL_CTX* context, const ports::Tls& tls) {
   return {};
 }
 
-// Shows the caller the certificate for the host that it asks for; else the first.
+// Higher is better: for the host, then valid now, then by its exact name, then expiring later.
+using CertificateRank = std::tuple<bool, bool, bool, std::int64_t>;
+
+CertificateRank rank_of(X509* certificate, const std::string& host) {
+  if (!is_for(certificate, host)) {
+    return {};
+  }
+  int days = 0;
+  int seconds = 0;
+  ASN1_TIME_diff(&days, &seconds, nullptr, X509_get0_notAfter(certificate));
+  const std::int64_t left = std::int64_t{days} * 86'400 + seconds;
+  const bool is_valid = left > 0 && X509_cmp_current_time(X509_get0_notBefore(certificate)) < 0;
+  const bool is_exact = X509_check_host(certificate, host.data(), host.size(),
+                                        X509_CHECK_FLAG_NO_WILDCARDS, nullptr) == 1;
+  return {true, is_valid, is_exact, left};
+}
+
+// Presents the best certificate for the host that the client asks for; else the first.
 int choose_certificate(SSL* ssl, int* /*alert*/, void* context) {
-  const char* const host = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
-  const auto& main = *static_cast<const TlsContext*>(context);
-  if (host == nullptr || is_for(SSL_CTX_get0_certificate(main.get()), host)) {
+  const char* const name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+  if (name == nullptr) {
     return SSL_TLSEXT_ERR_OK;
   }
+  const std::string host = name;
+  const auto& main = *static_cast<const TlsContext*>(context);
+  SSL_CTX* chosen = main.get();
+  CertificateRank best = rank_of(SSL_CTX_get0_certificate(chosen), host);
   for (const auto& other : main.others()) {
-    if (is_for(SSL_CTX_get0_certificate(other->get()), host)) {
-      SSL_set_SSL_CTX(ssl, other->get());
-      break;
+    if (const auto rank = rank_of(SSL_CTX_get0_certificate(other->get()), host); rank > best) {
+      best = rank;
+      chosen = other->get();
     }
   }
+  SSL_set_SSL_CTX(ssl, chosen);
   return SSL_TLSEXT_ERR_OK;
+}
+
+// Clearing an empty queue costs as much as encrypting a short record.
+void clear_tls_errors() {
+  if (ERR_peek_error() != 0) {
+    ERR_clear_error();
+  }
 }
 
 bool may_serve(X509* certificate) {
@@ -228,15 +257,16 @@ class OpenSslTransport final : public TlsTransport {
   }
 
   IoResult read(char* target, std::size_t size) override {
-    ERR_clear_error();
+    clear_tls_errors();
     std::size_t got = 0;
     const int result = SSL_read_ex(ssl_, target, size, &got);
+    needs_input_ = result != 1;
     return result == 1 ? IoResult{IoResult::Kind::done, got, {}} : outcome(result, "TLS read");
   }
 
   // One piece at a time: a write to be repeated must show the same bytes again.
   IoResult write(std::span<const iovec> pieces) override {
-    ERR_clear_error();
+    clear_tls_errors();
     std::size_t sent = 0;
     const int result = SSL_write_ex(ssl_, pieces[0].iov_base, pieces[0].iov_len, &sent);
     return result == 1 ? IoResult{IoResult::Kind::done, sent, {}} : outcome(result, "TLS write");
@@ -249,7 +279,8 @@ class OpenSslTransport final : public TlsTransport {
     ::shutdown(socket_.get(), SHUT_WR);
   }
 
-  bool has_pending() const override { return SSL_pending(ssl_) > 0; }
+  // What was read ahead may be only part of a record.
+  bool has_pending() const override { return !needs_input_ && SSL_has_pending(ssl_) == 1; }
   bool resets_on_close() const override { return true; }
 
  private:
@@ -291,6 +322,7 @@ class OpenSslTransport final : public TlsTransport {
   std::shared_ptr<TlsContext> context_;  // shared by all connections of one listener
   Descriptor socket_;
   SSL* ssl_;
+  bool needs_input_ = false;  // the last read got nothing
 };
 
 // The first protocol of this listener that the client names (ALPN). If there is none, the handshake
@@ -316,6 +348,7 @@ Result<std::shared_ptr<TlsContext>> make_tls_context(const ports::Tls& tls, TlsR
   auto context = std::make_shared<TlsContext>(raw, role, tls);
   SSL_CTX_set_mode(raw, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                             SSL_MODE_RELEASE_BUFFERS);
+  SSL_CTX_set_read_ahead(raw, 1);  // one system call for a record, not two
   SSL_CTX_set_options(raw, SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);  // clients keep what they come back with
   if (role == TlsRole::server) {
