@@ -15,6 +15,7 @@
 #include "platform/machine/lane.h"
 #include "platform/machine/log.h"
 #include "platform/machine/network.h"
+#include "platform/machine/posix/descriptor_limit.h"
 #include "platform/machine/processes.h"
 #include "platform/machine/signals.h"
 #include "platform/machine/stream.h"
@@ -75,6 +76,7 @@ struct Machine::Parts {
         disk(make_disk(options.others)),
         processes(make_processes(*log)),
         host(make_host()) {
+    raise_descriptor_limit();
     for (const int number : {SIGINT, SIGTERM}) {
       signals.handle(number, [this, number] {
         ended_by = number;

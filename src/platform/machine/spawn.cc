@@ -17,6 +17,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "platform/machine/posix/descriptor_limit.h"
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/posix/terminal.h"
 #include "platform/machine/posix/untrusted_paths.h"
@@ -213,10 +214,24 @@ void child_barrier(const Plan& plan) {
   }
 }
 
+// Only once the descriptors are in place: moving them may need high numbers.
+void child_descriptor_limit(const Plan& plan) {
+  const auto soft = descriptor_limit_for_children();
+  const bool is_given =
+      std::any_of(plan.limits, plan.limits + plan.limits_count,
+                  [](const ports::ResourceLimit& one) { return one.resource == RLIMIT_NOFILE; });
+  rlimit limit{};
+  if (soft && !is_given && ::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+    limit.rlim_cur = std::min<rlim_t>(*soft, limit.rlim_max);
+    ::setrlimit(RLIMIT_NOFILE, &limit);
+  }
+}
+
 [[noreturn]] void child_main(Plan& plan) {
   child_signals();
   child_surroundings(plan);
   child_descriptors(plan);
+  child_descriptor_limit(plan);
   if (plan.barrier) {
     child_barrier(plan);
   }
