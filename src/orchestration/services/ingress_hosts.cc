@@ -71,6 +71,21 @@ std::string how_to_assign(const Route& route) {
          std::string(folder.empty() ? route.app : folder);
 }
 
+// Of a wildcard that is not assigned itself: a host below it that is assigned to another namespace.
+const std::string* assigned_below(const names::core::HostOwners& owners, const Route& route) {
+  if (!route.host.starts_with("*.") || names::core::assignment_of(owners, route.host) != nullptr) {
+    return nullptr;
+  }
+  for (const auto& [host, owner] : owners) {
+    if (host.ends_with(std::string_view(route.host).substr(1)) &&
+        !names::core::is_below(route.app, owner) &&
+        names::core::namespace_of(route.app) != owner.substr(0, owner.find('/'))) {
+      return &host;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 void IngressHosts::lead(RecordStore& store, names::core::HostOwners owners) {
@@ -113,6 +128,11 @@ std::optional<ExposureRules::Conflict> IngressHosts::conflict(const access::Pass
     if (!names::core::may_serve(owners_, route.host, route.app)) {
       return Conflict{route.host,
                       head + "it is assigned to another namespace. " + how_to_assign(route)};
+    }
+    if (const std::string* below = assigned_below(owners_, route)) {
+      const bool is_seen = pass.may(access::Right::see, "/" + owners_.at(*below));
+      return Conflict{route.host, head + (is_seen ? *below : "a host below it") +
+                                      " is assigned to another namespace. " + how_to_assign(route)};
     }
     if (const Route* rival = claims.conflict(route, may_change)) {
       const bool is_seen = pass.may(access::Right::see, "/" + rival->app);
@@ -214,9 +234,12 @@ void IngressHosts::list(const http::Request& request, http::Responder responder)
       for (const std::string& group : route.groups) {
         groups.push(group);
       }
+      const std::vector<names::core::Port> ports = table_app(entry.app).ports;
       routes.push(Json::object({{"host", route.host},
                                 {"path", route.path},
                                 {"app", "/" + name},
+                                {"port", route.port < ports.size() ? ports[route.port].name : ""},
+                                {"https_only", route.is_https_only},
                                 {"state", state},
                                 {"groups", groups}}));
     }
