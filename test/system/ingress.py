@@ -9,6 +9,7 @@ import hashlib
 import http.client
 import json
 import os
+import resource
 import signal
 import socket
 import ssl
@@ -293,11 +294,27 @@ def the_first_instance_is_waited_for(cluster, door):
     demand(door.ask('none.example.com')[0] == 503, 'an app without instances')
 
 
+def descriptor_limits(cluster):
+    """The cluster was started with the usual soft limit."""
+    for role in ('coordinator', 'master', 'agent', 'services'):
+        for pid in pids(cluster, role).values():
+            demand(resource.prlimit(pid, resource.RLIMIT_NOFILE)[0] > 1024, f'{role} keeps the usual descriptor limit')
+    put(cluster, {'id': '/limit', 'cmd': 'echo "limit $(ulimit -n)."; exec sleep 1000', 'cpus': 0.1, 'mem': 32})
+    wait_for('a task with the usual limit', lambda: 'limit 1024.' in cluster.run('logs', 'limit', check=False).stdout)
+
+
+def metrics(door):
+    with urllib.request.urlopen(f'http://127.0.0.1:{door.metrics_port}/metrics', timeout=10) as answer:
+        return answer.read().decode()
+
+
 def main():
     arguments = argparse.ArgumentParser()
     arguments.add_argument('--synod', required=True)
     options = arguments.parse_args()
+    resource.setrlimit(resource.RLIMIT_NOFILE, (1024, resource.getrlimit(resource.RLIMIT_NOFILE)[1]))
     with Cluster(options.synod, services=2) as cluster:
+        descriptor_limits(cluster)
         put(cluster, app('/shop/web', ingress='shop.example.com'))
         put(cluster, app('/api', 'api', 1, ingress='shop.example.com/api'))
         put(cluster, app('/none', instances=0, ingress='none.example.com'))
@@ -310,9 +327,11 @@ def main():
                 print(f' {step.__name__}', flush=True)
             changes_are_not_noticed(cluster, door)
             the_first_instance_is_waited_for(cluster, door)
-            with urllib.request.urlopen(f'http://127.0.0.1:{door.metrics_port}/metrics', timeout=10) as answer:
-                told = answer.read().decode()
+            told = metrics(door)
             demand('synod_requests_total{from="ingress",to="/shop/web",code="200"}' in told, f'metrics: {told}')
+            demand('to="/none"' in told, f'metrics: {told}')
+            cluster.run('kill', 'none')
+            wait_for('the counters of a deleted app to go', lambda: 'to="/none"' not in metrics(door))
     return 0
 
 

@@ -103,7 +103,7 @@ DIFFERENCES = [
      'RFC 9110, 7.6.1: hop-by-hop fields must be removed'),
     ('forwards', ['haproxy'], of('request', 'forged with underscores'),
      'the field is removed, as by nginx: CGI would read it as X-Forwarded-For'),
-    ('forwards', ['haproxy'], of('request response', 'trailer'), 'trailers are dropped, as by nginx'),
+    ('forwards', ['nginx'], of('request response', 'trailer'), 'trailers are passed on, as by HAProxy'),
 ]
 
 

@@ -1,18 +1,22 @@
 // `synod ingress`: the way in from outside, by host names and paths.
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <memory>
+#include <optional>
 
 #include "cli/apps/ingress_hosts.h"
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
-#include "network/ingress/door.h"
+#include "network/ingress/server.h"
 #include "network/names/node.h"
 #include "platform/http/server.h"
 #include "platform/machine/datagrams.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/machine/server_ports.h"
 
 namespace synod::cli {
@@ -27,6 +31,7 @@ struct IngressFlags {
   std::string zone;
   std::vector<std::string> groups;
   std::string work_dir;
+  std::string access_log;
   bool is_behind_proxy = false;
   Duration timeout = Duration::seconds(60);
 };
@@ -45,13 +50,15 @@ void add_ingress_flags(Flags& flags, IngressFlags* out) {
              "serve apps with this HAPROXY_GROUP; may be repeated; '*': all; default: external");
   flags.text("work_dir=DIR", &out->work_dir,
              "where routes are cached across restarts; empty disables the cache");
+  flags.text("access_log=FILE", &out->access_log,
+             "append a line of JSON for each request to this file; -: standard output");
   flags.toggle("behind_proxy", &out->is_behind_proxy,
                "trust X-Forwarded-For and similar headers; use only behind another proxy");
   flags.duration("timeout", &out->timeout,
                  "how long to wait for the next data of an app's response");
 }
 
-Result<ingress::DoorOptions> door_of(const IngressFlags& given) {
+Result<ingress::ServerOptions> ingress_options_of(const IngressFlags& given) {
   const auto is_port = [](std::int64_t port) { return port >= 0 && port <= 65535; };
   if (!is_port(given.port) || !is_port(given.tls_port) || !is_port(given.metrics_port)) {
     return Error{ErrorCode::invalid_argument, "ports must be 0 to 65535"};
@@ -63,37 +70,55 @@ Result<ingress::DoorOptions> door_of(const IngressFlags& given) {
     return Error{ErrorCode::invalid_argument,
                  "--tls_port and --certificates must be given together"};
   }
-  ingress::DoorOptions door;
+  ingress::ServerOptions options;
   if (given.port != 0) {
-    door.places.push_back({{given.ip, static_cast<std::uint16_t>(given.port)}});
+    options.endpoints.push_back({{given.ip, static_cast<std::uint16_t>(given.port)}});
   }
   if (given.tls_port != 0) {
     ports::Tls tls;
     tls.certificate_path = given.certificates;
-    door.places.push_back({{given.ip, static_cast<std::uint16_t>(given.tls_port)}, tls});
+    options.endpoints.push_back({{given.ip, static_cast<std::uint16_t>(given.tls_port)}, tls});
   }
-  door.zone = given.zone;
+  options.zone = given.zone;
   if (!given.groups.empty()) {
-    door.groups = given.groups;
+    options.groups = given.groups;
   }
-  door.limits.is_behind_proxy = given.is_behind_proxy;
-  door.limits.silence_max = given.timeout;
-  return door;
+  options.limits.is_behind_proxy = given.is_behind_proxy;
+  options.limits.silence_max = given.timeout;
+  return options;
+}
+
+// The file is opened for each batch, so it can be rotated without a signal.
+Status append_to_access_log(const std::string& path, std::string_view lines) {
+  const machine::Descriptor file(
+      path == "-" ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
+                  : ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640));
+  if (!file.is_open()) {
+    return machine::last_error("--access_log " + path);
+  }
+  while (!lines.empty()) {
+    const ssize_t written = ::write(file.get(), lines.data(), lines.size());
+    if (written < 0 && errno != EINTR) {
+      return machine::last_error("--access_log " + path);
+    }
+    lines.remove_prefix(written < 0 ? 0 : static_cast<std::size_t>(written));
+  }
+  return {};
 }
 
 // nullptr: nobody wants to know.
-std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Door& door,
+std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Server& ingress,
                                             std::int64_t port, Status* status) {
   if (port == 0) {
     return nullptr;
   }
   auto server = std::make_unique<http::Server>(
       session.lane(), session.machine().network(), http::ServerOptions(),
-      [&door](const http::Request& request, http::Responder responder) {
+      [&ingress](const http::Request& request, http::Responder responder) {
         responder.respond(request.path == "/metrics"
                               ? http::Response{200,
                                                {{"Content-Type", "text/plain; version=0.0.4"}},
-                                               door.metrics()}
+                                               ingress.metrics()}
                               : http::text_response(404, "Not found. Metrics are at /metrics.\n"));
       });
   *status = server->listen({"127.0.0.1", static_cast<std::uint16_t>(port)});
@@ -101,12 +126,12 @@ std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Doo
 }
 
 int serve(Session& session, const zkclient::ConnectString& connect, const IngressFlags& given,
-          ingress::DoorOptions options) {
+          ingress::ServerOptions options) {
   machine::Machine& machine = session.machine();
   std::vector<ports::Address> addresses{
       {"127.0.0.1", static_cast<std::uint16_t>(given.metrics_port)}};
-  for (const ingress::DoorPlace& place : options.places) {
-    addresses.push_back(place.at);
+  for (const ingress::Endpoint& endpoint : options.endpoints) {
+    addresses.push_back(endpoint.at);
   }
   const machine::ServerPorts announced("ingress", addresses);
   const auto datagrams = machine::make_datagram_network();
@@ -118,16 +143,28 @@ int serve(Session& session, const zkclient::ConnectString& connect, const Ingres
   names::Node node({session.lane(), files_lane, machine.network(), *datagrams, machine.disk()},
                    follows);
   options.reports = &node.counts();
-  ingress::Door door(session.lane(), machine.network(), node.directory(), std::move(options));
-  Status status = door.start();
-  const auto metrics = status.ok() ? serve_metrics(session, door, given.metrics_port, &status)
+  std::optional<ingress::AccessLog> access_log;
+  if (!given.access_log.empty()) {
+    if (const Status opened = append_to_access_log(given.access_log, ""); !opened.ok()) {
+      return fail("ingress", opened.error());
+    }
+    options.access_log = &access_log.emplace(session.lane(), files_lane,
+                                             [path = given.access_log](const std::string& lines) {
+                                               return append_to_access_log(path, lines);
+                                             });
+  }
+  ingress::Server server(session.lane(), machine.network(), node.directory(), std::move(options));
+  Status status = server.start();
+  const auto metrics = status.ok() ? serve_metrics(session, server, given.metrics_port, &status)
                                    : std::unique_ptr<http::Server>();
   if (!status.ok()) {
     return fail("ingress", status.error());
   }
   session.turn();
-  door.drain([&machine] { machine.stop(); });
+  server.drain([&machine] { machine.stop(); });
   session.turn();
+  access_log.reset();
+  machine.call(files_lane, [] {});  // its last lines are written
   return exit_success;
 }
 
@@ -152,9 +189,9 @@ int ingress_main(const std::vector<std::string>& arguments) {
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  auto door = door_of(given);
-  if (!door.ok()) {
-    return fail("ingress", door.error(), "synod help ingress");
+  auto options = ingress_options_of(given);
+  if (!options.ok()) {
+    return fail("ingress", options.error(), "synod help ingress");
   }
   Session session(LogLevel::info);
   const auto target = find_target(session, target_options);
@@ -172,7 +209,7 @@ int ingress_main(const std::vector<std::string>& arguments) {
     return fail("ingress", Error{ErrorCode::invalid_argument,
                                  "the coordinators are unknown: pass them with --zk"});
   }
-  return serve(session, *connect, given, std::move(*door));
+  return serve(session, *connect, given, std::move(*options));
 }
 
 }  // namespace synod::cli

@@ -4,42 +4,47 @@
 
 namespace synod::ingress {
 
-void Counts::add(const std::string& from, const std::string& to, int status, Duration took) {
-  Pair& pair = pairs_[{from, to}];
-  ++pair.by_status[status];
-  const double seconds = static_cast<double>(took.nanos()) / 1e9;
+void Counts::add(const proxy::FinishedRequest& finished) {
+  const auto known = by_app_.find(finished.app);
+  Totals& totals = known != by_app_.end() ? known->second : by_app_[std::string(finished.app)];
+  ++totals.by_status[finished.status];
+  const double seconds = static_cast<double>(finished.took.nanos()) / 1e9;
   const auto bound = std::lower_bound(bounds.begin(), bounds.end(), seconds);
-  ++pair.by_time[static_cast<std::size_t>(bound - bounds.begin())];
-  pair.seconds += seconds;
+  ++totals.by_time[static_cast<std::size_t>(bound - bounds.begin())];
+  totals.seconds += seconds;
+  totals.in += finished.bytes_in;
+  totals.out += finished.bytes_out;
 }
 
-void Counts::add_bytes(const std::string& from, const std::string& to, std::uint64_t in,
-                       std::uint64_t out) {
-  Pair& pair = pairs_[{from, to}];
-  pair.in += in;
-  pair.out += out;
+std::vector<std::string> Counts::apps() const {
+  std::vector<std::string> all;
+  all.reserve(by_app_.size());
+  for (const auto& [app, totals] : by_app_) {
+    all.push_back(app);
+  }
+  return all;
 }
 
 void Counts::write(http::MetricsWriter& out) const {
   auto requests = out.counter("synod_requests_total",
                               "Requests by response status; 0: the client disconnected first.");
-  for (const auto& [names, pair] : pairs_) {
-    for (const auto& [status, count] : pair.by_status) {
-      requests.add({{"from", names.first}, {"to", names.second}, {"code", std::to_string(status)}},
+  for (const auto& [app, totals] : by_app_) {
+    for (const auto& [status, count] : totals.by_status) {
+      requests.add({{"from", "ingress"}, {"to", "/" + app}, {"code", std::to_string(status)}},
                    count);
     }
   }
   auto times = out.histogram("synod_request_seconds",
                              "Time from the request header to the end of the response.");
-  for (const auto& [names, pair] : pairs_) {
-    times.add_histogram({{"from", names.first}, {"to", names.second}}, bounds, pair.by_time,
-                        pair.seconds);
+  for (const auto& [app, totals] : by_app_) {
+    times.add_histogram({{"from", "ingress"}, {"to", "/" + app}}, bounds, totals.by_time,
+                        totals.seconds);
   }
   auto bytes =
       out.counter("synod_carried_bytes_total", "Bytes of requests (in) and responses (out).");
-  for (const auto& [names, pair] : pairs_) {
-    bytes.add({{"from", names.first}, {"to", names.second}, {"way", "in"}}, pair.in);
-    bytes.add({{"from", names.first}, {"to", names.second}, {"way", "out"}}, pair.out);
+  for (const auto& [app, totals] : by_app_) {
+    bytes.add({{"from", "ingress"}, {"to", "/" + app}, {"way", "in"}}, totals.in);
+    bytes.add({{"from", "ingress"}, {"to", "/" + app}, {"way", "out"}}, totals.out);
   }
 }
 

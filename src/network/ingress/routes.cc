@@ -26,6 +26,7 @@ void Routes::put(const core::App& app) {
     if (!is_in_group(route)) {
       continue;
     }
+    hosts_of_[app.name].insert(route.host);
     std::vector<Route>& there = by_host_[route.host];
     const auto is_before = [](const Route& a, const Route& b) {
       return std::make_tuple(b.path.size(), a.path, a.app) <
@@ -39,20 +40,35 @@ void Routes::remove(const std::string& app) {
   if (app == core::host_owners_row) {
     owners_.clear();
   }
-  for (auto it = by_host_.begin(); it != by_host_.end();) {
-    std::erase_if(it->second, [&app](const Route& route) { return route.app == app; });
-    it = it->second.empty() ? by_host_.erase(it) : std::next(it);
+  const auto hosts = hosts_of_.extract(app);
+  if (hosts.empty()) {
+    return;
+  }
+  for (const std::string& host : hosts.mapped()) {
+    std::erase_if(by_host_[host], [&app](const Route& route) { return route.app == app; });
+    if (by_host_[host].empty()) {
+      by_host_.erase(host);
+    }
   }
 }
 
 void Routes::clear() {
   by_host_.clear();
+  hosts_of_.clear();
   owners_.clear();
 }
 
 const Route* Routes::find(std::string_view host, std::string_view target) const {
   const std::string_view path = target.substr(0, target.find('?'));
   const std::string whole = core::plain_host(host);
+  // Most requests end here, without the list of wildcards.
+  if (const auto exact = by_host_.find(whole); exact != by_host_.end()) {
+    for (const Route& route : exact->second) {
+      if (core::is_below(path, route.path) && core::may_serve(owners_, whole, route.app)) {
+        return &route;
+      }
+    }
+  }
   std::vector<std::string> names = core::wildcards_above(whole);
   names.insert(names.begin(), whole);
   names.emplace_back("*");

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,7 +38,8 @@ class Routes {
   bool is_in_group(const Route& route) const;
 
   const std::vector<std::string> groups_;
-  std::map<std::string, std::vector<Route>> by_host_;  // longer paths first
+  std::map<std::string, std::vector<Route>> by_host_;      // longer paths first
+  std::map<std::string, std::set<std::string>> hosts_of_;  // by app
   names::core::HostOwners owners_;
 };
 

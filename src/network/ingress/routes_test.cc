@@ -86,5 +86,17 @@ TEST(Routes, AnAssignedHostGoesToItsOwnerAlone) {
   EXPECT_EQ(found(routes, "a.org", "/"), "evil/web:0");
 }
 
+// Quadratic work would not end within the test's time limit.
+TEST(Routes, ManyAppsLoadAndGo) {
+  constexpr int count = 30'000;
+  Routes routes;
+  for (int i = 0; i < count; ++i) {
+    routes.put(app(std::to_string(i), {{"ingress", std::to_string(i) + ".org"}}));
+  }
+  routes.remove("7");
+  EXPECT_EQ(found(routes, "7.org", "/"), "-");
+  EXPECT_EQ(found(routes, "8.org", "/"), "8:0");
+}
+
 }  // namespace
 }  // namespace synod::ingress

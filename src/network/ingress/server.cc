@@ -1,0 +1,155 @@
+#include "network/ingress/server.h"
+
+#include <utility>
+
+namespace synod::ingress {
+namespace {
+
+constexpr Duration listen_retry_interval = Duration::seconds(1);
+constexpr Duration drain_poll_interval = Duration::millis(50);
+constexpr Duration drained_within = Duration::seconds(10);
+
+}  // namespace
+
+Server::Server(ports::Lane& lane, ports::Network& network, names::Directory& directory,
+               ServerOptions options)
+    : lane_(lane),
+      network_(network),
+      directory_(directory),
+      options_(std::move(options)),
+      routes_(options_.groups),
+      balancer_(options_.zone),
+      proxy_({lane, network, directory.table(), balancer_},
+             {.reports = options_.reports, .router = this, .limits = options_.limits}) {
+  directory_.add(*this);
+}
+
+Server::~Server() {
+  directory_.remove(*this);
+  lane_.cancel(timer_);
+}
+
+Status Server::start() {
+  SYNOD_TRY(open());
+  if (directory_.is_known()) {
+    on_replaced();
+  } else {
+    listeners_.clear();
+  }
+  return {};
+}
+
+Status Server::open() {
+  const auto accept = [this](std::unique_ptr<ports::Stream> stream) {
+    if (proxy_.connections() < options_.connections_max) {
+      proxy_.serve(std::move(stream));
+    } else {
+      ++turned_away_;
+    }
+  };
+  for (const Endpoint& endpoint : options_.endpoints) {
+    ports::ListenOptions listen;
+    listen.backlog = 1024;
+    listen.tls = endpoint.tls;
+    listen.tls.protocols = {"h2", "http/1.1"};
+    SYNOD_TRY_ASSIGN(auto listener, network_.listen(lane_, endpoint.at, listen, accept));
+    listeners_.push_back(std::move(listener));
+  }
+  return {};
+}
+
+void Server::open_or_retry() {
+  if (!listeners_.empty() || drained_) {
+    return;
+  }
+  lane_.cancel(timer_);
+  if (const Status opened = open(); !opened.ok()) {
+    listeners_.clear();
+    lane_.log().warning("ingress", "{}", to_string(opened.error()));
+    timer_ = lane_.after(listen_retry_interval, [this] { open_or_retry(); });
+  }
+  for (const auto& listener : listeners_) {
+    lane_.log().info("ingress", "listening on {}", ports::to_string(listener->address()));
+  }
+}
+
+void Server::on_replaced() {
+  const names::core::Table& table = directory_.table();
+  routes_.clear();
+  for (const auto& [name, row] : table.rows()) {
+    routes_.put(row.app);
+  }
+  for (const std::string& app : counts_.apps()) {
+    if (table.find(app) == nullptr) {
+      counts_.remove(app);
+      balancer_.forget(app);
+    }
+  }
+  open_or_retry();
+}
+
+void Server::on_change(const names::core::Change& change) {
+  for (const names::core::AppChange& one : change.apps) {
+    const names::core::Row* row = directory_.table().find(one.name);
+    if (row == nullptr) {
+      routes_.remove(one.name);
+      counts_.remove(one.name);
+      balancer_.forget(one.name);
+    } else if (one.app) {
+      routes_.put(row->app);
+    }
+  }
+}
+
+Result<proxy::Destination, http::Response> Server::route(const http::ProxiedRequest& request) {
+  const std::string& host = request.host;
+  const Route* found = routes_.find(host, request.target);
+  if (found == nullptr) {
+    return http::text_response(
+        404, "No app is routed for " + (host.empty() ? "requests without a host" : host) + ".\n");
+  }
+  if (found->is_blocked) {
+    return http::text_response(
+        403, "This app restricts access in a way that the ingress cannot enforce.\n");
+  }
+  if (found->is_https_only && !request.is_https) {
+    http::Response redirect = http::text_response(308, "HTTPS is required.\n");
+    redirect.headers.add("Location", "https://" + names::core::plain_host(host) + request.target);
+    return redirect;
+  }
+  return proxy::Destination{found->app, found->port};
+}
+
+void Server::on_finished(const proxy::FinishedRequest& finished) {
+  if (directory_.table().find(finished.app) != nullptr) {
+    counts_.add(finished);
+  }
+  if (options_.access_log != nullptr) {
+    options_.access_log->add(finished);
+  }
+}
+
+void Server::drain(std::function<void()> done) {
+  drained_ = std::move(done);
+  listeners_.clear();
+  proxy_.drain();
+  await_drained(lane_.now() + drained_within);
+}
+
+void Server::await_drained(Instant deadline) {
+  lane_.cancel(timer_);
+  timer_ = lane_.after(drain_poll_interval, [this, deadline] {
+    proxy_.connections() == 0 || lane_.now() >= deadline ? drained_() : await_drained(deadline);
+  });
+}
+
+std::string Server::metrics() const {
+  http::MetricsWriter out;
+  counts_.write(out);
+  out.gauge("synod_ingress_connections", "Open client connections.").add(proxy_.connections());
+  out.counter("synod_ingress_turned_away_total", "Connections rejected at the connection limit.")
+      .add(turned_away_);
+  return out.take();
+}
+
+}  // namespace synod::ingress
