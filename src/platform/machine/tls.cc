@@ -12,6 +12,7 @@
 #include <tuple>
 
 #include "platform/machine/crypto/key_store.h"
+#include "platform/machine/crypto/revocations.h"
 #include "platform/machine/crypto/subject.h"
 #include "platform/machine/crypto/tls_folder.h"
 
@@ -105,6 +106,7 @@ Status set_trust(SSL_CTX* context, const ports::Tls& tls, TlsRole role) {
   int verify = SSL_VERIFY_NONE;
   if (named) {
     SYNOD_TRY(load_authorities(context, tls, role));
+    reject_revoked(context, tls.authority_path);
     verify = SSL_VERIFY_PEER;
   } else if (role == TlsRole::client && tls.authority_path.empty()) {
     if (SSL_CTX_set_default_verify_paths(context) != 1) {
@@ -316,7 +318,12 @@ class OpenSslTransport final : public TlsTransport {
         break;
       default: break;
     }
-    return IoResult{IoResult::Kind::failed, 0, tls_error(what)};
+    Error error = tls_error(what);
+    if (const long verdict = SSL_get_verify_result(ssl_);
+        verdict != X509_V_OK && (SSL_get_verify_mode(ssl_) & SSL_VERIFY_PEER) != 0) {
+      error.message += std::string(": ") + X509_verify_cert_error_string(verdict);
+    }
+    return IoResult{IoResult::Kind::failed, 0, std::move(error)};
   }
 
   std::shared_ptr<TlsContext> context_;  // shared by all connections of one listener
