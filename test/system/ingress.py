@@ -327,6 +327,8 @@ def main():
                 print(f' {step.__name__}', flush=True)
             changes_are_not_noticed(cluster, door)
             the_first_instance_is_waited_for(cluster, door)
+            routes = [line.split() for line in cluster.run('ingress', 'routes').stdout.splitlines()]
+            demand(['shop.example.com', '/api', '/api', 'http', 'active'] in routes, f'routes: {routes}')
             told = metrics(door)
             demand('synod_requests_total{from="ingress",to="/shop/web",code="200"}' in told, f'metrics: {told}')
             demand('to="/none"' in told, f'metrics: {told}')

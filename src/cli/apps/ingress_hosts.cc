@@ -27,14 +27,18 @@ int list_hosts(Session& session, const Target& target, bool as_json) {
     std::printf("%s\n", json::to_pretty_string(*hosts).c_str());
     return exit_success;
   }
-  std::vector<std::vector<std::string>> rows{{"HOST", "PATH", "APP", "STATE"}};
+  std::vector<std::vector<std::string>> rows{{"HOST", "PATH", "APP", "PORT", "STATE"}};
   const auto text = [](const json::Value& value) { return std::string(value.as_string()); };
   for (const json::Value& route : (*hosts)["routes"].items()) {
     std::string state = text(route["state"]);
+    if (route["https_only"].as_bool()) {
+      state += ", HTTPS only";
+    }
     for (const json::Value& group : route["groups"].items()) {
       state += ", group " + text(group);
     }
-    rows.push_back({text(route["host"]), text(route["path"]), text(route["app"]), state});
+    rows.push_back(
+        {text(route["host"]), text(route["path"]), text(route["app"]), text(route["port"]), state});
   }
   std::fputs(rows.size() == 1 ? " no app has a host\n" : table(rows).c_str(), stdout);
   for (const json::Value& one : (*hosts)["assigned"].items()) {
@@ -119,8 +123,9 @@ std::optional<int> ingress_hosts_main(const std::vector<std::string>& arguments)
   if (!target.ok()) {
     return fail("ingress", target.error());
   }
-  return verb == "hosts" ? list_hosts(session, *target, options.output == "json")
-                         : set_host_owner(session, *target, words);
+  return verb == "routes" || verb == "hosts"
+             ? list_hosts(session, *target, options.output == "json")
+             : set_host_owner(session, *target, words);
 }
 
 }  // namespace synod::cli
