@@ -14,6 +14,7 @@ int complete_main(const std::vector<std::string>& arguments);
 int completion_main(const std::vector<std::string>& arguments);
 int coordinator_main(const std::vector<std::string>& arguments);
 int data_main(const std::vector<std::string>& arguments);
+int dataplane_main(const std::vector<std::string>& arguments);
 int down_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
 int exec_main(const std::vector<std::string>& arguments);
@@ -79,6 +80,7 @@ std::span<const Command> commands() {
       {"completion", completion_main},
       {"coordinator", coordinator_main},
       {"data", data_main},
+      {"dataplane", dataplane_main},
       {"down", down_main},
       {"drain", drain_main},
       {"exec", exec_main},

@@ -79,7 +79,9 @@ std::set<std::string> agents_of_tasks(const std::string& work_dir) {
 int end_installed_tasks(Session& session) {
   const std::set<std::string> agents = agents_of_tasks(installed_work_dirs().front());
   const auto left = [&] {
-    std::vector<ports::RunningProcess> all;
+    // The data plane outlives the agent, as tasks do.
+    auto all = session.machine().processes().find_by_environment(
+        "SYNOD_DATAPLANE", installed_work_dirs().front() + "/dataplane");
     for (const std::string& agent : agents) {
       const auto found =
           session.machine().processes().find_by_environment("MESOS_AGENT_ENDPOINT", agent);

@@ -196,7 +196,7 @@ constexpr CommandInfo zookeeper_commands[] = {
 };
 
 constexpr VerbInfo verbs_of_ingress[] = {
-    {"hosts ls list", "", "list the routes of all apps", "synod ingress hosts"},
+    {"routes hosts ls list", "", "list the routes of all apps", "synod ingress routes"},
     {"assign", "HOST NAMESPACE", "reserve a host name for the apps of a namespace",
      "synod ingress assign shop.example.com /shop"},
     {"unassign rm remove", "HOST", "remove such a reservation",
