@@ -1,28 +1,26 @@
-// `synod tls init HOST...` and `synod tls client NAME...`: certificates for a cluster that has no
-// authority of its own.
+// `synod tls`: certificates for a cluster that has no CA of its own. The verbs that need only the
+// CA's directory are here.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdio>
+#include <ctime>
+#include <filesystem>
 #include <iterator>
 #include <string>
 #include <vector>
 
+#include "cli/auth/tls_cluster.h"
+#include "cli/client/rights_client.h"
 #include "cli/config/certificates.h"
 #include "cli/config/commands.h"
+#include "cli/config/expiry.h"
 #include "cli/config/flags.h"
+#include "cli/config/installed.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
-
-constexpr char default_tls_directory[] = "synod-tls";
-
-struct TlsFlags {
-  std::string directory = default_tls_directory;
-  std::int64_t days = 3650;
-  std::vector<std::string> words;  // what to do, then hosts or names
-};
 
 int refuse(const Error& error) {
   std::fprintf(stderr, "synod tls: %s\n", error.message.c_str());
@@ -110,15 +108,128 @@ Status make_all(const TlsFlags& flags) {
   return {};
 }
 
+WallTime wall_now() { return WallTime{std::int64_t{std::time(nullptr)} * 1000}; }
+
+Status list_directory(const TlsFlags& flags) {
+  const Certificates certificates(flags.directory, 0);
+  SYNOD_TRY_ASSIGN(auto all, machine::read_certificates(certificates.path("authority.pem")));
+  for (const std::string& name : certificates.names()) {
+    SYNOD_TRY_ASSIGN(const auto inside,
+                     machine::read_certificates(certificates.path(name + ".pem")));
+    all.push_back(inside.front());
+  }
+  json::Value rows = json::Value::array();
+  for (const machine::CertificateFacts& one : all) {
+    rows.push(json::Value::object({{"name", one.name},
+                                   {"kind", kind_of(one)},
+                                   {"issuer", one.issuer},
+                                   {"expires_at_ms", one.expires.millis},
+                                   {"automatic", is_automatic(one)}}));
+  }
+  if (flags.target.output == "json") {
+    print_json(json::Value::object({{"certificates", rows}}));
+  } else {
+    print_certificates(rows, wall_now());
+  }
+  return {};
+}
+
+// Within a year of its expiry the CA is extended too, and every file gets it.
+Result<bool> extend_if_due(Certificates& certificates, int days) {
+  const auto roots = machine::certificates_in(certificates.authority().certificate);
+  if (roots.size() != 1 ||
+      roots.front().expires.millis - wall_now().millis > std::min(days, 365) * day_millis) {
+    return false;
+  }
+  constexpr int authority_days = 3650;
+  SYNOD_TRY_ASSIGN(
+      const machine::Identity extended,
+      machine::extend_authority(certificates.authority(), std::max(days, authority_days)));
+  SYNOD_TRY(certificates.replace_authority(extended));
+  for (const std::string& name : certificates.names()) {
+    SYNOD_TRY(certificates.update_authority_in(name));
+  }
+  std::printf("extended  %s, with the same key: every file here has changed\n",
+              certificates.path("authority.pem").c_str());
+  return true;
+}
+
+Status renew_files(const TlsFlags& flags) {
+  Certificates certificates(flags.directory, static_cast<int>(flags.days));
+  SYNOD_TRY(certificates.open(false));
+  std::vector<std::string> names(std::next(flags.words.begin()), flags.words.end());
+  for (const std::string& name : names) {
+    SYNOD_TRY(check_name(name));
+    SYNOD_TRY(machine::read_certificates(certificates.path(name + ".pem")));
+  }
+  for (const std::string& name :
+       flags.words.size() == 1 ? certificates.names() : std::vector<std::string>()) {
+    SYNOD_TRY_ASSIGN(const auto inside,
+                     machine::read_certificates(certificates.path(name + ".pem")));
+    if (expires_soon(inside.front(), wall_now())) {
+      names.push_back(name);
+    }
+  }
+  SYNOD_TRY_ASSIGN(const bool extended, extend_if_due(certificates, static_cast<int>(flags.days)));
+  for (const std::string& name : names) {
+    SYNOD_TRY(certificates.renew(name));
+    std::printf("renewed  %s\n", certificates.path(name + ".pem").c_str());
+  }
+  std::puts(names.empty() && !extended
+                ? "nothing expires within 30 days; name a certificate to renew it anyway"
+                : "Install the new files. Servers load them without a restart.");
+  return {};
+}
+
+Status run_in_cluster(TlsFlags flags) {
+  Session session;
+  const std::string client = flags.directory + "/client.pem";
+  const bool is_named = !flags.target.master.empty() || !flags.target.zk.empty();
+  if (is_named && flags.target.tls.empty() && own_tls(session.machine().disk()).empty() &&
+      std::filesystem::exists(client)) {
+    flags.target.tls = client;
+  }
+  SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
+  if (target.tls.empty()) {
+    return Error{ErrorCode::invalid_argument, "this cluster does not use TLS, or --tls is missing"};
+  }
+  ClusterCertificates cluster(session, target, flags);
+  const std::string& verb = flags.words.front();
+  if (verb == "rotate") {
+    return flags.finish ? cluster.finish_rotation() : cluster.begin_rotation();
+  }
+  if (verb == "revoke") {
+    return cluster.revoke(flags.words[1]);
+  }
+  return verb == "auto" ? cluster.automate() : cluster.list();
+}
+
+void declare_tls_flags(Flags& flags, TlsFlags* tls) {
+  flags.rest("VERB", &tls->words, "");
+  flags.text("dir=DIR", &tls->directory,
+             "directory of the CA and the certificates; an existing CA is reused");
+  flags.number("days", &tls->days,
+               "init, client, renew, rotate: validity of the certificates, in days");
+  flags.duration("lifetime", &tls->lifetime,
+                 "auto: validity of node certificates; 0 is as before, at first 30 days");
+  flags.toggle("finish", &tls->finish,
+               "rotate: the second step, after which the old CA is rejected");
+  flags.toggle("force", &tls->force, "revoke, rotate: even if a running server may be locked out");
+  flags.text("master=ADDRESS", &tls->target.master,
+             "ls, auto, revoke, rotate: a master (default: this machine's cluster, or SYNOD_DIR)");
+  flags.text("zk=URL", &tls->target.zk, "ls, auto, revoke, rotate: the coordinators");
+  flags.text(
+      "tls=FILE", &tls->target.tls,
+      "ls, auto, revoke, rotate: your certificate (default: SYNOD_TLS, then DIR/client.pem)");
+  flags.text("output=text|json", &tls->target.output, "ls: the output format");
+}
+
 }  // namespace
 
 int tls_main(const std::vector<std::string>& arguments) {
   TlsFlags tls;
   Flags flags("tls");
-  flags.rest("VERB", &tls.words, "");
-  flags.text("dir=DIR", &tls.directory,
-             "directory of the CA and the certificates; an existing CA is reused");
-  flags.number("days", &tls.days, "validity of the certificates, in days");
+  declare_tls_flags(flags, &tls);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -126,8 +237,38 @@ int tls_main(const std::vector<std::string>& arguments) {
   if (tls.days < 1 || tls.days > days_max) {
     return refuse({ErrorCode::invalid_argument, fmt::format("--days: from 1 to {}", days_max)});
   }
-  const Status made = make_all(tls);
-  return made.ok() ? exit_success : refuse(made.error());
+  const std::string& verb = tls.words.front();
+  const bool is_offline = verb == "init" || verb == "client" || verb == "renew";
+  for (const auto& [flag, applies] : {std::pair{"days", is_offline || verb == "rotate"},
+                                      {"lifetime", verb == "auto"},
+                                      {"finish", verb == "rotate"},
+                                      {"force", verb == "revoke" || verb == "rotate"},
+                                      {"master", !is_offline},
+                                      {"zk", !is_offline},
+                                      {"tls", !is_offline},
+                                      {"output", verb == "ls"}}) {
+    if (!applies && flags.given().contains(flag)) {
+      return refuse(
+          {ErrorCode::invalid_argument, fmt::format("--{} does not apply to {}", flag, verb)});
+    }
+  }
+  const bool names_cluster = !tls.target.master.empty() || !tls.target.zk.empty();
+  const bool has_authority = std::filesystem::exists(tls.directory + "/authority.pem");
+  if (verb == "ls" && !names_cluster && has_authority) {
+    const Status listed = list_directory(tls);
+    return listed.ok() ? exit_success : refuse(listed.error());
+  }
+  // As in other commands, --dir may also be the directory of a cluster.
+  if (!is_offline && !has_authority && flags.given().contains("dir")) {
+    tls.target.directory = tls.directory;
+    tls.directory += "/tls";
+  }
+  if (is_offline) {
+    const Status made = verb == "renew" ? renew_files(tls) : make_all(tls);
+    return made.ok() ? exit_success : refuse(made.error());
+  }
+  const Status done = run_in_cluster(tls);
+  return done.ok() ? exit_success : fail("tls", done.error());
 }
 
 }  // namespace synod::cli

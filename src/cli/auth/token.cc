@@ -45,6 +45,25 @@ int list_tokens(const Json& answer) {
   return exit_success;
 }
 
+int rotate_login_key(Session& session, const Target& target, bool at_once, bool as_json) {
+  const auto answer =
+      ask_rights(session, target, "POST", "/synod/v1/rights/key", Json::object({{"now", at_once}}));
+  if (!answer.ok()) {
+    return fail("token", answer.error());
+  }
+  if (as_json) {
+    print_json(*answer);
+  } else if (at_once) {
+    std::printf(
+        " logins are signed with a new key. All have ended, and workload identities are invalid "
+        "until agents replace them, within an hour\n");
+  } else {
+    std::printf(" logins are signed with a new key; the old one is accepted until %s\n",
+                moment_in_words((*answer)["former_valid_until"].as_int()).c_str());
+  }
+  return exit_success;
+}
+
 Result<Json> ask_tokens(Session& session, const Target& target,
                         const std::vector<std::string>& words, Duration lasts, const Json& only) {
   if (words.front() == "list") {
@@ -73,6 +92,8 @@ int token_main(const std::vector<std::string>& arguments) {
   flags.text("for=DURATION", &lasts, "new: how long the token is valid");
   flags.text("only", &only_text,
              "new: restrict the token to this permission and path, such as 'see /shop'");
+  bool at_once = false;
+  flags.toggle("now", &at_once, "rekey: reject the old key at once, because it has leaked");
   flags.rest("VERB", &words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -84,6 +105,9 @@ int token_main(const std::vector<std::string>& arguments) {
                 only.ok() ? Error{ErrorCode::invalid_argument, "--for and --only apply only to new"}
                           : only.error());
   }
+  if (at_once && verb != "rekey") {
+    return fail("token", Error{ErrorCode::invalid_argument, "--now applies only to rekey"});
+  }
   const auto life = parse_duration(lasts);
   if (!life.ok()) {
     return fail("token", with_context("--for", life.error()));
@@ -92,6 +116,9 @@ int token_main(const std::vector<std::string>& arguments) {
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("token", target.error());
+  }
+  if (verb == "rekey") {
+    return rotate_login_key(session, *target, at_once, options.output == "json");
   }
   const auto answer = ask_tokens(session, *target, words, *life, *only);
   if (!answer.ok()) {

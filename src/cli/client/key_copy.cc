@@ -23,7 +23,8 @@ std::string key_copy_line(Session& session, const Target& target) {
   }
   std::ofstream(told) << "`synod status` has asked for a copy of the key beside this file.\n";
   return " secrets  keep a copy of " + short_path(key) +
-         " in a safe place: it is in no backup, and the secrets are lost without it (shown once)\n";
+         " in a safe place, or run synod cluster backup: the secrets are lost without it (shown "
+         "once)\n";
 }
 
 }  // namespace synod::cli

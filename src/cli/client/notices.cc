@@ -2,22 +2,22 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <set>
 
 #include "cli/client/locate.h"
 #include "cli/client/services_client.h"
+#include "cli/config/expiry.h"
 #include "cli/config/installed.h"
 #include "cli/config/typed.h"
 #include "cli/config/zoo_config_file.h"
+#include "coordination/coordinator/config/tls_keys.h"
 #include "platform/http/printable.h"
 
 namespace synod::cli {
 namespace {
 
-// Coordinators of this machine whose admin server can give a snapshot to nobody: the tree holds
-// cluster state, which needs the super user, and there is none.
-json::Value snapshot_notices(Session& session, const Target& target) {
-  ports::Disk& disk = session.machine().disk();
+std::vector<std::string> own_zoo_configs(ports::Disk& disk, const Target& target) {
   std::vector<std::string> paths;
   if (!target.file) {
     paths.push_back(installed_zoo_config(disk));
@@ -26,8 +26,46 @@ json::Value snapshot_notices(Session& session, const Target& target) {
       paths.push_back(target.directory + "/" + process->id + "/zoo.cfg");
     }
   }
+  return paths;
+}
+
+// The caller's own certificates and CAs, and those of this machine's coordinators.
+json::Value expiry_notices(Session& session, const Target& target) {
+  std::vector<ports::Tls> used = {session.tls(),
+                                  zkclient::parse_connect_string(target.zk).value_or({}).tls};
+  ports::Disk& disk = session.machine().disk();
+  for (const std::string& path : own_zoo_configs(disk, target)) {
+    if (const auto config = read_zoo_config(disk, path); config.ok()) {
+      used.push_back(coordinator::client_tls_of(*config));
+      used.push_back(coordinator::peer_tls_of(*config).listen);
+    }
+  }
+  std::map<std::string, ports::Password> files;
+  for (const ports::Tls& tls : used) {
+    files[tls.certificate_path] = tls.certificate_password;
+    files[tls.authority_path] = tls.authority_password;
+  }
   json::Value notices = json::Value::array();
-  for (const std::string& path : paths) {
+  const WallTime now = session.lane().wall();
+  for (const auto& [path, password] : files) {
+    for (const auto& one :
+         latest_of_each_key(machine::read_certificates(path, password).value_or({}))) {
+      if (expires_soon(one, now)) {
+        notices.push(json::Value::object({{"id", "certificate_expiry"},
+                                          {"text", expiry_in_words(one, now)},
+                                          {"step", renewal_step(one)}}));
+      }
+    }
+  }
+  return notices;
+}
+
+// Coordinators of this machine whose admin server can give a snapshot to nobody: the tree holds
+// cluster state, which needs the super user, and there is none.
+json::Value snapshot_notices(Session& session, const Target& target) {
+  ports::Disk& disk = session.machine().disk();
+  json::Value notices = json::Value::array();
+  for (const std::string& path : own_zoo_configs(disk, target)) {
     const auto config = read_zoo_config(disk, path);
     if (config.ok() && config->admin_enabled && config->admin_port &&
         config->admin_gives_snapshots && config->super_digest.empty() &&
@@ -81,6 +119,7 @@ json::Value gather_notices(Session& session, const Target& target, const Cluster
   if (!view.json["masters"].items().empty()) {
     add(json::Value::object({{"notices", snapshot_notices(session, target)}}));
   }
+  add(json::Value::object({{"notices", expiry_notices(session, target)}}));
   return all;
 }
 

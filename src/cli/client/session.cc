@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <set>
 #include <utility>
 
 #include "cli/client/in_task.h"
@@ -15,6 +16,7 @@
 #include "cli/config/commands.h"
 #include "cli/config/content.h"
 #include "cli/config/coordinators_file.h"
+#include "cli/config/expiry.h"
 #include "cli/config/flags.h"
 #include "cli/config/installed.h"
 #include "cli/config/member_tls.h"
@@ -409,6 +411,11 @@ Result<Target> find_target(Session& session, const TargetOptions& options) {
   Result<Target> target = look_for_target(session, options);
   if (target.ok()) {
     target->zk = with_certificate(target->zk, target->tls);
+    const std::string shown =
+        zkclient::parse_connect_string(target->zk).value_or({}).tls.certificate_path;
+    for (const std::string& file : std::set{target->tls, shown}) {
+      SYNOD_TRY(file.empty() ? Status() : check_unexpired(file, session.lane().wall()));
+    }
     session.reach_coordinators_as(target->zk);
     session.reach_members_by(target->tls);
     if (session.proof().token.empty()) {

@@ -19,6 +19,21 @@ constexpr VerbInfo verbs_of_job[] = {
     {"apply", "[FILE...]", "create or update jobs from files", "synod job apply backup.yaml"},
 };
 
+constexpr VerbInfo verbs_of_volume[] = {
+    {"ls list", "[APP]", "list volumes with their agent and size", "synod volume ls"},
+    {"backup", "APP FILE",
+     "copy the volumes of an app, or of APP.N, into a file; stops the app meanwhile",
+     "synod volume backup shop/db db.tar"},
+    {"restore", "APP FILE", "start an app, or APP.N, with the data of a backup",
+     "synod volume restore shop/db db.tar"},
+    {"move mv", "APP AGENT",
+     "move the volumes of an app, or of APP.N, to another agent; stops the app meanwhile",
+     "synod volume move shop/db a2"},
+    {"rm remove delete", "NAME",
+     "delete the data of an app or APP.N, which starts empty; or a volume of no app",
+     "synod volume rm shop/db --yes\nsynod volume rm old-data --agent a1 --yes"},
+};
+
 constexpr CommandInfo app_commands[] = {
     {"run", "[--] [COMMAND...]", "create an app from a command or an image",
      "synod run --name web --port 8000 -- 'exec python3 -m http.server $PORT0'\n"
@@ -44,6 +59,8 @@ constexpr CommandInfo app_commands[] = {
     {"kill delete rm remove", "NAME...", "delete an app and its history, or kill one task",
      "synod delete web\nsynod kill web.1"},
     {"job", "", "run and manage cron and batch jobs", "synod job ls", verbs_of_job},
+    {"volume volumes", "", "list, back up, restore, move and delete volumes", "synod volume ls",
+     verbs_of_volume},
 };
 
 constexpr CommandInfo debugging_commands[] = {
@@ -66,6 +83,13 @@ constexpr CommandInfo debugging_commands[] = {
 
 constexpr VerbInfo verbs_of_nodes[] = {{"ls list", "", "list the nodes", "synod nodes ls"}};
 
+constexpr VerbInfo verbs_of_cluster[] = {
+    {"backup", "FILE", "save apps, jobs, users, secrets and all znodes in an encrypted file",
+     "synod cluster backup synod.backup\nsynod cluster backup /srv/backups/ --keep 72"},
+    {"restore", "FILE", "create a cluster on this machine from such a file; others then join it",
+     "synod cluster restore synod.backup --auth digest:super:PASSWORD"},
+};
+
 constexpr CommandInfo cluster_commands[] = {
     {"up", "", "start a highly available cluster on this machine", "synod up --detach"},
     {"down", "", "stop the cluster that `synod up` started; its state is kept", "synod down"},
@@ -78,6 +102,9 @@ constexpr CommandInfo cluster_commands[] = {
     {"leave", "", "drain this machine and remove it from its cluster", "synod leave"},
     {"drain", "AGENT", "move tasks off an agent and cordon it, for maintenance",
      "synod drain a1\nsynod drain a1 --off"},
+    {"cluster", "", "back up and restore the whole cluster", "synod cluster backup synod.backup",
+     verbs_of_cluster},
+    {"doctor", "", "check the cluster against the production checklist", "synod doctor"},
 };
 
 constexpr VerbInfo verbs_of_rights[] = {
@@ -113,6 +140,8 @@ constexpr VerbInfo verbs_of_token[] = {
     {"list ls", "", "list tokens", "synod token list"},
     {"end revoke rm remove", "ID", "revoke a token, by the ID that `list` shows",
      "synod token revoke ID"},
+    {"rekey", "", "rotate the key that signs logins and workload identities; tokens stay valid",
+     "synod token rekey"},
 };
 
 constexpr VerbInfo verbs_of_secret[] = {
@@ -130,6 +159,18 @@ constexpr VerbInfo verbs_of_tls[] = {
      "synod tls init node1.example.com,10.0.0.1 node2.example.com,10.0.0.2"},
     {"client", "NAME...", "create client certificates; their identity in ACLs is x509:CN=NAME",
      "synod tls client ann"},
+    {"ls list", "",
+     "list the certificates of the cluster, or of the CA's directory, with their expiry",
+     "synod tls ls\nsynod tls ls --dir synod-tls"},
+    {"renew", "[NAME...]",
+     "issue certificates again, in the CA's directory; by default those that expire soon",
+     "synod tls renew ann"},
+    {"auto", "", "let the masters renew node certificates, with an intermediate CA",
+     "synod tls auto --master 10.0.0.1"},
+    {"revoke", "NAME", "make all nodes reject the certificates of a node or user",
+     "synod tls revoke h3"},
+    {"rotate", "", "replace the CA without downtime, in two steps",
+     "synod tls rotate --master 10.0.0.1\nsynod tls rotate --finish --master 10.0.0.1"},
 };
 
 constexpr CommandInfo security_commands[] = {
@@ -148,7 +189,8 @@ constexpr CommandInfo security_commands[] = {
     {"quota", "[NAMESPACE [NAME=VALUE...]]", "show or set the resource quota of a namespace",
      "synod quota\nsynod quota /shop cpus=40 mem=128GB instances=500"},
     {"audit", "[PATH]", "show the audit log", "synod audit /shop"},
-    {"tls", "", "create a CA and certificates", "synod tls init node1.example.com", verbs_of_tls},
+    {"tls", "", "create, list, renew and revoke certificates", "synod tls init node1.example.com",
+     verbs_of_tls},
 };
 
 constexpr VerbInfo verbs_of_zk[] = {

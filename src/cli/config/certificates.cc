@@ -3,11 +3,15 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 #include <iterator>
 #include <optional>
+
+#include "cli/config/secret_file.h"
+#include "platform/machine/crypto/certificate_facts.h"
 
 namespace synod::cli {
 namespace {
@@ -79,6 +83,58 @@ Result<bool> Certificates::add_for_browsers(const std::string& name) {
   SYNOD_TRY(write_new_file(file + ".password", password + "\n"));
   SYNOD_TRY(write_new_file(file, bytes));
   return true;
+}
+
+Status Certificates::replace_authority(const machine::Identity& authority) {
+  authority_ = authority;
+  SYNOD_TRY(replace_private_file(path("authority.key"), authority_.key));
+  return replace_private_file(path("authority.pem"), authority_.certificate);
+}
+
+std::vector<std::string> Certificates::names() const {
+  std::vector<std::string> all;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(directory_, error)) {
+    if (entry.path().extension() != ".pem") {
+      continue;
+    }
+    // Files of other origin, and copies under another name, are left alone.
+    const auto inside = machine::read_certificates(entry.path()).value_or({});
+    if (!inside.empty() && !inside.front().is_authority &&
+        inside.front().name == entry.path().stem().string()) {
+      all.push_back(inside.front().name);
+    }
+  }
+  std::ranges::sort(all);
+  return all;
+}
+
+Status Certificates::renew(const std::string& name) {
+  const std::string file = path(name + ".pem");
+  SYNOD_TRY_ASSIGN(const auto before, machine::read_certificates(file));
+  if (before.empty() || before.front().is_authority) {
+    return Error{ErrorCode::invalid_argument, file + " has no certificate of a node or user"};
+  }
+  SYNOD_TRY_ASSIGN(
+      const machine::Identity made,
+      machine::make_certificate(
+          authority_, {.name = before.front().name, .hosts = before.front().hosts, .days = days_}));
+  SYNOD_TRY(replace_private_file(file, made.key + made.certificate + authority_.certificate));
+  std::error_code error;
+  if (std::filesystem::remove(path(name + ".p12"), error)) {
+    SYNOD_TRY(add_for_browsers(name));
+  }
+  return {};
+}
+
+Status Certificates::update_authority_in(const std::string& name) {
+  const std::string file = path(name + ".pem");
+  SYNOD_TRY_ASSIGN(const auto before, machine::read_certificates(file));
+  std::string text = machine::private_key_in(content_if_any(file).value_or(""));
+  for (const machine::CertificateFacts& one : before) {
+    text += one.is_root ? "" : one.pem;
+  }
+  return replace_private_file(file, text + authority_.certificate);
 }
 
 std::string browser_password_in_words(const std::string& p12) {

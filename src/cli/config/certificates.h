@@ -30,6 +30,16 @@ class Certificates {
   // Makes NAME.p12 of NAME.pem. False if it was there.
   Result<bool> add_for_browsers(const std::string& name);
 
+  // After open(). Its certificate is followed by the former CA's during a rotation.
+  const machine::Identity& authority() const { return authority_; }
+  Status replace_authority(const machine::Identity& authority);
+  // Of all NAME.pem, sorted.
+  std::vector<std::string> names() const;
+  // Issues NAME.pem again, and NAME.p12 if there is one: a new key, the same hosts.
+  Status renew(const std::string& name);
+  // Keeps key and certificate of NAME.pem, and puts the current authority after them.
+  Status update_authority_in(const std::string& name);
+
  private:
   const std::filesystem::path directory_;
   const int days_;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "platform/base/text/utc.h"
@@ -48,6 +49,20 @@ std::string renewal_step(const machine::CertificateFacts& certificate) {
   return "in the CA's directory: synod tls renew" +
          (certificate.is_authority ? "" : " " + certificate.name) + ", then install the new file" +
          (certificate.is_authority ? "s" : "");
+}
+
+Status check_unexpired(const std::string& path, WallTime now) {
+  const auto all = machine::read_certificates(path).value_or({});
+  const bool has_valid_root =
+      std::ranges::any_of(all, [now](const auto& one) { return one.is_root && one.expires > now; });
+  for (const machine::CertificateFacts& one : all) {
+    const bool counts = one.is_root ? !has_valid_root : &one == &all.front() && !one.is_authority;
+    if (counts && one.expires <= now) {
+      return Error{ErrorCode::permission_denied,
+                   fmt::format("{}: {}; {}", path, expiry_in_words(one, now), renewal_step(one))};
+    }
+  }
+  return {};
 }
 
 std::vector<machine::CertificateFacts> latest_of_each_key(

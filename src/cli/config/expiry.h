@@ -1,6 +1,4 @@
 // When a certificate is worth a warning, and the words and the metric for it.
-//
-// Purity  Functions of their arguments.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +26,9 @@ bool expires_soon(const machine::CertificateFacts& certificate, WallTime now);
 std::string expiry_in_words(const machine::CertificateFacts& certificate, WallTime now);
 // What to do about it.
 std::string renewal_step(const machine::CertificateFacts& certificate);
+
+// permission_denied if the certificate in the file, or every CA in it, has expired. Reads the file.
+Status check_unexpired(const std::string& path, WallTime now);
 
 // Of the certificates of one key, only the one that expires last counts.
 std::vector<machine::CertificateFacts> latest_of_each_key(

@@ -1,0 +1,62 @@
+// The verbs of `synod tls` that speak to the masters: ls, auto, revoke and rotate.
+//
+// Source   docs/tls.md, docs/formats/cluster-ca.md.
+// Threads  The main thread only.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/client/session.h"
+#include "cli/config/certificates.h"
+
+namespace synod::cli {
+
+struct TlsFlags {
+  std::string directory = "synod-tls";
+  std::int64_t days = 3650;
+  std::vector<std::string> words;  // the verb, then hosts or names
+  TargetOptions target;
+  Duration lifetime;  // zero: as before
+  bool finish = false;
+  bool force = false;
+};
+
+// `rows`: of name, kind, expires_at_ms, automatic and, perhaps, address.
+void print_certificates(const json::Value& rows, WallTime now);
+
+class ClusterCertificates {
+ public:
+  ClusterCertificates(Session& session, const Target& target, const TlsFlags& flags)
+      : session_(session),
+        target_(target),
+        flags_(flags),
+        files_(flags.directory, static_cast<int>(flags.days)) {}
+
+  Status list();
+  Status automate();
+  Status revoke(const std::string& name);
+  Status begin_rotation();
+  Status finish_rotation();
+
+ private:
+  // Which nodes must confirm a change, and what.
+  struct Confirmation {
+    std::int64_t revision = 0;
+    bool by_all = false;      // also by those that are down
+    bool renewed = false;     // each has a certificate of the current intermediate
+    std::string except = {};  // the address of one that cannot
+  };
+
+  Result<json::Value> ask(const json::Value& change = {});
+  Result<std::int64_t> install_intermediate();
+  Status await(const Confirmation& wanted);
+  Status check_agents_everywhere();
+
+  Session& session_;
+  const Target& target_;
+  const TlsFlags& flags_;
+  Certificates files_;
+};
+
+}  // namespace synod::cli
