@@ -33,39 +33,6 @@ struct DrainOptions {
   Duration limit;
 };
 
-// By name, id, host or address; a name that several have is no name.
-Result<Json> find_agent(const ClusterView& view, const std::string& which) {
-  std::vector<const Json*> found;
-  for (const Json& agent : view.json["agents"].items()) {
-    if (agent["id"].as_string() == which) {
-      return agent;
-    }
-    for (const char* key : {"name", "hostname", "address"}) {
-      if (agent[key].as_string() == which) {
-        found.push_back(&agent);
-        break;
-      }
-    }
-  }
-  if (found.empty()) {
-    std::string names;
-    for (const Json& agent : view.json["agents"].items()) {
-      names += (names.empty() ? "" : ", ") + std::string(agent["name"].as_string());
-    }
-    return Error{ErrorCode::not_found, "there is no agent \"" + which + "\"" +
-                                           (names.empty() ? "" : "; there are: " + names)};
-  }
-  if (found.size() > 1) {
-    std::string names;
-    for (const Json* agent : found) {
-      names += " " + std::string((*agent)["name"].as_string());
-    }
-    return Error{ErrorCode::invalid_argument,
-                 "several agents are at \"" + which + "\"; name one:" + names};
-  }
-  return *found.front();
-}
-
 Json keep_call(std::string_view agent) {
   const Json id = Json::object({{"value", agent}});
   return Json::object(
@@ -225,6 +192,38 @@ std::size_t instances_on(const Json& app, std::string_view agent) {
 }
 
 }  // namespace
+
+Result<Json> find_agent(const ClusterView& view, const std::string& which) {
+  std::vector<const Json*> found;
+  for (const Json& agent : view.json["agents"].items()) {
+    if (agent["id"].as_string() == which) {
+      return agent;
+    }
+    for (const char* key : {"name", "hostname", "address"}) {
+      if (agent[key].as_string() == which) {
+        found.push_back(&agent);
+        break;
+      }
+    }
+  }
+  if (found.empty()) {
+    std::string names;
+    for (const Json& agent : view.json["agents"].items()) {
+      names += (names.empty() ? "" : ", ") + std::string(agent["name"].as_string());
+    }
+    return Error{ErrorCode::not_found, "there is no agent \"" + which + "\"" +
+                                           (names.empty() ? "" : "; there are: " + names)};
+  }
+  if (found.size() > 1) {
+    std::string names;
+    for (const Json* agent : found) {
+      names += " " + std::string((*agent)["name"].as_string());
+    }
+    return Error{ErrorCode::invalid_argument,
+                 "several agents are at \"" + which + "\"; name one:" + names};
+  }
+  return *found.front();
+}
 
 bool let_apps_leave(Session& session, const Target& target, const Json& agent, Waiting& waiting,
                     const std::set<std::string>& bound_apps) {

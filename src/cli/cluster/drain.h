@@ -4,11 +4,15 @@
 #include <set>
 #include <string>
 
+#include "cli/client/cluster_view.h"
 #include "cli/client/session.h"
 #include "cli/client/waiting.h"
 #include "platform/json/value.h"
 
 namespace synod::cli {
+
+// By name, id, host or address; a name that several have is no name.
+Result<json::Value> find_agent(const ClusterView& view, const std::string& which);
 
 // Waits until others serve in place of what the apps run on the agent, which is expected to get no
 // new tasks; says how many are left. `bound_apps` are not waited for. False if the waiting

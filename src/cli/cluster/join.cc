@@ -1,11 +1,14 @@
 // `synod join HOST`: this machine becomes an agent of HOST's cluster, and with --coordinator a
 // voter of its ensemble, too. `synod join --first ADDRESS` founds a cluster that others can join.
+#include "cli/cluster/join.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "cli/client/cluster_view.h"
 #include "cli/client/locate.h"
@@ -14,12 +17,15 @@
 #include "cli/cluster/join_key.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/join_start.h"
+#include "cli/cluster/stored_cluster.h"
 #include "cli/config/commands.h"
+#include "cli/config/expiry.h"
 #include "cli/config/flags.h"
 #include "cli/config/installed.h"
 #include "cli/config/secret_file.h"
 #include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
+#include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/base/input_limits.h"
@@ -76,6 +82,7 @@ class Join {
 
   Status run() {
     SYNOD_TRY(find_places());
+    SYNOD_TRY(check_existing_data());
     coordinator::ZooConfig members;
     if (!flags_.first) {
       SYNOD_TRY_ASSIGN(members, ask_members());
@@ -139,9 +146,61 @@ class Join {
       wishes_.super = read_secret(installed_super_path);
     }
     if (wishes_.super.empty() && flags_.first && wishes_.own_zoo_config.empty()) {
-      wishes_.super = fmt::format("super:{:016x}", session_.lane().entropy().next());
+      ports::Entropy& entropy = session_.lane().entropy();
+      wishes_.super = fmt::format("super:{:016x}{:016x}", entropy.next(), entropy.next());
     }
     return {};
+  }
+
+  // Data that was restored, or that a single machine has begun. The servers would start on it and
+  // wait for ever for what they lack.
+  Status check_existing_data() {
+    ports::Disk& disk = session_.machine().disk();
+    const std::string& data = wishes_.data_dir;
+    if (!flags_.first || !wishes_.own_zoo_config.empty() ||
+        !disk.exists(data + "/log").value_or(false)) {
+      return {};
+    }
+    const auto found = coordinator::replay(disk, {data + "/log", data + "/snapshots"}, {});
+    if (!found.ok()) {
+      return {};  // the coordinator repairs it, or says why not
+    }
+    if (found->membership.members().size() > 1) {
+      return Error{ErrorCode::already_exists,
+                   fmt::format("{0} belongs to an ensemble of {1} servers, and has no quorum "
+                               "alone. If the others are lost: synod data recover --dir {0}",
+                               data, found->membership.members().size())};
+    }
+    wishes_.server_id = found->node.value();
+    stored_ = stored_cluster(found->state, wishes_.path);
+    if (!stored_.is_open_to(registry_login(wishes_.super))) {
+      return Error{ErrorCode::permission_denied,
+                   data +
+                       " holds a cluster whose state only its own super user opens: pass --auth "
+                       "digest:super:PASSWORD with the password that was in its joined.super"};
+    }
+    return {};
+  }
+
+  // The keys that existing data came with stay in their order.
+  Status settle_first_key(const KeyRequest& key) const {
+    const auto own = read_secrets_key(key.file);
+    std::set<std::string> missing = stored_.key_ids;
+    for (const Bytes& one : own.ok() ? *own : access::SecretKeys()) {
+      missing.erase(access::id_of_secret_key(one));
+    }
+    const bool needs_derived =
+        !missing.empty() &&
+        missing.erase(access::id_of_secret_key(joined_secrets_key(key.super))) != 0;
+    if (!missing.empty()) {
+      std::fprintf(stderr,
+                   " warning: the secrets in this data cannot be decrypted until you copy the old "
+                   "cluster's secrets key to %s (mode 600%s)\n",
+                   key.file.c_str(), units_ ? ", owner synod" : "");
+    }
+    return stored_.has_masters && own.ok() && !needs_derived
+               ? Status()
+               : put_joined_secrets_key(key.file, key.super, key.user);
   }
 
   std::string login() const { return wishes_.super.empty() ? "" : "digest:" + wishes_.super; }
@@ -162,7 +221,7 @@ class Join {
     if (!flags_.first) {
       SYNOD_TRY(obtain_secrets_key(session_, key));
     } else if (!has_key) {
-      SYNOD_TRY(put_joined_secrets_key(key.file, key.super, key.user));
+      SYNOD_TRY(settle_first_key(key));
     }
     return wishes_.has_login ? write_secret(wishes_.login_path, registry_login(wishes_.super),
                                             units_ ? installed_user : "")
@@ -177,6 +236,7 @@ class Join {
       return {};
     }
     wishes_.tls = absolute_path(wishes_.tls);
+    SYNOD_TRY(check_unexpired(wishes_.tls, session_.lane().wall()));
     SYNOD_TRY(check_certificate(wishes_.tls));
     if (units_) {
       SYNOD_TRY(check_readable(wishes_.tls));
@@ -385,7 +445,11 @@ class Join {
                                 : "; the password is kept in ",
           wishes_.super.empty() ? "" : super_path_.c_str());
       if (wishes_.closed) {
-        std::printf("          each with a certificate of its own, which SYNOD_TLS names there\n");
+        std::printf(
+            "          each with a certificate of its own, which SYNOD_TLS names there\n"
+            " renewal  to have node certificates renewed automatically, in the CA's directory:\n   "
+            "       synod tls auto --master %s\n",
+            wishes_.own_address.c_str());
       }
     }
     if (!wishes_.tls.empty() && !wishes_.closed) {
@@ -400,6 +464,7 @@ class Join {
   JoinWishes wishes_;
   bool units_ = false;
   bool own_speaks_tls_ = false;  // the coordinator that this machine has already
+  StoredCluster stored_;         // in the data that a first machine has already
   std::string super_path_;
   std::string without_tls_because_;
   std::string master_;

@@ -91,4 +91,20 @@ Status obtain_secrets_key(Session& session, const KeyRequest& request) {
   return write_secret(request.file, access::text_of_secret_keys(*keys), request.user);
 }
 
+Result<bool> surrender_secrets_key(Session& session, const KeyRequest& request) {
+  const auto own = read_secrets_key(request.file);
+  if (!own.ok()) {
+    return own.error().code == ErrorCode::not_found;
+  }
+  SYNOD_TRY_ASSIGN(const access::SecretKeys theirs, keys_of_leader(session, request));
+  if (!std::ranges::all_of(
+          *own, [&](const Bytes& key) { return std::ranges::count(theirs, key) != 0; })) {
+    return false;
+  }
+  SYNOD_TRY(session.machine().disk().remove(request.file));
+  // The package expects one, in case the machine becomes a cluster of its own.
+  SYNOD_TRY(request.user.empty() ? Status() : make_secrets_key(request.file, request.user));
+  return true;
+}
+
 }  // namespace synod::cli

@@ -21,4 +21,8 @@ struct KeyRequest {
 // Fails rather than leave a file that cannot decrypt the secrets.
 Status obtain_secrets_key(Session& session, const KeyRequest& request);
 
+// For a machine that leaves: deletes the file if the leading master has all of its keys. False: it
+// is kept.
+Result<bool> surrender_secrets_key(Session& session, const KeyRequest& request);
+
 }  // namespace synod::cli

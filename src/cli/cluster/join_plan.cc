@@ -192,7 +192,9 @@ JoinPlan plan_join(JoinWishes wishes, const coordinator::ZooConfig& members,
   }
   if (wishes.coordinator) {
     plan.is_member = own != nullptr;
-    const std::uint32_t number = own != nullptr ? own->id.value() : free_number(members);
+    const std::uint32_t number = own != nullptr          ? own->id.value()
+                                 : wishes.server_id != 0 ? wishes.server_id
+                                                         : free_number(members);
     const std::string host = wishes.own_address.find(':') == std::string::npos
                                  ? wishes.own_address
                                  : "[" + wishes.own_address + "]";

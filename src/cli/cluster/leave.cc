@@ -3,7 +3,8 @@
 //   1. its agent takes no new tasks, and what runs there starts elsewhere first
 //   2. its coordinator leaves the ensemble, if the others are a quorum
 //   3. its servers stop and are disabled, its tasks end
-//   4. what they kept is set aside, as PATH.left or, beside an earlier one, PATH.left.N
+//   4. it gives up the secrets key, and has its certificate revoked
+//   5. what they kept is set aside, as PATH.left or, beside an earlier one, PATH.left.N
 //
 // Before the first step it looks whether that harms: who has data here alone is named.
 #include <fmt/format.h>
@@ -16,11 +17,13 @@
 #include <set>
 
 #include "cli/client/cluster_view.h"
+#include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/client/word.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/drain.h"
 #include "cli/cluster/ensemble.h"
+#include "cli/cluster/join_key.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/join_start.h"
 #include "cli/cluster/local_volumes.h"
@@ -29,6 +32,7 @@
 #include "cli/config/flags.h"
 #include "cli/config/installed.h"
 #include "cli/config/secret_file.h"
+#include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
 #include "orchestration/agent/meter.h"
 #include "platform/machine/posix/proc.h"
@@ -125,6 +129,7 @@ class Leave {
     if (const int code = stop(); code != exit_success) {
       return code;
     }
+    give_up_access();
     if (const Status moved = set_state_aside(); !moved.ok()) {
       return fail("leave", moved.error());
     }
@@ -379,6 +384,41 @@ class Leave {
                                "synod-agent.service", "synod-services.service",
                                "synod-master.service", "synod-coordinator.service"});
     return stopped.ok() ? end_installed_tasks(session_) : fail("leave", stopped.error());
+  }
+
+  // Neither failure keeps the machine from leaving.
+  void give_up_access() {
+    if (is_last_) {
+      return;
+    }
+    Target others;
+    others.zk = zkclient::whole_text(others_);
+    const std::string key = units_ ? installed_secrets_key : secrets_key_in(target_.directory);
+    if (number_) {
+      const std::string super = login().substr(login().find(':') + 1);
+      const KeyRequest request{others.zk, others_.path, super, key, units_ ? installed_user : ""};
+      // The others may be electing a master in place of this one.
+      Result<bool> erased = false;
+      wait_until(Duration::seconds(3), [&] {
+        erased = surrender_secrets_key(session_, request);
+        return erased.ok();
+      });
+      if (!erased.ok() || !*erased) {
+        std::printf(
+            " %s is kept, because no other master confirmed that it has this key: erase it "
+            "yourself\n",
+            key.c_str());
+      }
+    }
+    if (session_.tls().enabled()) {
+      session_.show({});  // the certificate speaks for itself
+      const Json body =
+          Json::object({{"address", ports::to_string(ports::HostPort{own_host_, agent_port})}});
+      const auto revoked = ask_rights(session_, others, "POST", "/synod/v1/tls/leave", body);
+      std::puts(revoked.ok()
+                    ? " its certificate is revoked"
+                    : (" its certificate stays valid: " + revoked.error().message).c_str());
+    }
   }
 
   // A machine that joins again begins anew; what lay here may still be wanted by somebody.

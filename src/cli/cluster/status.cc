@@ -192,7 +192,7 @@ int print_path(const Json& merged, const std::string& path) {
 }
 
 // What coordinators themselves say is wrong with them, a line each: why they do not serve, a full
-// disk, rot. Whoever does not answer is silent here too.
+// disk, rot; and why TLS with them fails. Whoever does not answer is silent here too.
 std::string coordinator_lines(Session& session, const Target& target) {
   std::string text;
   for (const std::string& server : target.coordinators) {
@@ -200,6 +200,11 @@ std::string coordinator_lines(Session& session, const Target& target) {
     const auto answer =
         at.ok() ? ask_word(session, *at, "mntr", word_patience) : Result<std::string>(at.error());
     if (!answer.ok()) {
+      const bool failed_tls =
+          answer.error().code == ErrorCode::io && at.ok() && session.tls_towards(*at).enabled();
+      text += failed_tls ? fmt::format("          {}: {}\n", name_of(target, server),
+                                       answer.error().message)
+                         : "";
       continue;
     }
     auto lines = lines_of_mntr(*answer);

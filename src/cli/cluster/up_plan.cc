@@ -146,8 +146,10 @@ class Planner {
       const std::string data = plan_.directory + "/" + id;
       plan_.files[data + "/zoo.cfg"] = fmt::format(
           "# Written by `synod up`.\ntickTime=500\ninitLimit=20\nsyncLimit=10\ndataDir={}\n"
-          "{}maxSessionTimeout=40000\n4lw.commands.whitelist=*\nsynod.rights=/mesos.rights\n{}",
-          data, client_port(ports_.client + i), servers);
+          "{}maxSessionTimeout=40000\n4lw.commands.whitelist=*\nsynod.rights=/mesos.rights\n"
+          // The client port's number, so that --base-port needs no more of them.
+          "metricsProvider.httpHost=127.0.0.2\nmetricsProvider.httpPort={}\n{}",
+          data, client_port(ports_.client + i), ports_.client + i, servers);
       plan_.files[data + "/myid"] = std::to_string(i + 1) + "\n";
       add("coordinator", id, ports_.client + i, {"coordinator", "--config", data + "/zoo.cfg"});
     }
@@ -215,9 +217,11 @@ class Planner {
 
   void services() {
     for (std::int64_t i = 0; i < options_.services; ++i) {
-      add("services", fmt::format("s{}", i + 1), ports_.services + i,
-          {"services", "--zk=" + zk_to_write(), "--ip=127.0.0.1",
-           fmt::format("--port={}", ports_.services + i), "--zk_session_timeout=2secs"});
+      const std::string id = fmt::format("s{}", i + 1);
+      add("services", id, ports_.services + i,
+          {"services", "--zk=" + zk_to_write(), "--work_dir=" + plan_.directory + "/" + id,
+           "--ip=127.0.0.1", fmt::format("--port={}", ports_.services + i),
+           "--zk_session_timeout=2secs"});
     }
   }
 

@@ -1,0 +1,154 @@
+// `synod doctor`: gathers what the production checklist asks about, and prints the findings.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/notices.h"
+#include "cli/client/without_quorum.h"
+#include "cli/client/word.h"
+#include "cli/cluster/doctor_checks.h"
+#include "cli/config/backup_order.h"
+#include "cli/config/commands.h"
+#include "cli/config/flags.h"
+#include "cli/config/typed.h"
+#include "platform/http/printable.h"
+
+namespace synod::cli {
+namespace {
+
+void examine_agent(Session& session, const ClusterView& view, const json::Value& agent,
+                   DoctorFacts* facts) {
+  ServerFacts server{"agent " + std::string(agent["name"].as_string())};
+  const std::int64_t before = session.lane().wall().millis;
+  const auto node =
+      session.get(view.master_leader(),
+                  fmt::format("/synod/v1/agents/{}/synod/v1/node", agent["id"].as_string()));
+  const std::int64_t after = session.lane().wall().millis;
+  if (!node.ok() && node.error().code != ErrorCode::not_found) {
+    facts->unanswered.push_back(server.name + ": " + node.error().message);
+    return;
+  }
+  server.version = node.ok() ? (*node)["version"].as_string() : "0.4.0 or earlier";
+  if (node.ok()) {
+    server.descriptors_max = (*node)["descriptors_max"].as_int(INT64_MAX);
+    server.clock_offset_ms = (*node)["now_at_ms"].as_int() - (before + after) / 2;
+    server.clock_error_ms = (after - before) / 2;
+    server.disk_total_bytes = (*node)["disk_total_bytes"].as_int();
+    server.disk_available_bytes = (*node)["disk_available_bytes"].as_int();
+  }
+  facts->agents.push_back(std::move(server));
+}
+
+// One that is down is a finding of the quorum's check.
+void examine_coordinator(Session& session, const Target& target, const json::Value& coordinator,
+                         DoctorFacts* facts) {
+  const std::string address(coordinator["address"].as_string());
+  const auto at = ports::parse_host_port(address, 0);
+  if (!at.ok() || coordinator["state"].as_string() == "unreachable") {
+    return;
+  }
+  ServerFacts server{"coordinator " + name_of(target, address)};
+  auto lines = lines_of_mntr(ask_word(session, *at, "mntr", Duration::seconds(2)).value_or(""));
+  if (lines.empty()) {
+    facts->unanswered.push_back(server.name + " does not answer mntr from here");
+    return;
+  }
+  server.version = lines["zk_version"].substr(0, lines["zk_version"].find(", built"));
+  server.is_disk_full = lines["zk_synod_disk_full"] == "1";
+  if (const auto limit = lines.find("zk_max_file_descriptor_count"); limit != lines.end()) {
+    server.descriptors_max = std::strtoll(limit->second.c_str(), nullptr, 10);
+  }
+  facts->coordinators.push_back(std::move(server));
+}
+
+DoctorFacts examine(Session& session, const Target& target, const ClusterView& view) {
+  DoctorFacts facts;
+  facts.view = view.json;
+  facts.notices = gather_notices(session, target, view);
+  facts.is_local =
+      target.file && !target.joined && target.zk.find("//127.0.0.1:") != std::string::npos;
+  facts.masters_use_tls = session.tls().enabled();
+  const auto zk = zkclient::parse_connect_string(target.zk);
+  // With --master alone, they are asked as the master is.
+  if (!zk.ok() && facts.masters_use_tls) {
+    session.reach_coordinators_as("zk://localhost:2181?any_host=true&tls=" + target.tls);
+  }
+  for (const json::Value& coordinator : view.json["coordinators"].items()) {
+    examine_coordinator(session, target, coordinator, &facts);
+  }
+  facts.coordinators_use_tls =
+      zk.ok() ? zk->tls.enabled() : facts.masters_use_tls && !facts.coordinators.empty();
+  if (view.master_leader().empty()) {
+    return facts;
+  }
+  const auto ask = [&](const std::string& path) {
+    auto answer = ask_master(session, target, path);
+    if (!answer.ok()) {
+      facts.unanswered.push_back(path + ": " + answer.error().message);
+    }
+    return std::move(answer).value_or({});
+  };
+  facts.rights = ask("/synod/v1/rights");
+  facts.backup = ask(backup_route);
+  facts.frameworks = ask("/frameworks");
+  facts.tls = facts.masters_use_tls ? ask("/synod/v1/tls") : json::Value();
+  for (const json::Value& agent : view.json["agents"].items()) {
+    const std::string_view state = agent["state"].as_string();
+    if (state == "active" || state == "draining" || state == "deactivated") {
+      examine_agent(session, view, agent, &facts);
+    }
+  }
+  return facts;
+}
+
+void print_findings(const std::vector<Finding>& findings, bool as_json) {
+  json::Value rows = json::Value::array();
+  for (const Finding& one : findings) {
+    rows.push(json::Value::object(
+        {{"check", one.check}, {"ok", one.fix.empty()}, {"text", one.text}, {"fix", one.fix}}));
+    if (!as_json) {
+      std::printf(" %-4s %-12s  %s\n", one.fix.empty() ? "ok" : "FAIL", one.check.c_str(),
+                  http::printable(one.text).c_str());
+    }
+    if (!as_json && !one.fix.empty()) {
+      std::printf("%20sfix: %s\n", "", as_typed(http::printable(one.fix)).c_str());
+    }
+  }
+  if (as_json) {
+    std::printf("%s\n", json::to_pretty_string(json::Value::object({{"checks", rows}})).c_str());
+  }
+}
+
+}  // namespace
+
+int doctor_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  Flags flags("doctor");
+  add_target_flags(flags, &options);
+  flags.footer("It changes nothing, and exits with 1 if any check fails.");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  Session session;
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("doctor", target.error());
+  }
+  if (const auto trouble = quorum_trouble(session, *target)) {
+    return fail("doctor", {ErrorCode::unreachable, *trouble}, "synod status");
+  }
+  const auto view = read_cluster_view(session, *target);
+  if (!view.ok()) {
+    return fail("doctor", view.error());
+  }
+  const std::vector<Finding> findings = diagnose(examine(session, *target, *view));
+  print_findings(findings, options.output == "json");
+  return std::ranges::all_of(findings, [](const Finding& one) { return one.fix.empty(); })
+             ? exit_success
+             : exit_failed;
+}
+
+}  // namespace synod::cli

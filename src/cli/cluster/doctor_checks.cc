@@ -1,0 +1,274 @@
+#include "cli/cluster/doctor_checks.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "cli/client/cluster_view.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr std::int64_t backup_age_max_ms = std::int64_t{25} * 3600 * 1000;  // daily, and an hour
+constexpr std::int64_t clock_skew_max_ms = 2000;
+constexpr std::int64_t descriptors_min = 65'536;
+constexpr std::int64_t disk_free_percent_min = 10;
+
+std::string first_few(const std::vector<std::string>& names) {
+  constexpr std::size_t named_max = 5;
+  const std::size_t shown = std::min(names.size(), named_max);
+  return fmt::format(
+      "{}{}", fmt::join(names.begin(), names.begin() + static_cast<std::ptrdiff_t>(shown), ", "),
+      shown == names.size() ? "" : fmt::format(" and {} more", names.size() - shown));
+}
+
+class Checklist {
+ public:
+  explicit Checklist(const DoctorFacts& facts) : facts_(facts), servers_(facts.agents) {
+    servers_.insert(servers_.end(), facts.coordinators.begin(), facts.coordinators.end());
+  }
+
+  std::vector<Finding> run() {
+    check_quorum();
+    check_tls();
+    check_certificates();
+    check_descriptors();
+    check_disks();
+    check_versions();
+    if (!facts_.view["masters"].items().empty()) {
+      check_health();
+      check_access();
+      check_backup();
+      check_clocks();
+      check_root();
+    }
+    for (const json::Value& notice : facts_.notices.items()) {
+      if (!is_about(notice, "certificate_") && !is_about(notice, "root_")) {
+        add_notice("security", notice);
+      }
+    }
+    for (const std::string& why : facts_.unanswered) {
+      add("unchecked", why, "see synod status; with access control on, log in as an owner of /");
+    }
+    return std::move(findings_);
+  }
+
+ private:
+  static bool is_about(const json::Value& notice, std::string_view prefix) {
+    return notice["id"].as_string().starts_with(prefix);
+  }
+
+  void add(const char* check, std::string text, std::string fix = "") {
+    findings_.push_back({check, std::move(text), std::move(fix)});
+  }
+
+  void add_notice(const char* check, const json::Value& notice) {
+    add(check, std::string(notice["text"].as_string()), std::string(notice["step"].as_string()));
+  }
+
+  void add_notices(const char* check, std::string_view prefix) {
+    for (const json::Value& notice : facts_.notices.items()) {
+      if (is_about(notice, prefix)) {
+        add_notice(check, notice);
+      }
+    }
+  }
+
+  void pass_unless_found(const char* check, const std::string& text) {
+    if (findings_.empty() || findings_.back().check != check) {
+      add(check, text);
+    }
+  }
+
+  void check_quorum() {
+    std::map<std::string, std::size_t> by_host;
+    std::size_t voters = 0;
+    std::size_t most = 0;
+    std::vector<std::string> down;
+    for (const json::Value& one : facts_.view["coordinators"].items()) {
+      const std::string_view address = one["address"].as_string();
+      if (one["state"].as_string() == "unreachable") {
+        down.emplace_back(address);
+      }
+      if (one["state"].as_string() != "observer") {
+        ++voters;
+        const std::string host(address.substr(0, address.rfind(':')));
+        most = std::max(most, ++by_host[host.starts_with("127.") ? "localhost" : host]);
+      }
+    }
+    const std::string text =
+        fmt::format("{} coordinator{} on {} machine{}", voters, voters == 1 ? "" : "s",
+                    by_host.size(), by_host.size() == 1 ? "" : "s");
+    if (2 * (voters - most) <= voters) {
+      const std::string any = by_host.empty() ? "HOST" : by_host.begin()->first;
+      add("quorum", text + ": the loss of one machine stops the cluster",
+          facts_.is_local ? "`synod up` is for one machine. Create a cluster that can grow: synod "
+                            "join --first ADDRESS"
+                          : "on more machines, until there are three: synod join " + any +
+                                " --coordinator --auth digest:super:PASSWORD");
+    }
+    if (!down.empty()) {
+      add("quorum", "no response from " + first_few(down),
+          "start it, or remove it: synod zk reconfig --remove N --auth digest:super:PASSWORD");
+    }
+    pass_unless_found("quorum", text);
+  }
+
+  void check_health() {
+    for (const json::Value& problem : facts_.view["health"]["problems"].items()) {
+      add("health", std::string(problem["text"].as_string()), "synod explain");
+    }
+    pass_unless_found("health", "all servers and apps are healthy");
+  }
+
+  void check_tls() {
+    const bool has_masters = !facts_.view["masters"].items().empty();
+    if (facts_.coordinators_use_tls && (facts_.masters_use_tls || !has_masters)) {
+      add("tls", "all servers use mutual TLS");
+      return;
+    }
+    add("tls",
+        facts_.masters_use_tls
+            ? "the coordinators use plaintext"
+            : "the servers use plaintext: anyone who reaches them has full access",
+        facts_.is_local
+            ? "create the cluster with synod up --secure"
+            : "synod tls init HOST,ADDRESS..., and configure each server as docs/tls.md describes");
+  }
+
+  void check_certificates() {
+    add_notices("certificates", "certificate_");
+    if (!facts_.tls.is_null() && !facts_.tls["automatic"].as_bool() && !facts_.is_local) {
+      add("certificates", "node certificates are neither renewed automatically nor revocable",
+          "with Synod's own CA, in its directory: synod tls auto");
+    }
+    if (facts_.masters_use_tls || facts_.coordinators_use_tls) {
+      pass_unless_found("certificates", "none is about to expire");
+    }
+  }
+
+  void check_access() {
+    if (facts_.rights["state"].as_string() == "on") {
+      add("access", "access control is on");
+    } else if (!facts_.rights.is_null()) {
+      add("access", "access control is off", "synod acl on --admin NAME");
+    }
+  }
+
+  void check_backup() {
+    const std::int64_t last = facts_.backup["last_at_ms"].as_int();
+    const std::int64_t age = std::max<std::int64_t>(facts_.view["now_at_ms"].as_int() - last, 0);
+    if (!facts_.backup.is_null()) {
+      add("backup",
+          last == 0 ? "there is no backup" : "the last backup is " + age_in_words(age) + " old",
+          age > backup_age_max_ms ? "synod cluster backup FILE, and schedule it: systemctl enable "
+                                    "--now synod-backup.timer"
+                                  : "");
+    }
+  }
+
+  // Only a difference that the round trips cannot explain counts.
+  void check_clocks() {
+    const ServerFacts* ahead = nullptr;
+    const ServerFacts* behind = nullptr;
+    const auto least = [](const ServerFacts* one) {
+      return one->clock_offset_ms.value_or(0) - one->clock_error_ms;
+    };
+    const auto most = [](const ServerFacts* one) {
+      return one->clock_offset_ms.value_or(0) + one->clock_error_ms;
+    };
+    for (const ServerFacts& one : facts_.agents) {
+      if (one.clock_offset_ms) {
+        ahead = ahead == nullptr || least(&one) > least(ahead) ? &one : ahead;
+        behind = behind == nullptr || most(&one) < most(behind) ? &one : behind;
+      }
+    }
+    if (ahead != nullptr && behind != nullptr && least(ahead) - most(behind) > clock_skew_max_ms) {
+      add("clocks",
+          fmt::format("{} is {} ahead of {}", ahead->name,
+                      span_in_words(least(ahead) - most(behind)), behind->name),
+          "on both machines: timedatectl set-ntp true");
+    } else if (ahead != nullptr) {
+      add("clocks", "the agents' clocks agree within 2 s");
+    }
+  }
+
+  void check_disks() {
+    for (const ServerFacts& one : servers_) {
+      const std::int64_t percent =
+          one.disk_total_bytes == 0 ? 100 : one.disk_available_bytes * 100 / one.disk_total_bytes;
+      if (one.is_disk_full || percent < disk_free_percent_min) {
+        add("disk",
+            fmt::format("{} has {}% of its disk free", one.name, one.is_disk_full ? 0 : percent),
+            "free space there; the volumes' sizes are in synod volume ls");
+      }
+    }
+    pass_unless_found("disk", "no disk is nearly full");
+  }
+
+  void check_descriptors() {
+    std::vector<std::string> low;
+    for (const ServerFacts& one : servers_) {
+      if (one.descriptors_max.value_or(descriptors_min) < descriptors_min) {
+        low.push_back(fmt::format("{} ({})", one.name, one.descriptors_max.value_or(0)));
+      }
+    }
+    if (!low.empty()) {
+      add("descriptors", "the open file limit is low for " + first_few(low),
+          "start the server after ulimit -n 65536, or with LimitNOFILE=1048576 in its unit");
+    }
+    pass_unless_found("descriptors", "the open file limits are at least 65536");
+  }
+
+  void check_versions() {
+    for (const auto* servers : {&facts_.agents, &facts_.coordinators}) {
+      std::map<std::string, std::vector<std::string>> by_version;
+      for (const ServerFacts& one : *servers) {
+        by_version[one.version].push_back(one.name);
+      }
+      std::vector<std::string> groups;
+      groups.reserve(by_version.size());
+      for (const auto& [version, names] : by_version) {
+        groups.push_back(first_few(names) + ": " + version);
+      }
+      if (groups.size() > 1) {
+        add("versions", fmt::format("releases are mixed ({})", fmt::join(groups, "; ")),
+            "finish the upgrade, one machine at a time: apt install ./synod_VERSION_amd64.deb");
+      }
+    }
+    pass_unless_found("versions", "agents, and coordinators, run one release");
+  }
+
+  void check_root() {
+    add_notices("root", "root_");
+    std::vector<std::string> tasks;
+    for (const json::Value& framework : facts_.frameworks["frameworks"].items()) {
+      for (const json::Value& task : framework["tasks"].items()) {
+        if ((task.find("user") != nullptr ? task : framework)["user"].as_string() == "root") {
+          tasks.emplace_back(task["name"].as_string());
+        }
+      }
+    }
+    // With access control on, the namespace decides, and the notices say so.
+    if (!tasks.empty() && facts_.rights["state"].as_string() != "on") {
+      add("root", "tasks run as root: " + first_few(tasks),
+          "set \"user\" in the app, then synod apply FILE");
+    }
+    if (!facts_.frameworks.is_null()) {
+      pass_unless_found("root", "no task is set to run as root");
+    }
+  }
+
+  const DoctorFacts& facts_;
+  std::vector<ServerFacts> servers_;
+  std::vector<Finding> findings_;
+};
+
+}  // namespace
+
+std::vector<Finding> diagnose(const DoctorFacts& facts) { return Checklist(facts).run(); }
+
+}  // namespace synod::cli

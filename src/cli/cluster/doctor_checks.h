@@ -1,0 +1,52 @@
+// The production checklist of `synod doctor`, as judgements of facts that were gathered.
+//
+// Source  docs/production.md.
+// Purity  Functions of their arguments.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "platform/json/value.h"
+
+namespace synod::cli {
+
+// An agent or a coordinator. What it does not report is absent.
+struct ServerFacts {
+  std::string name;  // "agent a1"
+  std::string version = {};
+  std::optional<std::int64_t> descriptors_max = {};
+  std::optional<std::int64_t> clock_offset_ms = {};  // from this machine's
+  std::int64_t clock_error_ms = 0;
+  std::int64_t disk_total_bytes = 0;
+  std::int64_t disk_available_bytes = 0;
+  bool is_disk_full = false;
+};
+
+struct DoctorFacts {
+  json::Value view;       // /synod/v1/cluster
+  json::Value notices;    // as `synod status` gathers them
+  bool is_local = false;  // made by `synod up`
+  bool masters_use_tls = false;
+  bool coordinators_use_tls = false;
+  // Of the masters' routes; null if they did not answer.
+  json::Value rights;
+  json::Value tls;
+  json::Value backup;
+  json::Value frameworks;
+  std::vector<ServerFacts> agents;
+  std::vector<ServerFacts> coordinators;
+  std::vector<std::string> unanswered;  // what could not be asked, and why
+};
+
+struct Finding {
+  std::string check;
+  std::string text;
+  std::string fix;  // empty: the check has passed
+};
+
+std::vector<Finding> diagnose(const DoctorFacts& facts);
+
+}  // namespace synod::cli

@@ -1,0 +1,75 @@
+#include "cli/cluster/stored_cluster.h"
+
+#include <vector>
+
+#include "coordination/coordinator/zookeeper/authentication.h"
+#include "orchestration/rights/keeper.h"
+
+namespace synod::cli {
+namespace {
+
+std::vector<std::string> child_names(const znode::State& state, const std::string& path) {
+  std::vector<std::string> names;
+  const znode::Node* node = state.tree().find(path);
+  if (const znode::ChildList* children = node == nullptr ? nullptr : node->children()) {
+    for (znode::ChildList::Place at; children->at(at) != nullptr; at = children->next(at)) {
+      names.emplace_back(children->at(at)->name());
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+bool StoredCluster::is_open_to(const std::string& login) const {
+  return logins.empty() || logins.contains(coordinator::digest_identity(login));
+}
+
+StoredCluster stored_cluster(const znode::State& state, const std::string& path) {
+  StoredCluster stored;
+  const std::string rights = path + rights::records_path;
+  stored.has_masters = state.tree().find(path + ".synod") != nullptr;
+  for (const std::string& closed : {rights, path + ".synod"}) {
+    const znode::Node* node = state.tree().find(closed);
+    for (const auto& entry : node == nullptr ? zkwire::AclList() : *state.tree().acl_of(*node)) {
+      if (entry.id.scheme == "digest") {
+        stored.logins.insert(entry.id.id);
+      }
+    }
+  }
+  for (const std::string& name : child_names(state, rights + "/sealed")) {
+    stored.key_ids.insert(name.substr(name.rfind('.') + 1));
+  }
+  for (const std::string& name : child_names(state, path + ".services")) {
+    stored.apps += name.starts_with('@') ? 0 : 1;
+    stored.jobs += name.starts_with("@job.") ? 1 : 0;
+  }
+  stored.users = child_names(state, rights + "/names").size();
+  stored.tokens = child_names(state, rights + "/tokens").size();
+  stored.secrets = child_names(state, rights + "/secrets").size();
+  return stored;
+}
+
+Status forget_agents(znode::State& state, const std::string& path, WallTime now) {
+  constexpr std::uint32_t minter = UINT32_MAX;  // no server's
+  constexpr std::size_t password_size = 16;
+  const znode::BatchHeader header{now, znode::rules_version_max, {}};
+  znode::Command command;
+  command.session = SessionId(state.highest_session_of(minter) + 1);
+  command.request = znode::CreateSession{minter, 1000, Bytes(password_size, '\0'), 1};
+  command.generation = state.apply(header, command).outcome.generation;
+  command.identities = {{"super", ""}};
+  const std::string agents = path + ".synod/agents/";
+  for (const std::string& bucket : child_names(state, path + ".synod/agents")) {
+    command.sequence = Sequence(command.sequence.value() + 1);
+    command.request =
+        znode::ClientWrite{zkwire::OpCode::remove, zkwire::PathVersionRequest{agents + bucket, -1}};
+    state.apply(header, command);
+    if (state.tree().find(agents + bucket) != nullptr) {
+      return Error{ErrorCode::internal, "the former agents cannot be removed from the state"};
+    }
+  }
+  return {};
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,36 @@
+// What a coordinator's state says of the cluster in it, read without any server running.
+//
+// Purity  Functions of their arguments.
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "coordination/znode/state.h"
+#include "platform/base/instant.h"
+#include "platform/base/result.h"
+
+namespace synod::cli {
+
+struct StoredCluster {
+  bool has_masters = false;
+  std::set<std::string> logins;   // digest identities that may read it; empty: everybody may
+  std::set<std::string> key_ids;  // of the keys that its secrets need
+  std::size_t apps = 0;
+  std::size_t jobs = 0;
+  std::size_t users = 0;
+  std::size_t tokens = 0;
+  std::size_t secrets = 0;
+
+  // `login`: user:password, as the masters show it.
+  bool is_open_to(const std::string& login) const;
+};
+
+// `path`: the masters' znode, "/mesos".
+StoredCluster stored_cluster(const znode::State& state, const std::string& path);
+
+// Masters then wait for no agent, and report its tasks as lost at once. Leaves a session open.
+Status forget_agents(znode::State& state, const std::string& path, WallTime now);
+
+}  // namespace synod::cli
