@@ -10,11 +10,13 @@ int attach_main(const std::vector<std::string>& arguments);
 int audit_main(const std::vector<std::string>& arguments);
 int backup_main(const std::vector<std::string>& arguments);
 int bind_main(const std::vector<std::string>& arguments);
+int cluster_main(const std::vector<std::string>& arguments);
 int complete_main(const std::vector<std::string>& arguments);
 int completion_main(const std::vector<std::string>& arguments);
 int coordinator_main(const std::vector<std::string>& arguments);
 int data_main(const std::vector<std::string>& arguments);
 int dataplane_main(const std::vector<std::string>& arguments);
+int doctor_main(const std::vector<std::string>& arguments);
 int down_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
 int exec_main(const std::vector<std::string>& arguments);
@@ -65,6 +67,7 @@ int up_main(const std::vector<std::string>& arguments);
 int user_main(const std::vector<std::string>& arguments);
 int validate_main(const std::vector<std::string>& arguments);
 int version_main(const std::vector<std::string>& arguments);
+int volume_main(const std::vector<std::string>& arguments);
 int whoami_main(const std::vector<std::string>& arguments);
 int zk_main(const std::vector<std::string>& arguments);
 
@@ -76,11 +79,13 @@ std::span<const Command> commands() {
       {"audit", audit_main},
       {"backup", backup_main},
       {"bind", bind_main},
+      {"cluster", cluster_main},
       {"complete", complete_main},
       {"completion", completion_main},
       {"coordinator", coordinator_main},
       {"data", data_main},
       {"dataplane", dataplane_main},
+      {"doctor", doctor_main},
       {"down", down_main},
       {"drain", drain_main},
       {"exec", exec_main},
@@ -131,6 +136,7 @@ std::span<const Command> commands() {
       {"user", user_main},
       {"validate", validate_main},
       {"version", version_main},
+      {"volume", volume_main},
       {"whoami", whoami_main},
       {"zk", zk_main},
   };

@@ -1,6 +1,8 @@
 // `synod backup` gathers what one server of a live ensemble has on its disk, and verifies it;
 // `synod restore` makes directories for a new ensemble from it, as of any moment that it covers.
 #include <fmt/format.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <charconv>
 #include <cstdio>
@@ -11,13 +13,16 @@
 
 #include "cli/client/session.h"
 #include "cli/client/word.h"
+#include "cli/cluster/stored_cluster.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/zoo_config_file.h"
 #include "cli/data/archive.h"
 #include "cli/data/recover.h"
+#include "coordination/coordinator/config/tls_keys.h"
 #include "coordination/storage/snapshot_file.h"
 #include "platform/base/text/utc.h"
+#include "platform/machine/posix/descriptor.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::cli {
@@ -40,12 +45,31 @@ Result<Zxid> parse_zxid(std::string text) {
   return Zxid(static_cast<std::int64_t>(number));
 }
 
+// A server that serves only TLS is shown its own certificate. `password` is an empty file.
+Status show_own_certificate(Session& session, const ports::Tls& own,
+                            const machine::Descriptor& password) {
+  const std::string& word = own.certificate_password.text;
+  if (::write(password.get(), word.data(), word.size()) != static_cast<ssize_t>(word.size())) {
+    return Error{ErrorCode::io, "the key store's password cannot be passed on"};
+  }
+  const std::string& named = own.certificate_password.path;
+  session.reach_coordinators_as(fmt::format(
+      "zk://localhost:2181?tls={}&ca=*&any_host=true&tls_password={}", own.certificate_path,
+      named.empty() ? fmt::format("/proc/self/fd/{}", password.get()) : named));
+  return {};
+}
+
 // What the server that runs has applied, so that it was chosen; nothing if none answers.
 Result<std::optional<Zxid>> ask_applied(Session& session, const coordinator::ZooConfig& config) {
-  const std::string& host = config.client_port_address;
-  const bool any = host == "0.0.0.0" || host == "::";
-  const auto answer = ask_word(session, {any ? "127.0.0.1" : host, config.client_port.value_or(0)},
-                               "mntr", word_timeout);
+  const bool by_tls = !config.client_port.has_value();
+  ports::HostPort at{by_tls ? config.secure_client_port_address : config.client_port_address,
+                     (by_tls ? config.secure_client_port : config.client_port).value_or(0)};
+  at.host = at.host == "0.0.0.0" || at.host == "::" ? "127.0.0.1" : at.host;
+  const machine::Descriptor password(::memfd_create("password", MFD_CLOEXEC));
+  if (by_tls) {
+    SYNOD_TRY(show_own_certificate(session, coordinator::client_tls_of(config), password));
+  }
+  const auto answer = ask_word(session, at, "mntr", word_timeout);
   if (!answer.ok()) {
     return std::optional<Zxid>{};
   }
@@ -133,9 +157,9 @@ Result<int> back_up(Session& session, const std::string& config_path, const std:
               archive.c_str(), zxid_text(manifest.zxid).c_str(),
               static_cast<unsigned long long>(manifest.slot.value()),
               static_cast<unsigned long long>(replayed.state.counts().nodes),
-              applied.has_value()
-                  ? ""
-                  : "; the server is not running: writes not known to be committed are omitted");
+              applied.has_value() ? ""
+                                  : "; the server is not running, or does not answer: writes not "
+                                    "known to be committed are omitted");
   if (copied.gap) {
     std::fputs(fmt::format("synod backup: gap after zxid {}: more was written since then than the "
                            "server retains for backups, so points in that range cannot be "
@@ -219,6 +243,16 @@ Error missing_error(ports::Disk& disk, const std::string& archive,
           say_next_moment(disk, archive, replayed.missing_through))};
 }
 
+void print_cluster_needs(const znode::State& state) {
+  const StoredCluster stored = stored_cluster(state, "/mesos");
+  if (stored.has_masters && !stored.logins.empty()) {
+    std::printf(
+        "It holds the state of a Synod cluster, whose masters need their old password%s. If `synod "
+        "join` made that cluster: synod join --first ADDRESS --auth digest:super:OLD_PASSWORD\n",
+        stored.secrets == 0 ? "" : " and the old secrets key");
+  }
+}
+
 Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
   ports::Disk& disk = machine.disk();
   SYNOD_TRY_ASSIGN(const auto manifest, read_manifest(disk, flags.from));
@@ -275,6 +309,7 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
       time_text(whole ? manifest->time : replayed.time).c_str(),
       static_cast<unsigned long long>(replayed.state.counts().nodes),
       zxid_text(replayed.state.last_zxid()).c_str());
+  print_cluster_needs(replayed.state);
   return exit_success;
 }
 

@@ -1,0 +1,238 @@
+// `synod cluster restore`: the backup becomes the data of a new cluster, which is then started in
+// the way in which the old one was made.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+
+#include "cli/client/typed_secret.h"
+#include "cli/cluster/join.h"
+#include "cli/cluster/join_plan.h"
+#include "cli/cluster/join_start.h"
+#include "cli/cluster/set_aside.h"
+#include "cli/cluster/stored_cluster.h"
+#include "cli/config/commands.h"
+#include "cli/config/installed.h"
+#include "cli/config/secret_file.h"
+#include "cli/config/secrets_key.h"
+#include "cli/config/typed.h"
+#include "cli/data/cluster_backup.h"
+#include "cli/data/recover.h"
+#include "platform/machine/crypto/certificate_facts.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::cli {
+namespace {
+
+// How the restored cluster is started; `main` is nullptr if its operator does that.
+struct RestoredStart {
+  CommandMain main = nullptr;
+  std::vector<std::string> arguments;
+};
+
+class ClusterRestore {
+ public:
+  ClusterRestore(Session& session, const ClusterFlags& flags)
+      : session_(session), disk_(session.machine().disk()), flags_(flags) {}
+
+  Result<RestoredStart> run() {
+    SYNOD_TRY(open());
+    const bool is_joined = login_ != credentials_;
+    const bool is_local = backup_.manifest["local"].as_bool();
+    if (is_local ? !flags_.ip.empty() : flags_.base_port != 0) {
+      return Error{ErrorCode::invalid_argument,
+                   is_local ? "--ip does not apply: `synod up` made this cluster"
+                            : "--base-port applies only to a cluster that `synod up` made"};
+    }
+    units_ = is_joined && flags_.target.directory.empty() && has_units(disk_);
+    directory_ = absolute_path(flags_.target.directory.empty() ? default_directory()
+                                                               : flags_.target.directory);
+    if (is_local) {
+      return restore_local();
+    }
+    if (is_joined) {
+      return restore_joined();
+    }
+    SYNOD_TRY(write_data({directory_ + "/c1"}));
+    std::printf(" next     start server 1 with dataDir=%s/c1, and masters with --secrets_key=%s\n",
+                directory_.c_str(), secrets_key_in(directory_).c_str());
+    return RestoredStart();
+  }
+
+ private:
+  Status open() {
+    SYNOD_TRY(disk_.open(flags_.file, ports::OpenMode::read));
+    std::string given = flags_.auth;
+    if (given.empty() && ::isatty(STDIN_FILENO) != 0) {
+      SYNOD_TRY_ASSIGN(given, typed_secret(session_, "Password of the old cluster's super user"));
+    }
+    if (given.empty()) {
+      return Error{
+          ErrorCode::invalid_argument,
+          "the backup is encrypted with the password of the old cluster's super user: pass "
+          "--auth digest:super:PASSWORD, or --auth file:///PATH of the file that you kept"};
+    }
+    credentials_ = credentials_in(given);
+    Error last;
+    for (const std::string& login : logins_of(credentials_)) {
+      auto opened = open_backup(disk_, flags_.file, login);
+      if (opened.ok()) {
+        backup_ = *std::move(opened);
+        login_ = login;
+        return {};
+      }
+      last = with_context(flags_.file, opened.error());
+      if (last.code != ErrorCode::permission_denied) {
+        break;
+      }
+    }
+    return last;
+  }
+
+  std::string masters_path() const { return std::string(backup_.manifest["path"].as_string()); }
+
+  // One directory for each voter.
+  Status write_data(const std::vector<std::string>& directories) {
+    std::vector<NodeId> members;
+    for (const std::string& directory : directories) {
+      if (disk_.exists(directory + "/log").value_or(true)) {
+        return Error{
+            ErrorCode::already_exists,
+            directory +
+                " holds a coordinator's data, or cannot be read. Restore on a new "
+                "machine or with another --dir, or stop the servers and move their state away"};
+      }
+      members.emplace_back(static_cast<std::uint32_t>(members.size() + 1));
+    }
+    const std::string contents = contents_in_words(backup_);
+    SYNOD_TRY(write_secrets_key());
+    coordinator::Replayed replayed;
+    replayed.state = std::move(backup_.state);
+    SYNOD_TRY(forget_agents(replayed.state, masters_path(), session_.lane().wall()));
+    coordinator::Refounding founding = found_anew(session_.machine(), replayed, members);
+    for (std::size_t i = 0; i < members.size(); ++i) {
+      founding.node = members[i];
+      SYNOD_TRY(coordinator::write_founded(disk_,
+                                           {directories[i] + "/log", directories[i] + "/snapshots"},
+                                           replayed, founding, session_.lane().entropy().next()));
+    }
+    std::printf(
+        " restored %s\n lacks    the data of volumes; apps that have some wait for: synod volume "
+        "restore APP FILE\n"
+        " repeat   every revocation of a user, token or certificate since the backup\n",
+        contents.c_str());
+    std::fflush(stdout);
+    return {};
+  }
+
+  Status write_secrets_key() {
+    const std::string path = units_ ? installed_secrets_key : secrets_key_in(directory_);
+    const std::string keys(backup_.manifest["secrets_keys"].as_string());
+    if (!units_) {  // others pass through it to their tasks' sandboxes
+      std::error_code error;
+      std::filesystem::create_directories(directory_, error);
+    }
+    if (keys.empty()) {
+      return {};
+    }
+    if (disk_.exists(path).value_or(false)) {
+      SYNOD_TRY(set_aside(disk_, path));
+    }
+    return write_secret(path, keys, units_ ? installed_user : "");
+  }
+
+  Result<RestoredStart> restore_local() {
+    const bool is_secure = backup_.manifest["tls"].as_bool();
+    SYNOD_TRY(write_data({directory_ + "/c1", directory_ + "/c2", directory_ + "/c3"}));
+    // `synod up` keeps the password and replaces the rest.
+    SYNOD_TRY(write_secret(registry_file(directory_ + (is_secure ? "/tls" : "")),
+                           "zk://" + login_ + "@127.0.0.1:2181/mesos"));
+    RestoredStart start{
+        up_main,
+        {"--detach", "--dir=" + directory_, fmt::format("--base-port={}", flags_.base_port)}};
+    if (is_secure) {
+      start.arguments.emplace_back("--secure");
+    }
+    return start;
+  }
+
+  // The only one that is left of the machine's addresses, by its settings and its certificate.
+  Result<std::string> own_address(const std::string& tls) {
+    const std::string set = flags_.ip.empty() && units_ ? installed_ip(disk_) : "";
+    if (!flags_.ip.empty() || (!set.empty() && !ports::is_loopback({set, 0}))) {
+      return flags_.ip.empty() ? set : flags_.ip;
+    }
+    const auto certificates = machine::read_certificates(tls).value_or({});
+    std::vector<std::string> found;
+    for (const ports::Address& one : session_.machine().network().local_addresses()) {
+      const bool fits = certificates.empty()
+                            ? one.host.find(':') == std::string::npos
+                            : std::ranges::count(certificates.front().hosts, one.host) != 0;
+      if (fits && !ports::is_loopback(one)) {
+        found.push_back(one.host);
+      }
+    }
+    if (found.size() == 1) {
+      return found.front();
+    }
+    return Error{ErrorCode::invalid_argument,
+                 found.empty() && !tls.empty()
+                     ? tls + " names no address of this machine: synod tls init HOST,ADDRESS"
+                     : "by which address do the others reach this machine? Pass --ip ADDRESS"};
+  }
+
+  Result<RestoredStart> restore_joined() {
+    const std::string tls = own_tls(disk_);
+    if (backup_.manifest["tls"].as_bool() && tls.empty()) {
+      return Error{ErrorCode::invalid_argument,
+                   "this cluster uses TLS: set SYNOD_TLS to a node certificate of this machine. To "
+                   "create one, in the CA's directory: synod tls init HOST,ADDRESS"};
+    }
+    SYNOD_TRY_ASSIGN(const std::string address, own_address(tls));
+    const std::string data = units_ ? installed_data_dir : directory_ + "/c1";
+    SYNOD_TRY(write_data({data}));
+    SYNOD_TRY(write_secret(units_ ? joined_super_path : directory_ + "/super", credentials_));
+    RestoredStart start{join_main, {"--first", address, "--path=" + masters_path()}};
+    if (units_) {
+      SYNOD_TRY(run_program(session_, {"chown", "-R", std::string(installed_user) + ":", data}));
+    } else {
+      start.arguments.push_back("--dir=" + directory_);
+    }
+    return start;
+  }
+
+  Session& session_;
+  ports::Disk& disk_;
+  const ClusterFlags& flags_;
+  std::string credentials_;
+  std::string login_;
+  OpenedBackup backup_;
+  bool units_ = false;
+  std::string directory_;
+};
+
+}  // namespace
+
+int restore_cluster(const ClusterFlags& flags) {
+  const Result<RestoredStart> start = [&flags] {
+    Session session(LogLevel::error, machine::Others::nothing);
+    return ClusterRestore(session, flags).run();
+  }();
+  if (!start.ok()) {
+    return fail("cluster", start.error());
+  }
+  const int code = start->main == nullptr ? exit_success : start->main(start->arguments);
+  if (code != exit_success) {
+    std::fputs(
+        fmt::format("The data is restored. Once that is fixed: synod {} {}\n",
+                    start->main == join_main ? "join" : "up", fmt::join(start->arguments, " "))
+            .c_str(),
+        stderr);
+  }
+  return code;
+}
+
+}  // namespace synod::cli

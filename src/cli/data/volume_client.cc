@@ -1,0 +1,239 @@
+#include "cli/data/volume_client.h"
+
+#include <algorithm>
+
+#include "cli/client/services_client.h"
+#include "cli/cluster/drain.h"
+#include "orchestration/containerizer/container.h"
+#include "orchestration/containerizer/parameters.h"
+#include "orchestration/containerizer/volume_seeds.h"
+#include "orchestration/services/core/names.h"
+
+namespace synod::cli {
+namespace {
+
+// An agent may flush, measure or delete a large volume before it answers.
+constexpr Duration volume_call_patience = Duration::seconds(1800);
+
+StatefulApp stateful_app_from(const json::Value& row) {
+  StatefulApp app{std::string(row["app"].as_string()),
+                  row["is_pod"].as_bool(),
+                  row["instances"].as_int(),
+                  row["cpus"].as_double(),
+                  row["mem"].as_double(),
+                  {},
+                  {}};
+  for (const json::Value& one : row["persistent"].items()) {
+    app.volumes.push_back({false, std::string(one["path"].as_string()), one["size"].as_int()});
+  }
+  containerizer::Container container;
+  for (const json::Value& parameter : row["parameters"].items()) {
+    static_cast<void>(containerizer::apply_parameter(std::string(parameter["key"].as_string()),
+                                                     std::string(parameter["value"].as_string()),
+                                                     container));
+  }
+  for (const containerizer::Mount& mount : container.mounts) {
+    const auto is_it = [&](const AppVolume& one) {
+      return one.is_named && one.name == mount.source;
+    };
+    if (mount.is_named && !mount.source.empty() && std::ranges::none_of(app.volumes, is_it)) {
+      app.volumes.push_back({true, mount.source, 0});
+    }
+  }
+  for (const json::Value& one : row["homes"].items()) {
+    InstanceHome& home = app.homes[one["instance"].as_int()];
+    home.has_task = home.has_task || one["has_task"].as_bool();
+    if (home.agent_id.empty()) {
+      home.agent_id = one["agent_id"].as_string();
+      home.agent_name = one["agent"].as_string();
+    }
+  }
+  return app;
+}
+
+}  // namespace
+
+std::string volume_path(const StatefulApp& app, std::int64_t instance, const AppVolume& volume) {
+  return volume.is_named
+             ? "volumes/" + volume.name
+             : containerizer::seed_path(
+                   services::core::as_word(app.name) + "." + std::to_string(instance), volume.name);
+}
+
+bool is_volume_at(const StoredVolume& stored, const std::string& path) {
+  return stored.path == path || containerizer::matches_seed(stored.path, path);
+}
+
+json::Value VolumeClient::reachable_agent(const std::string& id) const {
+  for (const json::Value& agent : agents()) {
+    const std::string_view state = agent["state"].as_string();
+    if (agent["id"].as_string() == id &&
+        (state == "active" || state == "draining" || state == "deactivated")) {
+      return agent;
+    }
+  }
+  return {};
+}
+
+Result<json::Value> VolumeClient::named_agent(const std::string& name) const {
+  SYNOD_TRY_ASSIGN(const json::Value agent, find_agent(view_, name));
+  if (reachable_agent(std::string(agent["id"].as_string())).is_null()) {
+    return Error{ErrorCode::unreachable,
+                 "the agent " + name + " is " + std::string(agent["state"].as_string())};
+  }
+  return agent;
+}
+
+Result<json::Value> VolumeClient::ask_scheduler(const char* method, const std::string& target,
+                                                const json::Value& body) {
+  http::Request request;
+  request.method = method;
+  request.target = target;
+  if (!body.is_null()) {
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(body);
+  }
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   call_services(session_, target_, std::move(request)));
+  if (answer.status == 404 && body.is_null()) {
+    return Error{ErrorCode::unsupported, "the app scheduler runs an earlier release: upgrade it"};
+  }
+  if (answer.status / 100 != 2) {
+    return Error{ErrorCode::io, message_of(answer)};
+  }
+  return json::parse(answer.body);
+}
+
+Result<std::vector<StatefulApp>> VolumeClient::apps() {
+  SYNOD_TRY_ASSIGN(const json::Value listed, ask_scheduler("GET", "/synod/v1/volumes", {}));
+  std::vector<StatefulApp> all;
+  for (const json::Value& row : listed["apps"].items()) {
+    all.push_back(stateful_app_from(row));
+  }
+  return all;
+}
+
+Result<StatefulApp> VolumeClient::app(const std::string& name) {
+  SYNOD_TRY_ASSIGN(const std::vector<StatefulApp> all, apps());
+  const auto found = std::ranges::find(all, name, &StatefulApp::name);
+  if (found == all.end()) {
+    return Error{ErrorCode::not_found, "there is no app \"" + name + "\" with volumes"};
+  }
+  return *found;
+}
+
+Status VolumeClient::scale(const std::string& app, std::int64_t instances) {
+  SYNOD_TRY(ask_scheduler("PUT", "/v2/apps/" + http::percent_encode(app) + "?force=true",
+                          json::Value::object({{"instances", instances}})));
+  return {};
+}
+
+Status VolumeClient::place(const std::string& app, std::int64_t instance,
+                           const InstanceHome& home) {
+  SYNOD_TRY(ask_scheduler(
+      "PUT", "/synod/v1/volumes/" + app,
+      json::Value::object(
+          {{"instance", instance}, {"agent_id", home.agent_id}, {"agent", home.agent_name}})));
+  return {};
+}
+
+Result<Bytes> VolumeClient::ask_agent(const std::string& agent_id, const char* method,
+                                      const std::string& rest, Bytes body) {
+  http::Request request;
+  request.method = method;
+  request.target = "/synod/v1/agents/" + agent_id + "/synod/v1/volumes" + rest;
+  request.headers.set("content-type", "application/octet-stream");
+  request.body = std::move(body);
+  SYNOD_TRY_ASSIGN(http::Response answer,
+                   session_.call(view_.master_leader(), std::move(request), volume_call_patience));
+  if (auto denial = denial_of(answer, session_.proof())) {
+    return *std::move(denial);
+  }
+  if (answer.status != 200) {
+    const bool is_older = answer.status == 404 && rest.empty();
+    return Error{ErrorCode::io,
+                 "agent " + std::string(reachable_agent(agent_id)["name"].as_string()) + ": " +
+                     (is_older ? "it is gone, or runs an earlier release" : sentence_of(answer))};
+  }
+  return std::move(answer.body);
+}
+
+Result<std::vector<StoredVolume>> VolumeClient::stored_on(const std::string& agent_id) {
+  if (!stored_.contains(agent_id)) {
+    SYNOD_TRY_ASSIGN(const Bytes answer, ask_agent(agent_id, "GET", ""));
+    SYNOD_TRY_ASSIGN(const json::Value listed, json::parse(answer));
+    std::vector<StoredVolume>& all = stored_[agent_id];
+    for (const json::Value& one : listed["volumes"].items()) {
+      all.push_back({std::string(one["volume"].as_string()), one["size_bytes"].as_int(),
+                     std::string(one["namespace"].as_string())});
+    }
+  }
+  return stored_[agent_id];
+}
+
+Result<std::optional<StoredVolume>> VolumeClient::find(const std::string& agent_id,
+                                                       const std::string& path) {
+  SYNOD_TRY_ASSIGN(std::vector<StoredVolume> all, stored_on(agent_id));
+  std::erase_if(all, [&](const StoredVolume& one) { return !is_volume_at(one, path); });
+  if (all.size() > 1) {
+    return Error{ErrorCode::busy,
+                 "both " + all[0].path + " and " + all[1].path +
+                     " exist on that agent: one is about to be deleted, try again"};
+  }
+  return all.empty() ? std::nullopt : std::optional(all.front());
+}
+
+Result<std::string> VolumeClient::begin_transfer(const std::string& agent_id,
+                                                 const std::string& path, const char* mode) {
+  SYNOD_TRY_ASSIGN(const Bytes answer,
+                   ask_agent(agent_id, "POST",
+                             "/transfers?volume=" + http::percent_encode(path) + "&mode=" + mode));
+  std::string id(json::parse(answer).value_or({})["id"].as_string());
+  open_transfers_[id] = agent_id;
+  return id;
+}
+
+Result<PieceSource> VolumeClient::download(const std::string& agent_id, const std::string& path,
+                                           bool is_live) {
+  SYNOD_TRY_ASSIGN(const std::string id,
+                   begin_transfer(agent_id, path, is_live ? "live" : "download"));
+  return PieceSource([this, agent_id, id] {
+    Result<Bytes> piece = ask_agent(agent_id, "POST", "/transfers/" + id);
+    if (piece.ok() && piece->empty()) {
+      open_transfers_.erase(id);
+    }
+    return piece;
+  });
+}
+
+Result<Upload> VolumeClient::upload(const std::string& agent_id, const StoredVolume& as,
+                                    const PieceSource& source) {
+  SYNOD_TRY_ASSIGN(const std::string id, begin_transfer(agent_id, as.path, "upload"));
+  for (bool more = true; more;) {
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    more = !piece.empty();
+    SYNOD_TRY(ask_agent(agent_id, "POST", "/transfers/" + id, std::move(piece)));
+  }
+  return Upload{agent_id, id, as.owner_namespace};
+}
+
+Status VolumeClient::commit(const Upload& upload) {
+  SYNOD_TRY(ask_agent(
+      upload.agent_id, "PUT",
+      "/transfers/" + upload.id + "?namespace=" + http::percent_encode(upload.owner_namespace)));
+  open_transfers_.erase(upload.id);
+  return {};
+}
+
+Status VolumeClient::remove(const std::string& agent_id, const std::string& path) {
+  SYNOD_TRY(ask_agent(agent_id, "DELETE", "?volume=" + http::percent_encode(path)));
+  return {};
+}
+
+void VolumeClient::abort_transfers() {
+  for (const auto& [id, agent_id] : std::exchange(open_transfers_, {})) {
+    static_cast<void>(ask_agent(agent_id, "DELETE", "/transfers/" + id));  // else it expires
+  }
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,104 @@
+// The volumes of a cluster, as the app scheduler and the agents know them, and the single steps of
+// `synod volume`.
+//
+// Source   docs/formats/volumes.md.
+// Threads  The main thread only: calls block, as all of Session does.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/session.h"
+#include "cli/data/volume_file.h"
+
+namespace synod::cli {
+
+struct AppVolume {
+  bool is_named = false;
+  std::string name;  // of a persistent volume: its containerPath
+  std::int64_t size_mib = 0;
+
+  const char* kind() const { return is_named ? "named" : "persistent"; }
+};
+
+struct InstanceHome {
+  std::string agent_id;  // empty: it has no volumes yet
+  std::string agent_name;
+  bool has_task = false;
+};
+
+struct StatefulApp {
+  std::string name;
+  bool is_pod = false;
+  std::int64_t instances = 0;
+  double cpus = 0;
+  double mem = 0;
+  std::vector<AppVolume> volumes;
+  std::map<std::int64_t, InstanceHome> homes;  // by the number of the instance
+};
+
+struct StoredVolume {
+  std::string path;  // below the agent's work directory
+  std::int64_t size_bytes = 0;
+  std::string owner_namespace;  // of a named volume, with access control on
+};
+
+struct Upload {
+  std::string agent_id;
+  std::string id;
+  std::string owner_namespace;
+};
+
+// Where the volume lies on an agent; of a persistent one, where its seed would.
+std::string volume_path(const StatefulApp& app, std::int64_t instance, const AppVolume& volume);
+// Whether `stored` is the volume at that path, or has grown from that seed.
+bool is_volume_at(const StoredVolume& stored, const std::string& path);
+
+class VolumeClient {
+ public:
+  VolumeClient(Session& session, const Target& target, ClusterView view)
+      : session_(session), target_(target), view_(std::move(view)) {}
+
+  const json::Value::Array& agents() const { return view_.json["agents"].items(); }
+  // Null unless the masters reach it.
+  json::Value reachable_agent(const std::string& id) const;
+  // By name, id, host or address.
+  Result<json::Value> named_agent(const std::string& name) const;
+
+  Result<std::vector<StatefulApp>> apps();
+  Result<StatefulApp> app(const std::string& name);
+  Status scale(const std::string& app, std::int64_t instances);
+  // An empty `home` gives the volumes up.
+  Status place(const std::string& app, std::int64_t instance, const InstanceHome& home);
+
+  // Asks each agent once.
+  Result<std::vector<StoredVolume>> stored_on(const std::string& agent_id);
+  Result<std::optional<StoredVolume>> find(const std::string& agent_id, const std::string& path);
+  Result<PieceSource> download(const std::string& agent_id, const std::string& path, bool is_live);
+  // Changes nothing until it is committed.
+  Result<Upload> upload(const std::string& agent_id, const StoredVolume& as,
+                        const PieceSource& source);
+  Status commit(const Upload& upload);
+  Status remove(const std::string& agent_id, const std::string& path);
+  // Ends the transfers that were neither finished nor committed.
+  void abort_transfers();
+
+ private:
+  Result<Bytes> ask_agent(const std::string& agent_id, const char* method, const std::string& rest,
+                          Bytes body = {});
+  Result<std::string> begin_transfer(const std::string& agent_id, const std::string& path,
+                                     const char* mode);
+  Result<json::Value> ask_scheduler(const char* method, const std::string& target,
+                                    const json::Value& body);
+
+  Session& session_;
+  const Target& target_;
+  const ClusterView view_;
+  std::map<std::string, std::vector<StoredVolume>> stored_;  // by agent
+  std::map<std::string, std::string> open_transfers_;        // their agents, by id
+};
+
+}  // namespace synod::cli
