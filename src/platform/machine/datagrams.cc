@@ -82,12 +82,17 @@ class UdpNetwork final : public ports::DatagramNetwork {
     if (::bind(socket.get(), address.get(), address.size) != 0) {
       return last_error("listen on " + ports::to_string(at) + " (UDP)");
     }
-    return std::unique_ptr<ports::Datagrams>(std::make_unique<UdpSocket>(
-        static_cast<ThreadLane&>(lane), std::move(socket), std::move(received)));
+    return make_datagrams(lane, std::move(socket), std::move(received));
   }
 };
 
 }  // namespace
+
+std::unique_ptr<ports::Datagrams> make_datagrams(ports::Lane& lane, Descriptor socket,
+                                                 ports::DatagramNetwork::Received received) {
+  return std::make_unique<UdpSocket>(static_cast<ThreadLane&>(lane), std::move(socket),
+                                     std::move(received));
+}
 
 std::unique_ptr<ports::DatagramNetwork> make_datagram_network() {
   return std::make_unique<UdpNetwork>();

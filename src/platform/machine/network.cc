@@ -431,4 +431,10 @@ class TcpNetwork final : public ports::Network {
 
 std::unique_ptr<ports::Network> make_network(Log& log) { return std::make_unique<TcpNetwork>(log); }
 
+std::unique_ptr<ports::Listener> make_listener(ports::Lane& lane, Descriptor socket,
+                                               ports::Network::Accepted accepted) {
+  return std::make_unique<TcpListener>(static_cast<ThreadLane&>(lane), std::move(socket),
+                                       ports::Address(), nullptr, std::move(accepted));
+}
+
 }  // namespace synod::machine
