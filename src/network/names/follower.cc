@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration pause_first = Duration::millis(50);
 constexpr Duration pause_max = Duration::seconds(2);
+constexpr Duration spread_for_each_row = Duration::micros(100);
 // Three beats of the server, and some.
 constexpr Duration silence_max = Duration::seconds(17);
 // No event is longer: the server parts what is.
@@ -83,6 +84,10 @@ void Follower::ask() {
     request.method = "POST";
     request.body = json::to_string(json::Value::object({{"only", names_json(*only_)}}));
   }
+  if (may_resume_ && directory_.is_known() && !only_ && !directory_.only()) {
+    request.target += "&since=" + to_string(directory_.table().version()) +
+                      "&cluster=" + http::percent_encode(directory_.cluster());
+  }
   http::sign(&request.headers, vouch_, access::of_the_cluster());
   http::CallOptions options;
   options.timeout = Duration::seconds(5);
@@ -105,7 +110,28 @@ void Follower::ask_later() {
   call_.reset();
   is_answered_ = false;
   lane_.cancel(retry_);
-  retry_ = lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { ask(); }));
+  // All followers of a server lose it at once: the more each will cost, the wider they spread.
+  const auto rows = static_cast<std::int64_t>(directory_.table().rows().size());
+  const Duration spread =
+      is_complete_ ? std::min(spread_for_each_row * rows, pause_max) : Duration();
+  const Duration delay = backoff_.next(lane_.entropy().next()) +
+                         spread * static_cast<std::int64_t>(lane_.entropy().next() % 1024) / 1024;
+  retry_ = lane_.after(delay, scope_.wrap([this] { ask(); }));
+}
+
+bool Follower::take_rows(const json::Value& rows) {
+  for (const json::Value& one : rows.items()) {
+    if (const std::string_view same = one["same"].as_string(); !same.empty()) {
+      const core::Row* own = directory_.table().find(same.substr(1));
+      if (own == nullptr || own->changed != core::version_of(one["changed"].as_string())) {
+        return false;
+      }
+      coming_->table.take(*own);
+    } else if (auto row = row_of(one)) {
+      coming_->table.take(std::move(*row));
+    }
+  }
+  return true;
 }
 
 void Follower::on_body(ByteView piece) {
@@ -153,10 +179,9 @@ bool Follower::on_event(const std::string& name, const std::string& data) {
     coming_ = std::make_unique<Coming>();
     coming_->cluster = std::string((*json)["cluster"].as_string());
   } else if (name == "apps" && coming_ != nullptr) {
-    for (const json::Value& one : (*json)["apps"].items()) {
-      if (auto row = row_of(one)) {
-        coming_->table.take(std::move(*row));
-      }
+    if (!take_rows((*json)["apps"])) {
+      may_resume_ = false;  // we saw changes of a leader that its successor did not
+      ask_later();
     }
   } else if (name == "complete" && coming_ != nullptr) {
     coming_->table.complete(core::version_of((*json)["version"].as_string()));
@@ -168,9 +193,11 @@ bool Follower::on_event(const std::string& name, const std::string& data) {
       return ask_later(), true;
     }
     backoff_.reset();
+    may_resume_ = true;
     directory_.heard();
+    const auto is_app = [](const auto& row) { return !core::is_other(row.first); };
     lane_.log().info("names", "following {}: {} apps", ports::to_string(asked_),
-                     directory_.table().rows().size());
+                     std::ranges::count_if(directory_.table().rows(), is_app));
     is_complete_ = true;
     ask_for_other_names();
   } else if (name == "change") {

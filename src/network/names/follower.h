@@ -16,6 +16,7 @@
 #include "platform/access/seal.h"
 #include "platform/base/backoff.h"
 #include "platform/http/client.h"
+#include "platform/json/value.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
 
@@ -34,6 +35,8 @@ class Follower {
   void follow_only(NameSet names);
   // Whom it follows at the moment; "": nobody answers.
   std::string server() const;
+  // The table is that server's, and follows its changes.
+  bool is_current() const { return is_answered_ && is_complete_; }
   std::optional<ports::HostPort> server_address() const {
     return is_answered_ ? std::optional(asked_) : std::nullopt;
   }
@@ -43,6 +46,8 @@ class Follower {
 
   void ask();
   void ask_later();
+  // False: a row that the server left out is not the one that we have.
+  bool take_rows(const json::Value& rows);
   void ask_for_other_names();
   void on_body(ByteView piece);
   // False: the stream is not as it should be.
@@ -60,6 +65,7 @@ class Follower {
   std::optional<NameSet> asked_only_;  // by call_
   bool is_answered_ = false;
   bool is_complete_ = false;
+  bool may_resume_ = true;
   std::string line_;   // that has not ended yet
   std::string event_;  // its name and data so far
   std::string data_;

@@ -88,7 +88,11 @@ void Streams::follow(const http::Request& request, http::Responder responder, bo
   if (!sees_all && !request.pass.may_everywhere(access::Right::see)) {
     reader.pass = request.pass;
   }
-  begin(reader);
+  const auto since = request.query.find("since");
+  const auto cluster = request.query.find("cluster");
+  const bool resumes = since != request.query.end() && cluster != request.query.end() &&
+                       cluster->second == directory_.cluster();
+  begin(reader, resumes ? core::version_of(since->second) : core::Version());
 }
 
 void Streams::follow_only(http::Responder responder, NameSet names) {
@@ -107,7 +111,8 @@ void Streams::follow_only(http::Responder responder, NameSet names) {
   begin(reader);
 }
 
-void Streams::begin(Reader& reader) {
+void Streams::begin(Reader& reader, core::Version since) {
+  reader.since = since;
   reader.told_to.clear();
   reader.is_complete = false;
   write(reader, "table",
@@ -152,8 +157,15 @@ void Streams::go_on(Reader& reader) {
     auto next = rows.upper_bound(reader.told_to);
     for (; next != rows.end() && out.size() < event_bytes; ++next) {
       reader.told_to = next->first;
-      if (sees(reader, next->first)) {
-        append_row(out, next->second);
+      const core::Row& row = next->second;
+      if (!sees(reader, next->first)) {
+        continue;
+      }
+      if (row.changed != core::Version() && row.changed <= reader.since) {
+        out.begin_object().field("same", "/" + next->first);
+        out.field("changed", to_string(row.changed)).end_object();
+      } else {
+        append_row(out, row);
       }
     }
     write(reader, "apps", out.end_array().end_object().take());

@@ -50,6 +50,7 @@ class Streams final : public DirectoryListener {
     bool is_complete = false;
     bool sees_others = false;
     std::optional<NameSet> only = {};
+    core::Version since = {};  // they have the rows that were not changed after it
   };
 
   std::uint64_t open(http::Responder responder);
@@ -60,7 +61,7 @@ class Streams final : public DirectoryListener {
   void tell_whole(const core::Change& change);
 
   bool sees(const Reader& reader, const std::string& app) const;
-  void begin(Reader& reader);
+  void begin(Reader& reader, core::Version since = {});
   // Goes on with the table while the reader takes it.
   void go_on(Reader& reader);
   static void write(Reader& reader, const char* event, const std::string& data);
