@@ -46,6 +46,9 @@ void append_instance(Writer& out, const Instance& instance) {
   if (instance.trial != 0) {
     out.field("trial", instance.trial);
   }
+  if (instance.container_address) {
+    out.field("container_address", *instance.container_address);
+  }
   out.field("since_ms", instance.since_ms).end_object();
 }
 
@@ -84,6 +87,9 @@ Instance instance_of(const Value& json) {
   instance.region = std::string(json["region"].as_string());
   instance.since_ms = json["since_ms"].as_int();
   instance.trial = json["trial"].as_unsigned();
+  if (const Value* address = json.find("container_address")) {
+    instance.container_address = std::string(address->as_string());
+  }
   instance.weight =
       json.find("weight") == nullptr ? 1 : static_cast<std::uint32_t>(json["weight"].as_unsigned());
   return instance;

@@ -4,6 +4,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <string_view>
@@ -48,6 +49,8 @@ struct Instance {
   std::uint32_t weight = 1;
   // The number of its version, while that is tried out on a share of the calls; else 0.
   std::uint64_t trial = 0;
+  // In a network of its own; "": it has none, or none yet. nullopt: from a scheduler of 0.4.0.
+  std::optional<std::string> container_address = {};
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };
