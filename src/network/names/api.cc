@@ -42,7 +42,7 @@ bool is_on(const http::Request& request, const char* name) {
 std::string not_supported(const http::Request& request) {
   static const std::set<std::string> known{"index",  "wait",       "passing", "tag",
                                            "dc",     "stale",      "cached",  "token",
-                                           "pretty", "consistent", "others"};
+                                           "pretty", "consistent", "others",  "near"};
   for (const auto& [name, value] : request.query) {
     if (!known.contains(name) && !value.empty()) {
       return "\"" + name + "\" is not supported here";
