@@ -13,7 +13,7 @@ import time
 import urllib.request
 
 from cluster import Cluster, Failed, wait_for
-from names_clients import SRV, Follower, ask, version_of
+from names_clients import SRV, Follower, ask, dataplane_pid, version_of
 
 PORT = 7080
 SERVER = '''exec /usr/bin/python3 -c "
@@ -127,7 +127,7 @@ def nobody_vanishes(cluster: Cluster, follower: Follower) -> None:
 def names_are_answered(cluster: Cluster, dns: tuple[str, int]) -> str:
     """The app's own address."""
     code, addresses = ask(dns, 'web.shop.synod')
-    demand(code == 0 and len(addresses) == 1 and addresses[0].startswith('127.'),
+    demand(code == 0 and len(addresses) == 1 and addresses[0].startswith(('127.', '240.')),
            f'no address of its own: {code} {addresses}')
     for by_tcp in (False, True):
         code, servers = ask(dns, '_http._tcp.web.shop.synod', SRV, by_tcp)
@@ -185,7 +185,8 @@ def table_is_kept(cluster: Cluster, dns: tuple[str, int], follower: Follower) ->
     for pid in others:
         os.kill(pid, signal.SIGSTOP)
     try:
-        for pid in agents.values():
+        dataplanes = [dataplane_pid(os.path.join(cluster.directory, one['id'])) for one in cluster.of_role('agent')]
+        for pid in [*agents.values(), *dataplanes]:
             os.kill(pid, signal.SIGKILL)
 
         def answered() -> bool:

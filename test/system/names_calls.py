@@ -22,8 +22,8 @@ class Page(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         is_broken = self.path == '/broken' or (self.path != '/health' and os.environ['EDITION'] == 'wrong')
         if self.path != '/health' and os.environ['EDITION'] == 'hangs': time.sleep(1000)
-        if self.path != '/silent':
-            self.send_response(500 if is_broken else 200); self.end_headers()
+        self.send_response(500 if is_broken else 200); self.end_headers()
+    def do_POST(self): pass
     def log_message(self, *_): pass
 http.server.ThreadingHTTPServer(('127.0.0.1', int(os.environ['PORT0'])), Page).serve_forever()"'''
 
@@ -80,7 +80,8 @@ class Calls:
 
     def requests_and_connections_are_counted(self):
         wait_for('the app at its address', lambda: status_of(self.url) == 200)
-        demand([status_of(self.url + path) for path in ('/', '/broken', '/silent')] == [200, 500, 0], 'answers')
+        unanswered = urllib.request.Request(self.url, method='POST')  # a GET would be repeated at the other instance
+        demand([status_of(one) for one in (self.url, self.url + '/broken', unanswered)] == [200, 500, 502], 'answers')
         with socket.create_connection((self.host, PORT), timeout=10) as other:
             other.sendall(b'*1\r\n$4\r\nPING\r\n\r\n')
             other.recv(100)
@@ -125,7 +126,7 @@ class Calls:
 
         def has_ended():
             callers.append(socket.create_connection((self.host, PORT), timeout=10))
-            callers[-1].sendall(b'GET / HTTP/1.1\r\n\r\n')
+            callers[-1].sendall(b'GET / HTTP/1.1\r\nHost: web\r\n\r\n')
             return change.poll() is not None
         wait_for('the end of the change', has_ended, 60, 0.2)
         for caller in callers:

@@ -1,5 +1,6 @@
 """Those who look for apps, for tests: a reader of the table's stream, and one who asks DNS."""
 import json
+import os
 import socket
 import struct
 import threading
@@ -8,6 +9,12 @@ import urllib.request
 from typing import Any
 
 A, SRV = 1, 33
+
+
+def dataplane_pid(work_dir: str) -> int:
+    """Of the data plane that serves for the agent with this work_dir."""
+    with open(os.path.join(work_dir, 'dataplane/status.json'), encoding='utf-8') as status:
+        return int(json.load(status)['pid'])
 
 
 def version_of(text: str) -> tuple[int, int]:

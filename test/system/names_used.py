@@ -14,7 +14,7 @@ from cluster import Cluster, wait_for
 from ingress import put
 from names import PORT, Caller, app, demand, pids
 from names_calls import status_of
-from names_clients import SRV, ask
+from names_clients import SRV, ask, dataplane_pid
 from ports import BLOCK, free_base_port
 
 FAILED = 2
@@ -94,6 +94,7 @@ def without_servers_it_says_what_it_knows(cluster, agent):
     try:
         agent.process.kill()
         agent.process.wait()
+        os.kill(dataplane_pid(f'{cluster.directory}/a1'), signal.SIGKILL)
         agent.start()
         wait_for('an answer without any scheduler', lambda: agent.ask('web.shop.synod')[1])
         wait_for('a failure for a name that it has not followed', lambda: agent.ask('unused.synod') == (FAILED, []))

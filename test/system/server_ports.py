@@ -1,5 +1,7 @@
 #!/usr/bin/python3
-"""An app whose service port is also the port of one of Synod's servers, or of another program on the machine.
+"""An app whose service port is also the port of one of Synod's servers, or of another program on the machine,
+where service ports are bound as they are: nftables does not work, and the agent's directory is one of 0.4.0, which also
+opened them at 127.0.0.1.
 
     server_ports.py --synod PROGRAM
 
@@ -8,6 +10,7 @@ It runs in a network namespace of its own, with the default ports. That needs ro
 import argparse
 import contextlib
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -17,6 +20,7 @@ import urllib.request
 from cluster import Cluster, Failed, wait_for
 from ingress import put
 from names import demand, pids
+from names_clients import dataplane_pid
 
 
 def start_app(cluster, name, port):
@@ -55,8 +59,10 @@ def a_scheduler_gets_its_port_back(cluster):
     try:
         os.kill(scheduler, signal.SIGKILL)
         os.kill(agent, signal.SIGKILL)
+        os.kill(dataplane_pid(f'{cluster.directory}/a1'), signal.SIGKILL)
         wait_for('both to end', lambda: not listeners(port))
-        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as again:
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL,
+                              env={**os.environ, 'SYNOD_CLUSTER': cluster.directory}) as again:
             try:
                 wait_for('the next agent to serve the app', lambda: own <= listeners(port))
                 demand(listeners(port) == own, f"the agent has taken the scheduler's port: {listeners(port)}")
@@ -114,10 +120,15 @@ def main():
         if os.geteuid() != 0 or subprocess.run(['unshare', '-n', 'true'], check=False).returncode != 0:
             print('skipped: no network namespace can be made')
             return 77
-        os.execvp('unshare', ['unshare', '-n', sys.executable, '-B', *sys.argv, '--inside'])
+        os.execvp('unshare', ['unshare', '-n', '-m', sys.executable, '-B', *sys.argv, '--inside'])
     subprocess.run(['ip', 'link', 'set', 'lo', 'up'], check=True)
+    if nft := shutil.which('nft', path='/usr/sbin:/sbin:/usr/bin'):
+        subprocess.run(['mount', '--bind', '/bin/false', nft], check=True)
     cluster = Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1)
     cluster.base_port = 0
+    os.mkdir(f'{cluster.directory}/a1')
+    with open(f'{cluster.directory}/a1/service_ports', 'w', encoding='utf-8') as stored:
+        stored.write('all')
     with cluster:
         for step in (an_ingress_gets_a_port_that_an_app_had, another_user_cannot_reserve_a_port,
                      a_failed_bind_is_explained, a_scheduler_gets_its_port_back):

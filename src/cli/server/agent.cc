@@ -18,7 +18,7 @@
 #include "cli/config/flags.h"
 #include "cli/config/member_tls.h"
 #include "cli/config/secrets_key.h"
-#include "cli/server/agent_names.h"
+#include "cli/dataplane/agent_names.h"
 #include "cli/server/agent_socket.h"
 #include "cli/server/agent_work_dir.h"
 #include "cli/server/audit_file.h"
@@ -470,7 +470,10 @@ int serve(const AgentFlags& given) {
   ports::Lane& files_lane = machine.start_lane("agent-files");
   std::unique_ptr<agent::Node> node;
   int code = exit_success;
+  bool has_listened = false;
+  bool has_ended_tasks = false;
   const auto ended = [&](const Status& why) {
+    has_ended_tasks = why.ok();
     if (!why.ok()) {
       machine.log().error("agent", "{}", to_string(why.error()));
       std::fprintf(stderr, "synod agent: %s\n", why.error().message.c_str());
@@ -493,11 +496,11 @@ int serve(const AgentFlags& given) {
   if (const auto connect = zkclient::parse_connect_string(options.master); connect.ok()) {
     options.coordinators = keep_coordinators(machine.main_lane(), options.work_dir, *connect);
   }
-  const machine::ServerPorts announced(
-      "agent", {{options.ip, static_cast<std::uint16_t>(options.port)},
-                {"127.0.0.1", static_cast<std::uint16_t>(given.names.dns_port)},
-                {"127.0.0.1", static_cast<std::uint16_t>(given.names.xds_port)}});
-  auto names = AgentNames::make(machine, files_lane, given.names, &options);
+  const machine::ServerPorts announced("agent", {{options.ip, options.port}});
+  NamesFlags names_flags = given.names;
+  names_flags.tls = given.tls;
+  names_flags.logging_level = given.logging_level;
+  auto names = AgentNames::make(machine, names_flags, &options);
   if (!names.ok()) {
     std::fprintf(stderr, "synod agent: %s\n", names.error().message.c_str());
     return exit_usage;
@@ -508,15 +511,19 @@ int serve(const AgentFlags& given) {
         options,
         agent::NodePorts{lane, journal_lane, files_lane, machine.network(), machine.disk(),
                          machine.processes(), machine.host()},
-        agent::NodeHandler{[](const ports::Address&) {}, ended});
+        agent::NodeHandler{[&](const ports::Address&) { has_listened = true; }, ended});
     if (const Status started = node->start(); !started.ok()) {
       ended(started);
     }
   });
   machine.run();
   // Tasks go on: they wait for the next agent on this work_dir.
-  names->reset();
   machine.call(lane, [&] { node.reset(); });
+  const bool has_failed_to_start = code != exit_success && !has_listened;
+  if (*names != nullptr &&
+      (has_ended_tasks || (has_failed_to_start && !(*names)->found_one_running()))) {
+    (*names)->stop_dataplane();
+  }
   machine.call(files_lane, [] {});
   machine.call(journal_lane, [] {});
   return code;

@@ -11,7 +11,7 @@
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
-#include "cli/server/agent_names.h"
+#include "cli/dataplane/task_resolver.h"
 #include "orchestration/executor/node.h"
 #include "orchestration/executor/shim.h"
 #include "platform/machine/machine.h"
@@ -84,7 +84,7 @@ Status join_group_network(const executor::Options& options) {
 }  // namespace
 
 int executor_main(const std::vector<std::string>& arguments) {
-  see_names_of_agent();
+  const std::string resolv_conf = mount_task_resolv_conf();
   hide_other_processes();
   const AgentsBarrier barrier;
   Flags flags("executor", "run one command task (internal; started by the agent)");
@@ -101,6 +101,9 @@ int executor_main(const std::vector<std::string>& arguments) {
                  joined.error().message.c_str());
     return exit_failed;
   }
+  const bool is_in_group_network = !options->network_file.empty() && options->image.bundle.empty();
+  keep_task_resolv_conf(is_in_group_network ? options->network_directory + "/resolv.conf"
+                                            : resolv_conf);
   machine::distrust_below(options->sandbox);
   options->image.listen_for_terminal = machine::listen_for_terminal;
   if (!options->image.bundle.empty()) {
@@ -128,8 +131,9 @@ int executor_main(const std::vector<std::string>& arguments) {
 }
 
 int shim_main(const std::vector<std::string>& arguments) {
-  see_names_of_agent();
+  const std::string resolv_conf = mount_task_resolv_conf();
   hide_other_processes();
+  keep_task_resolv_conf(resolv_conf);
   const AgentsBarrier barrier;
   executor::ShimOptions options;
   Flags flags(

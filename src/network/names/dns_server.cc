@@ -49,8 +49,9 @@ class DnsServer::Caller final : public ports::StreamHandler {
         break;
       }
       ++unanswered_;
-      const bool is_question = server_.hear(place_, ByteView(in_).substr(2, size), true,
-                                            scope_.wrap([this](const Bytes& told) { tell(told); }));
+      const bool is_question =
+          server_.hear(place_, stream_->peer().address, ByteView(in_).substr(2, size), true,
+                       scope_.wrap([this](const Bytes& told) { tell(told); }));
       in_.erase(0, 2 + size);
       if (!is_question || stream_->buffered() > dns::stream_size_max * 4) {
         return stream_->close();
@@ -96,15 +97,17 @@ class DnsServer::Caller final : public ports::StreamHandler {
 };
 
 DnsServer::DnsServer(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams,
-                     Directory& directory, std::vector<DnsPlace> places)
-    : lane_(lane), network_(network), datagrams_(datagrams), directory_(directory) {
+                     Directory& directory, std::vector<DnsPlace> places, DnsOptions options)
+    : lane_(lane),
+      network_(network),
+      datagrams_(datagrams),
+      directory_(directory),
+      options_(std::move(options)) {
   for (DnsPlace& place : places) {
     places_.push_back({std::move(place), nullptr, nullptr});
   }
   directory_.add(*this);
-  if (directory_.is_known()) {
-    listen();
-  }
+  listen();
 }
 
 DnsServer::~DnsServer() {
@@ -123,12 +126,15 @@ void DnsServer::listen() {
   std::string trouble;
   for (Place& place : places_) {
     const ports::Address& at = place.place.at;
+    if (!directory_.is_known() && !place.place.forwards_for) {
+      continue;
+    }
     if (place.datagrams == nullptr) {
       auto opened = datagrams_.open(
           lane_, at,
           // Only called while the socket is there, which goes with the place.
           [this, &place](const ports::Address& from, ByteView message) {
-            hear(place, message, false,
+            hear(place, from, message, false,
                  [&place, from](const Bytes& told) { place.datagrams->send(from, told); });
           });
       if (!opened.ok()) {
@@ -158,22 +164,35 @@ void DnsServer::listen() {
 }
 
 bool DnsServer::can_answer(const dns::Question& question) const {
-  bool can = true;
+  bool can = directory_.is_known() || !dns::is_cluster_name(question);
   for (const std::string& name : dns::names_needed(question)) {
     can = directory_.need(name) && can;
   }
   return can;
 }
 
-bool DnsServer::hear(const Place& place, ByteView message, bool by_tcp, Reply reply) {
+bool DnsServer::is_pending(const dns::Question& question) const {
+  if (!options_.is_pending || question.type != dns::Type::a) {
+    return false;
+  }
+  return std::ranges::any_of(dns::names_needed(question), [this](const std::string& name) {
+    const core::Row* row = directory_.table().find_dotted(name);
+    return row != nullptr && options_.is_pending(*row);
+  });
+}
+
+bool DnsServer::hear(const Place& place, const ports::Address& from, ByteView message, bool by_tcp,
+                     Reply reply) {
   auto question = dns::read_question(message);
   if (!question) {
     return false;
   }
-  Asked asked{&place, *std::move(question), by_tcp, std::move(reply), lane_.now()};
+  const bool may_forward = place.place.forwards_for && place.place.forwards_for(from);
+  Asked asked{&place, *std::move(question), Bytes(may_forward ? message : ByteView()),
+              by_tcp, std::move(reply),     lane_.now()};
   const bool is_known = can_answer(asked.question);
-  if (is_known || waiting_.size() >= waiting_questions_max) {
-    asked.reply(answer(asked, is_known));
+  if ((is_known && !is_pending(asked.question)) || waiting_.size() >= waiting_questions_max) {
+    answer(std::move(asked), is_known);
     return true;
   }
   waiting_.push_back(std::move(asked));
@@ -184,14 +203,15 @@ bool DnsServer::hear(const Place& place, ByteView message, bool by_tcp, Reply re
 }
 
 void DnsServer::answer_waiting() {
-  std::erase_if(waiting_, [this](const Asked& asked) {
-    const bool is_known = can_answer(asked.question);
-    const bool is_due = is_known || lane_.now() - asked.since >= question_waits_max;
-    if (is_due) {
-      asked.reply(answer(asked, is_known));
+  for (auto it = waiting_.begin(); it != waiting_.end();) {
+    const bool is_known = can_answer(it->question);
+    if ((is_known && !is_pending(it->question)) || lane_.now() - it->since >= question_waits_max) {
+      answer(std::move(*it), is_known);
+      it = waiting_.erase(it);
+    } else {
+      ++it;
     }
-    return is_due;
-  });
+  }
   lane_.cancel(waiting_timer_);
   if (!waiting_.empty()) {
     waiting_timer_ =
@@ -199,22 +219,42 @@ void DnsServer::answer_waiting() {
   }
 }
 
-Bytes DnsServer::answer(const Asked& asked, bool is_known) const {
+void DnsServer::answer(Asked asked, bool is_known) {
   const dns::Question& question = asked.question;
+  const DnsPlace& place = asked.place->place;
   dns::Answer told;
   if (!is_known) {
     told.code = dns::Code::failed;  // never "there is none"
   } else if (question.fault == dns::Code::ok) {
     told = dns::answer(
-        {directory_.table(), asked.place->place.own_address, directory_.covers(all_names)},
+        {directory_.table(), place.own_address, directory_.covers(all_names),
+         place.own_address ? options_.reaches_container : nullptr, options_.virtual_ips},
         question);
   }
+  told.offers_recursion = !asked.message.empty();
+  if (told.code == dns::Code::refused && told.offers_recursion) {
+    return options_.forwarder->forward(
+        question, asked.message, asked.by_tcp,
+        scope_.wrap([question, reply = std::move(asked.reply)](std::optional<Bytes> response) {
+          const dns::Answer failure{.code = dns::Code::failed, .offers_recursion = true};
+          reply(response ? *response : dns::write_answer(question, failure, dns::plain_size_max));
+        }));
+  }
+  for (auto* records : {&told.records, &told.additional}) {
+    for (dns::Record& record : *records) {
+      if (!place.gateway.empty() && record.type == dns::Type::a &&
+          ports::is_loopback({record.text, 0})) {
+        record.text = place.gateway;
+      }
+    }
+  }
   if (asked.by_tcp) {
-    return dns::write_answer(question, told, dns::stream_size_max);
+    return asked.reply(dns::write_answer(question, told, dns::stream_size_max));
   }
   // Who can read so much takes some instances for all, and does not come by TCP.
   const bool cut = question.size_max >= datagram_size_max;
-  return dns::write_answer(question, told, std::min(question.size_max, datagram_size_max), cut);
+  asked.reply(
+      dns::write_answer(question, told, std::min(question.size_max, datagram_size_max), cut));
 }
 
 void DnsServer::accept(const Place& place, std::unique_ptr<ports::Stream> stream) {

@@ -1,5 +1,6 @@
 // Answers DNS, by UDP and TCP, once what runs is known; until then its ports are closed, so that
-// resolvers go on with what they have.
+// resolvers go on with what they have. A port that forwards is its clients' only server, and is
+// open from the start.
 //
 // A port that somebody else has is tried again: agents that share a machine take it over from one
 // another.
@@ -20,6 +21,7 @@
 
 #include "network/names/directory.h"
 #include "network/names/dns/answers.h"
+#include "network/names/dns_forwarder.h"
 #include "platform/ports/datagrams.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/network.h"
@@ -32,6 +34,19 @@ struct DnsPlace {
   ports::Address at;
   // The address of an app that never changes, for askers of this place; null: they reach none.
   std::function<std::string(const core::Row&)> own_address = {};
+  // The clients whose queries for other zones are forwarded; null: such queries are refused.
+  std::function<bool(const ports::Address&)> forwards_for = {};
+  // For containers: stands in answers for the machine's loopback addresses, which are not theirs.
+  std::string gateway = {};
+};
+
+struct DnsOptions {
+  DnsForwarder* forwarder = nullptr;  // borrowed; needed if a place forwards
+  // The app's virtual IP is being set up: its queries wait for answer_waiting().
+  std::function<bool(const core::Row&)> is_pending = {};
+  // As in dns::View.
+  std::function<bool(const core::Instance&)> reaches_container = {};
+  std::optional<core::IpRange> virtual_ips = {};
 };
 
 // Each address by itself, for whoever listens at "0.0.0.0": answers come from where was asked.
@@ -40,11 +55,13 @@ std::vector<std::string> hosts_of(const ports::Network& network, const std::stri
 class DnsServer final : public DirectoryListener {
  public:
   DnsServer(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams,
-            Directory& directory, std::vector<DnsPlace> places);
+            Directory& directory, std::vector<DnsPlace> places, DnsOptions options = {});
   ~DnsServer() override;
 
   // Why one of its places is not served; "": all are.
   const std::string& trouble() const { return trouble_; }
+
+  void answer_waiting();
 
   void on_change(const core::Change& /*change*/) override {}
   void on_replaced() override;
@@ -61,6 +78,7 @@ class DnsServer final : public DirectoryListener {
   struct Asked {
     const Place* place = nullptr;
     dns::Question question;
+    Bytes message;  // kept only if it may be forwarded
     bool by_tcp = false;
     Reply reply;
     Instant since;
@@ -68,16 +86,18 @@ class DnsServer final : public DirectoryListener {
 
   void listen();
   // False: it is no question. `reply` is called at once, or later.
-  bool hear(const Place& place, ByteView message, bool by_tcp, Reply reply);
+  bool hear(const Place& place, const ports::Address& from, ByteView message, bool by_tcp,
+            Reply reply);
   bool can_answer(const dns::Question& question) const;
-  Bytes answer(const Asked& asked, bool is_known) const;
-  void answer_waiting();
+  bool is_pending(const dns::Question& question) const;
+  void answer(Asked asked, bool is_known);
   void accept(const Place& place, std::unique_ptr<ports::Stream> stream);
 
   ports::Lane& lane_;
   ports::Network& network_;
   ports::DatagramNetwork& datagrams_;
   Directory& directory_;
+  const DnsOptions options_;
   std::list<Place> places_;  // callers point to them
   std::map<std::uint64_t, std::unique_ptr<Caller>> callers_;
   std::uint64_t called_ = 0;

@@ -10,7 +10,6 @@
 #include "network/names/dns_server.h"
 #include "network/names/follower.h"
 #include "network/names/node.h"
-#include "network/names/service_ports.h"
 #include "network/names/walk.h"
 #include "platform/http/client.h"
 #include "platform/http/members.h"
@@ -231,6 +230,7 @@ TEST_F(Names, ConsulsClientsHearOfAChangeWhenItComes) {
   });
   ASSERT_TRUE(real.eventually([this] { return answer.has_value(); }));
   EXPECT_EQ((*answer)->body, "[]");
+  EXPECT_EQ(get("/v1/health/service/web.shop?near=_agent&wait=1m0s").status, 200);
   EXPECT_EQ(get("/v1/catalog/services?filter=x").status, 400) << "what is not honoured is refused";
 }
 
@@ -335,15 +335,35 @@ TEST_F(Names, MesosDnsEnumeratesWhatServesByFramework) {
             R"("ip":"127.0.0.1","port":"3"}])");
 }
 
-TEST_F(Names, AKeptTableIsWholeOrNotUsed) {
-  real.on_lane([this] {
-    teller->directory.lead(3, "c");
-    teller->put(app("shop/web", 80, {{"a", "b\n"}}), instances({31000}));
-    teller->put(app("db", 80), {});
-    const Bytes text = kept_text(teller->directory);
+TEST_F(Names, AKeptTableFollowsChangesAndIsWholeOrNotUsed) {
+  const test::TemporaryDirectory folder;
+  const std::string path = folder.path() + "/names";
+  std::unique_ptr<TableCache> cache;
+  Bytes text;
+  const auto is_kept = [&] {
+    text = ports::read_file(real.machine().disk(), path, 8 << 20).value_or("");
     Directory again(real.lane());
-    EXPECT_TRUE(take_kept(text, &again));
-    EXPECT_EQ(again.table().rows(), teller->directory.table().rows());
+    return take_kept(text, &again) && again.table().rows() == teller->directory.table().rows();
+  };
+  real.on_lane([&] {
+    teller->directory.lead(3, "c");
+    teller->put(app("db", 80), {});
+    cache = std::make_unique<TableCache>(real.lane(), real.lane(), real.machine().disk(),
+                                         teller->directory, path, Duration());
+    for (int i = 0; i < 3; ++i) {  // more than one turn takes
+      teller->put(app("big" + std::to_string(i), 80, {{"a", std::string(200'000, 'b')}}), {});
+    }
+  });
+  EXPECT_TRUE(real.eventually(is_kept));
+  real.on_lane([this] {
+    for (const char* name : {"big0", "big1", "big2"}) {
+      teller->directory.edit().remove(name);
+    }
+    teller->put(app("shop/web", 80, {{"a", "b\n"}}), instances({31000}));
+  });
+  EXPECT_TRUE(real.eventually(is_kept));
+  real.on_lane([&] {
+    cache.reset();
     for (std::size_t size = 0; size < text.size(); ++size) {
       Directory none(real.lane());
       EXPECT_FALSE(take_kept(text.substr(0, size), &none)) << size;
@@ -352,150 +372,37 @@ TEST_F(Names, AKeptTableIsWholeOrNotUsed) {
   });
 }
 
-// --- connections
-
-// Says its name to whoever connects.
-class Greeter {
- public:
-  Greeter(test::Real& real, std::string word) : word_(std::move(word)) {
-    listener_ = std::move(real.machine().network().listen(
-                              real.lane(), {"127.0.0.1", 0}, {},
-                              [this, &real](std::unique_ptr<ports::Stream> stream) {
-                                guests_.push_back(std::make_unique<Guest>());
-                                guests_.back()->stream = std::move(stream);
-                                guests_.back()->stream->attach(real.lane(), *guests_.back());
-                                guests_.back()->stream->write(word_);
-                                guests_.back()->stream->close();
-                              }))
-                    .value();
-  }
-  std::uint32_t port() const { return listener_->address().port; }
-
- private:
-  struct Guest final : ports::StreamHandler {
-    void on_bytes(ByteView) override {}
-    void on_eof() override {}
-    void on_closed(const Error&) override {}
-    std::unique_ptr<ports::Stream> stream;
-  };
-  std::string word_;
-  std::vector<std::unique_ptr<Guest>> guests_;
-  std::unique_ptr<ports::Listener> listener_;
-};
-
-class ServicePortsTest : public testing::Test, ports::StreamHandler {
- protected:
-  ServicePortsTest() {
-    real.on_lane([this] {
-      directory = std::make_unique<Directory>(real.lane());
-      // Other tests on this machine have other addresses.
-      directory->lead(1, std::to_string(::getpid()));
-      served = std::make_unique<ServicePorts>(
-          real.lane(), real.machine().network(), *directory,
-          ServiceOptions{false, "", [](std::uint32_t port) { return port == 8080; }});
-    });
-  }
-  ~ServicePortsTest() override {
-    real.on_lane([this] {
-      dial.reset();
-      stream.reset();
-      served.reset();
-      greeter.reset();
-      directory.reset();
-    });
-  }
-
-  void put(const core::App& one, const core::Instances& all) {
-    directory->edit().put(one, all);
-    directory->tell(true);
-  }
-  void connect(const std::string& name) {
-    real.on_lane([&] {
-      heard.clear();
-      is_closed = false;
-      const core::Row& row = *directory->table().find(name);
-      dial = real.machine().network().dial(
-          real.lane(),
-          {served->address_of(row), static_cast<std::uint16_t>(row.app.ports[0].number)}, {},
-          [this](Result<std::unique_ptr<ports::Stream>> dialled) {
-            is_closed = !dialled.ok();
-            if (dialled.ok()) {
-              stream = std::move(*dialled);
-              stream->attach(real.lane(), *this);
-            }
-          });
-    });
-  }
-  void on_bytes(ByteView bytes) override { heard += bytes; }
-  void on_eof() override { stream->close(); }
-  void on_closed(const Error&) override { is_closed = true; }
-
-  test::Real real;
-  std::unique_ptr<Directory> directory;
-  std::unique_ptr<ServicePorts> served;
-  std::unique_ptr<Greeter> greeter;
-  std::unique_ptr<ports::Dial> dial;
-  std::unique_ptr<ports::Stream> stream;
-  Bytes heard;
-  bool is_closed = false;
-};
-
-TEST_F(ServicePortsTest, AnInstanceThatRefusesIsPassedOver) {
+// The follower's rows are given a mark here, which stays only if they are not sent again.
+TEST_F(Names, AFollowerThatReconnectsFetchesOnlyWhatChanged) {
   real.on_lane([this] {
-    greeter = std::make_unique<Greeter>(real, "hello");
-    put(app("web", 7080), instances({1, 2, greeter->port()}));
-  });
-  for (int i = 0; i < 4; ++i) {
-    connect("web");
-    EXPECT_TRUE(real.eventually([this] { return is_closed; }));
-    EXPECT_EQ(heard, "hello");
-  }
-}
-
-TEST_F(ServicePortsTest, ACallerThatAlternatesBetweenAppsReachesAllInstances) {
-  std::unique_ptr<Greeter> second;
-  real.on_lane([&] {
-    greeter = std::make_unique<Greeter>(real, "first");
-    second = std::make_unique<Greeter>(real, "second");
-    put(app("web", 7080), instances({greeter->port(), second->port()}));
-    put(app("db", 7080), instances({greeter->port()}));
-  });
-  std::set<Bytes> reached;
-  for (const char* name : {"db", "web", "db", "web"}) {
-    connect(name);
-    EXPECT_TRUE(real.eventually([this] { return is_closed; }));
-    if (name == std::string_view("web")) {
-      reached.insert(heard);
+    teller->directory.lead(3, "c");
+    for (const char* name : {"changes", "goes", "stays"}) {
+      teller->put(app(name, 80), instances({31000}));
     }
-  }
-  EXPECT_EQ(reached, (std::set<Bytes>{"first", "second"}));
-  real.on_lane([&] { second.reset(); });
-}
-
-TEST_F(ServicePortsTest, WithoutInstancesCallersAreRefusedOrWait) {
-  real.on_lane([this] {
-    put(app("none", 7080), {});
-    put(app("soon", 7080, {{"discovery.wait", "60s"}}), {});
   });
-  connect("none");
-  EXPECT_TRUE(real.eventually([this] { return is_closed; }));
-  EXPECT_EQ(heard, "");
-  connect("soon");
-  ASSERT_TRUE(real.eventually([this] { return stream != nullptr; }));
+  follow();
+  ASSERT_TRUE(real.eventually([this] { return has_the_same(); }));
+  const auto reconnect_after = [this](const std::function<void(core::Row&)>& edit) {
+    real.on_lane([&] {
+      follower->follow({});
+      core::Row row = *followed->table().find("stays");
+      edit(row);
+      followed->edit().take(row);
+      teller->directory.edit().remove("goes");
+      teller->put(app("changes", 81), {});
+      follower->follow({teller->address()});
+    });
+    EXPECT_TRUE(real.eventually([this] { return follower->is_current(); }));
+  };
+  reconnect_after([](core::Row& row) { row.app.labels["mark"] = "yes"; });
   real.on_lane([this] {
-    EXPECT_FALSE(is_closed);
-    greeter = std::make_unique<Greeter>(real, "at last");
-    put(app("soon", 7080, {{"discovery.wait", "60s"}}), instances({greeter->port()}));
+    EXPECT_TRUE(followed->table().find("stays")->app.labels.contains("mark"));
+    EXPECT_EQ(followed->table().find("goes"), nullptr);
+    EXPECT_EQ(*followed->table().find("changes"), *teller->directory.table().find("changes"));
   });
-  EXPECT_TRUE(real.eventually([this] { return is_closed; }));
-  EXPECT_EQ(heard, "at last");
-}
-
-TEST_F(ServicePortsTest, PortsOfTasksAreLeftToThem) {
-  real.on_lane([this] {
-    put(app("web", 8080), instances({8080}));
-    EXPECT_EQ(served->address_of(*directory->table().find("web")), "");
-  });
+  // As if it had seen a change that the server never did.
+  reconnect_after([](core::Row& row) { ++row.changed.serial; });
+  real.on_lane([this] { EXPECT_TRUE(has_the_same()); });
 }
 
 TEST(WaitOf, ReadsTimes) {

@@ -6,10 +6,10 @@
 namespace synod::names {
 
 PortReports::PortReports(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
-                         const ServicePorts& ports, std::string machine)
+                         Failures failures, std::string machine)
     : lane_(lane),
       client_(lane, network, {.tls = tls}),
-      ports_(ports),
+      failures_(std::move(failures)),
       machine_(std::move(machine)),
       reporter_(to_string(lane.entropy().uuid())) {
   look();
@@ -22,7 +22,7 @@ void PortReports::send_to(std::vector<ports::HostPort> schedulers) {
 
 void PortReports::look() {
   timer_ = lane_.after(Duration::seconds(1), scope_.wrap([this] { look(); }));
-  std::vector<PortFailure> failures = ports_.failures(port_failures_max);
+  std::vector<PortFailure> failures = failures_(port_failures_max);
   if (failures == sent_ && (failures.empty() || lane_.now() < repeat_at_)) {
     return;
   }

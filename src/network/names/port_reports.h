@@ -11,7 +11,6 @@
 #include <string>
 #include <vector>
 
-#include "network/names/service_ports.h"
 #include "platform/http/client.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/scope.h"
@@ -22,11 +21,21 @@ inline constexpr char port_reports_path[] = "/synod/v1/port_failures";
 inline constexpr Duration port_report_interval = Duration::seconds(10);
 inline constexpr std::size_t port_failures_max = 100;  // in one report
 
+// An address of an app at which its callers do not reach it.
+struct PortFailure {
+  std::string app;
+  ports::Address at;
+  std::string reason;
+
+  friend bool operator==(const PortFailure&, const PortFailure&) = default;
+};
+
 class PortReports {
  public:
-  // Borrows `ports`.
-  PortReports(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
-              const ServicePorts& ports, std::string machine);
+  using Failures = std::function<std::vector<PortFailure>(std::size_t count_max)>;
+
+  PortReports(ports::Lane& lane, ports::Network& network, const ports::Tls& tls, Failures failures,
+              std::string machine);
   ~PortReports() { lane_.cancel(timer_); }
 
   void send_to(std::vector<ports::HostPort> schedulers);
@@ -36,7 +45,7 @@ class PortReports {
 
   ports::Lane& lane_;
   http::Client client_;
-  const ServicePorts& ports_;
+  const Failures failures_;
   const std::string machine_;
   const std::string reporter_;  // several agents may share a machine
   std::vector<ports::HostPort> schedulers_;

@@ -1,7 +1,6 @@
-// What a server of another Lane tells of names, shown by this one: an agent's HTTP server answers
-// with the table that its names::Node follows.
+// An agent's HTTP server answers with the table that its data plane follows.
 //
-// Between them lies a connection on loopback; who asks there shows a word that nobody else knows.
+// Between them lies a Unix socket, which only root and their own user can reach.
 //
 // Threads  Window: the Lane of the server that shows it. WindowServer: that of the Directory.
 #pragma once
@@ -24,12 +23,9 @@ class WindowServer {
   WindowServer(ports::Lane& lane, ports::Network& network, Directory& directory,
                std::string own_name);
 
-  Status start() { return server_.listen({"127.0.0.1", 0}); }
-  ports::Address address() const { return server_.address(); }
-  const std::string& word() const { return word_; }
+  Status start(const std::string& socket_path) { return server_.listen({socket_path, 0}); }
 
  private:
-  const std::string word_;
   Api api_;
   http::Router router_;
   http::Server server_;
@@ -37,15 +33,14 @@ class WindowServer {
 
 class Window {
  public:
-  Window(ports::Lane& lane, ports::Network& network, const ports::Address& at, std::string word)
-      : relay_(lane, network), at_{at.host, at.port}, word_(std::move(word)) {}
+  Window(ports::Lane& lane, ports::Network& network, std::string socket_path)
+      : relay_(lane, network), at_{std::move(socket_path), 0} {}
 
   void serve(http::Router& router);
 
  private:
   http::Relay relay_;
   const ports::HostPort at_;
-  const std::string word_;
 };
 
 }  // namespace synod::names

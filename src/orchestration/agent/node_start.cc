@@ -284,6 +284,8 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.network_prefix = options_.network_prefix;
   made.agent_ip = options_.ip;
   made.resolver = options_.resolver;
+  made.container_resolver = options_.container_resolver;
+  made.overlay_prefix = options_.overlay_prefix;
   made.mesh = {options_.xds_port, options_.region, options_.zone, identities_directory()};
   return made;
 }

@@ -84,16 +84,14 @@ std::string hosts_text(const Container& container, const std::string& of_machine
 // What the task says, and of the rest what the machine says.
 std::string resolv_text(const Container& container, const std::string& of_machine,
                         const std::string& resolver) {
-  const auto is_said = [&container](const std::string& line) {
-    return (!container.name_servers.empty() && line.starts_with("nameserver")) ||
+  const bool uses_resolver = !resolver.empty() && container.name_servers.empty() &&
+                             container.network == Container::Network::host;
+  const auto is_said = [&](const std::string& line) {
+    return ((uses_resolver || !container.name_servers.empty()) && line.starts_with("nameserver")) ||
            (!container.name_search.empty() && line.starts_with("search")) ||
            (!container.name_options.empty() && line.starts_with("options"));
   };
-  std::string text;
-  if (!resolver.empty() && container.name_servers.empty() &&
-      container.network == Container::Network::host) {
-    text = "nameserver " + resolver + "\n";  // first: it knows what is ours, and refuses the rest
-  }
+  std::string text = uses_resolver ? "nameserver " + resolver + "\n" : "";
   for (std::size_t begin = 0; begin < of_machine.size();) {
     const std::size_t end = std::min(of_machine.find('\n', begin), of_machine.size());
     const std::string line = of_machine.substr(begin, end - begin);
@@ -232,10 +230,11 @@ void add_network(const Options& options, const std::string& id, const std::strin
     plan.files.push_back({directory + "/connect", join_script(*plan.network, container.hostname)});
     return;  // its ports are known already
   }
-  plan.files.push_back(
-      {directory + "/connect",
-       connect_script(id, options.network_prefix, container.hostname,
-                      !options.resolver.empty() && container.name_servers.empty())});
+  NetworkAddresses addresses = options.network_addresses();
+  if (!container.name_servers.empty()) {
+    addresses.resolver.clear();
+  }
+  plan.files.push_back({directory + "/connect", connect_script(id, addresses, container.hostname)});
   plan.process.env["SYNOD_PORTS"] = ports_text(container.ports, options.agent_ip);
 }
 

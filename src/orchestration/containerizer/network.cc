@@ -27,15 +27,37 @@ table ip synod {
 RULES
 )sh";
 
-// A firewall that forwards nothing by itself, as Docker makes one, is told of these.
+// A firewall that forwards nothing by itself, as Docker makes one, is told of these. So is one that
+// lets nothing in, as ufw's: of the resolver and of virtual IPs.
 constexpr char firewall[] = R"sh(firewall() {
   command -v iptables >/dev/null || return 0
-  [ "$1" = -D ] || iptables -S FORWARD 2>/dev/null | grep -q -e '-P FORWARD DROP' || return 0
-  for rule in '-i synod+' '-o synod+ -m conntrack --ctstate RELATED,ESTABLISHED'; do
-    if iptables -C FORWARD $rule -j ACCEPT 2>/dev/null; then there=yes; else there=no; fi
-    [ $there = "$2" ] || iptables "$1" FORWARD $rule -j ACCEPT
+  rules "$@" FORWARD '-i synod+' '-o synod+ -m conntrack --ctstate RELATED,ESTABLISHED'
+  rules "$@" INPUT '-i synod+ -p udp --dport 53' '-i synod+ -p tcp --dport 53' \
+    '-i synod+ -m conntrack --ctstate DNAT'
+}
+rules() {
+  action=$1 unless=$2 chain=$3
+  shift 3
+  [ "$action" = -D ] || iptables -S "$chain" 2>/dev/null | grep -q -e "-P $chain DROP" || return 0
+  for rule; do
+    if iptables -C "$chain" $rule -j ACCEPT 2>/dev/null; then there=yes; else there=no; fi
+    [ $there = "$unless" ] || iptables "$action" "$chain" $rule -j ACCEPT
   done
 }
+)sh";
+
+// A resolver of this machine alone is not reached from in there; what it asks itself is.
+constexpr char machines_name_servers[] = R"sh(beyond=/run/systemd/resolve/resolv.conf
+if [ -s $beyond ] && ! grep '^nameserver' resolv.conf | grep -qv -e ' 127\.' -e ' ::1'; then
+  others=$(grep -v '^nameserver' resolv.conf)
+  { grep '^nameserver' $beyond; printf '%s\n' "$others"; } >resolv.conf
+fi
+)sh";
+
+// The route goes with the last container (disconnect_script).
+constexpr char own_name_server[] = R"sh(ip route replace local "$resolver/32" dev lo proto 87
+others=$(grep -v '^[[:space:]]*nameserver' resolv.conf || true)
+printf 'nameserver %s\n%s\n' "$resolver" "$others" >resolv.conf
 )sh";
 
 // Whoever changes what is there for all holds the network namespace.
@@ -92,23 +114,27 @@ Result<std::string> network_prefix(const std::string& network) {
   return prefix;
 }
 
-std::string connect_script(const std::string& container_id, const std::string& prefix,
-                           const std::string& hostname, bool names) {
-  std::string script = "set -e\npid=$1 name=" + interface_of(container_id) + " net=" + prefix +
+std::string connect_script(const std::string& container_id, const NetworkAddresses& addresses,
+                           const std::string& hostname) {
+  std::string script = "set -e\npid=$1 name=" + interface_of(container_id) +
+                       " net=" + addresses.prefix + " overlay=" + addresses.overlay_prefix +
                        " n=" + std::to_string(first_try(container_id)) + "\n";
   script += R"sh(case $pid in /*) at=$pid ;; *) at=/proc/$pid/ns/net ;; esac
 forward=/proc/sys/net/ipv4/ip_forward
 [ "$(cat $forward)" = 1 ] || echo 1 >$forward
 ip link add "$name" type veth peer name eth0 netns "$pid"
+# The data plane knows a container by its source address.
+{ echo 1 >"/proc/sys/net/ipv4/conf/$name/rp_filter"; } 2>/dev/null || true
 ip addr add "$net.0.1/32" dev "$name"
 ip link set "$name" up
-tries=0
+tries=0 range=$net.0.0/16
 while :; do
   address=$net.$((n / 254 + 1)).$((n % 254 + 1))
+  [ -z "$overlay" ] || address=$overlay.$((n % 254 + 1)) range=$overlay.0/24
   problem=$(ip route add "$address/32" dev "$name" src "$net.0.1" 2>&1) && break
   tries=$((tries + 1)) n=$(((n + 1) % 64516))
   case "$tries $problem" in
-    1000*) echo "no address is free in $net.0.0/16" >&2; exit 1;;
+    1000*) echo "no address is free in $range" >&2; exit 1;;
     *exists*) ;;
     *) echo "$problem" >&2; exit 1;;
   esac
@@ -118,21 +144,9 @@ nsenter "--net=$at" /bin/sh -ec "ip link set lo up
   ip link set eth0 up
   ip route add $net.0.1 dev eth0
   ip route add default via $net.0.1"
-# A resolver of this machine alone is not reached from in there; what it asks itself is.
-beyond=/run/systemd/resolve/resolv.conf
-if [ -s $beyond ] && ! grep '^nameserver' resolv.conf | grep -qv -e ' 127\.' -e ' ::1'; then
-  others=$(grep -v '^nameserver' resolv.conf)
-  { grep '^nameserver' $beyond; printf '%s\n' "$others"; } >resolv.conf
-fi
 )sh";
-  if (names) {
-    // Apps have addresses beside the gateway's, which are this machine's
-    // (network/names/service_ports.h).
-    script += R"sh(ip route replace local "$net.0.0/24" dev lo proto 87
-said=$(cat resolv.conf)
-printf 'nameserver %s\n%s\n' "$net.0.1" "$said" >resolv.conf
-)sh";
-  }
+  script += addresses.resolver.empty() ? machines_name_servers
+                                       : "resolver=" + addresses.resolver + "\n" + own_name_server;
   if (!hostname.empty()) {
     script += "printf '%s\\t%s\\n' \"$address\" '" + hostname + "' >>hosts\n";
   }
@@ -141,7 +155,7 @@ printf 'nameserver %s\n%s\n' "$net.0.1" "$said" >resolv.conf
 }
 
 GroupNetwork group_network(const std::string& container_id, const std::string& directory,
-                           const std::string& prefix, const std::string& hostname, bool names) {
+                           const NetworkAddresses& addresses, const std::string& hostname) {
   GroupNetwork network;
   const std::string name = interface_of(container_id);
   network.file = pinned_networks + name;
@@ -158,7 +172,7 @@ ip netns add "$name" || exit 1
 cat /etc/hosts >hosts
 cat /etc/resolv.conf >resolv.conf
 cat >connect <<'END_OF_CONNECT'
-)sh" + connect_script(container_id, prefix, hostname, names) +
+)sh" + connect_script(container_id, addresses, hostname) +
                     R"sh(END_OF_CONNECT
 /bin/sh connect "$file" >address.new && mv address.new address
 )sh";
@@ -227,6 +241,16 @@ nft list chains 2>/dev/null | while read -r word name hook rest; do
       add="nft insert rule $table $chain"
       echo "the firewall's chain $table $chain keeps them from going out, until you say:" \
         "$add iifname 'synod*' accept; $add oifname 'synod*' ct state established,related accept"
+      break ;;
+    'type hook input '*'policy drop'*)
+      case "$table $chain" in
+        'ip filter INPUT') ! command -v iptables >/dev/null || continue ;;
+        ip\ * | inet\ *) ;;
+        *) continue ;;
+      esac
+      ! nft list chain $table "$chain" | grep -q '"synod' || continue
+      echo "the firewall's chain $table $chain blocks their DNS and virtual IPs, until you say:" \
+        "nft insert rule $table $chain iifname 'synod*' accept"
       break ;;
   esac
 done

@@ -20,11 +20,19 @@ namespace synod::containerizer {
 // "10.87" of "10.87.0.0/16", the only size there is.
 Result<std::string> network_prefix(const std::string& network);
 
+struct NetworkAddresses {
+  std::string prefix;  // "10.87": the gateway is 10.87.0.1
+  // "10.130.5": containers have addresses of this /24, which other machines route here. Empty: they
+  // have addresses that begin with `prefix`.
+  std::string overlay_prefix = {};
+  std::string resolver = {};  // their only name server; empty: they use the machine's
+};
+
 // Run in the container's directory, with the pid of a process in its network namespace, or with the
 // namespace's file. Says the address on stdout. `hostname` is put into its `hosts`; empty: nothing
-// is. `names`: the agent answers DNS at the container's gateway, and is asked first.
-std::string connect_script(const std::string& container_id, const std::string& prefix,
-                           const std::string& hostname, bool names = false);
+// is.
+std::string connect_script(const std::string& container_id, const NetworkAddresses& addresses,
+                           const std::string& hostname);
 // One that tasks of a group share. No process holds it: each of them may end before the others do.
 struct GroupNetwork {
   std::string file;       // by which it is entered
@@ -32,7 +40,13 @@ struct GroupNetwork {
   std::string script;     // makes it, unless it is there
 };
 GroupNetwork group_network(const std::string& container_id, const std::string& directory,
-                           const std::string& prefix, const std::string& hostname, bool names);
+                           const NetworkAddresses& addresses, const std::string& hostname);
+inline GroupNetwork group_network(const std::string& container_id, const std::string& directory,
+                                  const std::string& prefix, const std::string& hostname,
+                                  bool names) {
+  return group_network(container_id, directory, {prefix, "", names ? prefix + ".0.1" : ""},
+                       hostname);
+}
 // In place of connect_script, for a container that joins it.
 std::string join_script(const GroupNetwork& network, const std::string& hostname);
 // "127.0.0.1:31000=80 10.0.0.5:31000=80": what its executor leads into it.

@@ -66,10 +66,16 @@ struct Options {
   // Of networks of their own (network.h): where their addresses lie, and where the agent listens.
   std::string network_prefix = "10.87";
   std::string agent_ip = "127.0.0.1";
-  // Where the agent answers DNS for tasks that share its network; those with one of their own reach
-  // it at their gateway. Empty: it does not.
+  // The only name server of tasks on the machine's network, and of those with one of their own.
+  // Empty: they use the machine's.
   std::string resolver = {};
+  std::string container_resolver = {};
+  std::string overlay_prefix = {};  // network.h
   Mesh mesh = {};
+
+  NetworkAddresses network_addresses() const {
+    return {network_prefix, overlay_prefix, container_resolver};
+  }
 };
 
 enum class RunKind { command, custom };

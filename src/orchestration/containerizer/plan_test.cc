@@ -319,8 +319,8 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{"image", "{" REQUIRED R"(,"container":{"type":"DOCKER","docker":{"image":"X y"}}})",
                 "is not a valid image reference", true},
         Refused{"volumes", "{" REQUIRED R"(,"container":{"type":"MESOS","volumes":[
-                {"container_path":"a","host_path":"/b","mode":"RW"}]}})",
-                "volumes in ContainerInfo without an image", false},
+                {"container_path":"a","host_path":"/b","mode":"RO"}]}})",
+                "volumes without an image cannot be read-only", false},
         Refused{"uris_of_a_check",
                 "{" REQUIRED R"(,"health_check":{"type":"COMMAND","command":{"value":"true",
                 "uris":[{"value":"http://x/y"}]}}})",

@@ -242,6 +242,17 @@ class LabelReader {
     } else if (is_one_of(name, {"discovery.tls", "discovery.panic"})) {
       if (!is_one_of(value, {"true", "false"})) {
         warn("label " + name + " has no effect: its value must be true or false");
+      } else if (name == "discovery.tls" && value == "true" &&
+                 std::ranges::any_of(result_.routes,
+                                     [](const Route& one) { return one.port == 0; })) {
+        warn(
+            "the ingress speaks plaintext to apps, but discovery.tls says that the first port "
+            "needs "
+            "mTLS: name a plaintext port by ingress.port");
+      }
+    } else if (name == "discovery.balance") {
+      if (!is_one_of(value, {"request", "connection"})) {
+        warn("label discovery.balance has no effect: its value must be request or connection");
       }
     } else if (name.starts_with("discovery.") &&
                !is_one_of(name, {"discovery.wait", "discovery.drain", "discovery.zookeeper",
@@ -250,13 +261,16 @@ class LabelReader {
     }
   }
 
-  // Only the app's own server, or an Envoy that it starts, sees a caller's certificate.
+  // Only the app's own server, or an Envoy that it starts, sees a caller's certificate. The data
+  // plane knows containers by their addresses.
   void check_callers() {
     if (!port_named("behind")) {
       warn(
-          "label discovery.callers is NOT enforced unless the app's server is gRPC with xDS "
-          "credentials: any other server stays open to all callers, and Envoy clients cannot reach "
-          "it. Put an Envoy in front of it, with a port named \"behind\" (docs/service-mesh.md)");
+          "label discovery.callers is checked when a container with a bridge network calls the "
+          "app's virtual IP. For callers on a host network and at the instances' own ports it is "
+          "NOT enforced unless the app's server is gRPC with xDS credentials, and Envoy clients "
+          "cannot reach any other server. Put an Envoy in front of it, with a port named "
+          "\"behind\" (docs/service-mesh.md)");
     } else {
       warn(
           "label discovery.callers is enforced only at the first port, by the Envoy that the app "

@@ -84,10 +84,17 @@ TEST(Exposure, a_list_of_callers_comes_with_what_it_does_not_cover) {
   EXPECT_FALSE(exposed_by(labels).routes.at(0).is_blocked);
 }
 
+TEST(Exposure, a_route_to_a_port_with_mtls_is_warned_of) {
+  EXPECT_THAT(exposed_by({{"discovery.tls", "true"}}).warnings, IsEmpty());
+  EXPECT_THAT(exposed_by({{"discovery.tls", "true"}, {"ingress", "a.org"}}).warnings,
+              ElementsAre(HasSubstr("speaks plaintext")));
+}
+
 TEST(Exposure, labels_of_ours_without_an_effect_are_named) {
   for (const auto& [label, value] : Labels{{"discovery", "false"},
                                            {"discovery.tls", "yes"},
                                            {"discovery.caller", "/a"},
+                                           {"discovery.balance", "packet"},
                                            {"ingress", "*example.com"}}) {
     EXPECT_THAT(exposed_by({{label, value}}).warnings, ElementsAre(HasSubstr(label)));
   }

@@ -12,9 +12,6 @@ using core::Instance;
 using core::Row;
 using core::State;
 
-// Of the second byte of apps' own addresses: 127.96.0.0 to 127.111.255.255.
-constexpr int own_addresses_begin = 96;
-
 bool has_type(const std::string& address, Type type) {
   const bool is_long = address.find(':') != std::string::npos;
   return !address.empty() && (type == Type::any || type == (is_long ? Type::aaaa : Type::a));
@@ -62,7 +59,10 @@ void add_addresses(const View& view, const Question& question, const Row& row, A
     addresses.insert(own);
   } else {
     for (const Instance* instance : core::serving(row)) {
-      addresses.insert(instance->address);
+      // Ports of SRV records are the machine's.
+      const bool is_direct =
+          row.app.ports.empty() && view.reaches_container && view.reaches_container(*instance);
+      addresses.insert(is_direct ? instance->container_address.value_or("") : instance->address);
     }
   }
   for (const std::string& address : addresses) {
@@ -140,6 +140,15 @@ bool is_group(const core::Table& table, std::string_view name) {
   }
   const auto below = table.rows().lower_bound(path);
   return below != table.rows().end() && below->first.starts_with(path);
+}
+
+// "_tcp.web.shop" exists, because "_http._tcp.web.shop" may (RFC 8020).
+bool is_protocol_node(const View& view, std::string_view name) {
+  const std::string_view label = name.substr(0, name.find('.'));
+  const std::string_view rest = name.substr(std::min(label.size() + 1, name.size()));
+  return (label == "_tcp" || label == "_udp") &&
+         (rest.empty() || !view.is_whole || view.table.find_dotted(rest) != nullptr ||
+          is_group(view.table, rest));
 }
 
 // "agent" of "h1.agent".
@@ -269,12 +278,10 @@ Answer answer_reverse(const View& view, const Question& question, const std::str
   made.code = Code::refused;
   const std::string address = reversed(name);
   std::string found;
-  const Bytes bytes = address_bytes(address);
-  const auto byte = [&bytes](std::size_t i) { return static_cast<unsigned char>(bytes[i]); };
-  if (bytes.size() == 4 && byte(0) == 127 && byte(1) >= own_addresses_begin) {
-    const Row* row = view.table.find_place(
-        static_cast<std::uint32_t>(byte(1) - own_addresses_begin) << 16 |
-        static_cast<std::uint32_t>(byte(2)) << 8 | static_cast<std::uint32_t>(byte(3)));
+  const bool is_steered = view.virtual_ips && view.virtual_ips->contains(address);
+  if (const auto place =
+          (is_steered ? *view.virtual_ips : core::loopback_virtual_ips).offset_of(address)) {
+    const Row* row = view.table.find_place(*place);
     found = row == nullptr ? "" : core::dotted_name(row->app.name);
   } else {
     const std::string path = core::other_row("agent") + "/";
@@ -296,6 +303,12 @@ Answer answer_reverse(const View& view, const Question& question, const std::str
 
 }  // namespace
 
+bool is_cluster_name(const Question& question) {
+  const std::string_view name = question.name;
+  const std::string_view top = name.substr(name.rfind('.') + 1);
+  return top == zone || top == former_zone;
+}
+
 std::vector<std::string> names_needed(const Question& question) {
   std::string name = question.name;
   if (!cut_end(&name, std::string(".") + zone) || !address_in(name).empty()) {
@@ -316,6 +329,9 @@ Answer answer(const View& view, const Question& question) {
   made.zone = zone;
   std::string name = question.name;
   if (name == zone) {
+    if (question.type == Type::soa) {
+      made.records.push_back({name, Type::soa});
+    }
     return made;
   }
   if (cut_end(&name, std::string(".") + former_zone)) {
@@ -328,7 +344,7 @@ Answer answer(const View& view, const Question& question) {
     return refusal();
   }
   if (name.starts_with('_')) {
-    if (!answer_service(view.table, question, name, &made)) {
+    if (!answer_service(view.table, question, name, &made) && !is_protocol_node(view, name)) {
       made.code = Code::no_name;
     }
     return made;
@@ -366,7 +382,7 @@ Answer answer(const View& view, const Question& question) {
     return made;
   }
   // Who has a part of the table cannot know that nothing lies below a name.
-  made.code = name == "i" || !view.is_whole || is_group(view.table, name) ||
+  made.code = name == "i" || name == "ip" || !view.is_whole || is_group(view.table, name) ||
                       is_other_group(view.table, name)
                   ? Code::ok
                   : Code::no_name;

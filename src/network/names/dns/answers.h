@@ -1,7 +1,7 @@
 // What a question about our zones is answered, by the table of what runs.
 //
 //   web.shop.synod          A, AAAA   the app's own address where the asker's agent serves it, else
-//                                     the machines of its healthy instances
+//                                     the containers or machines of its healthy instances
 //   _http._tcp.web.shop.synod  SRV    each healthy instance with its port of that name
 //   web.shop.synod          SRV       the same of its first port; so does _web._tcp.shop.synod
 //   5f3a1c22-7.i.synod      A, AAAA   the machine of one instance, also while it drains
@@ -21,8 +21,10 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
+#include "network/names/core/ip_range.h"
 #include "network/names/core/table.h"
 #include "network/names/dns/message.h"
 
@@ -37,7 +39,14 @@ struct View {
   std::function<std::string(const core::Row& row)> own_address = {};
   // Else it has the names that the question needs, and perhaps no others.
   bool is_whole = true;
+  // Whether the asker reaches the instance at its container_address; null: never.
+  std::function<bool(const core::Instance&)> reaches_container = {};
+  // Beside those on loopback.
+  std::optional<core::IpRange> virtual_ips = {};
 };
+
+// Whether the name is in one of our zones.
+bool is_cluster_name(const Question& question);
 
 // Of which names the table must say all, as core::Table::called() takes them.
 std::vector<std::string> names_needed(const Question& question);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "network/names/dns/answers.h"
+#include "network/names/dns/resolv_conf.h"
 #include "network/names/dns/told_for_tests.h"
 #include "platform/base/prng.h"
 
@@ -87,7 +88,8 @@ TEST_F(Dns, GivesTheAddressThatNeverChangesWhereOneIsServed) {
 }
 
 TEST_F(Dns, ToldApartAreNoAddressNoNameAndNotOurs) {
-  for (const char* there : {"db.synod", "shop.synod", "synod", "i.synod"}) {
+  for (const char* there : {"db.synod", "shop.synod", "synod", "i.synod", "ip.synod", "_tcp.synod",
+                            "_tcp.web.shop.synod", "_udp.shop.synod"}) {
     const Told told = ask(there, Type::a);
     EXPECT_EQ(told.code, Code::ok) << there;
     EXPECT_TRUE(told.records.empty()) << there;
@@ -97,11 +99,52 @@ TEST_F(Dns, ToldApartAreNoAddressNoNameAndNotOurs) {
         << "for how long nobody may remember it";
   }
   for (const char* unknown : {"cart.shop.synod", "a-9.i.synod", "_http._tcp.db2.synod",
-                              "_x._udp.web.shop.synod", "_.synod", "_a.synod"}) {
+                              "_x._udp.web.shop.synod", "_.synod", "_a.synod", "_tcp.db2.synod"}) {
     EXPECT_EQ(ask(unknown, Type::a).code, Code::no_name) << unknown;
   }
   for (const char* other : {"example.com", "xsynod", ""}) {
     EXPECT_EQ(ask(other, Type::a).code, Code::refused) << other;
+  }
+}
+
+TEST_F(Dns, TheZoneHasItsSoaRecord) {
+  const Told told = ask("synod", Type::soa);
+  ASSERT_EQ(told.records.size(), 1U);
+  EXPECT_EQ(told.records[0].type, Type::soa);
+}
+
+TEST_F(Dns, AnAppWithoutPortsResolvesToItsContainersWhereTheyAreReachable) {
+  Instances all;
+  for (const char* last : {"1", "2"}) {
+    Instance& one = all[last] = instance(last, std::string("10.0.0.") + last, State::healthy, {});
+    one.container_address = std::string("10.87.5.") + last;
+  }
+  table_.put(app("cache", {}), all);
+  view_.reaches_container = [](const Instance& one) { return one.id == "1"; };
+  EXPECT_EQ(texts("cache.synod", Type::a), (Texts{"10.0.0.2", "10.87.5.1"}));
+}
+
+TEST(ResolvConf, IsReadAsPeopleSaveIt) {
+  using Servers = std::vector<std::string>;
+  const std::string text =
+      "\xef\xbb\xbfnameserver 10.0.0.1\r\n\r\n  nameserver\t::1 # near\r\n#nameserver 10.0.0.3\n"
+      "nameserver none\nnameserver\nsearch a b\r\noptions ndots:2";
+  EXPECT_EQ(name_servers_in(text), (Servers{"10.0.0.1", "::1"}));
+  EXPECT_EQ(name_servers_in(""), Servers{"127.0.0.1"});
+  EXPECT_EQ(with_only_name_server(text, "127.1.2.53"),
+            "nameserver 127.1.2.53\n#nameserver 10.0.0.3\nsearch a b\noptions ndots:2\n");
+}
+
+TEST(ResolvConf, AnyTextEndsUpWithOneServer) {
+  Prng random(43);
+  const std::vector<std::string> pieces{"nameserver", " ", "\t", "\n", "\r", "#", "10.0.0.1", "x"};
+  for (int i = 0; i < 3000; ++i) {
+    std::string text;
+    for (std::uint64_t n = random.below(16); n > 0; --n) {
+      text += pieces[random.below(pieces.size())];
+    }
+    ASSERT_EQ(name_servers_in(with_only_name_server(text, "127.1.2.53")),
+              std::vector<std::string>{"127.1.2.53"});
   }
 }
 

@@ -179,7 +179,25 @@ class Writer {
   std::map<std::string, std::size_t, std::less<>> offsets_;
 };
 
+// Who answers for the zone, and that nothing of what is not there may be remembered.
+void write_authority(Writer& out, const std::string& zone) {
+  out.name(zone);
+  out.u16(static_cast<std::uint16_t>(Type::soa));
+  out.u16(class_in);
+  out.u32(0);
+  out.sized([&] {
+    out.name("names." + zone);
+    out.name("hostmaster." + zone);
+    for (const std::uint32_t value : {1U, 60U, 60U, 60U, 0U}) {
+      out.u32(value);
+    }
+  });
+}
+
 void write_record(Writer& out, const Record& record) {
+  if (record.type == Type::soa) {
+    return write_authority(out, record.name);
+  }
   out.name(record.name);
   out.u16(static_cast<std::uint16_t>(record.type));
   out.u16(class_in);
@@ -194,21 +212,6 @@ void write_record(Writer& out, const Record& record) {
       out.name(record.text);
     } else {
       out.raw(address_bytes(record.text));
-    }
-  });
-}
-
-// Who answers for the zone, and that nothing of what is not there may be remembered.
-void write_authority(Writer& out, const std::string& zone) {
-  out.name(zone);
-  out.u16(static_cast<std::uint16_t>(Type::soa));
-  out.u16(class_in);
-  out.u32(0);
-  out.sized([&] {
-    out.name("names." + zone);
-    out.name("hostmaster." + zone);
-    for (const std::uint32_t value : {1U, 60U, 60U, 60U, 0U}) {
-      out.u32(value);
     }
   });
 }
@@ -361,7 +364,9 @@ Bytes write_answer(const Question& question, const Answer& answer, std::size_t s
   constexpr std::size_t is_authority = 0x0400;
   constexpr std::size_t is_truncated = 0x0200;
   constexpr std::size_t recursion_desired = 0x0100;
-  out.set_u16(2, is_answer | (is_ours ? is_authority : 0) | (is_whole || cut ? 0 : is_truncated) |
+  constexpr std::size_t recursion_available = 0x0080;
+  out.set_u16(2, is_answer | (answer.offers_recursion ? recursion_available : 0) |
+                     (is_ours ? is_authority : 0) | (is_whole || cut ? 0 : is_truncated) |
                      (question.wants_recursion ? recursion_desired : 0) |
                      (static_cast<std::size_t>(code) & 15));
   out.set_u16(6, records);

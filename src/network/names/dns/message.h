@@ -68,6 +68,7 @@ struct Answer {
   std::string zone = {};  // that is ours, and names the authority where there are no records
   std::vector<Record> records = {};
   std::vector<Record> additional = {};  // left out where there is no room
+  bool offers_recursion = false;
 };
 
 // Of at most `size_max` bytes. What does not fit: with `cut` only its beginning is told, as if that

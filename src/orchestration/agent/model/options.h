@@ -116,7 +116,10 @@ struct Options {
   http::Audit::Options audit;
   // In memory, this agent's alone: for secrets that are files. Empty: there can be none.
   std::string secrets_directory;
-  std::string resolver;  // containerizer::Options::resolver
+  // As in containerizer::Options.
+  std::string resolver;
+  std::string container_resolver;
+  std::string overlay_prefix;
   // Adds routes of other parts of this process; they last as long as what it returns. On the
   // agent's Lane.
   std::function<std::shared_ptr<void>(ports::Lane&, http::Router&)> also_serves;

@@ -1,4 +1,4 @@
-#include "cli/server/reserved_ports.h"
+#include "cli/dataplane/reserved_ports.h"
 
 #include <sstream>
 

@@ -1,0 +1,150 @@
+#include "network/dataplane/dataplane.h"
+
+#include <algorithm>
+
+#include "network/names/dns/resolv_conf.h"
+
+namespace synod::dataplane {
+namespace {
+
+constexpr Duration addresses_refresh_interval = Duration::seconds(10);
+
+}  // namespace
+
+Dataplane::Dataplane(const DataplanePorts& ports, names::Directory& directory,
+                     DataplaneOptions options)
+    : lane_(ports.lane),
+      network_(ports.network),
+      options_(std::move(options)),
+      gateway_(ports.lane, ports.datagrams, directory, ports.workers, ports.counts, ports.finder,
+               options_.gateway),
+      forwarder_(ports.lane, ports.network, ports.datagrams) {
+  refresh_addresses();
+  if (options_.virtual_ips) {
+    start_virtual_ips(ports, directory);
+  }
+  if (options_.overlay) {
+    overlay_ = std::make_unique<Overlay>(lane_, ports.processes, directory, *options_.overlay,
+                                         options_.address);
+  }
+  start_dns(ports, directory);
+}
+
+void Dataplane::refresh_addresses() {
+  std::set<std::string> addresses{options_.address};
+  for (const ports::Address& own : network_.local_addresses()) {
+    addresses.insert(own.host);
+  }
+  gateway_.set_machine_addresses(std::move(addresses));
+  timer_ = lane_.after(addresses_refresh_interval, [this] { refresh_addresses(); });
+}
+
+void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory& directory) {
+  if (options_.steering) {
+    Steering::Handler handler;
+    handler.applied = [this] { dns_->answer_waiting(); };
+    handler.unavailable = [this] {
+      virtual_ips_->on_replaced();
+      dns_->answer_waiting();
+    };
+    steering_ = std::make_unique<Steering>(lane_, network_, ports.listening_datagrams,
+                                           ports.processes, *options_.steering, handler);
+  }
+  virtual_ips_ =
+      std::make_unique<VirtualIps>(lane_, network_, ports.listening_datagrams, directory,
+                                   steering_.get(), *options_.virtual_ips, gateway_.handler());
+}
+
+void Dataplane::start_dns(const DataplanePorts& ports, names::Directory& directory) {
+  const auto for_machine = [this](const names::core::Row& row) {
+    return virtual_ips_ == nullptr ? "" : virtual_ips_->address_of(row);
+  };
+  const auto for_containers = [this](const names::core::Row& row) {
+    return address_for_containers(row);
+  };
+  std::vector<names::DnsPlace> places;
+  places.reserve(options_.dns_of_machine.size() + options_.dns_of_others.size());
+  for (const ports::Address& at : options_.dns_of_machine) {
+    places.push_back({at, for_machine});
+  }
+  for (const ports::Address& at : options_.dns_of_others) {
+    places.push_back({at});
+  }
+  for (const ports::Address& at : options_.resolvers_of_tasks) {
+    places.push_back({at, for_machine, [](const ports::Address&) { return true; }});
+  }
+  for (const ports::Address& at : options_.resolvers_of_containers) {
+    // Neighbours of this machine can send there too.
+    places.push_back(
+        {at, for_containers,
+         [this](const ports::Address& from) { return gateway_.is_container(from.host); },
+         options_.container_gateway});
+  }
+  names::DnsOptions dns;
+  dns.forwarder = &forwarder_;
+  dns.reaches_container = [this](const names::core::Instance& instance) {
+    return gateway_.hosts_container(instance) ||
+           (overlay_ != nullptr && overlay_->reaches(instance));
+  };
+  if (steering_ != nullptr) {
+    dns.virtual_ips = steering_->range();
+    dns.is_pending = [this](const names::core::Row& row) {
+      return steering_->is_pending(row.app.name);
+    };
+  }
+  dns_ = std::make_unique<names::DnsServer>(lane_, network_, ports.listening_datagrams, directory,
+                                            std::move(places), std::move(dns));
+}
+
+void Dataplane::forward_by(std::string_view resolv_conf) {
+  constexpr std::uint16_t dns_port = 53;
+  std::vector<ports::Address> servers;
+  for (std::string& host : names::dns::name_servers_in(resolv_conf)) {
+    const ports::Address server{std::move(host), dns_port};
+    // The machine itself may use our resolver.
+    if (std::ranges::count(options_.resolvers_of_tasks, server) == 0 &&
+        std::ranges::count(options_.resolvers_of_containers, server) == 0) {
+      servers.push_back(server);
+    }
+  }
+  forwarder_.set_servers(std::move(servers));
+}
+
+void Dataplane::reserve(const ServerAddresses& reserved) {
+  if (virtual_ips_ != nullptr) {
+    virtual_ips_->reserve(reserved);
+  }
+}
+
+std::vector<names::PortFailure> Dataplane::failures(std::size_t count_max) const {
+  return virtual_ips_ == nullptr ? std::vector<names::PortFailure>()
+                                 : virtual_ips_->failures(count_max);
+}
+
+std::string Dataplane::address_for_containers(const names::core::Row& row) const {
+  return virtual_ips_ != nullptr && virtual_ips_->is_steered() ? virtual_ips_->address_of(row) : "";
+}
+
+void Dataplane::retire(const Successor& successor) {
+  if (steering_ != nullptr) {
+    successor.steers ? steering_->freeze() : steering_->uninstall([] {});
+  }
+  if (overlay_ != nullptr) {
+    successor.has_overlay ? overlay_->freeze() : overlay_->uninstall([] {});
+  }
+  gateway_.drain();
+}
+
+void Dataplane::uninstall(std::function<void()> done) {
+  auto then = [this, done = std::move(done)] {
+    overlay_ != nullptr ? overlay_->uninstall(done) : done();
+  };
+  if (steering_ != nullptr) {
+    steering_->uninstall(std::move(then));
+  } else {
+    lane_.cancel(timer_);
+    timer_ = lane_.after(Duration(), std::move(then));
+  }
+}
+
+}  // namespace synod::dataplane

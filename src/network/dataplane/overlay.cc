@@ -1,0 +1,188 @@
+#include "network/dataplane/overlay.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+namespace synod::dataplane {
+namespace {
+
+using names::core::IpRange;
+
+// Not IANA's 4789: our filter would drop the packets of Docker's and Calico's overlays.
+constexpr int overlay_port = 8487;
+// Heals what others have removed, and retries what failed.
+constexpr Duration overlay_refresh_interval = Duration::seconds(30);
+constexpr std::string_view agent_rows = "@agent/";
+
+std::string overlay_mac(const std::string& machine) {
+  const std::uint32_t address = names::core::parse_ipv4(machine).value_or(0);
+  return fmt::format("02:57:{:02x}:{:02x}:{:02x}:{:02x}", address >> 24, address >> 16 & 255,
+                     address >> 8 & 255, address & 255);
+}
+
+// Idempotent. Only the agents' addresses may send into the overlay.
+std::string overlay_script(const IpRange& range, const std::string& machine,
+                           const std::set<std::string>& peers) {
+  std::string senders = machine;
+  std::string subnets;
+  std::string routes;
+  std::string destinations;
+  for (const std::string& peer : peers) {
+    const IpRange subnet = *overlay_subnet(range, peer);
+    senders += ", " + peer;
+    subnets += " " + to_string(subnet);
+    routes += fmt::format(
+        "neigh replace {0} lladdr {1} dev synodvx nud permanent\n"
+        "route replace {2} via {0} dev synodvx onlink\n",
+        subnet.at(0), overlay_mac(peer), to_string(subnet));
+    destinations += fmt::format("fdb replace {} dev synodvx dst {}\n", overlay_mac(peer), peer);
+  }
+  return fmt::format(R"sh(set -e
+device=$(ip -o -4 addr show to {machine}/32 | sed -n '1s/^[0-9]*: \([^ ]*\).*/\1/p')
+[ -n "$device" ] || {{ echo "no interface has the address {machine}" >&2; exit 1; }}
+nft -f - <<END
+add table ip synod_overlay
+delete table ip synod_overlay
+table ip synod_overlay {{
+  chain senders {{
+    type filter hook input priority -1
+    udp dport {port} ip saddr != {{ {senders} }} drop
+  }}
+}}
+END
+if ! ip -o addr show dev synodvx 2>/dev/null | grep -qF ' {own}/32 '; then
+  ip link del synodvx 2>/dev/null || true
+  ip link add synodvx address {mac} type vxlan id 87 dev "$device" \
+    local {machine} dstport {port} nolearning
+  ip addr add {own}/32 dev synodvx
+fi
+ip -batch - <<END
+link set synodvx up
+route replace unreachable {range} proto 89
+{routes}END
+bridge -batch - <<END
+{destinations}END
+ip -o route show dev synodvx | while read -r subnet _; do
+  case "{subnets} " in *" $subnet "*) ;; *) ip route del "$subnet" dev synodvx ;; esac
+done
+)sh",
+                     fmt::arg("machine", machine), fmt::arg("port", overlay_port),
+                     fmt::arg("senders", senders), fmt::arg("mac", overlay_mac(machine)),
+                     fmt::arg("own", overlay_subnet(range, machine)->at(0)),
+                     fmt::arg("range", to_string(range)), fmt::arg("routes", routes),
+                     fmt::arg("destinations", destinations), fmt::arg("subnets", subnets));
+}
+
+}  // namespace
+
+std::optional<IpRange> overlay_subnet(const IpRange& range, const std::string& machine) {
+  const auto address = names::core::parse_ipv4(machine);
+  if (!address || *address == 0 || *address >> 24 == 127) {
+    return std::nullopt;
+  }
+  return IpRange{range.first + (*address << 8) % range.size(), 24};
+}
+
+Overlay::Overlay(ports::Lane& lane, ports::Processes& processes, names::Directory& directory,
+                 const IpRange& range, std::string machine)
+    : lane_(lane),
+      processes_(processes),
+      directory_(directory),
+      range_(range),
+      machine_(std::move(machine)) {
+  directory_.add(*this);
+  if (directory_.is_known()) {
+    apply_later(Duration());
+  }
+}
+
+Overlay::~Overlay() {
+  directory_.remove(*this);
+  lane_.cancel(timer_);
+}
+
+bool Overlay::reaches(const names::core::Instance& instance) const {
+  return peers_.contains(instance.address) &&
+         overlay_subnet(range_, instance.address)
+             ->contains(instance.container_address.value_or(""));
+}
+
+void Overlay::on_change(const names::core::Change& change) {
+  if (std::ranges::any_of(change.apps,
+                          [](const auto& one) { return one.name.starts_with(agent_rows); })) {
+    apply_later(Duration());
+  }
+}
+
+void Overlay::apply_later(Duration delay) {
+  is_stale_ = command_ != nullptr;
+  if (!is_frozen_ && !is_stale_) {
+    lane_.cancel(timer_);
+    timer_ = lane_.after(delay, [this] { apply(); });
+  }
+}
+
+void Overlay::find_peers() {
+  std::map<std::uint32_t, std::set<std::string>> by_subnet;
+  by_subnet[overlay_subnet(range_, machine_)->first].insert(machine_);
+  const names::core::Rows& rows = directory_.table().rows();
+  for (auto row = rows.lower_bound(agent_rows);
+       row != rows.end() && row->first.starts_with(agent_rows); ++row) {
+    for (const auto& [id, agent] : row->second.instances) {
+      if (const auto subnet = overlay_subnet(range_, agent.address)) {
+        by_subnet[subnet->first].insert(agent.address);
+      }
+    }
+  }
+  peers_.clear();
+  std::string conflict;
+  for (const auto& [first, machines] : by_subnet) {
+    if (machines.size() == 1) {
+      peers_.insert(*machines.begin());
+    } else {
+      conflict = fmt::format("{} and {} have the same subnet {}; use a larger --container_overlay",
+                             *machines.begin(), *machines.rbegin(), to_string(IpRange{first, 24}));
+    }
+  }
+  peers_.erase(machine_);
+  report(conflict, &conflict_);
+}
+
+void Overlay::apply() {
+  find_peers();
+  command_ = std::make_unique<Command>(
+      lane_, processes_, std::vector<std::string>{"/bin/sh"},
+      overlay_script(range_, machine_, peers_), [this](const Status& status) {
+        command_.reset();
+        report(status.ok() ? "" : status.error().message, &failure_);
+        apply_later(is_stale_ ? Duration() : overlay_refresh_interval);
+      });
+}
+
+void Overlay::report(const std::string& trouble, std::string* last) {
+  if (std::exchange(*last, trouble) != trouble && !trouble.empty()) {
+    lane_.log().error("dataplane", "container overlay: {}", trouble);
+  }
+}
+
+void Overlay::freeze() {
+  is_frozen_ = true;
+  command_.reset();
+  lane_.cancel(timer_);
+}
+
+void Overlay::uninstall(std::function<void()> done) {
+  if (is_frozen_) {
+    timer_ = lane_.after(Duration(), std::move(done));
+    return;
+  }
+  freeze();
+  command_ = std::make_unique<Command>(
+      lane_, processes_, std::vector<std::string>{"/bin/sh"},
+      "ip link del synodvx\nip route flush proto 89\nnft delete table ip synod_overlay\n",
+      [done = std::move(done)](const Status&) { done(); });
+}
+
+}  // namespace synod::dataplane

@@ -1,0 +1,191 @@
+#include "network/dataplane/steering.h"
+
+#include "platform/ports/entropy.h"
+
+namespace synod::dataplane {
+namespace {
+
+// Above the kernel's default range of ephemeral ports.
+constexpr std::uint32_t slot_port_first = 64'000;
+constexpr std::uint32_t slot_port_count = 1536;
+constexpr Duration steering_probe_interval = Duration::seconds(1);
+
+}  // namespace
+
+Steering::Steering(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams,
+                   ports::Processes& processes, SteeringOptions options, Handler handler)
+    : lane_(lane),
+      network_(network),
+      datagrams_(datagrams),
+      processes_(processes),
+      options_(std::move(options)),
+      handler_(std::move(handler)) {
+  while (options_.is_inherited && take_slot(true)) {
+  }
+}
+
+Steering::~Steering() {
+  lane_.cancel(apply_timer_);
+  lane_.cancel(probe_timer_);
+}
+
+bool Steering::take_slot(bool inherited_only) {
+  for (std::uint32_t i = 0; i < slot_port_count; ++i) {
+    const std::uint32_t port =
+        slot_port_first + (options_.seed % slot_port_count + i) % slot_port_count;
+    const ports::Address at{options_.range.at(0), static_cast<std::uint16_t>(port)};
+    if (inherited_only && !options_.is_inherited(at)) {
+      continue;
+    }
+    auto tcp = network_.listen(lane_, at, {}, [](std::unique_ptr<ports::Stream>) {});
+    if (!tcp.ok()) {
+      continue;
+    }
+    auto udp = datagrams_.open(lane_, at, [](const ports::Address&, ByteView) {});
+    if (udp.ok()) {
+      slots_.push_back({std::move(*tcp), std::move(*udp)});
+      return true;
+    }
+  }
+  return false;
+}
+
+std::uint16_t Steering::slot(std::size_t index) {
+  while (slots_.size() <= index && take_slot(false)) {
+  }
+  return index < slots_.size() ? slots_[index].tcp->address().port : 0;
+}
+
+void Steering::set(const std::string& app, const Translations& translations) {
+  const auto known = by_app_.find(app);
+  if (known == by_app_.end() ? translations.empty() : known->second == translations) {
+    return;
+  }
+  for (const auto& [from, to] : by_app_[app]) {
+    if (claims_[from].erase(app); claims_[from].empty()) {
+      claims_.erase(from);
+    }
+    changed_.insert(from);
+  }
+  for (const auto& [from, to] : translations) {
+    claims_[from][app] = to;
+    changed_.insert(from);
+  }
+  if (translations.empty()) {
+    by_app_.erase(app);
+  } else {
+    by_app_[app] = translations;
+  }
+  if (is_available_ && !is_frozen_) {
+    pending_.insert(app);
+    apply_later(Duration());
+  }
+}
+
+void Steering::apply_later(Duration delay) {
+  if (command_ == nullptr && apply_timer_ == ports::TimerId()) {
+    apply_timer_ = lane_.after(delay, [this] { apply(); });
+  }
+}
+
+// No app has the range's first or last address.
+Endpoint Steering::probe_endpoint() const {
+  return {{options_.range.at(options_.range.size() - 1), id()}, Protocol::tcp};
+}
+
+void Steering::apply() {
+  apply_timer_ = {};
+  Translations removed;
+  Translations added;
+  for (const Endpoint& from : std::exchange(changed_, {})) {
+    removed.insert(installed_.extract(from));
+    if (const auto it = claims_.find(from); it != claims_.end() && it->second.size() == 1) {
+      added[from] = installed_[from] = it->second.begin()->second;
+    }
+  }
+  applying_.merge(pending_);
+  pending_.clear();
+  const auto done = [this](const Status& status) { on_applied(status); };
+  if (std::exchange(needs_whole_table_, false)) {
+    installed_[probe_endpoint()] = slots_.front().tcp->address();
+    command_ = std::make_unique<Command>(
+        lane_, processes_,
+        std::vector<std::string>{"/bin/sh", "-c", install_script(options_.range, id())},
+        whole_table(options_.range, id(), installed_), done);
+  } else {
+    command_ =
+        std::make_unique<Command>(lane_, processes_, std::vector<std::string>{"nft", "-f", "-"},
+                                  table_update(id(), removed, added), done);
+  }
+}
+
+void Steering::on_applied(const Status& status) {
+  command_.reset();
+  if (!status.ok() && !has_worked_) {
+    lane_.log().warning("dataplane",
+                        "virtual IPs are loopback addresses, because nftables cannot be used: {}",
+                        status.error().message);
+    is_available_ = false;
+    pending_.clear();
+    applying_.clear();
+    command_ = std::make_unique<Command>(
+        lane_, processes_, std::vector<std::string>{"/bin/sh", "-c", uninstall_script(id())}, "",
+        [](const Status&) {});
+    return handler_.unavailable();
+  }
+  if (!status.ok()) {
+    if (std::exchange(trouble_, status.error().message) != status.error().message) {
+      lane_.log().warning("dataplane", "cannot update nftables: {}", trouble_);
+    }
+    needs_whole_table_ = true;
+    return apply_later(backoff_.next(lane_.entropy().next()));
+  }
+  if (!std::exchange(has_worked_, true)) {
+    lane_.log().info("dataplane", "steering virtual IPs in {} by the nftables table synod_vip_{}",
+                     to_string(options_.range), id());
+    probe_timer_ = lane_.after(steering_probe_interval, [this] { probe(); });
+  }
+  trouble_.clear();
+  backoff_.reset();
+  applying_.clear();
+  if (!changed_.empty() || needs_whole_table_) {
+    apply_later(Duration());
+  }
+  handler_.applied();
+}
+
+void Steering::probe() {
+  probe_timer_ = lane_.after(steering_probe_interval, [this] { probe(); });
+  probe_ =
+      network_.dial(lane_, probe_endpoint().at, {.timeout = steering_probe_interval / 2},
+                    [this](const Result<std::unique_ptr<ports::Stream>>& stream) {
+                      if (!stream.ok() && command_ == nullptr && !needs_whole_table_) {
+                        lane_.log().warning("dataplane", "installing the nftables rules again: {}",
+                                            stream.error().message);
+                        needs_whole_table_ = true;
+                        apply_later(Duration());
+                      }
+                    });
+}
+
+void Steering::freeze() {
+  is_frozen_ = true;
+  command_.reset();
+  probe_.reset();
+  lane_.cancel(apply_timer_);
+  lane_.cancel(probe_timer_);
+}
+
+void Steering::uninstall(std::function<void()> done) {
+  const bool has_rules = !is_frozen_ && !slots_.empty();
+  freeze();
+  if (!has_rules) {
+    apply_timer_ = lane_.after(Duration(), std::move(done));
+    return;
+  }
+  command_ = std::make_unique<Command>(
+      lane_, processes_, std::vector<std::string>{"/bin/sh", "-c", uninstall_script(id())}, "",
+      [done = std::move(done)](const Status&) { done(); });
+}
+
+}  // namespace synod::dataplane

@@ -1,0 +1,97 @@
+#include "network/dataplane/steering_rules.h"
+
+#include <fmt/format.h>
+
+namespace synod::dataplane {
+namespace {
+
+// Nobody listens on the port that names a table: its process is gone.
+constexpr char steering_functions[] = R"sh(remove() {
+  nft delete table ip "synod_vip_$1" 2>/dev/null
+  ip -o route show table local proto 88 metric "$1" | while read -r _ range _; do
+    ip route del table local local "$range" dev lo proto 88 metric "$1"
+  done
+}
+remove_abandoned() {
+  ip -o route show table local proto 88 | sed -n 's/.* metric \([0-9]*\).*/\1/p' |
+    while read -r id; do
+      grep -q ":$(printf %04X "$id") 00000000:0000 0A" /proc/net/tcp || remove "$id"
+    done
+}
+)sh";
+
+std::string element_list(const Translations& translations, bool with_targets) {
+  std::string list;
+  for (const auto& [from, to] : translations) {
+    list += fmt::format("{}{} . {} . {}", list.empty() ? "" : ",\n", from.at.host,
+                        to_string(from.protocol), from.at.port);
+    if (with_targets) {
+      list += fmt::format(" : {} . {}", to.host, to.port);
+    }
+  }
+  return list;
+}
+
+}  // namespace
+
+std::string install_script(const names::core::IpRange& range, std::uint16_t id) {
+  // The route first: it is what finds the table again.
+  return steering_functions + fmt::format(R"sh(
+ip route replace local {0} dev lo src 127.0.0.1 proto 88 metric {1} && nft -f - || exit 1
+remove_abandoned
+exit 0
+)sh",
+                                          to_string(range), id);
+}
+
+std::string whole_table(const names::core::IpRange& range, std::uint16_t id,
+                        const Translations& translations) {
+  // Before Docker's chains, which take published ports at every local address. Other machines, by
+  // the overlay or not, are not translated.
+  return fmt::format(R"nft(add table ip synod_vip_{0}
+delete table ip synod_vip_{0}
+table ip synod_vip_{0} {{
+  map ports {{
+    type ipv4_addr . inet_proto . inet_service : ipv4_addr . inet_service
+  }}
+  chain from_machine {{
+    type nat hook output priority -101
+    meta l4proto {{ tcp, udp }} dnat ip to ip daddr . meta l4proto . th dport map @ports
+  }}
+  chain from_containers {{
+    type nat hook prerouting priority -101
+    iifname "synodvx" return
+    iifname != "synod*" return
+    meta l4proto {{ tcp, udp }} dnat ip to ip daddr . meta l4proto . th dport map @ports
+  }}
+  chain untranslated {{
+    type filter hook input priority -1
+    ip daddr != {1} return
+    ct status dnat return
+    meta l4proto tcp ct state new reject with tcp reset
+    meta l4proto udp reject
+  }}
+}}
+)nft",
+                     id, to_string(range)) +
+         table_update(id, {}, translations);
+}
+
+std::string table_update(std::uint16_t id, const Translations& removed, const Translations& added) {
+  std::string text;
+  if (!removed.empty()) {
+    text += fmt::format("delete element ip synod_vip_{} ports {{ {} }}\n", id,
+                        element_list(removed, false));
+  }
+  if (!added.empty()) {
+    text +=
+        fmt::format("add element ip synod_vip_{} ports {{ {} }}\n", id, element_list(added, true));
+  }
+  return text;
+}
+
+std::string uninstall_script(std::uint16_t id) {
+  return steering_functions + fmt::format("remove {}\nremove_abandoned\nexit 0\n", id);
+}
+
+}  // namespace synod::dataplane

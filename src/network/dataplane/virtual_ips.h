@@ -1,0 +1,113 @@
+// The listeners behind each app's virtual IP and service ports, TCP and UDP.
+//
+//   with Steering      240.96.x.y:PORT, for the machine and its containers; binds no service port
+//   without            127.96.x.y:PORT, bound as it is, so it can conflict with other programs
+//   on request         127.0.0.1:PORT too, TCP only, while nobody else on the machine has it
+//
+// An address that would keep one of Synod's own servers from listening stays closed. So does the
+// port of an app without a ready instance, so that callers fail at once, unless it has the label
+// discovery.wait.
+//
+// Threads  Confined to its Lane.
+// Memory   A socket for each port of each app.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "network/dataplane/steering.h"
+#include "network/names/directory.h"
+#include "network/names/port_reports.h"
+#include "network/proxy/dialer.h"
+
+namespace synod::dataplane {
+
+// Where Synod's own servers listen on this machine, with the role of each.
+using ServerAddresses = std::map<ports::Address, std::string>;
+
+struct Target {
+  proxy::Destination destination;
+  ports::Address dialed;  // as the caller sees it
+};
+
+struct VirtualIpOptions {
+  bool at_localhost = false;
+  // Release 0.4.0 gave containers other addresses for apps, at the start of this network.
+  // Containers that outlive an upgrade may remember them.
+  std::optional<names::core::IpRange> former_container_addresses = {};
+  // Whether a port is given to tasks of this machine, which need it themselves.
+  std::function<bool(std::uint32_t)> is_of_tasks = {};
+  ServerAddresses reserved = {};
+};
+
+class VirtualIps final : public names::DirectoryListener {
+ public:
+  struct Handler {
+    std::function<void(const Target&, std::unique_ptr<ports::Stream>)> on_connection;
+    // Replies go through `socket`.
+    std::function<void(const Target&, const std::shared_ptr<ports::Datagrams>& socket,
+                       const ports::Address& from, ByteView message)>
+        on_datagram;
+  };
+
+  // `steering` may be null.
+  VirtualIps(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams,
+             names::Directory& directory, Steering* steering, VirtualIpOptions options,
+             Handler handler);
+  ~VirtualIps() override;
+
+  bool is_steered() const { return steering_ != nullptr && steering_->is_available(); }
+  // "": the app has no port that can be served here.
+  std::string address_of(const names::core::Row& row) const;
+
+  // In place of those before: closes and opens what that changes.
+  void reserve(const ServerAddresses& reserved);
+  std::vector<names::PortFailure> failures(std::size_t count_max) const;
+
+  void on_change(const names::core::Change& change) override;
+  void on_replaced() override;
+
+ private:
+  struct Socket {
+    Target target;
+    std::unique_ptr<ports::Listener> tcp;
+    std::shared_ptr<ports::Datagrams> udp;
+  };
+  struct Layout {
+    std::map<Endpoint, Target> listeners;
+    Translations translations;
+  };
+
+  Layout layout_of(const names::core::Row& row);
+  void steer(const names::core::Row& row, const Target& target, Protocol protocol, Layout* layout);
+  void update(const std::string& app);
+  // False: worth another try.
+  bool open(const Endpoint& endpoint, const Target& target);
+  Status bind(const Endpoint& endpoint, Socket* socket);
+  // The role of the server that needs the address; nullptr: none does.
+  const std::string* reserved_by(const Endpoint& endpoint) const;
+  void note_failure(const Endpoint& endpoint, const Target& target, const Error& error);
+  void retry();
+
+  ports::Lane& lane_;
+  ports::Network& network_;
+  ports::DatagramNetwork& datagrams_;
+  names::Directory& directory_;
+  Steering* const steering_;
+  VirtualIpOptions options_;
+  const Handler handler_;
+  std::map<Endpoint, Socket> sockets_;
+  std::map<std::string, std::set<Endpoint>> wanted_;                       // by app
+  std::map<std::string, std::map<ports::Address, std::string>> failures_;  // by app and address
+  std::set<std::string> incomplete_;  // apps with a socket that could not be bound
+  Backoff backoff_{Duration::millis(100), Duration::seconds(2)};
+  ports::TimerId retry_;
+};
+
+}  // namespace synod::dataplane
