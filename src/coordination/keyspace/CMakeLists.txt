@@ -1,0 +1,1 @@
+synod_folder(keyspace LINKS synod_base)

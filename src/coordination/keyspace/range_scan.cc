@@ -1,0 +1,94 @@
+#include "coordination/keyspace/range_scan.h"
+
+#include <algorithm>
+
+namespace synod::keyspace {
+namespace {
+
+bool sorts_before(SortTarget target, const Record& a, const Record& b) {
+  switch (target) {
+    case SortTarget::version: return a.version < b.version;
+    case SortTarget::created: return a.created < b.created;
+    case SortTarget::modified: return a.modified < b.modified;
+    case SortTarget::value: return a.value < b.value;
+    case SortTarget::key: break;
+  }
+  return a.key < b.key;
+}
+
+}  // namespace
+
+void RangeScan::begin(const History& history) {
+  failure_ = history.check_readable(request_.revision);
+  revision_ = request_.revision > 0 ? request_.revision : history.revision();
+  next_key_ = request_.keys.key;
+  tried_count_ = request_.keys.is_single();
+  result_ = {};
+  result_.revision = history.revision();
+  result_.keys_only = request_.keys_only;
+}
+
+bool RangeScan::wants(const Record& record) const {
+  const auto within = [](Revision value, Revision low, Revision high) {
+    return value >= low && (high == 0 || value <= high);
+  };
+  return within(record.modified, request_.modified_min, request_.modified_max) &&
+         within(record.created, request_.created_min, request_.created_max);
+}
+
+// One more than the limit tells that there are more.
+bool RangeScan::is_full() const {
+  return request_.count_only || (request_.limit > 0 && !request_.reorders() &&
+                                 std::ssize(result_.records) > request_.limit);
+}
+
+bool RangeScan::step(const History& history, std::size_t budget) {
+  if (revision_ == 0 || revision_ < history.trimmed()) {  // or a compaction overtook the scan
+    begin(history);
+  }
+  if (failure_ != Failure::none) {
+    return true;
+  }
+  bool finished = true;
+  history.index().scan(Bytes(next_key_), [&](const Index::Entry& entry) {
+    if (!request_.keys.reaches(entry.key())) {
+      return false;
+    }
+    if (is_full() && !std::exchange(tried_count_, true)) {
+      if (const auto count = history.count(request_.keys, revision_)) {
+        result_.count = *count;
+        return false;
+      }
+    }
+    if (budget-- == 0) {
+      next_key_ = entry.key();
+      finished = false;
+      return false;
+    }
+    if (const RecordPtr* record = entry.at(revision_)) {
+      ++result_.count;
+      if (!is_full() && wants(**record)) {
+        result_.records.push_back(*record);
+      }
+    }
+    return true;
+  });
+  return finished;
+}
+
+OpResult RangeScan::take() {
+  std::vector<RecordPtr>& records = result_.records;
+  if (request_.reorders()) {
+    const bool descends = request_.order == SortOrder::descend;
+    std::stable_sort(records.begin(), records.end(), [&](const RecordPtr& a, const RecordPtr& b) {
+      return sorts_before(request_.target, descends ? *b : *a, descends ? *a : *b);
+    });
+  }
+  result_.more = request_.limit > 0 && std::ssize(records) > request_.limit;
+  if (result_.more) {
+    records.resize(static_cast<std::size_t>(request_.limit));
+  }
+  return std::move(result_);
+}
+
+}  // namespace synod::keyspace

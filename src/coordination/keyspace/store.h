@@ -1,0 +1,104 @@
+// The replicated keyspace: keys, leases, users and roles, and the function that changes them.
+//
+// Exactly once  A writer (one edge of one process) numbers its commands from 1 and sends them again
+//               until it hears their outcome. Only the next number is applied.
+// Revisions     A command that changes keys raises the revision by one; no other does.
+// Leases        Have no age here. The leader measures it and proposes ExpireLease.
+// Purity        No clock, no randomness.
+// Threads       Confined; readers on other Lanes hold ports::Gate around const calls.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+
+#include "coordination/keyspace/command.h"
+#include "coordination/keyspace/history.h"
+
+namespace synod::keyspace {
+
+struct Lease {
+  std::int64_t ttl_seconds = 0;
+  std::uint64_t stamp = 0;  // new with each grant and renewal
+  std::set<Bytes> keys;
+};
+
+struct Outcome {
+  enum class Order : std::uint8_t { applied, repeat, gap };
+  Order order = Order::applied;
+  std::uint64_t wanted = 0;  // gap: the writer's next number
+  Failure failure = Failure::none;
+  OpResult result;               // its revision is always set
+  LeaseId lease = 0;             // was granted, renewed or ended
+  std::int64_t ttl_seconds = 0;  // of that lease; 0: it ended
+};
+
+class Store {
+ public:
+  // `sequence` 0: the leader's own. Without `answers` the reads inside a transaction are skipped.
+  Outcome apply(std::uint64_t writer, std::uint64_t sequence, ByteView command, bool answers);
+  // Of an operation that does not write. Precondition: it is valid.
+  Outcome read(const Caller& caller, const Op& op) const;
+
+  const History& history() const { return history_; }
+  const Users& users() const { return users_; }
+  const std::map<LeaseId, Lease>& leases() const { return leases_; }
+  // Whether the caller has the access to all keys of the lease, if that exists.
+  Failure check_lease_keys(const Caller& caller, LeaseId id, Access access) const;
+  // The alarm: what enlarges the store is refused until an operator clears it.
+  bool no_space() const { return no_space_; }
+  // What the quota limits. Like digest(), equal on equal replicas, and cheap.
+  std::uint64_t size_bytes() const;
+  std::uint64_t digest() const;
+
+  // As History::trim. Precondition: no SnapshotWalk is under way.
+  bool trim(Revision through, std::size_t budget) { return history_.trim(through, budget); }
+  // After a restore: clients may have seen later revisions, and must not trust what they cached.
+  void skip_revisions(Revision count) { history_.skip_to(history_.revision() + count); }
+
+ private:
+  friend class SnapshotWalk;
+  friend class SnapshotLoader;
+  struct Writer {
+    std::uint64_t next = 1;
+    std::uint64_t used = 0;  // stamps_, at its last command
+  };
+  // The branches that a transaction takes, in the order in which they are met.
+  struct Plan {
+    std::vector<bool> branches;
+    std::size_t taken = 0;
+    std::uint64_t growth_bytes = 0;
+    Revision revision = 0;  // of its writes
+    bool answers = true;
+  };
+
+  bool admit(std::uint64_t id, std::uint64_t sequence, Outcome& outcome);
+  Failure perform(Command& command, bool answers, Outcome& outcome);
+  Failure perform_lease(const Command& command, Outcome& outcome);
+  Failure change_users(const AuthChange& change);
+  Failure check_room(const Command& command, std::uint64_t growth_bytes);
+
+  Failure prepare(const Caller& caller, const Op& op, Plan& plan) const;
+  OpResult run(Op& op, Plan& plan);
+  OpResult run_read(const Op& op, Plan& plan) const;
+  OpResult put(Put& request, Revision revision);
+  OpResult remove(const Remove& request, Revision revision);
+  Event store(Record record);
+
+  void stamp_lease(LeaseId id, std::int64_t ttl_seconds, std::uint64_t stamp);
+  void end_lease(LeaseId id);
+  void set_writer(std::uint64_t id, Writer writer);
+  void set_users(Users users);
+
+  History history_;
+  std::map<LeaseId, Lease> leases_;
+  std::map<std::uint64_t, Writer> writers_;
+  Users users_;
+  bool no_space_ = false;
+  std::uint64_t stamps_ = 0;  // commands applied
+  std::uint64_t sums_ = 0;    // of the hashes of leases and writers
+  std::uint64_t users_hash_ = 0;
+  std::uint64_t users_bytes_ = 0;
+};
+
+}  // namespace synod::keyspace

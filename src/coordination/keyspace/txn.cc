@@ -1,0 +1,150 @@
+#include "coordination/keyspace/txn.h"
+
+#include <algorithm>
+#include <set>
+
+namespace synod::keyspace {
+namespace {
+
+Failure validate_fields(const Op& op, std::size_t ops_max) {
+  if (const auto* range = std::get_if<Range>(&op.request)) {
+    return range->keys.key.empty() ? Failure::key_missing : Failure::none;
+  }
+  if (const auto* remove = std::get_if<Remove>(&op.request)) {
+    return remove->keys.key.empty() ? Failure::key_missing : Failure::none;
+  }
+  if (const auto* put = std::get_if<Put>(&op.request)) {
+    return put->key.empty()                          ? Failure::key_missing
+           : put->keeps_value && !put->value.empty() ? Failure::value_provided
+           : put->keeps_lease && put->lease != 0     ? Failure::lease_provided
+                                                     : Failure::none;
+  }
+  const Txn& txn = std::get<Txn>(op.request);
+  const std::size_t used = std::max({txn.compares.size(), txn.success.size(), txn.failure.size()});
+  if (used > ops_max) {
+    return Failure::too_many_ops;
+  }
+  for (const Compare& compare : txn.compares) {
+    if (compare.keys.key.empty()) {
+      return Failure::key_missing;
+    }
+  }
+  for (const std::vector<Op>* branch : {&txn.success, &txn.failure}) {
+    for (const Op& child : *branch) {
+      const Failure failure = validate_fields(child, ops_max - used);
+      if (failure != Failure::none) {
+        return failure;
+      }
+    }
+  }
+  return Failure::none;
+}
+
+// What an operation may write.
+struct Footprint {
+  std::set<ByteView> puts;
+  std::vector<const KeyRange*> removes;
+
+  bool puts_into(const KeyRange& keys) const {
+    const auto first = puts.lower_bound(keys.key);
+    return first != puts.end() && keys.reaches(*first);
+  }
+  bool collides(const Footprint& other) const {
+    return std::ranges::any_of(other.puts, [&](ByteView key) { return puts.contains(key); }) ||
+           std::ranges::any_of(other.removes, [&](auto* keys) { return puts_into(*keys); }) ||
+           (!other.puts.empty() &&
+            std::ranges::any_of(removes, [&](auto* keys) { return other.puts_into(*keys); }));
+  }
+  void merge(Footprint& other) {
+    puts.merge(other.puts);
+    removes.insert(removes.end(), other.removes.begin(), other.removes.end());
+  }
+};
+
+// False: one branch writes a key twice.
+bool collect_writes(const Op& op, Footprint& all) {
+  if (const auto* put = std::get_if<Put>(&op.request)) {
+    all.puts.insert(put->key);
+  } else if (const auto* remove = std::get_if<Remove>(&op.request)) {
+    all.removes.push_back(&remove->keys);
+  } else if (const auto* txn = std::get_if<Txn>(&op.request)) {
+    for (const std::vector<Op>* branch : {&txn->success, &txn->failure}) {
+      Footprint of_branch;
+      for (const Op& child : *branch) {
+        Footprint of_child;
+        if (!collect_writes(child, of_child) || of_branch.collides(of_child)) {
+          return false;
+        }
+        of_branch.merge(of_child);
+      }
+      all.merge(of_branch);
+    }
+  }
+  return true;
+}
+
+bool compare_holds(const Compare& compare, const Record& record) {
+  using Target = Compare::Target;
+  const std::int64_t number = compare.target == Target::version    ? record.version
+                              : compare.target == Target::created  ? record.created
+                              : compare.target == Target::modified ? record.modified
+                                                                   : record.lease;
+  const std::strong_ordering order =
+      compare.target == Target::value ? record.value <=> compare.value : number <=> compare.number;
+  switch (compare.relation) {
+    case Compare::Relation::equal: return std::is_eq(order);
+    case Compare::Relation::greater: return std::is_gt(order);
+    case Compare::Relation::less: return std::is_lt(order);
+    case Compare::Relation::not_equal: break;
+  }
+  return std::is_neq(order);
+}
+
+}  // namespace
+
+Failure validate(const Op& op, std::size_t ops_max) {
+  const Failure failure = validate_fields(op, ops_max);
+  if (failure != Failure::none || !std::holds_alternative<Txn>(op.request)) {
+    return failure;
+  }
+  Footprint all;
+  return collect_writes(op, all) ? Failure::none : Failure::duplicate_key;
+}
+
+bool writes(const Op& op) {
+  const auto* txn = std::get_if<Txn>(&op.request);
+  return txn == nullptr ? !std::holds_alternative<Range>(op.request)
+                        : std::ranges::any_of(txn->success, writes) ||
+                              std::ranges::any_of(txn->failure, writes);
+}
+
+bool is_serializable(const Op& op) {
+  if (const auto* txn = std::get_if<Txn>(&op.request)) {
+    return !(txn->success.empty() && txn->failure.empty()) &&
+           std::ranges::all_of(txn->success, is_serializable) &&
+           std::ranges::all_of(txn->failure, is_serializable);
+  }
+  const auto* range = std::get_if<Range>(&op.request);
+  return range != nullptr && range->serializable;
+}
+
+bool holds(const History& history, const Txn& txn) {
+  return std::ranges::all_of(txn.compares, [&history](const Compare& compare) {
+    bool any = false;
+    bool all = true;
+    history.index().scan(compare.keys.key, [&](const Index::Entry& entry) {
+      if (!compare.keys.reaches(entry.key())) {
+        return false;
+      }
+      if (entry.is_live()) {
+        any = true;
+        all = compare_holds(compare, *entry.versions.back());
+      }
+      return all;
+    });
+    // An absent key has zeros for numbers, and no value at all.
+    return any ? all : compare.target != Compare::Target::value && compare_holds(compare, Record{});
+  });
+}
+
+}  // namespace synod::keyspace
