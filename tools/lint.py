@@ -57,7 +57,7 @@ THIRD_PARTY = [
     (r'boost/json', {'platform/json'}),
     (r'boost/', {'platform/http'}),
     (r'openssl/', {'coordination/coordinator/zookeeper', 'platform/access', 'platform/machine',
-        'platform/machine/crypto'}),
+        'platform/machine/crypto', 'coordination/coordinator/etcd', 'coordination/etcdwire'}),
     (r'nghttp2/', {'platform/http'}),
     (r'spdlog/', {'platform/machine'}),
     (r'(gssapi|krb5|cjose)/', {'platform/machine/crypto'}),
