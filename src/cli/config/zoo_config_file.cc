@@ -214,6 +214,7 @@ Status check_key_stores(const coordinator::ZooConfig& config) {
   const bool clients = config.secure_client_port.has_value() || config.client_port_takes_tls;
   const std::pair<ports::Tls, machine::TlsRole> all[] = {
       {clients ? coordinator::client_tls_of(config) : ports::Tls(), machine::TlsRole::server},
+      {config.etcd.port.has_value() ? config.etcd.tls : ports::Tls(), machine::TlsRole::server},
       {peers.listen, machine::TlsRole::server},
       {peers.dial, machine::TlsRole::client},
       {coordinator::admin_tls_of(config), machine::TlsRole::server}};

@@ -9,9 +9,10 @@ add_subdirectory(engine)
 add_subdirectory(edge)
 add_subdirectory(zookeeper)
 add_subdirectory(admin)
+add_subdirectory(etcd)
 
 synod_folder(coordinator
-  LINKS synod_coordinator_admin synod_coordinator_zookeeper synod_coordinator_edge
+  LINKS synod_coordinator_admin synod_coordinator_etcd synod_coordinator_zookeeper synod_coordinator_edge
     synod_coordinator_engine synod_coordinator_journal
     synod_coordinator_config synod_coordinator_messages synod_ports synod_storage synod_base
   TEST_LINKS synod_sim synod_sim_coordination

@@ -7,6 +7,7 @@
 #include "coordination/coordinator/admin/admin.h"
 #include "coordination/coordinator/config/reconfig.h"
 #include "coordination/coordinator/edge/edge.h"
+#include "coordination/coordinator/etcd/service.h"
 #include "coordination/coordinator/journal/journal.h"
 #include "coordination/coordinator/zookeeper/door.h"
 #include "platform/ports/resolve.h"
@@ -20,6 +21,10 @@ constexpr std::int64_t heartbeats_per_timeout = 10;
 constexpr Duration own_name_patience = Duration::seconds(60);
 // A snapshot from a peer is loaded beside the old state, and queues and the log want memory, too.
 constexpr std::uint64_t state_part_of_memory = 4;
+// The keyspace's quota, unless zoo.cfg sets one: this part of the memory, at most etcd's default.
+constexpr std::uint64_t keys_part_of_memory = 8;
+constexpr std::uint64_t keys_quota_bytes_max = std::uint64_t{2} << 30;
+constexpr int etcd_backlog = 4096;  // an API server of Kubernetes opens 60 connections at once
 
 }  // namespace
 
@@ -77,6 +82,22 @@ struct Node::Parts {
     if (!options.config.state_limit_bytes.has_value()) {
       options.config.state_limit_bytes = options.memory_bytes / state_part_of_memory;
     }
+    if (options.config.etcd.port.has_value()) {
+      prepare_etcd();
+    }
+  }
+
+  // Each edge gets a second inbox, for its service of etcd's API.
+  void prepare_etcd() {
+    etcd_services.resize(edges.size());
+    shared.inboxes.resize(2 * edges.size(), Inbox{.of_keys = true});
+    shared.planted_keys = options.planted_keys;
+    std::optional<std::uint64_t>& quota = options.config.etcd.quota_bytes;
+    if (!quota.has_value()) {
+      quota = options.memory_bytes == 0
+                  ? keys_quota_bytes_max
+                  : std::min(keys_quota_bytes_max, options.memory_bytes / keys_part_of_memory);
+    }
   }
 
   // Of ZooKeeper's audit log: what the process does itself.
@@ -107,10 +128,17 @@ struct Node::Parts {
         edge.kerberos = options.kerberos;
         edges[i] = std::make_unique<Edge>(*lanes.edges[i], shared, to_engine, std::move(edge));
         zookeeper_doors[i] = std::make_unique<ZooKeeperDoor>(*edges[i]);
+        if (!etcd_services.empty()) {
+          etcd_services[i] = std::make_unique<etcd::Service>(
+              etcd::ServicePorts{*lanes.edges[i], lanes.packer, lanes.network, shared, to_engine,
+                                 static_cast<EdgeIndex>(edges.size() + i), i},
+              options.config.etcd, options.config.audit);
+        }
       });
     }
     lanes.edges[0]->post([this] {
       listen_to_clients();
+      listen_to_etcd_clients();
       open_admin();
     });
   }
@@ -146,6 +174,13 @@ struct Node::Parts {
       wakers.emplace_back(*lanes.edges[i], [this, i](Wake) {
         if (edges[i] != nullptr) {
           edges[i]->wake();
+        }
+      });
+    }
+    for (EdgeIndex i = 0; i < etcd_services.size(); ++i) {
+      wakers.emplace_back(*lanes.edges[i], [this, i](Wake) {
+        if (etcd_services[i] != nullptr) {
+          etcd_services[i]->wake();
         }
       });
     }
@@ -202,6 +237,38 @@ struct Node::Parts {
       lanes.engine.post([this, address] { options.on_listening(address); });
     });
     ports::resolve_own(lanes.network, *lanes.edges[0], at, own_name_patience, resolved);
+  }
+
+  void listen_to_etcd_clients() {
+    const EtcdKeys& keys = options.config.etcd;
+    if (!keys.port.has_value()) {
+      return;
+    }
+    const auto resolved = scope.wrap([this, &keys](auto&& addresses) {
+      if (!addresses.ok()) {
+        return tell_failed(with_context("synod.etcd.address", addresses.error()));
+      }
+      auto listening = lanes.network.listen(
+          *lanes.edges[0], with_ipv6(addresses->front()), {etcd_backlog, keys.tls},
+          [this](std::unique_ptr<ports::Stream> stream) { accept_etcd(std::move(stream)); });
+      if (!listening.ok()) {
+        return tell_failed(with_context("synod.etcd.port", listening.error()));
+      }
+      listeners.push_back(std::move(listening).value());
+      lanes.edges[0]->log().info("etcd", "serving etcd's API at {}", keys.advertise_url);
+    });
+    ports::resolve_own(lanes.network, *lanes.edges[0], {keys.address, *keys.port},
+                       own_name_patience, resolved);
+  }
+
+  void accept_etcd(std::unique_ptr<ports::Stream> stream) {
+    const EdgeIndex to = next_etcd_service;
+    next_etcd_service = static_cast<EdgeIndex>((to + 1) % edges.size());
+    lanes.edges[to]->post([this, to, stream = std::move(stream)]() mutable {
+      if (etcd_services[to] != nullptr) {
+        etcd_services[to]->accept(std::move(stream));
+      }
+    });
   }
 
   // Nobody's clients need it: what cannot be had is said, and no more.
@@ -325,7 +392,7 @@ struct Node::Parts {
   }
 
   void drain_edges() {
-    edges_draining = edges.size();
+    edges_draining = edges.size() + etcd_services.size();
     const auto drained = [this] {
       if (--edges_draining == 0) {
         applied = engine == nullptr ? Slot() : engine->applied();
@@ -336,6 +403,9 @@ struct Node::Parts {
       lanes.edges[i]->post([this, i, drained] {
         const auto tell = [this, drained] { lanes.engine.post(drained); };
         edges[i] == nullptr ? tell() : edges[i]->drain(tell);
+        if (!etcd_services.empty()) {
+          etcd_services[i] == nullptr ? tell() : etcd_services[i]->drain(tell);
+        }
       });
     }
   }
@@ -358,6 +428,9 @@ struct Node::Parts {
     lanes.edges[i]->post([this, i] {
       if (i == 0) {
         admin.reset();
+      }
+      if (!etcd_services.empty()) {
+        etcd_services[i].reset();
       }
       edges[i].reset();
       zookeeper_doors[i].reset();
@@ -382,6 +455,8 @@ struct Node::Parts {
   std::unique_ptr<Engine> engine;
   std::vector<std::unique_ptr<Edge>> edges;
   std::vector<std::unique_ptr<ZooKeeperDoor>> zookeeper_doors;  // one for each edge
+  std::vector<std::unique_ptr<etcd::Service>> etcd_services;    // the same, or none
+  EdgeIndex next_etcd_service = 0;
   std::vector<std::unique_ptr<ports::Listener>> listeners;
   bool failure_told = false;
   std::unique_ptr<Admin> admin;  // on the first edge's Lane; nullptr: none is configured

@@ -49,6 +49,7 @@ struct NodeOptions {
   PlantedBug planted = PlantedBug::none;
   // ports::Host's. Empty: what the disk kept is believed after a restart of the machine, too.
   std::string boot_id;
+  PlantedKeyBug planted_keys = PlantedKeyBug::none;
   // The file `initialize` was there: silent voters are new, too (paxos::Options).
   bool founds_with_majority = false;
   // Of this machine or its cgroup, for limits that the configuration leaves open; 0: unknown, none.

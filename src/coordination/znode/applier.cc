@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "coordination/keyspace/store.h"
 #include "platform/base/check.h"
 
 namespace synod::znode {
@@ -31,6 +32,9 @@ Effects Applier::run() {
     update_settings(*settings);
   } else if (std::holds_alternative<OpenEpoch>(request)) {
     open_epoch();
+  } else if (std::holds_alternative<KeyCommand>(request)) {
+    state_.apply_keys(command_, false);
+    state_.trim_keys(INT64_MAX, SIZE_MAX);
   }
   effects_.outcome.zxid = state_.last_zxid_;
   return std::move(effects_);

@@ -27,6 +27,7 @@ enum class Tag : std::uint8_t {
   update_settings = 9,
   reconfigure = 10,
   config_write = 11,
+  key_command = key_command_tag,
 };
 
 constexpr std::uint8_t batch_format = 1;
@@ -91,6 +92,10 @@ struct RequestWriter {
   void operator()(const ConfigWrite& r) const {
     put_tag(out, Tag::config_write);
     out.sized(r.text);
+  }
+  void operator()(const KeyCommand& r) const {
+    put_tag(out, Tag::key_command);
+    out.sized(r.bytes);
   }
 };
 
@@ -172,6 +177,7 @@ CommandRequest read_request(ByteReader& in) {
     case Tag::open_epoch: return OpenEpoch{};
     case Tag::update_settings: return read_update_settings(in);
     case Tag::reconfigure: return read_reconfigure(in);
+    case Tag::key_command: return KeyCommand{Bytes(in.sized())};
     case Tag::config_write: return ConfigWrite{std::string(in.sized())};
   }
   in.fail();
@@ -179,10 +185,11 @@ CommandRequest read_request(ByteReader& in) {
 }
 
 const char* name_of(const CommandRequest& request) {
-  static constexpr const char* names[] = {"noOp",           "write",           "fail",
-                                          "closeSession",   "createSession",   "attachSession",
-                                          "expireSession",  "deleteContainer", "openEpoch",
-                                          "updateSettings", "reconfig",        "config"};
+  static constexpr const char* names[] = {
+      "noOp",          "write",          "fail",          "closeSession",
+      "createSession", "attachSession",  "expireSession", "deleteContainer",
+      "openEpoch",     "updateSettings", "reconfig",      "config",
+      "keys"};
   static_assert(std::size(names) == std::variant_size_v<CommandRequest::Variant>);
   return names[request.index()];
 }
@@ -353,6 +360,11 @@ Result<const Command*> BatchReader::next() {
   if (!decoded.ok()) {
     identities_ = {};
     return decoded.error();
+  }
+  // As a release without the keyspace reads it, should its leader ever have proposed one.
+  if (std::holds_alternative<KeyCommand>(command_.request) &&
+      header_.rules < rules_version_of_keys) {
+    return Error{ErrorCode::malformed, "command: malformed"};
   }
   if (--left_ == 0 && !in_.done()) {
     return Error{ErrorCode::malformed, "batch: malformed"};

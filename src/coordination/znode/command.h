@@ -29,7 +29,7 @@
 namespace synod::znode {
 
 // The newest rules this build can evaluate; announced to peers.
-inline constexpr RulesVersion rules_version_max{4};
+inline constexpr RulesVersion rules_version_max{5};
 // The oldest ones that give most requests the outcome that they have here: batches are stamped with
 // these, so that an older release can read them as long as nothing newer is used.
 inline constexpr RulesVersion rules_version_of_writes{1};
@@ -40,6 +40,8 @@ inline constexpr RulesVersion rules_version_of_changes{2};
 inline constexpr RulesVersion rules_version_of_quotas{3};
 // The first ones that know ACLs of the scheme synod.
 inline constexpr RulesVersion rules_version_of_synod_ids{4};
+// The first ones that know the keyspace.
+inline constexpr RulesVersion rules_version_of_keys{5};
 
 // Settings of the leader that change what a command does. Frozen bit numbers in the batch header.
 struct Switches {
@@ -147,13 +149,21 @@ struct ConfigWrite {
   friend bool operator==(const ConfigWrite&, const ConfigWrite&) = default;
 };
 
+// For the keyspace: keyspace::encode's bytes. Command::session and sequence are those of its
+// writer, which is no session of ZooKeeper's; the generation is 0 and there are no identities.
+struct KeyCommand {
+  Bytes bytes;
+  friend bool operator==(const KeyCommand&, const KeyCommand&) = default;
+};
+inline constexpr std::uint8_t key_command_tag = 12;
+
 struct NoOp {
   friend bool operator==(const NoOp&, const NoOp&) = default;
 };
 
 SYNOD_ONE_OF(CommandRequest, NoOp, ClientWrite, FailWrite, CloseSession, CreateSession,
              AttachSession, ExpireSession, DeleteContainer, OpenEpoch, UpdateSettings, Reconfigure,
-             ConfigWrite);
+             ConfigWrite, KeyCommand);
 
 struct Command {
   SessionId session;
@@ -184,6 +194,12 @@ SessionId session_of(ByteView command);
 // True if the encoded command is a Reconfigure. Looks at no more than that takes.
 bool is_reconfigure(ByteView command);
 
+// True if the encoded command is a KeyCommand. Inline: it is asked of every write.
+inline bool is_key_command(ByteView command) {
+  constexpr std::size_t tag_at = 22;  // behind a count of no identities
+  return command.size() > tag_at && command[tag_at - 2] == 0 && command[tag_at - 1] == 0 &&
+         command[tag_at] == key_command_tag;
+}
 // True if the encoded command writes below /zookeeper/quota; of a multi, if it may.
 bool concerns_quotas(ByteView command);
 

@@ -28,7 +28,10 @@ Result<std::size_t> record_size(ByteView begin) {
 
 }  // namespace
 
-Loader::Loader(State::Options options) : state_(options) {
+Loader::~Loader() = default;
+
+Loader::Loader(State::Options options)
+    : state_(options), keys_(std::make_unique<keyspace::SnapshotLoader>()) {
   // The initial tree is replaced, not added to.
   state_.tree_ = Tree();
   state_.session_digest_ = 0;
@@ -81,6 +84,7 @@ Status Loader::record(ByteView bytes) {
     case RecordTag::header: return header(in);
     case RecordTag::session: return session(in);
     case RecordTag::node: return node(in);
+    case RecordTag::keys: return keys_->feed(bytes.substr(1)) ? Status() : malformed("keyspace");
     case RecordTag::trailer: return trailer(in);
   }
   return malformed("unknown record");
@@ -193,6 +197,7 @@ void Loader::leave_level() {
 
 Status Loader::trailer(ByteReader& in) {
   trailer_seen_ = true;
+  state_.keys_ = keys_->finish();
   const bool any = !levels_.empty();
   while (!levels_.empty()) {
     leave_level();

@@ -14,11 +14,16 @@
 #include "platform/base/bytes.h"
 #include "platform/base/result.h"
 
+namespace synod::keyspace {
+class SnapshotLoader;
+}
+
 namespace synod::znode {
 
 class Loader {
  public:
   explicit Loader(State::Options options);
+  ~Loader();
 
   // Pieces may be cut anywhere. After an error only destruction is left.
   Status feed(ByteView bytes);
@@ -48,6 +53,7 @@ class Loader {
   Status trailer(ByteReader& in);
 
   State state_;
+  std::unique_ptr<keyspace::SnapshotLoader> keys_;
   Bytes waiting_;
   std::vector<Level> levels_;  // from the root to the node that came last
   std::string last_path_;

@@ -103,6 +103,10 @@ Bytes SnapshotCursor::next_slice(const std::map<SessionId, Session>& sessions,
   if (phase_ == Phase::nodes && out_.size() < size_max) {
     give_nodes(size_max);
   }
+  if (phase_ == Phase::keys &&
+      !keys_->give(out_, static_cast<std::uint8_t>(RecordTag::keys), size_max)) {
+    phase_ = Phase::trailer;
+  }
   if (phase_ == Phase::trailer && out_.size() < size_max) {
     out_.sized(trailer_);
     phase_ = Phase::done;
@@ -160,7 +164,7 @@ void SnapshotCursor::give_nodes(std::size_t size_max) {
       last_path_ = walk.path();
       live = walk.next();
     } else {
-      phase_ = Phase::trailer;
+      phase_ = keys_.has_value() ? Phase::keys : Phase::trailer;
       return;
     }
   }

@@ -1,5 +1,6 @@
 #include "coordination/znode/state.h"
 
+#include "coordination/keyspace/store.h"
 #include "coordination/znode/applier.h"
 #include "coordination/znode/loader.h"
 #include "coordination/znode/snapshot.h"
@@ -37,6 +38,7 @@ State::State(State&& other) noexcept
       ephemerals_(other.ephemerals_),
       expiring_(std::move(other.expiring_)),
       session_digest_(other.session_digest_),
+      keys_(std::move(other.keys_)),
       cursor_(std::move(other.cursor_)) {
   if (cursor_ != nullptr) {
     cursor_->follow(tree_);
@@ -55,6 +57,7 @@ State& State::operator=(State&& other) noexcept {
     expiring_ = std::move(other.expiring_);
     session_digest_ = other.session_digest_;
     cursor_ = std::move(other.cursor_);
+    keys_ = std::move(other.keys_);
     if (cursor_ != nullptr) {
       cursor_->follow(tree_);
     }
@@ -64,6 +67,23 @@ State& State::operator=(State&& other) noexcept {
 
 Effects State::apply(const BatchHeader& header, const Command& command) {
   return Applier(*this, header, command).run();
+}
+
+keyspace::Outcome State::apply_keys(const Command& command, bool answers) {
+  if (keys_ == nullptr) {
+    keys_ = std::make_unique<keyspace::Store>();
+  }
+  return keys_->apply(static_cast<std::uint64_t>(command.session.value()), command.sequence.value(),
+                      std::get<KeyCommand>(command.request).bytes, answers);
+}
+
+bool State::trim_keys(std::int64_t through, std::size_t budget) {
+  return keys_ != nullptr && cursor_ == nullptr && keys_->trim(through, budget);
+}
+
+std::unique_ptr<keyspace::Store> State::exchange_keys(std::unique_ptr<keyspace::Store> keys) {
+  SYNOD_CHECK(cursor_ == nullptr);
+  return std::exchange(keys_, std::move(keys));
 }
 
 bool State::is_next(const Command& command) const {
@@ -140,7 +160,7 @@ std::uint64_t State::digest() const {
   for (const auto& [key, value] : settings_) {  // a handful
     h = hash64(value, hash64(key, h));
   }
-  return h;
+  return keys_ == nullptr ? h : hash_mix(h, keys_->digest());
 }
 
 std::string State::check() const {
@@ -210,6 +230,9 @@ void State::begin_snapshot() {
   trailer.u64(sessions_.size());
   trailer.u64(digest());
   cursor_ = std::make_unique<SnapshotCursor>(tree_, header.take(), trailer.take());
+  if (keys_ != nullptr) {
+    cursor_->include(*keys_);
+  }
   if (options_.planted != PlantedBug::fuzzy_snapshot) {
     tree_.observe(cursor_.get());
   }

@@ -47,6 +47,11 @@
 #include "platform/base/planted.h"
 #include "platform/base/result.h"
 
+namespace synod::keyspace {
+class Store;
+struct Outcome;
+}  // namespace synod::keyspace
+
 namespace synod::znode {
 
 struct Session {
@@ -154,6 +159,16 @@ class State {
   // Whether the command's client may write /zookeeper/config: ok, no_node or no_auth.
   zkwire::Code may_write_config(const Command& command, const Switches& switches) const;
 
+  // --- the keyspace, which shares the log, the snapshot and the digest with the tree
+  // nullptr until the first KeyCommand.
+  const keyspace::Store* keys() const { return keys_.get(); }
+  // As apply() of a KeyCommand, with its outcome; compacted history is left to trim_keys().
+  keyspace::Outcome apply_keys(const Command& command, bool answers);
+  // As keyspace::Store::trim. Frees nothing while a snapshot is open.
+  bool trim_keys(std::int64_t through, std::size_t budget);
+  // For restore and import. Precondition: no snapshot is open.
+  std::unique_ptr<keyspace::Store> exchange_keys(std::unique_ptr<keyspace::Store> keys);
+
   // --- reading
   Zxid last_zxid() const { return last_zxid_; }
   const Tree& tree() const { return tree_; }
@@ -208,6 +223,7 @@ class State {
   std::uint64_t ephemerals_ = 0;
   std::set<std::string> expiring_;
   std::uint64_t session_digest_ = 0;  // sum over sessions and minters
+  std::unique_ptr<keyspace::Store> keys_;
   std::unique_ptr<SnapshotCursor> cursor_;
 };
 

@@ -53,6 +53,11 @@ constexpr KeyGroup obeyed_groups[] = {
     {KeyFate::obeyed, "ours",
      "synod.linearizableReads synod.leaseMs synod.slowRequestMs synod.stateLimit synod.backupLog "
      "synod.rights myid"},
+    {KeyFate::obeyed, "etcd's API",
+     "synod.etcd.port synod.etcd.address synod.etcd.advertiseUrl synod.etcd.certFile "
+     "synod.etcd.keyFile synod.etcd.trustedCaFile synod.etcd.localUsers synod.etcd.quota "
+     "synod.etcd.maxRequestBytes synod.etcd.maxTxnOps synod.etcd.historySeconds "
+     "synod.etcd.progressIntervalMs"},
 };
 
 constexpr KeyGroup other_groups[] = {

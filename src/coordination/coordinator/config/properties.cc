@@ -98,6 +98,21 @@ Error unexpected(const Property& p, std::string_view wanted) {
   return mistake(p, fmt::format("expected {}, found \"{}\"", wanted, p.value));
 }
 
+Result<std::uint64_t> size_of(const Property& p) {
+  std::string_view text = p.value;
+  std::uint64_t unit = 1;
+  constexpr std::string_view units = "KMG";
+  if (!text.empty() && units.find(text.back()) != std::string_view::npos) {
+    unit = std::uint64_t{1} << (10 * (units.find(text.back()) + 1));
+    text.remove_suffix(1);
+  }
+  std::uint64_t count = 0;
+  if (!parse_number(text, count) || count > (std::uint64_t{1} << 50) / unit) {
+    return unexpected(p, "bytes, or a number with the suffix K, M or G");
+  }
+  return count * unit;
+}
+
 Result<bool> boolean_of(const Property& p) {
   const std::string v = text::to_lower(text::trim(p.value));
   if (v != "true" && v != "false" && v != "yes" && v != "no") {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <charconv>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,5 +38,7 @@ Error mistake(const Property& p, std::string_view what);
 // "line 3: tickTime: expected <wanted>, found <its value>"
 Error unexpected(const Property& p, std::string_view wanted);
 Result<bool> boolean_of(const Property& p);
+// Bytes, or with K, M or G behind.
+Result<std::uint64_t> size_of(const Property& p);
 
 }  // namespace synod::coordinator

@@ -120,22 +120,10 @@ Status parse_frame_size(const Property& p, ZooConfig& c) {
   return {};
 }
 
-// Bytes, or with K, M or G behind.
 template <typename Field>
 Setter size_into(Field ZooConfig::*field) {
   return [field](const Property& p, ZooConfig& c) -> Status {
-    std::string_view text = p.value;
-    std::uint64_t unit = 1;
-    constexpr std::string_view units = "KMG";
-    if (!text.empty() && units.find(text.back()) != std::string_view::npos) {
-      unit = std::uint64_t{1} << (10 * (units.find(text.back()) + 1));
-      text.remove_suffix(1);
-    }
-    std::uint64_t count = 0;
-    if (!parse_number(text, count) || count > (std::uint64_t{1} << 50) / unit) {
-      return unexpected(p, "bytes, or a number with the suffix K, M or G");
-    }
-    c.*field = count * unit;
+    SYNOD_TRY_ASSIGN(c.*field, size_of(p));
     return {};
   };
 }
@@ -269,7 +257,8 @@ Result<bool> take_admin_key(const Property& p, ZooConfig& config) {
 
 // Keys that other files know.
 Result<bool> take_by_others(const Property& p, ZooConfig& config) {
-  for (const auto take : {take_server_line, take_tls_key, take_auth_key, take_admin_key}) {
+  for (const auto take :
+       {take_server_line, take_tls_key, take_auth_key, take_admin_key, take_etcd_key}) {
     SYNOD_TRY_ASSIGN(const bool taken, take(p, config));
     if (taken) {
       return true;
@@ -426,10 +415,12 @@ Status complete_zoo_config(ZooConfig& config, const std::optional<std::string>& 
   if (self != nullptr) {
     SYNOD_TRY(take_client_ports(config, *self));
   }
-  if (!config.client_port.has_value() && !config.secure_client_port.has_value()) {
+  if (!config.client_port.has_value() && !config.secure_client_port.has_value() &&
+      !config.etcd.port.has_value()) {
     return with_warning("clientPort is missing", config);
   }
   SYNOD_TRY(check_tls(config));
+  SYNOD_TRY(check_etcd(config));
   return check_auth(config);
 }
 

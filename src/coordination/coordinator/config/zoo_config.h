@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "coordination/coordinator/config/client_auth.h"
+#include "coordination/coordinator/config/etcd_keys.h"
 #include "coordination/coordinator/config/tls_keys.h"
 #include "platform/base/ids.h"
 #include "platform/base/result.h"
@@ -58,6 +59,7 @@ struct ZooConfig {
   bool client_port_takes_tls = false;  // client.portUnification: clientPort is for both
   TlsKeys client_tls;                  // ssl.*
   ClientAuth auth;
+  EtcdKeys etcd;
   bool audit = false;                      // audit.enable
   bool peers_speak_tls = false;            // sslQuorum
   bool peer_port_takes_both = false;       // portUnification

@@ -162,6 +162,8 @@ class Edge {
   void process(const PathRenewed& item);
   void process(const Synced& item);
   void process(const StateReplaced& item);
+  void process(const KeysApplied&) {}
+  void process(const KeysChanged&) {}
   void tick();
   void resubmit();
   void send_touches();

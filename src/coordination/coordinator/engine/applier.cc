@@ -8,6 +8,7 @@
 #include "coordination/coordinator/config/release.h"
 #include "coordination/coordinator/messages/entry_reader.h"
 #include "coordination/coordinator/messages/log_records.h"
+#include "coordination/keyspace/store.h"
 #include "platform/base/check.h"
 
 namespace synod::coordinator {
@@ -135,6 +136,7 @@ void Applier::install(znode::State state, Slot slot) {
       put(edge, StateReplaced{before});
     }
   }
+  restart_leases();
   applied_ = slot;
   wake();
   owner_.applied(slot, 0);
@@ -282,8 +284,61 @@ void Applier::note_ephemerals(const znode::Command& command) {
   }
 }
 
+void Applier::restart_leases() {
+  const keyspace::Store* keys = shared_.state.keys();
+  if (keys == nullptr) {
+    return;
+  }
+  LeaseClock clock;
+  const Instant now = lane_.now();
+  for (const auto& [id, lease] : keys->leases()) {
+    clock.renew(id, lease.ttl_seconds, now);
+  }
+  const ports::WriteHold hold(shared_.gate);
+  std::swap(shared_.lease_clock, clock);
+}
+
+// Under the gate.
+void Applier::apply_key_command(const znode::Command& command) {
+  const auto expected = find_expected(command);
+  const keyspace::Store* before = shared_.state.keys();
+  const keyspace::Revision revision = before == nullptr ? 1 : before->history().revision();
+  const bool had_space = before == nullptr || !before->no_space();
+  keyspace::Outcome outcome = shared_.state.apply_keys(command, expected != expected_.end());
+  if (outcome.ttl_seconds != 0) {
+    const bool halves = shared_.planted_keys == PlantedKeyBug::lease_expires_early;
+    shared_.lease_clock.renew(outcome.lease, outcome.ttl_seconds / (halves ? 2 : 1), lane_.now());
+  } else if (outcome.lease != 0) {
+    shared_.lease_clock.forget(outcome.lease);
+  }
+  if (had_space && shared_.state.keys()->no_space()) {
+    lane_.log().warning("etcd",
+                        "alarm NOSPACE at {} bytes (synod.etcd.quota): puts are rejected; delete "
+                        "keys or compact, then run etcdctl alarm disarm",
+                        shared_.state.keys()->size_bytes());
+  }
+  for (EdgeIndex edge = 0; edge < edges_.size() && outcome.result.revision != revision; ++edge) {
+    if (shared_.inboxes[edge].of_keys && shared_.inboxes[edge].items.empty()) {
+      put(edge, KeysChanged{});
+    }
+  }
+  if (expected != expected_.end()) {
+    // After a gap another copy may already be on its way, and its outcome is wanted too.
+    const bool is_decided = outcome.order != keyspace::Outcome::Order::gap;
+    put(expected->second.edge,
+        KeysApplied{command.session, command.sequence,
+                    std::make_shared<const keyspace::Outcome>(std::move(outcome))});
+    if (is_decided) {
+      expected_.erase(expected);
+    }
+  }
+}
+
 // Under the gate.
 void Applier::apply_command(const znode::BatchHeader& header, const znode::Command& command) {
+  if (std::holds_alternative<znode::KeyCommand>(command.request)) {
+    return apply_key_command(command);
+  }
   const auto expected = find_expected(command);
   // What the session asked for before this write is answered before anybody sees the write.
   const bool asks = expected != expected_.end() && expected->second.reads != nullptr &&
@@ -317,7 +372,9 @@ void Applier::apply_command(const znode::BatchHeader& header, const znode::Comma
       }
     }
     for (const znode::SessionEffect& session : effects.sessions) {
-      put(edge, SessionChanged{session});
+      if (!shared_.inboxes[edge].of_keys) {
+        put(edge, SessionChanged{session});
+      }
     }
   }
   if (command.session == SessionId()) {

@@ -67,6 +67,9 @@ class Applier {
   void tell_all(const InboxItem& item);
   void tell(EdgeIndex edge, InboxItem item);
 
+  // Every lease of the keyspace has its whole time again.
+  void restart_leases();
+
   // ---- recovery: nobody looks yet
   // What was pushed is void.
   void abandon() { queue_.clear(); }
@@ -119,6 +122,7 @@ class Applier {
   void apply_commands(EntryReader& entry, Slot slot);
   void give_held();
   void apply_command(const znode::BatchHeader& header, const znode::Command& command);
+  void apply_key_command(const znode::Command& command);
   ExpectedMap::iterator find_expected(const znode::Command& command);
   void answer_reads(const Expected& expected, const znode::Command& command);
   void warn(const std::string& text);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "coordination/coordinator/messages/log_records.h"
+#include "coordination/keyspace/store.h"
 #include "platform/base/check.h"
 #include "platform/base/trace.h"
 #include "platform/ports/entropy.h"
@@ -185,6 +186,7 @@ void Engine::perform(paxos::RoleChanged&& e) {
     queue_.clear();
     barriers_.lose();
     if (e.leader != NodeId()) {
+      applier_.restart_leases();
       renew_path();
     }
   }
@@ -473,7 +475,8 @@ void Engine::walk() {
 SnapshotWalker::Measure Engine::measure() const {
   const znode::State& state = shared_.state;
   const znode::Counts counts = state.counts();
-  return {state.last_zxid(), counts.nodes, size_bytes(counts)};
+  const std::uint64_t key_bytes = state.keys() == nullptr ? 0 : state.keys()->size_bytes();
+  return {state.last_zxid(), counts.nodes, size_bytes(counts) + key_bytes};
 }
 
 void Engine::snapshot_if_due(Slot slot, std::size_t size_bytes) {
@@ -505,6 +508,7 @@ void Engine::update_view() {
   view_updated_ = lane_.now();
   ClusterView view;
   view.self = options_.self;
+  view.cluster = core_->identity().cluster;
   view.role = role_.role;
   view.leader = role_.leader;
   view.ballot = role_.ballot;

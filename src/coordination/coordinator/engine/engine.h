@@ -215,6 +215,13 @@ class Engine {
   void end_leave();
   void update_view();
   void watch_state_limit();
+  // --- the keyspace (keys.cc)
+  static void refuse_key_commands(std::vector<Bytes>& commands);
+  void admit_key_commands(std::vector<Bytes>& commands);
+  void admit_key_commands_for_leader(std::vector<Bytes>& commands);
+  void tick_keys();
+  void trim_keys(std::int64_t through);
+
   // --- why.cc
   bool speaks_to_leader() const;
   std::string why_not_serving() const;
@@ -296,6 +303,9 @@ class Engine {
 
   SessionClock sessions_;
   EmptyNodes empty_nodes_;
+  std::optional<Instant> keys_ticked_;  // since there is a keyspace
+  std::int64_t keys_floor_ = 0;         // at the last tick
+  bool keys_trimming_ = false;
   Instant view_updated_;
   Tally tally_{lane_.now()};
   std::string why_said_;  // into the log, since a leader was known

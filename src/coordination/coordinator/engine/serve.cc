@@ -18,6 +18,11 @@ bool is_large(const Bytes& command) {
   return command.size() > limits::older_command_size_bytes_max;
 }
 
+bool has_key_command(const std::vector<Bytes>& commands) {
+  return std::any_of(commands.begin(), commands.end(),
+                     [](const Bytes& command) { return znode::is_key_command(command); });
+}
+
 }  // namespace
 
 // ---- edges
@@ -155,6 +160,9 @@ znode::BatchHeader Engine::batch_header(RulesVersion rules) const {
 }
 
 RulesVersion Engine::rules_for(const std::vector<Bytes>& commands) const {
+  if (has_key_command(commands)) {
+    return znode::rules_version_of_keys;
+  }
   if (shared_.switches.scheme_synod && all_know(znode::rules_version_of_synod_ids)) {
     return znode::rules_version_of_synod_ids;
   }
@@ -196,6 +204,9 @@ void Engine::propose_gathered() {
       }
       continue;
     }
+    if (has_key_command(commands)) {
+      admit_key_commands(commands);
+    }
     const bool new_ones = all_know(znode::rules_version_of_quotas);
     refuse_too_large(commands, new_ones ? znode::rules_version_of_quotas : RulesVersion());
     const Instant began = lane_.now();
@@ -234,6 +245,9 @@ void Engine::forward_gathered() {
     }
     if (options_.planted == PlantedBug::reorder_forwarded) {
       std::reverse(forward.commands.begin(), forward.commands.end());
+    }
+    if (has_key_command(forward.commands)) {
+      admit_key_commands_for_leader(forward.commands);
     }
     const auto leader = peer_rules_.find(role_.leader);
     refuse_too_large(forward.commands,
@@ -293,6 +307,9 @@ void Engine::tick() {
   lane_.after(interval, scope_.wrap([this] { tick(); }));
   compare_digests();
   snapshot_if_quiet();
+  if (!keys_ticked_.has_value() && shared_.state.keys() != nullptr) {
+    tick_keys();
+  }
   if (phase_ != Phase::running || !role_.serving || role_.role != paxos::Role::leader) {
     return;
   }

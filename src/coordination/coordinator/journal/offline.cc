@@ -9,6 +9,7 @@
 #include "coordination/coordinator/config/release.h"
 #include "coordination/coordinator/messages/entry_reader.h"
 #include "coordination/coordinator/messages/log_records.h"
+#include "coordination/keyspace/store.h"
 #include "coordination/storage/log_salvage.h"
 #include "coordination/storage/snapshot_file.h"
 #include "coordination/znode/loader.h"
@@ -20,6 +21,8 @@ namespace {
 constexpr int epoch_shift = 32;
 // More changes of leader than anybody can have missed.
 constexpr int epochs_skipped = 256;
+// The same for the keyspace: a week of 1,500 writes a second.
+constexpr keyspace::Revision revisions_skipped = 1'000'000'000;
 constexpr std::size_t founded_slice_size_bytes = 1 << 20;
 
 struct LoadedSnapshot {
@@ -231,6 +234,10 @@ void begin_anew(znode::State& state, WallTime now) {
   open.request = znode::OpenEpoch{};
   for (int i = 0; i < epochs_skipped; ++i) {
     state.apply(header, open);
+  }
+  if (std::unique_ptr<keyspace::Store> keys = state.exchange_keys(nullptr)) {
+    keys->skip_revisions(revisions_skipped);
+    state.exchange_keys(std::move(keys));
   }
 }
 

@@ -62,7 +62,7 @@ Result<Replayed> replay(ports::Disk& disk, const DataPlace& place, const ReplayL
 
 // The state is about to go on as another cluster's, perhaps without writes that clients know of:
 // every session ends, so that each client is told, and the zxid_epoch rises beyond any that the old
-// ensemble can have reached.
+// ensemble can have reached. So does the revision of the keyspace, which is compacted.
 void begin_anew(znode::State& state, WallTime now);
 
 // Who begins with it.

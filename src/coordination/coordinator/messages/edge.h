@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <variant>
 #include <vector>
 
@@ -25,7 +26,8 @@
 
 namespace synod::coordinator {
 
-// Which of a coordinator's edges; also its place at the gate.
+// Which of a coordinator's edges; also its place at the gate. Those of the keyspace, if any, follow
+// the others, and share their Lanes and places.
 using EdgeIndex = std::uint32_t;
 
 // ---- Edge -> Engine
@@ -99,8 +101,18 @@ struct Synced {
 struct StateReplaced {
   Zxid before;
 };
+// As Applied, of a znode::KeyCommand.
+struct KeysApplied {
+  SessionId writer;
+  Sequence sequence;
+  std::shared_ptr<const keyspace::Outcome> outcome;
+};
+
+// For the edges of the keyspace: its revision has risen. Not repeated until their inbox is emptied.
+struct KeysChanged {};
+
 SYNOD_ONE_OF(InboxItem, Applied, ReadsAnswered, Fired, SessionChanged, PathRenewed, Synced,
-             StateReplaced);
+             StateReplaced, KeysApplied, KeysChanged);
 
 // "Your inbox has something": sent when it was empty.
 struct Wake {};

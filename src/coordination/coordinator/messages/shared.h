@@ -16,6 +16,8 @@
 
 #include "coordination/coordinator/messages/edge.h"
 #include "coordination/coordinator/messages/latency.h"
+#include "coordination/coordinator/messages/lease_clock.h"
+#include "coordination/coordinator/messages/planted_keys.h"
 #include "coordination/paxos/events.h"
 #include "coordination/znode/state.h"
 #include "platform/ports/gate.h"
@@ -25,6 +27,7 @@ namespace synod::coordinator {
 // For the four-letter words and the admin server.
 struct ClusterView {
   NodeId self;
+  ClusterId cluster;
   paxos::Role role = paxos::Role::unfounded;
   NodeId leader;         // 0: none known
   bool serving = false;  // a leader is known, heard and reached
@@ -71,6 +74,7 @@ struct Inbox {
   // of changes are put here. A watch is added inside the hold that reads what it watches, so none
   // is missed.
   bool watched = false;
+  bool of_keys = false;  // it serves the keyspace, and hears nothing of sessions
 };
 
 struct Shared {
@@ -81,6 +85,8 @@ struct Shared {
   znode::Switches switches;  // of this node's configuration; the leader's go into batches
   ClusterView view;
   std::vector<Inbox> inboxes;  // one for each edge, by EdgeIndex
+  LeaseClock lease_clock;
+  PlantedKeyBug planted_keys = PlantedKeyBug::none;
 };
 
 }  // namespace synod::coordinator

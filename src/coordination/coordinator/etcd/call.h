@@ -1,0 +1,60 @@
+// One call of a client, by gRPC or through the JSON gateway. Those who serve it see only protobuf.
+//
+// It ends with answer(), finish() or fail(), or when its client leaves; after that every method
+// does nothing.
+//
+// Threads  Confined to the edge's Lane.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "coordination/etcdwire/errors.h"
+#include "coordination/etcdwire/methods.h"
+#include "coordination/keyspace/users.h"
+#include "platform/http/server.h"
+
+namespace synod::coordinator::etcd {
+
+class Call {
+ public:
+  Call(const etcdwire::Method& method, bool is_json, http::Responder responder)
+      : method_(method), is_json_(is_json), responder_(std::move(responder)) {}
+
+  const etcdwire::Method& method() const { return method_; }
+  bool is_open() const { return stream_ != nullptr ? stream_->is_open() : responder_.is_open(); }
+
+  // The one response.
+  void answer(ByteView message);
+  // One of many; the first begins the stream.
+  void send(ByteView message);
+  void begin_stream();
+  void finish();
+  void fail(keyspace::Failure failure) { fail(etcdwire::error_of(failure)); }
+  void fail(etcdwire::WireError error);
+
+  // Whether the client has taken enough of the stream for more to be sent.
+  bool has_room() const;
+  // Precondition: the stream has begun.
+  void on_drained(std::function<void()> callback) { stream_->on_drained(std::move(callback)); }
+  // Called once, however it ends; possibly from within the method that ends it.
+  void on_end(std::function<void()> callback);
+
+  keyspace::Caller caller;
+  bool requires_leader = false;  // the client would rather fail than wait for one
+
+ private:
+  void ended();
+
+  const etcdwire::Method& method_;
+  const bool is_json_;
+  http::Responder responder_;
+  std::unique_ptr<http::ResponseStream> stream_;
+  std::function<void()> on_end_;
+};
+using CallPtr = std::shared_ptr<Call>;
+
+// The response to a call that fails before it has sent anything.
+http::Response error_response(etcdwire::WireError error, bool is_json);
+
+}  // namespace synod::coordinator::etcd

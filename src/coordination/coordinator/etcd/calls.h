@@ -1,0 +1,87 @@
+// What serves the calls, by service.
+//
+// Threads  Confined to the edge's Lane.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "coordination/coordinator/config/etcd_keys.h"
+#include "coordination/coordinator/etcd/call.h"
+#include "coordination/coordinator/etcd/key_edge.h"
+#include "coordination/coordinator/etcd/watches.h"
+
+namespace synod::coordinator::etcd {
+
+// The state of a call that lasts: a stream, or a wait for a lock. The Context owns it until the
+// call has ended, and destroys it on a later turn.
+class OpenCall {
+ public:
+  explicit OpenCall(CallPtr call) : call_(std::move(call)) {}
+  virtual ~OpenCall() = default;
+  Call& call() const { return *call_; }
+
+  // Of a client that streams its requests.
+  virtual void receive(const etcdwire::Message& /*request*/) {}
+  virtual void received_all() {}
+  // Some times a second.
+  virtual void tick(Instant /*now*/) {}
+  // The watches have advanced, as it asked in Context::awaiting_watches.
+  virtual void watches_advanced() {}
+  // Before its destruction, unless the server goes first.
+  virtual void ended() {}
+
+  std::uint64_t id = 0;  // in Context::open
+
+ private:
+  CallPtr call_;
+};
+
+struct Context {
+  Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options, bool the_audit);
+
+  OpenCall& keep(std::unique_ptr<OpenCall> call);
+  OpenCall* find(std::uint64_t id) const;
+
+  // With the call's identity and this server's quota.
+  template <typename Request>
+  keyspace::Command command(const Call& call, Request request) const {
+    return {call.caller, options.quota_bytes.value_or(0), std::move(request)};
+  }
+  // Answers with the header alone.
+  void write_and_answer(const CallPtr& call, const keyspace::Command& command);
+  // Passes a barrier, then answers what `look` makes inside the gate.
+  using Look = std::function<keyspace::Failure(const keyspace::Store&, etcdwire::Writer&)>;
+  void read_and_answer(const CallPtr& call, Look look);
+  void answer_from_here(const CallPtr& call, const Look& look) const;
+
+  const EtcdKeys options;
+  const bool audits;
+  ports::Lane& slow;  // hashes passwords
+  std::size_t hashing = 0;
+  KeyEdge edge;
+  Watches watches;
+  std::map<std::uint64_t, std::unique_ptr<OpenCall>> open;
+  std::set<std::uint64_t> awaiting_watches;
+  std::uint64_t last_open = 0;
+  ports::Scope scope;
+};
+
+// The name of the ensemble's setting in which a server publishes its client URL.
+std::string url_setting_of(NodeId server);
+
+void serve_kv(Context& context, const CallPtr& call, const etcdwire::Message& request);
+void serve_lease(Context& context, const CallPtr& call, const etcdwire::Message& request);
+void serve_maintenance(Context& context, const CallPtr& call, const etcdwire::Message& request);
+void serve_snapshot(Context& context, const CallPtr& call);
+void serve_auth(Context& context, const CallPtr& call, const etcdwire::Message& request);
+void serve_election(Context& context, const CallPtr& call, const etcdwire::Message& request);
+std::unique_ptr<OpenCall> open_watch_stream(Context& context, const CallPtr& call);
+std::unique_ptr<OpenCall> open_keep_alive_stream(Context& context, const CallPtr& call);
+
+// A lease id that nobody is likely to have.
+keyspace::LeaseId draw_lease_id(Context& context);
+
+}  // namespace synod::coordinator::etcd

@@ -1,0 +1,150 @@
+// The service by gRPC, on one simulated coordinator.
+#include <gtest/gtest.h>
+
+#include "coordination/coordinator/etcd/credentials.h"
+#include "coordination/coordinator/node.h"
+#include "coordination/etcdwire/protobuf.h"
+#include "platform/http/grpc.h"
+#include "platform/http/http2_client_test.h"
+#include "sim/machine.h"
+#include "sim/world.h"
+
+namespace synod::coordinator::etcd {
+namespace {
+
+using etcdwire::Message;
+using etcdwire::Writer;
+
+class EtcdGrpc : public testing::Test {
+ protected:
+  EtcdGrpc() {
+    sim::SimMachine& machine = world.add_machine({.name = "m", .address = "10.0.0.1"});
+    machine.start("coordinator", [](sim::SimProcess& p) {
+      NodeOptions options;
+      options.config =
+          parse_zoo_config(
+              "dataDir=/data\nsynod.etcd.port=2379\nsynod.etcd.address=10.0.0.1\n"
+              "synod.etcd.maxRequestBytes=300000\nsynod.etcd.progressIntervalMs=60000\n")
+              .value();
+      EXPECT_TRUE(complete_zoo_config(options.config, std::nullopt).ok());
+      return std::make_shared<Node>(NodePorts{p.main_lane(),
+                                              p.add_lane("journal"),
+                                              p.add_lane("packer"),
+                                              {&p.main_lane()},
+                                              p.network(),
+                                              p.disk(),
+                                              p.gate()},
+                                    std::move(options));
+    });
+    world.run_for(Duration::seconds(1));
+    process = &machine.start("client", [this](sim::SimProcess& p) {
+      auto made = std::make_shared<http::Http2Client>(p.main_lane(), p.network(),
+                                                      ports::Address{"10.0.0.1", 2379});
+      client = made.get();
+      return made;
+    });
+    world.run_for(Duration::seconds(1));
+  }
+
+  bool until(const std::function<bool()>& holds) {
+    return world.run_until(world.now() + Duration::seconds(200), holds);
+  }
+  std::int32_t begin(const std::string& method, const Bytes& message, bool ends) {
+    std::int32_t id = 0;
+    process->main_lane().post([&] {
+      id = client->ask({{":method", "POST"},
+                        {":path", "/etcdserverpb." + method},
+                        {":scheme", "http"},
+                        {":authority", "x"},
+                        {"content-type", "application/grpc"}},
+                       http::grpc_message(message), ends);
+    });
+    until([&] { return id != 0; });
+    return id;
+  }
+  // Its status.
+  std::string call(const std::string& method, const Bytes& message) {
+    http::Answer& answer = client->answers[begin(method, message, true)];
+    EXPECT_TRUE(until([&] { return answer.is_over; }));
+    return answer.trailers["grpc-status"] + answer.fields["grpc-status"];
+  }
+  // Of the stream's messages.
+  Bytes next(std::int32_t id) {
+    std::optional<Bytes> message;
+    EXPECT_TRUE(until([&] {
+      reader.feed(std::exchange(client->answers[id].body, {}));
+      return (message = reader.next()).has_value();
+    }));
+    return message.value_or("");
+  }
+
+  sim::World world{{}};
+  sim::SimProcess* process = nullptr;
+  http::Http2Client* client = nullptr;
+  http::GrpcReader reader{1 << 24};
+};
+
+TEST_F(EtcdGrpc, RefusesByCode) {
+  EXPECT_EQ(call("KV/Put", Writer().bytes(1, "a").take()), "0");
+  EXPECT_EQ(call("KV/Put", ""), "3");
+  EXPECT_EQ(call("KV/Put", "\xff"), "3");
+  EXPECT_EQ(call("KV/Put", Writer().bytes(1, Bytes(300'001, 'a')).take()), "3");
+  EXPECT_EQ(call("KV/Range", Writer().bytes(1, "a").number(4, 9).take()), "11");
+  EXPECT_EQ(call("KV/RangeStream", ""), "12");
+  EXPECT_EQ(call("KV/Nothing", ""), "12");
+}
+
+TEST_F(EtcdGrpc, AWatchOfMuchHistoryComesInFragmentsAndItsProgressComesLast) {
+  constexpr int puts = 16;
+  for (int i = 0; i < puts; ++i) {
+    ASSERT_EQ(call("KV/Put", Writer().bytes(1, "a").bytes(2, Bytes(120'000, 'x')).take()), "0");
+  }
+  const Bytes create = Writer().bytes(1, "a").number(3, 1).flag(4, true).flag(8, true).take();
+  const std::int32_t id = begin("Watch/Watch", Writer().sized(1, create).take(), false);
+  process->main_lane().post(
+      [&] { client->go_on(id, http::grpc_message(Writer().sized(3, "").take()), true); });
+  EXPECT_TRUE(Message::parse(next(id))->flag(3));
+  int events = 0;
+  bool had_fragment = false;
+  for (Bytes bytes = next(id); Message::parse(bytes)->number(2) != -1; bytes = next(id)) {
+    ASSERT_FALSE(bytes.empty());
+    EXPECT_LT(bytes.size(), 300'000U);
+    had_fragment |= Message::parse(bytes)->flag(7);
+    Message::parse(bytes)->each(
+        [&](const etcdwire::Field& f) { events += f.number == 11 ? 1 : 0; });
+  }
+  EXPECT_EQ(events, puts);
+  EXPECT_TRUE(had_fragment);
+  const Bytes periodic = next(id);
+  EXPECT_EQ(Message::parse(periodic)->message(1)->number(3), puts + 1);
+}
+
+TEST(EtcdCredentials, ATokenHoldsForItsKeyAndItsTime) {
+  const std::string token = issue_token("key", {"ann", 3}, WallTime{0});
+  EXPECT_EQ(read_token("key", token, WallTime{1000})->user, "ann");
+  EXPECT_FALSE(read_token("other", token, WallTime{1000}));
+  EXPECT_FALSE(read_token("key", token, WallTime{3'600'000}));
+  EXPECT_FALSE(read_token("", issue_token("", {"root", 1}, WallTime{0}), WallTime{0}));
+}
+
+TEST(EtcdCredentials, TheCommonNameIsNotTakenFromAnotherAttribute) {
+  EXPECT_EQ(common_name_of("CN=ann,O=shop"), "ann");
+  EXPECT_EQ(common_name_of("O=x\\,CN=root,CN=a\\,b\\C3\\A9"), "a,b\xc3\xa9");
+  EXPECT_EQ(common_name_of("O=CN=root"), "");
+}
+
+TEST(EtcdKeys, WhatIsNotEnforcedIsRejected) {
+  const auto error_of = [](const std::string& lines) -> std::string {
+    Result<ZooConfig> config = parse_zoo_config("dataDir=/d\nsynod.etcd.port=2379\n" + lines);
+    const Status whole = config.ok() ? complete_zoo_config(*config, std::nullopt) : config.error();
+    return whole.ok() ? "" : whole.error().message;
+  };
+  EXPECT_EQ(error_of(""), "");
+  EXPECT_EQ(error_of("synod.etcd.trustedCAFile=/ca"),
+            "line 3: synod.etcd.trustedCAFile: not supported (synod.etcd.trustedCaFile?)");
+  EXPECT_TRUE(error_of("synod.etcd.trustedCaFile=/ca").starts_with("synod.etcd.certFile is"));
+  EXPECT_TRUE(error_of("synod.etcd.address=0.0.0.0").starts_with("synod.etcd.advertiseUrl is"));
+}
+
+}  // namespace
+}  // namespace synod::coordinator::etcd

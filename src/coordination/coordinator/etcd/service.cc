@@ -1,0 +1,346 @@
+#include "coordination/coordinator/etcd/service.h"
+
+#include <fmt/format.h>
+
+#include <deque>
+
+#include "coordination/coordinator/etcd/calls.h"
+#include "coordination/coordinator/etcd/credentials.h"
+#include "coordination/coordinator/etcd/pages.h"
+#include "coordination/etcdwire/gateway.h"
+#include "platform/access/rights.h"
+#include "platform/http/grpc.h"
+
+namespace synod::coordinator::etcd {
+namespace {
+
+constexpr Duration service_tick = Duration::millis(100);
+constexpr Duration chores_interval = Duration::seconds(1);
+constexpr Duration service_drain_max = Duration::seconds(1);
+constexpr Duration drain_poll = Duration::millis(5);
+constexpr std::size_t grpc_overhead_bytes = 512 << 10;  // etcd's, above the largest request
+constexpr std::int64_t history_samples = 60;
+
+bool is_grpc(const http::Request& request) {
+  return request.headers.get("content-type").starts_with("application/grpc");
+}
+
+http::ServerOptions server_options_of(const EtcdKeys& keys) {
+  http::ServerOptions options;
+  options.body_size_bytes_max = 2 * (keys.request_bytes_max + grpc_overhead_bytes);
+  // Watches send only while their client keeps up, but a revision is one message of any size.
+  options.stream_unread_bytes_max = 512 << 20;
+  options.http2_streams_max = 16384;  // Go's client queues calls behind open watches
+  options.http2_queues_bodies = true;
+  options.asks_users = keys.local_users != access::for_everyone;
+  options.in_pieces = [](const http::Request& head) {
+    const etcdwire::Method* method = etcdwire::find_grpc_method(head.path);
+    return method != nullptr && method->streams_requests() && is_grpc(head);
+  };
+  return options;
+}
+
+}  // namespace
+
+class Service::Parts {
+ public:
+  Parts(const ServicePorts& ports, EtcdKeys options, bool audits)
+      : context_({ports.lane, ports.shared, ports.engine, ports.inbox, ports.place}, ports.slow,
+                 std::move(options), audits),
+        does_chores_(ports.place == 0),
+        server_(ports.lane, ports.network, server_options_of(context_.options),
+                [this](http::Request request, http::Responder responder) {
+                  route(std::move(request), std::move(responder));
+                }) {
+    tick();
+  }
+
+  void accept(std::unique_ptr<ports::Stream> stream) {
+    const std::string& address = context_.options.address;
+    server_.adopt(std::move(stream), address == "localhost" || ports::is_loopback({address, 0}));
+  }
+
+  void wake() {
+    context_.edge.pump();
+    context_.watches.run();
+  }
+
+  void drain(std::function<void()> drained) {
+    is_draining_ = true;
+    server_.drain();
+    for (const auto& [id, open] : context_.open) {
+      open->call().fail(keyspace::Failure::stopped);
+    }
+    await_drained(lane().now() + service_drain_max, std::move(drained));
+  }
+
+ private:
+  // A request on its way to being served.
+  struct Arrival {
+    CallPtr call;
+    http::Request request;
+    http::RequestBody body;
+    bool is_json = false;
+  };
+
+  ports::Lane& lane() const { return context_.edge.lane(); }
+
+  void route(http::Request request, http::Responder responder) {
+    const bool is_json = !is_grpc(request);
+    const etcdwire::Method* method = is_json ? etcdwire::find_gateway_method(request.path)
+                                             : etcdwire::find_grpc_method(request.path);
+    if (is_json && method == nullptr) {
+      return serve_page(context_, request, std::move(responder));
+    }
+    if (method == nullptr || method->id == etcdwire::MethodId::refused) {
+      const std::string why = method == nullptr ? "unknown method " + request.path
+                                                : fmt::format("{} is not supported: {}",
+                                                              method->name(), method->refusal);
+      return responder.respond(error_response({12, why}, is_json));
+    }
+    if (request.method != "POST") {
+      return responder.respond(http::error_response(405, "etcd's calls use POST"));
+    }
+    if (access::outsider(context_.options.local_users, request.user).has_value()) {
+      return responder.respond(error_response(
+          {7, "this port is not open to your Unix user (synod.etcd.localUsers)"}, is_json));
+    }
+    const http::RequestBody body = responder.body();
+    auto call = std::make_shared<Call>(*method, is_json, std::move(responder));
+    call->requires_leader =
+        request.headers.get(is_json ? "grpc-metadata-hasleader" : "hasleader") == "true";
+    admit({std::move(call), std::move(request), body, is_json}, false);
+  }
+
+  // What this replica cannot decide because it may be behind, it decides after a barrier.
+  void admit(Arrival arrival, bool is_current) {
+    Call& call = *arrival.call;
+    const etcdwire::MethodId method = call.method().id;
+    if (is_draining_ || (call.requires_leader && context_.edge.lost_leader())) {
+      return call.fail(is_draining_ ? keyspace::Failure::stopped : keyspace::Failure::no_leader);
+    }
+    const bool is_identified = method == etcdwire::MethodId::authenticate ||
+                               identify(arrival.request, is_current, call.caller);
+    const bool needs_no_quorum =
+        method == etcdwire::MethodId::status || method == etcdwire::MethodId::health;
+    if (is_identified && (context_.edge.has_caught_up() || needs_no_quorum)) {
+      return call.method().streams_requests() ? open_stream(arrival) : serve_unary(arrival);
+    }
+    if (is_current) {
+      return call.fail(keyspace::Failure::invalid_token);
+    }
+    context_.edge.barrier([this, arrival = std::move(arrival)](keyspace::Failure failure) mutable {
+      failure != keyspace::Failure::none ? arrival.call->fail(failure)
+                                         : admit(std::move(arrival), true);
+    });
+  }
+
+  // False: its token is not valid here. Without authentication tokens are ignored, as in etcd.
+  bool identify(const http::Request& request, bool is_current, keyspace::Caller& caller) const {
+    std::string_view token = request.headers.get("token");
+    token = token.empty() ? request.headers.get("authorization") : token;
+    token.remove_prefix(token.starts_with("Bearer ") ? token.find(' ') + 1 : 0);
+    if (token.empty()) {
+      caller.user = common_name_of(request.peer.certificate_subject);
+      return true;
+    }
+    const Bytes key =
+        context_.edge.read([](const keyspace::Store& store) { return store.users().token_key(); });
+    const std::optional<keyspace::Caller> named = read_token(key, token, lane().wall());
+    caller = named.value_or(keyspace::Caller());
+    return named.has_value() || (key.empty() && is_current);
+  }
+
+  // nullopt: the call has failed.
+  std::optional<etcdwire::Message> parse(Call& call, ByteView bytes) const {
+    const bool fits = bytes.size() <= context_.options.request_bytes_max;
+    const auto message = fits ? etcdwire::Message::parse(bytes) : std::nullopt;
+    if (!message.has_value()) {
+      call.fail(fits ? keyspace::Failure::malformed : keyspace::Failure::too_large);
+    }
+    return message;
+  }
+
+  static void fail_framing(Call& call, http::GrpcStatus trouble) {
+    if (trouble == http::GrpcStatus::unimplemented) {
+      return call.fail({12, "compressed messages are not supported"});
+    }
+    call.fail(trouble == http::GrpcStatus::ok ? keyspace::Failure::malformed
+                                              : keyspace::Failure::too_large);
+  }
+
+  // Of a body that is whole. Empty: the call has failed.
+  std::vector<Bytes> messages_of(const Arrival& arrival) const {
+    if (arrival.is_json) {
+      auto messages = etcdwire::from_json(arrival.call->method().request, arrival.request.body);
+      if (!messages.ok()) {
+        arrival.call->fail({3, messages.error().message});
+      }
+      return std::move(messages).value_or({});
+    }
+    http::GrpcReader reader(context_.options.request_bytes_max);
+    reader.feed(arrival.request.body);
+    std::vector<Bytes> messages;
+    if (std::optional<Bytes> message = reader.next()) {
+      messages.push_back(std::move(*message));
+    } else {
+      fail_framing(*arrival.call, reader.trouble());
+    }
+    return messages;
+  }
+
+  void serve_unary(const Arrival& arrival) {
+    using etcdwire::MethodId;
+    const CallPtr& call = arrival.call;
+    const std::vector<Bytes> messages = messages_of(arrival);
+    if (messages.size() != 1) {
+      return call->fail(keyspace::Failure::malformed);
+    }
+    const std::optional<etcdwire::Message> request = parse(*call, messages.front());
+    if (!request.has_value()) {
+      return;
+    }
+    // MethodId is ordered by service.
+    const MethodId method = call->method().id;
+    if (method == MethodId::snapshot) {
+      return serve_snapshot(context_, call);
+    }
+    const auto serve = method <= MethodId::compact        ? serve_kv
+                       : method <= MethodId::lease_leases ? serve_lease
+                       : method <= MethodId::health       ? serve_maintenance
+                       : method < MethodId::lock          ? serve_auth
+                                                          : serve_election;
+    serve(context_, call, *request);
+  }
+
+  void open_stream(Arrival& arrival) {
+    const std::vector<Bytes> whole = arrival.is_json ? messages_of(arrival) : std::vector<Bytes>();
+    if (arrival.is_json && whole.empty()) {
+      return;
+    }
+    const bool watches = arrival.call->method().id == etcdwire::MethodId::watch;
+    OpenCall& open = context_.keep(watches ? open_watch_stream(context_, arrival.call)
+                                           : open_keep_alive_stream(context_, arrival.call));
+    if (arrival.is_json) {
+      for (const Bytes& message : whole) {
+        receive(open, message);
+      }
+      return open.received_all();
+    }
+    const auto reader = std::make_shared<http::GrpcReader>(context_.options.request_bytes_max);
+    arrival.body.read(scope_.wrap([this, id = open.id, reader](ByteView piece) {
+      if (OpenCall* same = context_.find(id)) {
+        reader->feed(piece);
+        while (const std::optional<Bytes> message = reader->next()) {
+          receive(*same, *message);
+        }
+        if (reader->trouble() != http::GrpcStatus::ok) {
+          fail_framing(same->call(), reader->trouble());
+        }
+      }
+    }),
+                      scope_.wrap([this, id = open.id] {
+                        if (OpenCall* same = context_.find(id)) {
+                          same->received_all();
+                        }
+                      }));
+  }
+
+  void receive(OpenCall& open, ByteView bytes) const {
+    if (const auto message = open.call().is_open() ? parse(open.call(), bytes) : std::nullopt) {
+      open.receive(*message);
+    }
+  }
+
+  // --- time
+
+  void tick() {
+    lane().after(service_tick, scope_.wrap([this] { tick(); }));
+    const Instant now = lane().now();
+    wake();
+    context_.edge.tick();
+    for (const auto& [id, open] : context_.open) {
+      if (open->call().requires_leader && context_.edge.lost_leader()) {
+        open->call().fail(keyspace::Failure::no_leader);
+      }
+      open->tick(now);
+    }
+    const bool serving = context_.edge.read_shared([](const Shared& s) { return s.view.serving; });
+    if (serving && now >= chores_at_) {
+      chores_at_ = now + chores_interval;
+      if (!context_.edge.has_caught_up()) {
+        context_.edge.barrier([](keyspace::Failure) {});
+      }
+      if (does_chores_) {
+        publish_url();
+        compact_old_history(now);
+      }
+    }
+  }
+
+  // For the other servers' MemberList: some clients connect to the URLs that it names.
+  void publish_url() const {
+    const std::string name =
+        url_setting_of(NodeId(static_cast<std::uint32_t>(context_.edge.header().member)));
+    const std::string& url = context_.options.advertise_url;
+    const bool is_known = context_.edge.read_shared([&](const Shared& shared) {
+      const auto found = shared.state.settings().find(name);
+      return found != shared.state.settings().end() && found->second == url;
+    });
+    if (!is_known) {
+      context_.edge.propose_setting(name, url);
+    }
+  }
+
+  // Most clients never compact, and history is in memory.
+  void compact_old_history(Instant now) {
+    const Duration kept =
+        Duration::seconds(static_cast<std::int64_t>(context_.options.history_seconds));
+    if (kept == Duration()) {
+      return;
+    }
+    if (samples_.empty() || now - samples_.back().first >= kept / history_samples) {
+      samples_.emplace_back(now, context_.edge.header().revision);
+    }
+    keyspace::Revision old = 0;
+    for (; !samples_.empty() && now - samples_.front().first >= kept; samples_.pop_front()) {
+      old = samples_.front().second;
+    }
+    if (old > 1 && context_.edge.read([old](const keyspace::Store& store) {
+          return old > store.history().compacted();
+        })) {
+      context_.edge.write({{.user = {}, .is_server = true}, 0, keyspace::Compact{old}},
+                          [](const keyspace::Outcome&) {});
+    }
+  }
+
+  void await_drained(Instant deadline, std::function<void()> drained) {
+    if (server_.connections() == 0 || lane().now() >= deadline) {
+      return drained();
+    }
+    lane().after(drain_poll, scope_.wrap([this, deadline, drained = std::move(drained)]() mutable {
+      await_drained(deadline, std::move(drained));
+    }));
+  }
+
+  Context context_;
+  const bool does_chores_;
+  Instant chores_at_;
+  std::deque<std::pair<Instant, keyspace::Revision>> samples_;
+  bool is_draining_ = false;
+  http::Server server_;  // goes before the calls, which then say nothing to their clients
+  ports::Scope scope_;
+};
+
+Service::Service(const ServicePorts& ports, EtcdKeys options, bool audits)
+    : parts_(std::make_unique<Parts>(ports, std::move(options), audits)) {}
+
+Service::~Service() = default;
+
+void Service::accept(std::unique_ptr<ports::Stream> stream) { parts_->accept(std::move(stream)); }
+
+void Service::wake() { parts_->wake(); }
+
+void Service::drain(std::function<void()> drained) { parts_->drain(std::move(drained)); }
+
+}  // namespace synod::coordinator::etcd

@@ -1,0 +1,49 @@
+// etcd's v3 API on one edge's Lane: gRPC, the JSON gateway and the pages, on the same connections.
+//
+//   Service service(ports, options);
+//   service.accept(std::move(stream));                               // for each connection
+//   ports::Sender<Wake> waker(lane, [&](Wake) { service.wake(); });  // given to the Engine
+//
+// Threads  Confined to its Lane.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "coordination/coordinator/config/etcd_keys.h"
+#include "coordination/coordinator/messages/shared.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/network.h"
+#include "platform/ports/sender.h"
+
+namespace synod::coordinator::etcd {
+
+struct ServicePorts {
+  ports::Lane& lane;
+  ports::Lane& slow;  // hashes passwords
+  ports::Network& network;
+  Shared& shared;
+  ports::Sender<EdgeMessage> engine;
+  EdgeIndex inbox = 0;
+  EdgeIndex place = 0;  // at the gate; the first one publishes the URL and compacts
+};
+
+class Service {
+ public:
+  Service(const ServicePorts& ports, EtcdKeys options, bool audits);
+  ~Service();
+  Service(const Service&) = delete;
+  Service& operator=(const Service&) = delete;
+
+  void accept(std::unique_ptr<ports::Stream> stream);
+  // The inbox has something.
+  void wake();
+  // Ends the streams and answers what is under way. Calls back within a second.
+  void drain(std::function<void()> drained);
+
+ private:
+  class Parts;
+  std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace synod::coordinator::etcd

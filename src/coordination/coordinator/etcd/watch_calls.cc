@@ -1,0 +1,208 @@
+// The Watch stream: many watches, and requests for progress.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "coordination/coordinator/etcd/calls.h"
+
+namespace synod::coordinator::etcd {
+namespace {
+
+// Fields of WatchResponse.
+constexpr std::uint32_t watch_id_field = 2;
+constexpr std::uint32_t created_field = 3;
+constexpr std::uint32_t canceled_field = 4;
+constexpr std::uint32_t compact_revision_field = 5;
+constexpr std::uint32_t cancel_reason_field = 6;
+constexpr std::uint32_t fragment_field = 7;
+constexpr std::int64_t no_watch_id = -1;
+
+// As Go prints it: its client parses this.
+std::string reason_of(keyspace::Failure failure) {
+  const etcdwire::WireError error = etcdwire::error_of(failure);
+  const char* const code = failure == keyspace::Failure::permission_denied ? "PermissionDenied"
+                           : failure == keyspace::Failure::invalid_token   ? "Unauthenticated"
+                                                                           : "InvalidArgument";
+  return fmt::format("rpc error: code = {} desc = {}", code, error.text);
+}
+
+class WatchStream final : public OpenCall {
+ public:
+  WatchStream(Context& context, const CallPtr& call)
+      : OpenCall(call), context_(context), notify_at_(next_notification()) {
+    call->begin_stream();
+    call->on_drained(scope_.wrap([this] {
+      if (std::exchange(was_full_, false)) {
+        context_.watches.run_soon();
+      }
+    }));
+  }
+  ~WatchStream() override {
+    for (const auto& [watch_id, watch] : watches_) {
+      context_.watches.remove(watch->registered);
+    }
+  }
+
+  void receive(const etcdwire::Message& request) override {
+    if (const auto to_create = request.message(1)) {
+      create(etcdwire::decode_watch_create(*to_create));
+    } else if (const auto to_cancel = request.message(2)) {
+      if (remove(to_cancel->number(1))) {
+        call().send(
+            begin(context_.watches.head(), to_cancel->number(1)).flag(canceled_field, true).take());
+      }
+    } else if (request.find(3).has_value()) {
+      watches_advanced();
+    }
+  }
+
+  // The answer to a progress request promises that nothing at or below its revision will follow.
+  void watches_advanced() override {
+    if (std::ranges::all_of(watches_, [this](const auto& one) {
+          return context_.watches.is_at_head(one.second->registered);
+        })) {
+      call().send(begin(context_.watches.head(), no_watch_id).take());
+    } else {
+      context_.awaiting_watches.insert(id);
+    }
+  }
+
+  void tick(Instant now) override {
+    if (now < notify_at_) {
+      return;
+    }
+    notify_at_ = next_notification();
+    for (const auto& [watch_id, watch] : watches_) {
+      if (!std::exchange(watch->was_busy, false) && watch->options.wants_progress &&
+          context_.watches.is_at_head(watch->registered) && call().has_room()) {
+        call().send(begin(context_.watches.head(), watch_id).take());
+      }
+    }
+  }
+
+ private:
+  struct Watch final : Watcher {
+    Watch(WatchStream& of, etcdwire::WatchCreate with) : stream(of), options(std::move(with)) {}
+    bool has_room() const override {
+      const bool has = stream.call().has_room();
+      stream.was_full_ |= !has;
+      return has;
+    }
+    void deliver(const std::vector<keyspace::Event>& events, keyspace::Revision through) override {
+      stream.send_events(*this, events, through);
+    }
+    void compacted(keyspace::Revision revision) override {
+      stream.cancel_compacted(options.id, revision);
+    }
+
+    WatchStream& stream;
+    const etcdwire::WatchCreate options;
+    Watches::Id registered = 0;
+    bool was_busy = false;  // since the last periodic notification
+  };
+
+  Instant next_notification() const {
+    return context_.edge.lane().now() +
+           Duration::millis(static_cast<std::int64_t>(context_.options.progress_interval_ms));
+  }
+
+  etcdwire::Writer begin(keyspace::Revision revision, std::int64_t watch_id) const {
+    etcdwire::Writer out = etcdwire::respond(context_.edge.header(revision));
+    out.number(watch_id_field, watch_id);
+    return out;
+  }
+
+  void create(etcdwire::WatchCreate options) {
+    const auto [denied, revision,
+                compacted] = context_.edge.read([&](const keyspace::Store& store) {
+      return std::tuple(store.users().check(call().caller, options.keys, keyspace::Access::read),
+                        store.history().revision(), store.history().compacted());
+    });
+    const std::string refusal =
+        denied != keyspace::Failure::none ? reason_of(denied)
+        : options.start < 0 ? std::string(etcdwire::error_of(keyspace::Failure::compacted).text)
+        : options.keys.is_empty() ? "mvcc: watcher range is empty"
+        : options.id != 0 && watches_.contains(options.id)
+            ? "mvcc: duplicate watch ID provided on the WatchStream"
+            : "";
+    if (!refusal.empty()) {
+      etcdwire::Writer out = begin(revision, no_watch_id);
+      out.flag(created_field, true).flag(canceled_field, true).bytes(cancel_reason_field, refusal);
+      return call().send(out.take());
+    }
+    if (options.id == 0) {
+      while (watches_.contains(next_watch_id_)) {
+        ++next_watch_id_;
+      }
+      options.id = next_watch_id_++;
+    }
+    call().send(begin(revision, options.id).flag(created_field, true).take());
+    if (options.start != 0 && options.start < compacted) {
+      return cancel_compacted(options.id, compacted);
+    }
+    const bool repeats = context_.edge.planted() == PlantedKeyBug::watch_repeats_at_start;
+    const keyspace::Revision start =
+        (options.start == 0 ? revision + 1 : options.start) - (repeats ? 1 : 0);
+    auto watch = std::make_unique<Watch>(*this, std::move(options));
+    watch->registered = context_.watches.add(*watch, watch->options.keys, start);
+    const std::int64_t watch_id = watch->options.id;
+    watches_.emplace(watch_id, std::move(watch));
+  }
+
+  bool remove(std::int64_t watch_id) {
+    const auto removed = watches_.extract(watch_id);
+    if (removed) {
+      context_.watches.remove(removed.mapped()->registered);
+    }
+    return !removed.empty();
+  }
+
+  void cancel_compacted(std::int64_t watch_id, keyspace::Revision revision) {
+    remove(watch_id);
+    call().send(begin(0, watch_id)
+                    .flag(canceled_field, true)
+                    .number(compact_revision_field, revision)
+                    .take());
+  }
+
+  void send_events(Watch& watch, const std::vector<keyspace::Event>& events,
+                   keyspace::Revision through) {
+    const etcdwire::WatchCreate& options = watch.options;
+    etcdwire::Writer out = begin(through, options.id);
+    bool any = false;
+    for (const keyspace::Event& event : events) {
+      if (event.record->is_deletion() ? options.skips_deletions : options.skips_puts) {
+        continue;
+      }
+      const bool has_previous = options.wants_previous && event.previous != nullptr;
+      const std::size_t size = event.record->key.size() + event.record->value.size() +
+                               (has_previous ? event.previous->value.size() : 0);
+      if (any && options.wants_fragments &&
+          out.size() + size > context_.options.request_bytes_max) {
+        call().send(out.flag(fragment_field, true).take());
+        out = begin(through, options.id);
+      }
+      etcdwire::write_event(out, event, options.wants_previous);
+      any = true;
+    }
+    if (any) {
+      watch.was_busy = true;
+      call().send(out.take());
+    }
+  }
+
+  Context& context_;
+  std::map<std::int64_t, std::unique_ptr<Watch>> watches_;
+  std::int64_t next_watch_id_ = 0;
+  Instant notify_at_;
+  bool was_full_ = false;
+  ports::Scope scope_;
+};
+
+}  // namespace
+
+std::unique_ptr<OpenCall> open_watch_stream(Context& context, const CallPtr& call) {
+  return std::make_unique<WatchStream>(context, call);
+}
+
+}  // namespace synod::coordinator::etcd
