@@ -1,4 +1,5 @@
-// `synod import`: the dataDir of an Apache ZooKeeper becomes that of a coordinator, or of several.
+// `synod import`: the dataDir of an Apache ZooKeeper, or a snapshot of etcd, becomes the dataDir of
+// a coordinator, or of several.
 #include <fmt/format.h>
 
 #include <cstdio>
@@ -10,7 +11,9 @@
 #include "cli/config/flags.h"
 #include "cli/data/moved_in.h"
 #include "cli/data/recover.h"
+#include "coordination/etcdwire/snapshot_file.h"
 #include "coordination/mirror/data_files.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {
@@ -18,19 +21,52 @@ namespace {
 struct ImportFlags {
   std::string from;
   std::string logs;
+  std::string etcd;
   std::string to;
   std::string members;
   std::int64_t id = 0;
   bool anyway = false;
 };
 
+Result<int> import_etcd(machine::Machine& machine, const ImportFlags& flags,
+                        const NewDirectories& directories) {
+  constexpr std::size_t snapshot_size_max = std::size_t{16} << 30;
+  SYNOD_TRY_ASSIGN(const Bytes file,
+                   ports::read_file(machine.disk(), flags.etcd, snapshot_size_max));
+  ByteWriter token_key;
+  for (int i = 0; i < 4; ++i) {
+    token_key.u64(machine.main_lane().entropy().next());
+  }
+  auto keys = etcdwire::read_snapshot(file, token_key.bytes());
+  if (!keys.ok()) {
+    return with_context(flags.etcd, keys.error());
+  }
+  coordinator::Replayed replayed;
+  replayed.state.exchange_keys(std::move(keys).value());
+  SYNOD_TRY(make_directories(machine, directories, replayed,
+                             found_members(machine, directories.members)));
+  const keyspace::Store& store = *replayed.state.keys();
+  std::fputs(fmt::format("{} is the dataDir of server {}: {} keys ({} bytes of synod.etcd.quota) "
+                         "and {} leases at revision {}; authentication is {}.\n",
+                         flags.to, directories.self.value(), store.history().index().live(),
+                         store.size_bytes(), store.leases().size(), store.history().revision(),
+                         store.users().enabled() ? "enabled" : "disabled")
+                 .c_str(),
+             stdout);
+  return exit_success;
+}
+
 Result<int> import_data(machine::Machine& machine, const ImportFlags& flags) {
   ports::Disk& disk = machine.disk();
   NewDirectories directories;
   directories.to = flags.to;
-  SYNOD_TRY_ASSIGN(directories.self, own_id(disk, flags.id, flags.from));
+  SYNOD_TRY_ASSIGN(directories.self,
+                   own_id(disk, flags.id, flags.etcd.empty() ? flags.from : flags.to));
   SYNOD_TRY_ASSIGN(directories.members, parse_members(flags.members, directories.self));
   SYNOD_TRY(check_free(disk, directories));
+  if (!flags.etcd.empty()) {
+    return import_etcd(machine, flags, directories);
+  }
   SYNOD_TRY_ASSIGN(const std::string snapshots, mirror::versioned(disk, flags.from));
   SYNOD_TRY_ASSIGN(const std::string logs,
                    mirror::versioned(disk, flags.logs.empty() ? flags.from : flags.logs));
@@ -61,6 +97,7 @@ int import_main(const std::vector<std::string>& arguments) {
   Flags flags("import");
   flags.text("from=DIR", &options.from, "the dataDir of a stopped ZooKeeper");
   flags.text("logs=DIR", &options.logs, "its dataLogDir, if that differs");
+  flags.text("etcd=FILE", &options.etcd, "instead of --from: a file of etcdctl snapshot save");
   flags.text("to=DIR", &options.to, "the coordinator dataDir to create");
   flags.number("id", &options.id, "the server ID (default: from myid)");
   flags.text("members=ID,...", &options.members,
@@ -72,16 +109,21 @@ int import_main(const std::vector<std::string>& arguments) {
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  if (options.from.empty() || options.to.empty()) {
-    std::fputs("synod import: --from=DIR and --to=DIR are required\n", stderr);
+  if (!options.etcd.empty() && (!options.from.empty() || !options.logs.empty() || options.anyway)) {
+    std::fputs("synod import: --etcd cannot be used with --from, --logs or --anyway\n", stderr);
+    return exit_usage;
+  }
+  if ((options.from.empty() && options.etcd.empty()) || options.to.empty()) {
+    std::fputs("synod import: --from=DIR (or --etcd=FILE) and --to=DIR are required\n", stderr);
     return exit_usage;
   }
   machine::Machine machine(
       {.log_path = "", .log_level = LogLevel::error, .others = machine::Others::nothing});
   const Result<int> done = import_data(machine, options);
   if (!done.ok()) {
-    const bool has_way_out = !options.anyway && (done.error().code == ErrorCode::corrupt ||
-                                                 done.error().code == ErrorCode::not_found);
+    const bool has_way_out =
+        !options.anyway && options.etcd.empty() &&
+        (done.error().code == ErrorCode::corrupt || done.error().code == ErrorCode::not_found);
     std::fputs(
         fmt::format("synod import: {}{}\n", done.error().message,
                     has_way_out ? ". --anyway imports what is readable and loses the rest" : "")
