@@ -1,0 +1,26 @@
+#!/usr/bin/python3
+"""Patroni as a user of etcd's API, with a password and a role for its keys alone."""
+import os
+import sys
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '../patroni'))
+import scenario  # noqa: E402
+from etcd_servers import EtcdServers, prefix  # noqa: E402
+
+
+def main() -> None:
+    scenario.CONFIG = scenario.CONFIG.replace('zookeeper: {{hosts', 'etcd3: {{username: patroni, password: word, hosts')
+    with EtcdServers(os.environ['SYNOD'], 3) as servers:
+        gateway = servers.gateway(0)
+        for name in ('root', 'patroni'):
+            gateway.call('auth/user/add', name=name, password='word')
+            gateway.call('auth/role/add', name=name)
+            gateway.call('auth/user/grant', user=name, role=name)
+        gateway.call('auth/role/grant', name='patroni', perm={'permType': 'READWRITE', **prefix('/service/')})
+        gateway.call('auth/enable')
+        with scenario.Members([f'127.0.0.1:{port}' for port in servers.ports]) as members:
+            scenario.run(servers, members, kills=True)
+
+
+if __name__ == '__main__':
+    main()
