@@ -1,0 +1,159 @@
+#!/usr/bin/python3
+"""Three coordinators beside three members of etcd, by etcd's API, as a Markdown table. Needs Go and a quiet machine.
+
+etcd 3.7 is built once by
+    mkdir -p build/etcd && cd build/etcd && go mod init x && go get go.etcd.io/etcd/server/v3@v3.7.4 &&
+    go build -o etcd go.etcd.io/etcd/server/v3
+"""
+import argparse
+import concurrent.futures
+import json
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from typing import Any, Callable
+
+from kazoo.client import KazooClient
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.append(os.path.join(HERE, '../../test/system'))
+from etcd_servers import EtcdServers, Refused, eventually, prefix  # noqa: E402
+
+CLIENTS = 128
+VALUE_BYTES = 256
+
+
+class RealEtcd(EtcdServers):
+    """On the same ports; ZooKeeper's serve as its peer ports."""
+
+    def relaunch(self, i: int) -> None:
+        peers = [f'http://127.0.0.1:{port}' for port in self.zookeeper_ports]
+        with open(f'{self.directory}/{i + 1}.log', 'ab') as log:
+            self.processes[i] = subprocess.Popen(
+                [self.programs[i], f'--name=m{i}', f'--data-dir={self.data(i)}', f'--listen-client-urls={self.urls[i]}',
+                 f'--advertise-client-urls={self.urls[i]}', f'--listen-peer-urls={peers[i]}',
+                 f'--initial-advertise-peer-urls={peers[i]}',
+                 '--initial-cluster=' + ','.join(f'm{n}={peer}' for n, peer in enumerate(peers))],
+                stdout=log, stderr=log)
+
+    def mode(self, i: int) -> str:
+        try:
+            status = self.gateway(i).call('maintenance/status')
+        except (OSError, Refused):
+            return ''
+        if 'leader' not in status:
+            return ''
+        return 'leader' if status['leader'] == status['header']['member_id'] else 'follower'
+
+
+def cpu_seconds(servers: EtcdServers) -> float:
+    ticks = 0
+    for process in servers.processes.values():
+        with open(f'/proc/{process.pid}/stat') as f:
+            ticks += sum(map(int, f.read().rpartition(')')[2].split()[11:13]))
+    return ticks / os.sysconf('SC_CLK_TCK')
+
+
+def resident_mib(servers: EtcdServers) -> int:
+    with open(f'/proc/{servers.processes[0].pid}/statm') as f:
+        return int(f.read().split()[1]) * os.sysconf('SC_PAGESIZE') >> 20
+
+
+class Bench:
+    def __init__(self, program: str, seconds: int):
+        self.program, self.seconds = program, seconds
+
+    def load(self, kind: str, ports: list[int], *numbers: int) -> Any:
+        addresses = ','.join(f'127.0.0.1:{port}' for port in ports)
+        return json.loads(subprocess.check_output([self.program, kind, addresses, *map(str, numbers)], timeout=900))
+
+    def measure(self, servers: EtcdServers) -> dict[str, float]:
+        rows = {}
+        for kind, name in (('put', 'writes'), ('get', 'linearizable reads')):
+            before = cpu_seconds(servers)
+            result = self.load(kind, servers.ports, self.seconds, CLIENTS, VALUE_BYTES)
+            rows[f'{name} a second, {CLIENTS} clients'] = result['per_second']
+            rows[f'{name}: 99th percentile, ms'] = result['p99_ms']
+            rows[f'{name}: CPU of all servers for one, us'] = (cpu_seconds(servers) - before) / result['requests'] * 1e6
+        rows['put until the 1,000th watcher has it, ms'] = self.load('watch', servers.ports, 0, 1000, 16)['median_ms']
+        gaps = []
+        for _ in range(3):
+            leader = servers.leader()
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                writer = pool.submit(self.load, 'gap', [servers.ports[(leader + 1) % 3]], 4, 1, 16)
+                time.sleep(0.5)
+                servers.kill(leader)
+                gaps.append(writer.result()['gap_ms'])
+            servers.relaunch(leader)
+            servers.wait()
+        rows['gap in writes when the leader is killed, ms'] = statistics.median(gaps)
+        return rows
+
+    def zookeeper_beside(self, servers: EtcdServers, what: str, load: Callable[[], Any]) -> None:
+        """Prints how long one client's setData takes during the load."""
+        client = KazooClient(f'127.0.0.1:{servers.zookeeper_ports[0]}')
+        client.start()
+        client.ensure_path('/probe')
+        took = []
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            running = pool.submit(load)
+            while not running.done():
+                began = time.monotonic()
+                client.set('/probe', b'x')
+                took.append((time.monotonic() - began) * 1000)
+                time.sleep(0.005)
+            running.result()
+        client.stop()
+        took.sort()
+        print(f'| {what} | {took[len(took) // 2]:.1f} | {took[len(took) * 99 // 100]:.1f} | {took[-1]:.1f} |')
+
+    def mixed(self, synod: str, megabytes: int) -> None:
+        print("\n| a ZooKeeper client's write, ms | median | 99th percentile | slowest |\n| --- | --- | --- | --- |")
+        with EtcdServers(synod, 3) as servers:
+            self.zookeeper_beside(servers, 'alone', lambda: time.sleep(self.seconds))
+            self.zookeeper_beside(servers, f'beside {CLIENTS} writers of keys',
+                                  lambda: self.load('put', servers.ports, self.seconds, CLIENTS, VALUE_BYTES))
+        if not megabytes:
+            return
+        with EtcdServers(synod, 1, extra=f'synod.etcd.quota={2 * megabytes}M\n') as servers:
+            self.zookeeper_beside(servers, f'one server, while {megabytes} MB of keys are written',
+                                  lambda: self.load('put', servers.ports, 800, 16, 20_000, megabytes * 50))
+            count = servers.gateway(0).call('kv/range', **prefix('key/'), count_only=True)
+            resident = resident_mib(servers)
+            servers.kill(0)
+            began = time.monotonic()
+            servers.relaunch(0)
+            eventually('the server serves again', lambda: servers.mode(0), 300)
+            assert servers.gateway(0).call('kv/range', **prefix('key/'), count_only=True)['count'] == count['count']
+            print(f'\n{count["count"]} keys of 20 KB: {resident} MiB resident; '
+                  f'restart in {time.monotonic() - began:.1f} s')
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('--synod', default='build/synod')
+    parser.add_argument('--etcd', help='the program; without it only Synod is measured')
+    parser.add_argument('--seconds', type=int, default=5)
+    parser.add_argument('--megabytes', type=int, default=1000, help='of keys for the trial of memory; 0: none')
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory() as directory:
+        subprocess.run(['go', 'build', '-o', f'{directory}/load', f'{HERE}/load.go'], check=True)
+        bench = Bench(f'{directory}/load', options.seconds)
+        with EtcdServers(options.synod, 3) as servers:
+            columns = {'Synod': bench.measure(servers)}
+        if options.etcd:
+            with RealEtcd(options.etcd, 3) as servers:
+                name = 'etcd ' + servers.gateway(0).call('maintenance/status')['version']
+                columns[name] = bench.measure(servers)
+        print(f'| | {" | ".join(columns)} |\n|{" --- |" * (len(columns) + 1)}')
+        for row in columns['Synod']:
+            cells = (f'{column[row]:,.{1 if column[row] < 100 else 0}f}' for column in columns.values())
+            print(f'| {row} | {" | ".join(cells)} |', flush=True)
+        bench.mixed(options.synod, options.megabytes)
+
+
+if __name__ == '__main__':
+    main()
