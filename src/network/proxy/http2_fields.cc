@@ -97,7 +97,10 @@ bool are_valid_trailers(const http::Headers& fields) {
 }
 
 http::Headers fields_of_request(const http::ProxiedRequest& request) {
-  http::Headers fields{{":method", request.method}, {":scheme", "http"}, {":path", request.target}};
+  http::Headers fields;
+  fields.add(":method", request.method);
+  fields.add(":scheme", "http");
+  fields.add(":path", request.target);
   if (!request.host.empty()) {
     fields.add(":authority", request.host);
   }
@@ -112,7 +115,8 @@ http::Headers fields_of_request(const http::ProxiedRequest& request) {
 }
 
 http::Headers fields_of_response(const http::Response& head) {
-  http::Headers fields{{":status", std::to_string(head.status)}};
+  http::Headers fields;
+  fields.add(":status", std::to_string(head.status));
   const http::HopByHop hop_by_hop(head.headers);
   for (const auto& [name, value] : head.headers) {
     if (!hop_by_hop.contains(name)) {

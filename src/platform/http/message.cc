@@ -50,6 +50,10 @@ void Headers::set(std::string_view name, std::string value) {
 }
 
 void Headers::add(std::string name, std::string value) {
+  constexpr std::size_t usual_count = 8;
+  if (fields_.capacity() == 0) {
+    fields_.reserve(usual_count);
+  }
   fields_.emplace_back(std::move(name), std::move(value));
 }
 
@@ -62,6 +66,7 @@ const char* reason_of(int status) {
   switch (status) {
     case 100: return "Continue";
     case 101: return "Switching Protocols";
+    case 103: return "Early Hints";
     case 200: return "OK";
     case 201: return "Created";
     case 202: return "Accepted";

@@ -41,9 +41,13 @@ class Collector final : public beast::basic_parser<is_request> {
     version = number;
   }
   void on_field_impl(beast::field, Text name, Text value, Fault&) override {
+    std::string_view trimmed(value.data(), value.size());
+    // Beast leaves blanks only around a folded value.
+    if (!trimmed.empty() && (trimmed.front() <= ' ' || trimmed.back() <= ' ')) {
+      trimmed = text::trim(trimmed, " \t");
+    }
     (this->is_header_done() ? trailers : headers)
-        .add(std::string(name.data(), name.size()),
-             std::string(text::trim({value.data(), value.size()}, " \t")));
+        .add(std::string(name.data(), name.size()), std::string(trimmed));
   }
   std::size_t on_body_impl(Text body, Fault&) override {
     (*piece)(ByteView(body.data(), body.size()));

@@ -14,9 +14,10 @@ IoResult moved(ssize_t count) {
   return IoResult{IoResult::Kind::done, static_cast<std::size_t>(count), {}};
 }
 
-IoResult read_from(int fd, char* target, std::size_t size) {
+// recv() spares a socket the checks of the file system layer.
+IoResult read_from(int fd, bool is_socket, char* target, std::size_t size) {
   while (true) {
-    const ssize_t got = ::read(fd, target, size);
+    const ssize_t got = is_socket ? ::recv(fd, target, size, 0) : ::read(fd, target, size);
     if (got > 0) {
       return moved(got);
     }
@@ -51,7 +52,7 @@ class SocketTransport final : public Transport {
 
   int descriptor() const override { return socket_.get(); }
   IoResult read(char* target, std::size_t size) override {
-    return read_from(socket_.get(), target, size);
+    return read_from(socket_.get(), true, target, size);
   }
   IoResult write(std::span<const iovec> pieces) override {
     if (pieces.size() == 1) {  // most are: the kernel has no list to copy
@@ -81,7 +82,7 @@ class PipeTransport final : public Transport {
   int descriptor() const override { return pipe_.get(); }
   IoResult read(char* target, std::size_t size) override {
     if (!write_only_) {
-      return read_from(pipe_.get(), target, size);
+      return read_from(pipe_.get(), false, target, size);
     }
     // The loop wakes for a writing end only when its reader has gone.
     pollfd state{pipe_.get(), 0, 0};
