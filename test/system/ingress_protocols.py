@@ -9,14 +9,17 @@ import hashlib
 import http.client
 import json
 import os
+import random
 import re
 import resource
 import socket
 import ssl
+import struct
 import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 
 from cluster import Failed, wait_for
 from ingress_rig import App, Http2App, Http2Client, Ingress, certificate, pattern, row
@@ -39,7 +42,8 @@ class Checks:
 
     def curl(self, path, *flags, host='web.test'):
         port = self.ingress.tls_address[1]
-        return subprocess.run(['curl', '-sSk', '--noproxy', '*', '-m', '30', '--resolve', f'{host}:{port}:127.0.0.1', *flags,
+        return subprocess.run(['curl', '-sSk', '--noproxy', '*', '-m', '30', '--resolve', f'{host}:{port}:127.0.0.1',
+                               *flags,
                                f'https://{host}:{port}{path}'], capture_output=True, check=False)
 
     def curl_speaks_both_versions(self):
@@ -67,7 +71,8 @@ class Checks:
             got = subprocess.run(
                 ['chromium', '--headless', '--no-sandbox', '--disable-gpu', '--no-proxy-server', '--no-first-run',
                  '--disable-background-networking', '--disable-component-update', '--ignore-certificate-errors',
-                 '--host-resolver-rules=MAP web.test 127.0.0.1, MAP * ~NOTFOUND', f'--user-data-dir={profile}', '--dump-dom',
+                 '--host-resolver-rules=MAP web.test 127.0.0.1, MAP * ~NOTFOUND', f'--user-data-dir={profile}',
+                 '--dump-dom',
                  f'https://web.test:{self.ingress.tls_address[1]}/page'], capture_output=True, text=True, timeout=120,
                 check=False)
         demand(f'seen: h2 {hashlib.sha256(b"x" * 300_000).hexdigest()}' in got.stdout, f'Chromium: {got.stdout}')
@@ -83,11 +88,13 @@ class Checks:
             got = client.wait(stream)
             demand(got.body == b'onetwo' + pattern(1_000_000) and got.trailers == {'grpc-status': '0'}, 'a stream')
             seen = self.rpc.requests[-1][2]
-            demand((seen['te'], seen[':authority'], seen['x-real-ip']) == ('trailers', 'rpc.test', '127.0.0.1'), f'{seen}')
+            demand((seen['te'], seen[':authority'], seen['x-real-ip']) == ('trailers', 'rpc.test', '127.0.0.1'),
+                   f'{seen}')
             got = client.ask('rpc.test', '/missing', 'POST', grpc, b'x')
             demand(got.is_head_only and got.fields['grpc-status'] == '12', 'an error in the head alone')
             self.rpc.refusals = 1
-            demand(client.ask('rpc.test', '/echo', 'POST', grpc, b'again').body == b'again', 'a refused call is not repeated')
+            demand(client.ask('rpc.test', '/echo', 'POST', grpc, b'again').body == b'again',
+                   'a refused call is not repeated')
             stream = client.begin('rpc.test', '/hang', 'POST', grpc, ends=False)
             client.flush()
             wait_for('the call', lambda: self.rpc.requests[-1][1] == '/hang')
@@ -137,9 +144,11 @@ class Checks:
             seen = [request[:2] for request in self.web.requests]
             demand(got.status in (0, 400, 431) and seen == [('GET', '/canary')], f'{name}: {got.status}, {seen}')
         with Http2Client(self.ingress.address) as client:
-            client.ask('web.test', '/a/../b', fields=[('cookie', 'a=1'), ('x-forwarded-for', '6.6.6.6'), ('cookie', 'b=2')])
+            client.ask('web.test', '/a/../b',
+                       fields=[('cookie', 'a=1'), ('x-forwarded-for', '6.6.6.6'), ('cookie', 'b=2')])
         _, path, fields = self.web.requests[-1]
-        demand(path == '/b' and (b'cookie', b'a=1; b=2') in fields and b'6.6.6.6' not in repr(fields).encode(), f'{fields}')
+        demand(path == '/b' and (b'cookie', b'a=1; b=2') in fields and b'6.6.6.6' not in repr(fields).encode(),
+               f'{fields}')
 
     def all_methods_reuse_connections(self):
         for method in ('GET', 'POST', 'PUT', 'PATCH', 'DELETE'):
@@ -195,10 +204,40 @@ class Checks:
         status, text = self.ask('/close')
         demand(status == 502 and b'TLS' in text, f'{status} {text}')
 
+    def abrupt_ends_harm_nobody(self):
+        """Clients and apps reset streams and drop connections at random moments."""
+        rng = random.Random(1)
+        paths = ['/', '/close', '/cut', '/hang', '/events', '/bytes/500000', '/digest', '/missing', '/trailers']
+        for _ in range(150):
+            with Http2Client(self.ingress.address) as client, socket.create_connection(self.ingress.address) as old:
+                for _ in range(rng.randrange(1, 6)):
+                    host, path, size = rng.choice(['web.test', 'rpc.test']), rng.choice(paths), rng.choice([0, 9, 9000])
+                    stream = client.begin(host, path, 'POST' if size else 'GET', ends=not size)
+                    if size:
+                        client.send(stream, b'x' * size, ends=rng.random() < 0.7)
+                    client.flush()
+                    if rng.random() < 0.3:
+                        client.session.reset_stream(stream)
+                    head = f'POST {path} HTTP/1.1\r\nHost: {host}\r\nContent-Length: {size}\r\n\r\n'
+                    with contextlib.suppress(OSError):
+                        old.sendall(head.encode() + b'x' * rng.choice([size, size, size // 2]))
+                if rng.random() < 0.7:
+                    client.ask('web.test', '/')
+                for s in (client.socket, old):
+                    s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack('ii', rng.randrange(2), 0))
+        wait_for('all clients to be forgotten', lambda: self.client_connections() == 0)
+        demand(self.ask('/') == (200, b'app'), 'a request afterwards')
+        demand(self.ask('/echo', 'POST', b'x', 'rpc.test') == (200, b'x'), 'a call afterwards')
+
+    def client_connections(self):
+        with urllib.request.urlopen(f'http://127.0.0.1:{self.ingress.metrics_port}/metrics', timeout=20) as response:
+            return int(re.search(rb'(?m)^synod_ingress_connections (\d+)', response.read())[1])
+
     def the_best_certificate_is_presented(self):
         context = ssl.create_default_context()
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-        for host, wanted in (('a.example.com', 'c-valid'), ('b.example.com', 'b-wildcard'), ('c.example.com', 'b-wildcard')):
+        for host, wanted in (('a.example.com', 'c-valid'), ('b.example.com', 'b-wildcard'),
+                             ('c.example.com', 'b-wildcard')):
             with context.wrap_socket(socket.create_connection(self.ingress.tls_address, 20), server_hostname=host) as s:
                 demand(wanted.encode() in s.getpeercert(True), f'{host} does not get the certificate {wanted}')
 
@@ -281,9 +320,11 @@ def main():
             certificate(f'{folder}/certificates', name, host, days)
         rows = [row('web', [web.address]), row('rpc', [rpc.address], 'grpc')]
         flags = [] if options.without_access_log else [f'--access_log={folder}/access.log']
-        with Ingress(os.path.abspath(options.synod), folder, rows, *flags, prefix=['prlimit', '--nofile=1024:']) as ingress:
+        with Ingress(os.path.abspath(options.synod), folder, rows, *flags,
+                     prefix=['prlimit', '--nofile=1024:']) as ingress:
             checks = Checks(ingress, web, rpc)
-            names = [name for name in vars(Checks) if name not in ('ask', 'curl', 'cpu_ticks') and name[0] != '_']
+            helpers = ('ask', 'curl', 'cpu_ticks', 'client_connections')
+            names = [name for name in vars(Checks) if name not in helpers and name[0] != '_']
             for name in options.only.split(',') if options.only else names:
                 getattr(checks, name)()
                 print(f' {name}', flush=True)

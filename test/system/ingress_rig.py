@@ -30,7 +30,8 @@ def row(name, instances, port='http', **labels):
 def certificate(folder, name, host, days=2):
     """Negative days make one that has expired."""
     key, request, path = (f'{folder}/{name}.{end}' for end in ('key', 'csr', 'crt'))
-    for command in (['req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', f'/CN={name}',
+    for command in (['req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj',
+                     f'/CN={name}',
                      '-addext', f'subjectAltName=DNS:{host}', '-keyout', key, '-out', request],
                     ['x509', '-req', '-in', request, '-key', key, '-copy_extensions', 'copy', '-days', str(days),
                      '-out', path]):
@@ -48,7 +49,8 @@ class Ingress:
     def __init__(self, synod, folder, rows, *flags, ip='127.0.0.1', prefix=()):
         base = free_base_port()
         self.address, self.tls_address, self.log = (ip, base), (ip, base + 1), f'{folder}/access.log'
-        self.certificates = f'{folder}/certificates'
+        self.certificates, self.metrics_port = f'{folder}/certificates', base + 3
+        flags = (*flags, f'--metrics_port={self.metrics_port}')
         if not os.path.isdir(self.certificates):
             os.makedirs(self.certificates)
             certificate(self.certificates, 'any', '*.test')
@@ -57,7 +59,8 @@ class Ingress:
                 out.write(json.dumps(line) + '\n')
         with open(f'{folder}/ingress.log', 'w', encoding='utf-8') as log:
             self.process = subprocess.Popen(
-                [*prefix, synod, 'ingress', f'--zk=zk://127.0.0.1:{base + 2}/mesos', f'--work_dir={folder}', f'--ip={ip}',
+                [*prefix, synod, 'ingress', f'--zk=zk://127.0.0.1:{base + 2}/mesos', f'--work_dir={folder}',
+                 f'--ip={ip}',
                  f'--port={base}', f'--tls_port={base + 1}', f'--certificates={self.certificates}', *flags],
                 stderr=log, cwd=folder)
         self.errors = f'{folder}/ingress.log'
@@ -155,7 +158,7 @@ class Http2App(App):
         session = h2.connection.H2Connection(h2.config.H2Configuration(client_side=False, header_encoding='latin-1'))
         session.initiate_connection()
         unsent, ended = {}, set()
-        with connection, contextlib.suppress(OSError):
+        with connection, contextlib.suppress(OSError, h2.exceptions.ProtocolError):
             while True:
                 connection.sendall(session.data_to_send())
                 if not (received := connection.recv(1 << 16)):
@@ -172,6 +175,8 @@ class Http2App(App):
         if isinstance(event, h2.events.RequestReceived):
             fields = dict(event.headers)
             self.requests.append((fields[':method'], fields[':path'], fields))
+            if fields[':path'] == '/close':
+                raise ConnectionAbortedError()
             if self.refusals > 0:
                 self.refusals -= 1
                 session.reset_stream(event.stream_id, 7)
@@ -230,8 +235,8 @@ class Http2Client:
     def begin(self, host, path, method='GET', fields=(), ends=True):
         stream = self.session.get_next_available_stream_id()
         self.responses[stream] = Response()
-        self.session.send_headers(stream, [(':method', method), (':scheme', 'http'), (':authority', host), (':path', path),
-                                           *fields], end_stream=ends)
+        pseudo = [(':method', method), (':scheme', 'http'), (':authority', host), (':path', path)]
+        self.session.send_headers(stream, [*pseudo, *fields], end_stream=ends)
         return stream
 
     def send(self, stream, body, ends=True):

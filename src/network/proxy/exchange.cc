@@ -190,6 +190,7 @@ void Exchange::send(Upstream& upstream, const names::core::Instance& instance) {
   upstream_ = &upstream;
   instance_ = instance.id;
   trial_ = instance.trial;
+  is_reported_ = false;  // each instance that gets it counts once
   silences_at_send_ = upstream.backend().silences;
   upstream.send({.request = is_tunnel() ? nullptr : &request_,
                  .body = body_,
@@ -230,7 +231,6 @@ void Exchange::repeat(bool avoids_instance) {
   ++repeats_;
   if (avoids_instance) {
     report(0);  // the client is spared, but this instance has failed
-    is_reported_ = false;
     excluded_.insert(instance_);
   }
   connect(context_.lane().now());

@@ -145,7 +145,7 @@ void Http1Server::handle_eof() {
     }
   } else if (!is_raw_ && !is_body_ended_) {
     exchange_->fail(400, "The body of the request is incomplete.");
-  } else if (input_.find_first_not_of("\r\n") == Bytes::npos) {
+  } else {
     exchange_->end_input();
   }
 }

@@ -76,7 +76,7 @@ class ProxyTest : public testing::Test, public names::calls::Sink {
   void adopt(std::list<TestPeer>& all, std::unique_ptr<ports::Stream> stream,
              const std::string& name) {
     TestPeer& peer = all.emplace_back();
-    peer.name = name;
+    peer.name = are_instances_mute ? "" : name;
     peer.stream = std::move(stream);
     peer.stream->attach(real.lane(), peer);
   }
@@ -100,6 +100,7 @@ class ProxyTest : public testing::Test, public names::calls::Sink {
   std::list<TestPeer> served;
   std::list<TestPeer> clients;
   std::unique_ptr<Proxy> proxy;
+  bool are_instances_mute = false;
 };
 
 constexpr char plain_get[] = "GET /a/../%zz HTTP/1.1\r\nHost: a b\r\nX-Real-IP: 1\r\n\r\n";
@@ -124,6 +125,18 @@ TEST_F(ProxyTest, an_instance_that_refuses_is_skipped) {
   real.on_lane([this] { listeners.front().reset(); });
   send(plain_get);
   EXPECT_TRUE(client_gets("b"));
+}
+
+TEST_F(ProxyTest, each_instance_that_does_not_respond_counts_once) {
+  real.on_lane([this] { are_instances_mute = true; });
+  send(plain_get);
+  for (const std::size_t count : {1U, 2U}) {
+    ASSERT_TRUE(real.eventually([&] { return served.size() == count; }));
+    real.on_lane([this] { served.back().stream->close(); });
+  }
+  ASSERT_TRUE(
+      real.eventually([this] { return clients.front().received.starts_with("HTTP/1.1 502"); }));
+  real.on_lane([this] { EXPECT_EQ((tally[{{"cart", "web"}}].failed), 2U); });
 }
 
 TEST_F(ProxyTest, another_protocol_is_tunneled_with_its_half_close) {
