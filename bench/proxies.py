@@ -3,8 +3,8 @@
 
     proxies.py --synod PROGRAM [--requests N] [--rounds N] [--only ROW,...]
 
-All proxies stand in front of the same nginx, which runs as an app, and get the same load from h2load or dnsperf. They take
-turns in each round; the median counts. The figure is the CPU time, user and system, of the proxy's whole process.
+All proxies stand in front of the same nginx, which runs as an app, and get the same load from h2load or dnsperf. They
+take turns in each round; the median counts. The figure is the CPU time of the proxy's whole process.
 """
 import argparse
 import contextlib

@@ -22,15 +22,18 @@ from names import demand  # noqa: E402
 def grpcurl(port: int, method: str, messages: list[str], *flags: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(['grpcurl', '-import-path', HERE, '-proto', 'echo.proto', '-authority', 'shop.example.com',
                            '-max-time', '20', '-d', '@', *flags, f'127.0.0.1:{port}', f'Echo/{method}'],
-                          input=''.join(json.dumps({'text': text}) for text in messages), capture_output=True, text=True,
+                          input=''.join(json.dumps({'text': text}) for text in messages), capture_output=True,
+                          text=True,
                           check=False)
 
 
 def grpc_passes_the_ingress(cluster: Cluster) -> None:
     with open(f'{HERE}/server.py', encoding='utf-8') as server:
-        environment = {'SERVER': server.read(), **{name: os.environ[name] for name in ('PYTHONPATH', 'LD_LIBRARY_PATH')}}
-    put(cluster, {'id': '/echo', 'cmd': 'exec /usr/bin/python3 -c "$SERVER"', 'cpus': 0.1, 'mem': 128, 'env': environment,
-                  'portDefinitions': [{'port': 0, 'name': 'grpc'}], 'labels': {'ingress': 'shop.example.com'}})
+        environment = {'SERVER': server.read(),
+                       **{name: os.environ[name] for name in ('PYTHONPATH', 'LD_LIBRARY_PATH')}}
+    put(cluster, {'id': '/echo', 'cmd': 'exec /usr/bin/python3 -c "$SERVER"', 'cpus': 0.1, 'mem': 128,
+                  'env': environment, 'portDefinitions': [{'port': 0, 'name': 'grpc'}],
+                  'labels': {'ingress': 'shop.example.com'}})
     with Ingress(cluster) as ingress:
         wait_for('a call', lambda: grpcurl(ingress.port, 'Say', ['one'], '-plaintext').returncode == 0, interval=0.3)
         trusted = ('-cacert', f'{ingress.certificates}/shop.example.com.pem')
@@ -60,11 +63,13 @@ def traefik_runs_as_printed(cluster: Cluster) -> None:
     def get(password: str) -> tuple[int, str]:
         credentials = base64.b64encode(f'ann:{password}'.encode()).decode()
         with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection('127.0.0.1', port)) as client:
-            client.request('GET', '/shop/cart', headers={'Host': 'example.com', 'Authorization': f'Basic {credentials}'})
+            client.request('GET', '/shop/cart',
+                           headers={'Host': 'example.com', 'Authorization': f'Basic {credentials}'})
             response = client.getresponse()
             return response.status, response.read().decode()
         return 0, ''
-    wait_for('a response through Traefik', lambda: get('secret') == (200, '1 127.0.0.1 /cart'), timeout=60, interval=0.3)
+    wait_for('a response through Traefik', lambda: get('secret') == (200, '1 127.0.0.1 /cart'), timeout=60,
+             interval=0.3)
     demand(get('wrong')[0] == 401, 'a wrong password')
     demand(any(get('secret')[0] == 429 for _ in range(300)), 'no rate limit')
     print(' Traefik as an app: rewrite, authentication and rate limit', flush=True)

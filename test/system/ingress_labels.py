@@ -134,7 +134,8 @@ class Teams(Company):
         self.a_new_leader()
         demand(self.put('eve', app('/evil/again', ingress='pay.example.org/x'))[0] == 409, 'an assignment is forgotten')
         self.olga.run('ingress', 'assign', 'pay.example.net', '/shop')
-        demand(self.put('eve', app('/evil/above', ingress='*.example.net'))[0] == 409, 'a wildcard above an assigned host')
+        demand(self.put('eve', app('/evil/above', ingress='*.example.net'))[0] == 409,
+               'a wildcard above an assigned host')
         self.olga.run('ingress', 'assign', '*.example.net', '/evil')
         self.accepted('eve', app('/evil/above', ingress='*.example.net'))
         self.accepted('ann', wanted)

@@ -3,7 +3,7 @@
 
     ingress_network.py --synod PROGRAM
 
-Every machine is a network namespace. Nobody tells the ingress of the death. Exits with 77 where there are no namespaces.
+Every machine is a network namespace. Nobody tells the ingress of the death. Exits with 77 without namespaces.
 """
 import argparse
 import contextlib
@@ -49,7 +49,8 @@ def a_silent_machine_is_avoided(switch, ingress, apps):
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             for kind in kinds:
-                threads.append(threading.Thread(target=lambda kind=kind: calls[kind].append(call(ingress.address, *kind))))
+                threads.append(threading.Thread(target=lambda kind=kind: calls[kind].append(call(ingress.address,
+                                                                                                 *kind))))
                 threads[-1].start()
             time.sleep(0.05)
     load(1)
@@ -105,7 +106,8 @@ def main():
     switch = namespaces.Switch(MACHINES)
     apps = {name: [switch.visit(n, lambda kind=kind, n=n: kind(switch.address(n))) for n in MACHINES]
             for name, kind in (('get', App), ('post', App), ('rpc', Http2App))}
-    rows = [row(name, [app.address for app in some], 'grpc' if name == 'rpc' else 'http') for name, some in apps.items()]
+    rows = [row(name, [app.address for app in some], 'grpc' if name == 'rpc' else 'http') for name,
+            some in apps.items()]
     with tempfile.TemporaryDirectory() as folder, \
             Ingress(os.path.abspath(options.synod), folder, rows, ip=switch.address(namespaces.CLIENTS),
                     prefix=['setpriv', '--pdeathsig', 'KILL']) as ingress:

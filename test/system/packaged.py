@@ -105,6 +105,13 @@ def fetch(url: str, body: object = None) -> dict:
         return {}
 
 
+def status_at_ingress() -> int:
+    try:
+        return int(urllib.request.urlopen('http://127.0.0.1:80/', timeout=5).status)
+    except OSError as error:
+        return int(getattr(error, 'code', 0))
+
+
 def install(directory: str) -> None:
     """What the package does when it is installed, but for users and units."""
     with open(f'{PACKAGE}/scripts/postinst') as script:
@@ -138,11 +145,12 @@ def serve(synod: str, units: str, directory: str) -> None:
         f.write('SYNOD_TASK_USER=nobody\n')
     servers = []
     try:
-        for role in ROLES:
+        for role in (*ROLES, 'ingress'):
             os.makedirs(f'/var/lib/synod/{role}')
             command, environment = command_of(f'{units}/synod-{role}.service')
             with open(f'{directory}/{role}.log', 'w') as log:
                 servers.append(subprocess.Popen(command, stderr=log, env={**os.environ, **environment}))
+        wait_for('the ingress', lambda: status_at_ingress() == 404)
         wait_for('the agent', lambda: [a for a in fetch('http://127.0.0.1:5050/synod/v1/cluster').get('agents', [])
                                        if a['state'] == 'active'])
         wait_for('an app is taken', interval=0.2, predicate=lambda: fetch(
@@ -156,7 +164,7 @@ def serve(synod: str, units: str, directory: str) -> None:
         look_at_registry(synod)
         print('the units\' commands make a cluster of one machine', flush=True)
     except BaseException:
-        for role in ROLES:
+        for role in (*ROLES, 'ingress'):
             with open(f'{directory}/{role}.log') as log:
                 print(f'--- {role}\n' + ''.join(log.readlines()[-5:]))
         raise
