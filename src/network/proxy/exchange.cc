@@ -328,9 +328,11 @@ void Exchange::tick(Instant now) {
     context_.options().reports->add({pair(calls::Kind::overdue), trial_},
                                     {.count = 1, .failed = 1});
   }
-  if (ticks_since_end_of_input_ >= 0 && !is_tunnel() &&
-      ++ticks_since_end_of_input_ == end_of_input_ticks) {
-    return pass_on_end_of_input();
+  if (ticks_since_end_of_input_ >= 0 && !is_tunnel()) {
+    ++ticks_since_end_of_input_;
+    if (ticks_since_end_of_input_ == end_of_input_ticks) {
+      return pass_on_end_of_input();
+    }
   }
   if (upstream_ != nullptr && status_ == 0 && upstream_->backend().silences != silences_at_send_ &&
       is_repeatable() && repeats_ < repeats_max && has_other_instance(now)) {

@@ -73,7 +73,7 @@ Result<http::Request> request_of_fields(const http::Headers& fields, bool is_las
 
 Result<http::Response> response_of_fields(const http::Headers& fields) {
   http::Response response;
-  const std::string_view status = fields.get(":status");
+  const std::string status(fields.get(":status"));
   const char* const end = status.data() + status.size();
   if (status.size() != 3 || std::from_chars(status.data(), end, response.status).ptr != end ||
       response.status < 100 || response.status == 101) {

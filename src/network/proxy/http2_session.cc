@@ -3,7 +3,6 @@
 #include <nghttp2/nghttp2.h>
 
 #include <algorithm>
-#include <cstring>
 #include <string>
 #include <utility>
 
@@ -131,7 +130,7 @@ struct Http2Session::Callbacks {
       state->is_deferred = true;
       return NGHTTP2_ERR_DEFERRED;
     }
-    std::memcpy(target, state->unsent.data() + state->offset, size);
+    state->unsent.copy(reinterpret_cast<char*>(target), size, state->offset);
     state->offset += size;
     if (state->offset < state->unsent.size()) {
       return static_cast<ssize_t>(size);
