@@ -2,6 +2,7 @@
 # them alone with libFuzzer in the fuzz preset (target `fuzzers`).
 file(GLOB targets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc")
 set(links_dns_question synod_names_dns)
+set(links_etcd_wire synod_etcdwire)
 set(links_http2_fields synod_proxy)
 set(links_http_proxy synod_http)
 set(links_http_recordio synod_http synod_json synod_mesos)
