@@ -48,7 +48,7 @@ def main():
 
         strategy = {'unreachableStrategy': {'stopAfterSeconds': 15}, 'taskKillGracePeriodSeconds': 1}
         node = create('single', **strategy)
-        other = create('bystander', constraints=[['hostname', 'UNLIKE', node]], **strategy)
+        other = create('bystander', constraints=[['name', 'UNLIKE', node]], **strategy)
         agent = next(one['pid'] for one in cluster.of_role('agent') if one['id'] == node)
         os.kill(agent, signal.SIGSTOP)
         try:
