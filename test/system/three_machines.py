@@ -185,7 +185,7 @@ class Story:
         (lost.lose_power if with_power else lost.lose_network)()
         begin, replaced = time.monotonic(), Count(others, KEEPER, INSTANCES)
         for machine in others:
-            check(f'{machine}: status', shows, machine, 'leads', 'status', within=10)
+            check(f'{machine}: status', shows, machine, 'leader', 'status', within=10)
         check('the client of all three goes on in its session', self.witness_writes, begin)
         check('a new client of the other two', self.use_zookeeper, others)
         for machine in others:
