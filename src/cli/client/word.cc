@@ -2,53 +2,18 @@
 
 #include <utility>
 
-#include "platform/base/text/strings.h"
-
 namespace synod::cli {
 namespace {
 
-constexpr std::size_t answer_size_bytes_max = 8 << 20;
 constexpr Duration poll_interval = Duration::millis(2);
 
 }  // namespace
 
 WordQuestion::WordQuestion(Session& session, const ports::HostPort& server, std::string word,
                            Duration timeout)
-    : session_(session),
-      tls_(session.tls_towards(server)),
-      word_(std::move(word)),
-      timeout_(timeout) {
-  session.machine().network().resolve(lane(), server, scope_.wrap([this](auto&& found) {
-    if (found.ok()) {
-      dial(found->front());
-    } else {
-      answer_ = Result<std::string>(found.error());
-    }
-  }));
-}
-
-void WordQuestion::dial(const ports::Address& to) {
-  dial_ = session_.machine().network().dial(lane(), to, {timeout_, tls_},
-                                            scope_.wrap([this](auto&& made) {
-                                              if (!made.ok()) {
-                                                answer_ = Result<std::string>(made.error());
-                                                return;
-                                              }
-                                              stream_ = std::move(made).value();
-                                              stream_->attach(lane(), *this);
-                                              stream_->write(word_);
-                                            }));
-}
-
-void WordQuestion::on_bytes(ByteView bytes) {
-  if (text_.size() + bytes.size() <= answer_size_bytes_max) {
-    text_ += bytes;
-  }
-}
-
-void WordQuestion::on_closed(const Error& reason) {
-  answer_ = text_.empty() ? Result<std::string>(reason) : Result<std::string>(std::string(text_));
-}
+    : word_(session.lane(), session.machine().network(), server,
+            {timeout, session.tls_towards(server)}, std::move(word),
+            [this](Result<std::string> answer) { answer_ = std::move(answer); }) {}
 
 Result<std::string> ask_word(Session& session, const ports::HostPort& server,
                              const std::string& word, Duration timeout) {
@@ -60,16 +25,6 @@ Result<std::string> ask_word(Session& session, const ports::HostPort& server,
     }
   }
   return *question.answer();
-}
-
-std::map<std::string, std::string> lines_of_mntr(const std::string& answer) {
-  std::map<std::string, std::string> lines;
-  for (const std::string_view line : text::split(answer, '\n')) {
-    if (const std::size_t tab = line.find('\t'); tab != std::string::npos) {
-      lines[std::string(line.substr(0, tab))] = line.substr(tab + 1);
-    }
-  }
-  return lines;
 }
 
 }  // namespace synod::cli

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "cli/client/session.h"
+#include "coordination/zkclient/four_letter.h"
 #include "platform/base/instant.h"
 #include "platform/base/result.h"
 #include "platform/ports/address.h"
@@ -17,37 +18,25 @@
 namespace synod::cli {
 
 // One that waits for its answer while other things happen. Destroying it drops the connection.
-class WordQuestion final : public ports::StreamHandler {
+class WordQuestion {
  public:
   WordQuestion(Session& session, const ports::HostPort& server, std::string word, Duration timeout);
 
   // Nothing: none came yet. A process that is stopped takes connections and says nothing.
   const std::optional<Result<std::string>>& answer() const { return answer_; }
 
-  void on_bytes(ByteView bytes) override;
-  void on_eof() override { stream_->close(); }
-  void on_closed(const Error& reason) override;
+  WordQuestion(const WordQuestion&) = delete;
+  WordQuestion& operator=(const WordQuestion&) = delete;
 
  private:
-  ports::Lane& lane() { return session_.lane(); }
-  void dial(const ports::Address& to);
-
-  Session& session_;
-  const ports::Tls tls_;
-  std::string word_;
-  Duration timeout_;  // for the connection
-  Bytes text_;
   std::optional<Result<std::string>> answer_;
-  std::unique_ptr<ports::Dial> dial_;
-  std::unique_ptr<ports::Stream> stream_;
-  ports::Scope scope_;
+  zkclient::FourLetterWord word_;
 };
 
 // The whole answer. Errors: refused, timed_out, and what else a connection may say.
 Result<std::string> ask_word(Session& session, const ports::HostPort& server,
                              const std::string& word, Duration timeout);
 
-// mntr's lines: "zk_synod_slot_applied" -> "17".
-std::map<std::string, std::string> lines_of_mntr(const std::string& answer);
+using zkclient::lines_of_mntr;
 
 }  // namespace synod::cli
