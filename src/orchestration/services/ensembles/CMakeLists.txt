@@ -1,0 +1,1 @@
+synod_folder(services/ensembles LINKS synod_base)
