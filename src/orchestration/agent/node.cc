@@ -41,6 +41,9 @@ void Node::step(core::EventBody body) {
     perform(effect);
   }
   arm();
+  if (members_ == nullptr && core_->recovered()) {
+    keep_members();
+  }
 }
 
 void Node::perform(const core::Effect& effect) {
@@ -89,6 +92,9 @@ void Node::perform(const core::Effect& effect) {
                                                                      : LogLevel::error;
     ports_.lane.log().write(level, "agent", note->text);
   } else if (std::holds_alternative<core::Exit>(effect)) {
+    if (members_ != nullptr) {
+      members_->stop();
+    }
     ports_.lane.after(end_patience, scope_.wrap([this] { end({}); }));
   }
 }
@@ -246,6 +252,12 @@ void Node::on_event(const MasterEvent& event) {
   step(core::MasterSaid{from, std::move(*command)});
   if (link_->registered()) {
     executor_api_->renew_leases();
+  }
+  if (event.message().executor_id().value() == mesos::members_executor && core_->registered() &&
+      core_->master() == from) {
+    if (const auto order = mesos::member_order_from(event.message().data())) {
+      members_->obey(event.message().framework_id().value(), *order);
+    }
   }
   if (!was_registered && core_->registered()) {
     send_usage();  // a new master knows neither pids nor usage until it is told

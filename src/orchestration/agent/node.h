@@ -26,6 +26,7 @@
 #include "orchestration/agent/load_watch.h"
 #include "orchestration/agent/master_link.h"
 #include "orchestration/agent/master_source.h"
+#include "orchestration/agent/members.h"
 #include "orchestration/agent/meter.h"
 #include "orchestration/agent/model/options.h"
 #include "orchestration/agent/runner/launcher.h"
@@ -129,6 +130,10 @@ class Node {
   void on_event(const mesos::internal::MasterEvent& event);
   void end(const Status& why);
 
+  // node_members.cc
+  void keep_members();
+  Result<std::string> user_of_member(const std::string& framework, const std::string& task) const;
+
   // node_report.cc
   void subscribe();
   ::mesos::v1::AgentInfo agent_info() const;
@@ -175,6 +180,7 @@ class Node {
   Duration recovery_time_;
   std::unique_ptr<ExecutorApi> executor_api_;
   std::unique_ptr<MasterLink> link_;
+  std::unique_ptr<Members> members_;
   std::unique_ptr<MasterSource> source_;
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<ExecutorSocket> executor_socket_;
