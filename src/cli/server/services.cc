@@ -11,6 +11,7 @@
 #include "cli/config/member_tls.h"
 #include "cli/config/secret_file.h"
 #include "cli/server/audit_file.h"
+#include "coordination/coordinator/zookeeper/authentication.h"
 #include "network/names/dns_server.h"
 #include "orchestration/services/node.h"
 #include "platform/machine/datagrams.h"
@@ -178,6 +179,7 @@ int services_main(const std::vector<std::string>& arguments) {
   options.listen = {ip, static_cast<std::uint16_t>(port)};
   options.advertised = {hostname.empty() ? ip : hostname, static_cast<std::uint16_t>(port)};
   options.read_zone = read_zone;
+  options.digest_of = [](const std::string& login) { return coordinator::digest_identity(login); };
   options.audit = audit_options(audit, work_dir);
   options.sentinel_command = {own_path(), "sentinel"};
   options.sentinel_environment = own_environment();

@@ -156,6 +156,7 @@ core::Offer offer_from(const v1::Offer& message) {
   offer.host = message.hostname();
   offer.address = message.url().address().ip();
   offer.traits["hostname"] = message.hostname();
+  offer.traits["@agent"] = offer.agent_id;
   if (message.has_domain() && message.domain().has_fault_domain()) {
     offer.traits["@region"] = message.domain().fault_domain().region().name();
     offer.traits["@zone"] = message.domain().fault_domain().zone().name();

@@ -118,9 +118,18 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   job_api_.look_for_secrets_by(why_no);
 }
 
+EnsembleKeeper::Callbacks Node::ensemble_callbacks() {
+  return {[this](const core::Event& event) { submit(event); },
+          [this](const std::string& agent, const std::string& data) {
+            link_->order_member(agent, data);
+          },
+          [this] { return leader_status().leads; }, options_.digest_of};
+}
+
 void Node::add_routes() {
   api_.serve(router_, [this](const std::string& app) { return job_api_.carried_run(app); });
   job_api_.serve(router_);
+  ensemble_api_.serve(router_);
   names_.serve(router_);
   calls_.serve(router_);
   port_failures_.serve(router_);
@@ -263,7 +272,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
   const std::string& path = request.path;
   const bool needs_leader =
       path.starts_with("/v0/") || path.starts_with("/v1/jobs") || path.starts_with("/v1/queue") ||
-      path.starts_with("/synod/v1/deployments") ||
+      path.starts_with("/synod/v1/deployments") || path.starts_with("/synod/v1/ensembles") ||
       (path.starts_with("/v2/") && path != "/v2/info" && path != "/v2/leader");
   if (!needs_leader) {
     return "";
@@ -358,6 +367,9 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
     }
   };
   callbacks.deposed = [this](const std::string& why) { on_lost(why); };
+  callbacks.member_answer = [this](const std::string& agent, const std::string& data) {
+    ensembles_.on_message(agent, data);
+  };
   link_ = std::make_unique<SchedulerLink>(lane_, network_, std::move(link), std::move(callbacks));
   link_->set_framework_id(content.framework_id);
   const std::set<std::string> unreadable = content.unreadable;
@@ -377,6 +389,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
                        [this](const core::Event& event) { submit(event); }});
   quotas_->start();
   jobs_.lead(*store_, token);
+  ensembles_.lead(*store_, content.ensembles);
   names_.lead(leadership, unreadable);
   hosts_.lead(*store_, std::move(content.host_owners));
   calls_.lead();
@@ -439,6 +452,7 @@ void Node::submit(const core::Event& event) {
   core::Effects effects;
   api_.hear(event);
   names_.hear(event);
+  ensembles_.hear(event);
   core_.step(event, effects);
   between_since_ =
       core_.is_between() ? std::optional(between_since_.value_or(lane_.now())) : std::nullopt;
@@ -495,6 +509,7 @@ void Node::perform(const core::Effect& effect) {
     lane_.after(Duration(), scope_.wrap([this] { submit(core::GoOn{lane_.now()}); }));
   } else if (const auto* reply = std::get_if<core::Reply>(&effect)) {
     jobs_.on_reply(*reply);
+    ensembles_.on_reply(*reply);
   } else if (const auto* note = std::get_if<core::Note>(&effect)) {
     lane_.log().info("services", "{}{} {}", note->app,
                      note->index == 0 ? "" : "." + std::to_string(note->index), note->text);

@@ -24,6 +24,7 @@
 #include "orchestration/rights/keeper.h"
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/ensemble_api.h"
 #include "orchestration/services/ingress_hosts.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/patience.h"
@@ -61,6 +62,8 @@ struct NodeOptions {
   std::map<std::string, std::string> sentinel_environment;
   http::Audit::Options audit;
   ReadZone read_zone;  // none: schedules of jobs may be in UTC alone
+  // "super:HASH" of "super:PASSWORD", for the zoo.cfg of managed ensembles.
+  std::function<std::string(const std::string&)> digest_of = [](const std::string&) { return ""; };
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
   PlantedTaskBug planted = PlantedTaskBug::none;
@@ -94,6 +97,7 @@ class Node : public election::ElectionHandler {
 
  private:
   void add_routes();
+  EnsembleKeeper::Callbacks ensemble_callbacks();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
   void on_master(const std::optional<election::Leader>& leader);
@@ -125,6 +129,8 @@ class Node : public election::ElectionHandler {
   Api api_;
   JobKeeper jobs_;
   JobApi job_api_;
+  EnsembleKeeper ensembles_{lane_, network_, core_, ensemble_callbacks()};
+  EnsembleApi ensemble_api_{lane_, ensembles_, core_, [this] { return leader_status(); }};
   NamesFeed names_;
   PortFailures port_failures_{lane_, names_.directory()};
   IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/mesos/encoding.h"
+#include "orchestration/mesos/member_order.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
 #include "orchestration/mesosclient/errors.h"
@@ -243,6 +244,12 @@ void SchedulerLink::on_record(ByteView record) {
       callbacks_.hear(core::Rescind{now, event.rescind().offer_id().value()});
       return;
     case Event::UPDATE: callbacks_.hear(update_from(event.update().status(), now)); return;
+    case Event::MESSAGE:
+      if (callbacks_.member_answer &&
+          event.message().executor_id().value() == mesos::members_executor) {
+        callbacks_.member_answer(event.message().agent_id().value(), event.message().data());
+      }
+      return;
     case Event::ERROR: {
       const std::string why = event.error().message();
       lane_.log().warning("services", "the master reports an error: {}", why);
@@ -297,6 +304,19 @@ void SchedulerLink::retry() {
   lane_.cancel(retry_timer_);
   retry_timer_ =
       lane_.after(backoff_.next(lane_.entropy().next()), scope_.wrap([this] { subscribe(); }));
+}
+
+void SchedulerLink::order_member(const std::string& agent_id, const std::string& data) {
+  if (subscribed()) {
+    v1::scheduler::Call call;
+    call.set_type(v1::scheduler::Call::MESSAGE);
+    call.mutable_framework_id()->set_value(framework_id_);
+    call.mutable_message()->mutable_agent_id()->set_value(agent_id);
+    call.mutable_message()->mutable_executor_id()->set_value(mesos::members_executor);
+    call.mutable_message()->set_data(data);
+    declined_for_.reset();
+    post(mesos::encode_protobuf(call));
+  }
 }
 
 void SchedulerLink::perform(const core::Effect& effect) {

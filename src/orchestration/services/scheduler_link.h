@@ -48,6 +48,8 @@ struct LinkCallbacks {
   std::function<void(const std::string&)> named;
   // Another process subscribed under our id: we no longer lead.
   std::function<void(const std::string& why)> deposed;
+  // An agent's answer about a member of an ensemble (mesos/member_order.h).
+  std::function<void(const std::string& agent_id, const std::string& data)> member_answer;
 };
 
 class SchedulerLink {
@@ -69,6 +71,7 @@ class SchedulerLink {
   // Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile; others are ignored. Dropped
   // while not subscribed: the reconciliation after the next subscription makes up for it.
   void perform(const core::Effect& effect);
+  void order_member(const std::string& agent_id, const std::string& data);
 
  private:
   // The framework and its suppressed roles, into a SUBSCRIBE or an UPDATE_FRAMEWORK.

@@ -6,6 +6,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/ensemble_json.h"
 #include "orchestration/services/marathon/group_json.h"
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/spec/app_json.h"
@@ -51,6 +52,10 @@ Faults definition_faults(SpecKind kind, const json::Value& definition) {
     case SpecKind::group:
       group_change(core::Core(), core::absolute_name(definition["id"].as_string(), ""), definition,
                    &faults);
+      break;
+    case SpecKind::ensemble:
+      check_ensemble_name(core::absolute_name(definition["id"].as_string(), ""), &faults);
+      ensemble_spec_from({}, definition, &faults);
       break;
     case SpecKind::job: faults = job_definition_faults(definition); break;
   }

@@ -12,7 +12,7 @@
 
 namespace synod::services {
 
-enum class SpecKind { app, pod, group, job };
+enum class SpecKind { app, pod, group, job, ensemble };
 
 struct SpecProblem {
   std::vector<std::string> steps;  // {"healthChecks", "0", "path"}; empty: the whole definition

@@ -43,6 +43,11 @@ Duration progress_deadline_of(const App& app) {
   return app.progress_deadline == Duration() ? default_progress_deadline : app.progress_deadline;
 }
 
+std::string ensemble_of(const App& app) {
+  const auto label = app.labels.find(ensemble_label);
+  return label != app.labels.end() && label->second == group_of(app.name) ? label->second : "";
+}
+
 Duration self_stop_time(const App& app) {
   constexpr Duration margin = Duration::seconds(2);  // for the last renewal's way, and SIGKILL
   return app.stops_after == Duration() ? Duration() : app.stops_after + app.kill_grace + margin;

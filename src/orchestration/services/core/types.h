@@ -167,6 +167,11 @@ Duration progress_deadline_of(const App& app);
 // does.
 Duration self_stop_time(const App& app);
 
+// Of an app that holds the resources of a member of a managed ensemble: the ensemble's name.
+inline constexpr char ensemble_label[] = "synod.ensemble";
+// "" for all other apps.
+std::string ensemble_of(const App& app);
+
 // Whether its instances say by checks that they serve; else they are taken to once they run.
 bool has_checks(const App& app);
 

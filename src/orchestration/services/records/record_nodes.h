@@ -15,6 +15,7 @@ inline constexpr std::string_view old_groups_node = "@groups";  // of earlier re
 inline constexpr std::string_view part_prefix = "@part.";
 inline constexpr std::string_view intent_prefix = "@intent.";
 inline constexpr std::string_view job_prefix = "@job.";
+inline constexpr std::string_view ensemble_prefix = "@ensemble.";
 inline constexpr std::string_view hosts_node = "@hosts";
 // A record that lies in parts. Its format is above all that have been: releases that do not know of
 // parts leave it alone.

@@ -301,6 +301,8 @@ void RecordStore::take(const std::string& node, zkclient::Data there) {
 Status RecordStore::take_other(const std::string& node, const Bytes& data) {
   if (node.starts_with(job_prefix)) {
     content_.jobs[node.substr(job_prefix.size())] = data;
+  } else if (node.starts_with(ensemble_prefix)) {
+    content_.ensembles.push_back(data);
   } else if (node.starts_with(plan_prefix)) {
     SYNOD_TRY_ASSIGN(core::Plan plan, plan_from_json(data));
     content_.plans.push_back(std::move(plan));

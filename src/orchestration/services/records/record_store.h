@@ -50,6 +50,7 @@ struct StoreContent {
   std::set<std::string> unreadable;   // apps
   std::map<std::string, Bytes> jobs;  // their records, by id: text to this folder
   std::vector<core::Intent> intents;
+  std::vector<Bytes> ensembles;                    // their records: text to this folder
   std::map<std::string, std::string> host_owners;  // by host: a folder or an app
 };
 
@@ -95,6 +96,8 @@ class RecordStore {
   void set_framework_id(const std::string& id, std::function<void()> done);
   void store_host_owners(const std::map<std::string, std::string>& owners,
                          std::function<void()> done);
+  void store_ensemble(const std::string& name, Bytes record, std::function<void()> done);
+  void erase_ensemble(const std::string& name);
   // In one order with those of apps.
   void store_job(const std::string& job, std::function<Bytes()> record, std::uint64_t serial);
   void erase_job(const std::string& job, std::uint64_t serial);

@@ -1,0 +1,44 @@
+// /synod/v1/ensembles: create, show, change, restart and delete managed ensembles.
+//
+// Source   docs/managed-ensembles.md.
+// Threads  Confined to one Lane.
+#pragma once
+
+#include <functional>
+
+#include "orchestration/services/ensemble_keeper.h"
+#include "orchestration/services/marathon/api.h"
+#include "platform/http/server.h"
+
+namespace synod::services {
+
+class EnsembleApi {
+ public:
+  EnsembleApi(ports::Lane& lane, EnsembleKeeper& keeper, const core::Core& apps,
+              std::function<Api::LeaderStatus()> leader)
+      : lane_(lane), keeper_(keeper), apps_(apps), leader_(std::move(leader)) {}
+
+  void serve(http::Router& router);
+
+ private:
+  using Work = void (EnsembleApi::*)(const std::string& name, const http::Request&,
+                                     http::Responder);
+
+  http::Handler at_leader(access::Right right, Work work);
+  void list(const std::string& name, const http::Request& request, http::Responder responder);
+  void show(const std::string& name, const http::Request& request, http::Responder responder);
+  void put(const std::string& name, const http::Request& request, http::Responder responder);
+  void restart(const std::string& name, const http::Request& request, http::Responder responder);
+  void remove(const std::string& name, const http::Request& request, http::Responder responder);
+  // nullptr, and 404 was answered.
+  const EnsembleKeeper::Kept* find(const std::string& name, http::Responder& responder) const;
+  std::string why_taken(const std::string& name) const;
+  void store(const ensembles::Ensemble& ensemble, int status, http::Responder responder);
+
+  ports::Lane& lane_;
+  EnsembleKeeper& keeper_;
+  const core::Core& apps_;
+  std::function<Api::LeaderStatus()> leader_;
+};
+
+}  // namespace synod::services

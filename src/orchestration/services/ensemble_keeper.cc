@@ -1,0 +1,320 @@
+#include "orchestration/services/ensemble_keeper.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/ensemble_json.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::services {
+namespace {
+
+constexpr std::uint64_t of_ensembles = std::uint64_t{1} << 62;  // among the requests of apps
+constexpr Duration look_interval_changing = Duration::millis(100);
+constexpr Duration look_interval_at_rest = Duration::seconds(1);
+constexpr Duration order_retry = Duration::millis(500);
+constexpr Duration order_refresh = Duration::seconds(10);  // for an agent that has lost its disk
+constexpr Duration deploy_retry = Duration::seconds(1);
+constexpr Duration spread_patience = Duration::millis(700);
+// An offer that was made before the agent was cordoned has arrived by then.
+constexpr Duration offer_delay_max = Duration::seconds(2);
+
+}  // namespace
+
+EnsembleKeeper::EnsembleKeeper(ports::Lane& lane, ports::Network& network, const core::Core& apps,
+                               Callbacks callbacks)
+    : lane_(lane), network_(network), apps_(apps), callbacks_(std::move(callbacks)) {}
+
+void EnsembleKeeper::lead(RecordStore& store, const std::vector<Bytes>& records) {
+  store_ = &store;
+  for (const Bytes& record : records) {
+    auto ensemble = ensemble_from_record(record);
+    if (!ensemble.ok()) {
+      lane_.log().error("services", "an ensemble's record cannot be read and is ignored: {}",
+                        ensemble.error().message);
+      continue;
+    }
+    Kept& kept = all_[ensemble->name];
+    kept.record = std::move(*ensemble);
+    look_later(kept, Duration());
+  }
+}
+
+void EnsembleKeeper::store(const ensembles::Ensemble& ensemble, std::function<void()> done) {
+  Kept& kept = all_[ensemble.name];
+  kept.record = ensemble;
+  kept.state = kept.state == ensembles::State::healthy ? ensembles::State::progressing : kept.state;
+  ++kept.writes;
+  store_->store_ensemble(ensemble.name, ensemble_to_record(ensemble),
+                         scope_.wrap([this, &kept, done = std::move(done)] {
+                           --kept.writes;
+                           look_later(kept, Duration());
+                           if (done) {
+                             done();
+                           }
+                         }));
+}
+
+void EnsembleKeeper::look_later(Kept& kept, Duration delay) {
+  kept.wait.reset();
+  lane_.after(delay, kept.wait.wrap([this, &kept] { look(kept); }));
+}
+
+void EnsembleKeeper::look(Kept& kept) {
+  if (kept.is_busy || kept.writes > 0) {
+    return;  // their ends look again
+  }
+  if (!callbacks_.leads()) {
+    return look_later(kept, look_interval_changing);
+  }
+  reserve(kept);
+  send_orders(kept);
+  if (kept.record.removed && ensembles::decide(kept.record, {}).erase) {
+    const std::string name = kept.record.name;
+    lane_.log().info("services", "ensemble {}: it is deleted", name);
+    store_->erase_ensemble(name);
+    all_.erase(name);
+    return;
+  }
+  ensembles::View view;
+  for (const auto& [id, news] : kept.news) {
+    view.members[id] = {
+        {}, {}, site_of(kept, id), news.draining, news.answer.restart, news.answer.removed};
+  }
+  if (kept.watch == nullptr) {
+    kept.watch = std::make_unique<EnsembleWatch>(lane_, network_);
+  }
+  kept.is_busy = true;
+  kept.watch->look(
+      kept.record, std::move(view),
+      [this, &kept, seen = kept.record](const ensembles::View& found) { act(kept, seen, found); });
+}
+
+void EnsembleKeeper::act(Kept& kept, const ensembles::Ensemble& seen, const ensembles::View& view) {
+  kept.is_busy = false;
+  kept.view = view;
+  // Who has caught up is known from the second look on.
+  if (kept.writes > 0 || kept.record != seen || !callbacks_.leads() || ++kept.looks == 1) {
+    return look_later(kept, Duration());
+  }
+  const ensembles::Decision decision = ensembles::decide(seen, view);
+  if (decision.message != kept.message) {
+    lane_.log().info("services", "ensemble {}: {}", seen.name, decision.message);
+  }
+  kept.state = decision.state;
+  kept.message = decision.message;
+  if (decision.store) {
+    return store(*decision.store);
+  }
+  if (!decision.reconfigure || !view.membership) {
+    const bool changes =
+        kept.state == ensembles::State::progressing || kept.state == ensembles::State::pending;
+    return look_later(kept, changes ? look_interval_changing : look_interval_at_rest);
+  }
+  kept.is_busy = true;
+  kept.watch->reconfigure(
+      seen, *view.membership, *decision.reconfigure, [this, &kept](const std::string& error) {
+        if (!error.empty()) {
+          lane_.log().info("services", "ensemble {}: reconfig failed: {}", kept.record.name, error);
+        }
+        kept.is_busy = false;
+        look_later(kept, error.empty() ? Duration() : order_retry);
+      });
+}
+
+const core::Instance* EnsembleKeeper::running_reservation(const Kept& kept,
+                                                          ensembles::MemberId id) const {
+  const auto app = apps_.apps().find(app_of_member(kept.record.name, id));
+  if (app == apps_.apps().end() || app->second.removed || app->second.instances.size() != 1) {
+    return nullptr;
+  }
+  const core::Instance& instance = app->second.instances.begin()->second;
+  return instance.phase == core::Phase::running && instance.ports.size() == 3 ? &instance : nullptr;
+}
+
+std::optional<ensembles::Site> EnsembleKeeper::site_of(const Kept& kept,
+                                                       ensembles::MemberId id) const {
+  const core::Instance* instance = running_reservation(kept, id);
+  if (instance == nullptr) {
+    return std::nullopt;
+  }
+  const auto known = agents_.find(instance->agent_id);
+  const AgentFacts facts = known == agents_.end() ? AgentFacts() : known->second;
+  const auto port = [instance](std::size_t i) {
+    return static_cast<std::uint16_t>(instance->ports[i]);
+  };
+  return ensembles::Site{instance->agent_id,
+                         instance->agent_name,
+                         facts.address.empty() ? instance->host : facts.address,
+                         instance->host,
+                         facts.zone,
+                         port(0),
+                         port(1),
+                         port(2)};
+}
+
+// New members are placed one after the other, each apart from those before.
+void EnsembleKeeper::reserve(Kept& kept) {
+  const ensembles::Ensemble& ensemble = kept.record;
+  std::set<std::string> wanted;
+  bool places_one = false;
+  for (const ensembles::Member& member : ensemble.members) {
+    if (member.is_placed() || !std::exchange(places_one, true)) {
+      wanted.insert(app_of_member(ensemble.name, member.id));
+      reserve(kept, member);
+    }
+  }
+  core::Deploy change;
+  const std::string prefix = ensemble.name + "/";
+  for (auto app = apps_.apps().lower_bound(prefix);
+       app != apps_.apps().end() && app->first.starts_with(prefix); ++app) {
+    if (core::ensemble_of(app->second.app) == ensemble.name && !app->second.removed &&
+        !wanted.contains(app->first)) {
+      change.removed.push_back(app->first);
+    }
+  }
+  if (!change.removed.empty()) {
+    deploy(std::move(change));
+  }
+}
+
+void EnsembleKeeper::reserve(Kept& kept, const ensembles::Member& member) {
+  MemberNews& news = kept.news[member.id];
+  const Instant now = lane_.now();
+  news.unplaced_since = news.unplaced_since.value_or(now);
+  const Duration waited = now - *news.unplaced_since;
+  const bool has_zones = std::ranges::any_of(
+      kept.record.members, [](const ensembles::Member& one) { return !one.site.zone.empty(); });
+  const Duration for_zone = has_zones ? spread_patience : Duration();
+  const core::App wanted = reservation_of(kept.record, member,
+                                          waited < for_zone                     ? Spread::zone
+                                          : waited < for_zone + spread_patience ? Spread::machine
+                                                                                : Spread::agent);
+  const auto found = apps_.apps().find(wanted.name);
+  core::Deploy change;
+  if (found == apps_.apps().end()) {
+    if (!news.refusal.empty() && now - news.deployed_at < deploy_retry) {
+      return;
+    }
+    change.apps = {wanted};
+  } else {
+    const core::Core::Entry& entry = found->second;
+    const core::App& app = entry.app;
+    const bool is_over =
+        entry.instances.empty() || core::is_over(entry.instances.begin()->second.phase);
+    const bool is_resized = std::tie(app.cpus_milli, app.mem_milli, app.disk_milli) !=
+                            std::tie(wanted.cpus_milli, wanted.mem_milli, wanted.disk_milli);
+    const bool waits_elsewhere = entry.tasks_on.empty() && app.constraints != wanted.constraints;
+    const bool runs_elsewhere = member.is_placed() && !entry.tasks_on.empty() &&
+                                !entry.tasks_on.contains(member.site.agent_id);
+    if (entry.removed || !(waits_elsewhere || runs_elsewhere || is_resized ||
+                           (is_over && now - news.deployed_at >= deploy_retry))) {
+      return;
+    }
+    change.removed = {wanted.name};  // the next look makes it anew
+  }
+  news.deployed_at = now;
+  requests_[(next_request_ + 1) | of_ensembles] = {kept.record.name, member.id};
+  deploy(std::move(change));
+}
+
+void EnsembleKeeper::deploy(core::Deploy change) {
+  change.now = lane_.now();
+  change.request = ++next_request_ | of_ensembles;
+  change.id = to_string(lane_.entropy().uuid());
+  change.at_ms = std::max(lane_.wall().millis, apps_.next_version_ms());
+  change.force = true;
+  change.passing = true;
+  callbacks_.submit(change);
+}
+
+void EnsembleKeeper::on_reply(const core::Reply& reply) {
+  const auto request = requests_.extract(reply.request);
+  const auto kept = request ? all_.find(request.mapped().first) : all_.end();
+  if (kept != all_.end()) {
+    kept->second.news[request.mapped().second].refusal = reply.error;
+  }
+}
+
+void EnsembleKeeper::send_orders(Kept& kept) {
+  const ensembles::Ensemble& ensemble = kept.record;
+  const auto send = [&](const ensembles::Member& member, const mesos::MemberOrder& order) {
+    MemberNews& news = kept.news[member.id];
+    const std::string text = mesos::to_text(order);
+    const bool is_obeyed = !order.removes && news.answer.restart == order.restart;
+    if (text != news.ordered ||
+        lane_.now() - news.ordered_at >= (is_obeyed ? order_refresh : order_retry)) {
+      news.ordered = text;
+      news.ordered_at = lane_.now();
+      callbacks_.send(member.site.agent_id, text);
+    }
+  };
+  for (const ensembles::Member& member : ensemble.members) {
+    if (member.is_placed() && ensembles::may_start(ensemble) && !ensemble.removed) {
+      mesos::MemberOrder order =
+          order_for(ensemble, member, callbacks_.digest_of("super:" + ensemble.password));
+      const core::Instance* reservation = running_reservation(kept, member.id);
+      order.task = reservation == nullptr ? "" : reservation->task_id;
+      send(member, order);
+    }
+  }
+  for (const ensembles::Member& member : ensemble.retired) {
+    mesos::MemberOrder order;
+    order.key = key_of_member(ensemble, member.id);
+    order.removes = true;
+    send(member, order);
+  }
+  std::erase_if(kept.news, [&ensemble](const auto& one) {
+    return ensemble.find(one.first) == nullptr &&
+           std::ranges::count(ensemble.retired, one.first, &ensembles::Member::id) == 0;
+  });
+}
+
+void EnsembleKeeper::on_message(const std::string& agent_id, const std::string& data) {
+  const auto answer = mesos::member_answer_from(data);
+  for (auto& [name, kept] : all_) {
+    for (const auto* members : {&kept.record.members, &kept.record.retired}) {
+      for (const ensembles::Member& member : *members) {
+        if (answer && member.site.agent_id == agent_id &&
+            answer->key == key_of_member(kept.record, member.id)) {
+          kept.news[member.id].answer = *answer;
+        }
+      }
+    }
+  }
+}
+
+void EnsembleKeeper::hear(const core::Event& event) {
+  if (const auto* offers = std::get_if<core::Offers>(&event)) {
+    for (const core::Offer& offer : offers->offers) {
+      const auto zone = offer.traits.find("@zone");
+      agents_[offer.agent_id] = {offer.address, zone == offer.traits.end() ? "" : zone->second};
+      note_agent(offer.agent_id, false);  // one that is cordoned offers nothing
+    }
+  } else if (const auto* leave = std::get_if<core::Leave>(&event)) {
+    note_agent(leave->agent_id, true);
+  } else if (const auto* update = std::get_if<core::Update>(&event);
+             update != nullptr && update->drained) {
+    note_agent(update->agent_id, true);
+  }
+}
+
+void EnsembleKeeper::note_agent(const std::string& agent_id, bool draining) {
+  for (auto& [name, kept] : all_) {
+    for (const ensembles::Member& member : kept.record.members) {
+      if (member.site.agent_id != agent_id) {
+        continue;
+      }
+      MemberNews& news = kept.news[member.id];
+      if (draining) {
+        news.draining_since = lane_.now();
+        look_later(kept, Duration());
+      }
+      if (draining || lane_.now() - news.draining_since > offer_delay_max) {
+        news.draining = draining;
+      }
+    }
+  }
+}
+
+}  // namespace synod::services

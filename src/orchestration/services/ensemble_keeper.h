@@ -1,0 +1,101 @@
+// Runs the managed ensembles: observes each, asks ensembles::decide(), and carries that out.
+//
+//   EnsembleWatch --> decide() --> RecordStore --> reservations (apps), orders (agents)
+//                             \--> reconfig
+//
+// Reservations and orders follow only the record that is durable.
+//
+// Threads  Confined to one Lane.
+// Memory   Borrows the core of apps, and the store from lead() on.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/ensemble_member.h"
+#include "orchestration/services/ensemble_watch.h"
+#include "orchestration/services/ensembles/decide.h"
+#include "orchestration/services/records/record_store.h"
+
+namespace synod::services {
+
+class EnsembleKeeper {
+ public:
+  struct Callbacks {
+    std::function<void(const core::Event&)> submit;  // to the core of apps
+    std::function<void(const std::string& agent_id, const std::string& data)> send;
+    std::function<bool()> leads;  // confirmed at this moment
+    // "super:HASH" of "super:PASSWORD", as zoo.cfg has it.
+    std::function<std::string(const std::string&)> digest_of;
+  };
+
+  struct MemberNews {
+    mesos::MemberAnswer answer;  // its agent's last
+    std::string ordered;         // the last order, as text
+    Instant ordered_at;
+    std::optional<bool> draining;
+    Instant draining_since;
+    std::optional<Instant> unplaced_since;
+    Instant deployed_at;
+    std::string refusal;  // of its reservation
+  };
+  struct Kept {
+    ensembles::Ensemble record;  // the newest
+    int writes = 0;              // of it, under way
+    ensembles::State state = ensembles::State::progressing;
+    std::string message = "its members have not been asked yet";
+    ensembles::View view;
+    std::map<ensembles::MemberId, MemberNews> news;
+    std::unique_ptr<EnsembleWatch> watch;
+    bool is_busy = false;  // it is being looked at or reconfigured
+    int looks = 0;         // by this leader
+    ports::Scope wait;
+  };
+
+  EnsembleKeeper(ports::Lane& lane, ports::Network& network, const core::Core& apps,
+                 Callbacks callbacks);
+
+  // Once the core of apps leads.
+  void lead(RecordStore& store, const std::vector<Bytes>& records);
+  const std::map<std::string, Kept>& all() const { return all_; }
+  // `done` once it is durable.
+  void store(const ensembles::Ensemble& ensemble, std::function<void()> done = {});
+
+  // What the core of apps hears and answers.
+  void hear(const core::Event& event);
+  void on_reply(const core::Reply& reply);
+  void on_message(const std::string& agent_id, const std::string& data);
+
+ private:
+  struct AgentFacts {
+    std::string address;
+    std::string zone;
+  };
+
+  void look_later(Kept& kept, Duration delay);
+  void look(Kept& kept);
+  void act(Kept& kept, const ensembles::Ensemble& seen, const ensembles::View& view);
+  const core::Instance* running_reservation(const Kept& kept, ensembles::MemberId id) const;
+  std::optional<ensembles::Site> site_of(const Kept& kept, ensembles::MemberId id) const;
+  void reserve(Kept& kept);
+  void reserve(Kept& kept, const ensembles::Member& member);
+  void deploy(core::Deploy change);
+  void send_orders(Kept& kept);
+  void note_agent(const std::string& agent_id, bool draining);
+
+  ports::Lane& lane_;
+  ports::Network& network_;
+  const core::Core& apps_;
+  Callbacks callbacks_;
+  RecordStore* store_ = nullptr;
+  std::map<std::string, Kept> all_;
+  std::map<std::string, AgentFacts> agents_;  // by id, from offers
+  std::map<std::uint64_t, std::pair<std::string, ensembles::MemberId>> requests_;
+  std::uint64_t next_request_ = 0;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::services

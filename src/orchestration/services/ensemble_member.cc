@@ -1,0 +1,130 @@
+#include "orchestration/services/ensemble_member.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/ensemble_json.h"
+#include "platform/ports/address.h"
+
+namespace synod::services {
+namespace {
+
+std::string quoted_for_pattern(const std::string& text) {
+  std::string quoted;
+  for (const char c : text) {
+    const bool is_special = std::string_view(R"(\.^$|?*+()[]{})").find(c) != std::string_view::npos;
+    quoted += is_special ? std::string{'\\', c} : std::string{c};
+  }
+  return quoted;
+}
+
+// A draining member is about to go, so its zone and machine are free; its agent never is.
+void keep_apart(const ensembles::Ensemble& ensemble, const char* field,
+                std::string ensembles::Site::*trait, core::App* app) {
+  std::string taken;
+  for (const ensembles::Member& other : ensemble.members) {
+    if (!(other.site.*trait).empty() && (!other.draining || trait == &ensembles::Site::agent_id)) {
+      taken += (taken.empty() ? "" : "|") + quoted_for_pattern(other.site.*trait);
+    }
+  }
+  if (!taken.empty()) {
+    app->constraints.push_back({field, core::Constraint::Operator::unlike, taken});
+  }
+}
+
+}  // namespace
+
+std::string app_of_member(const std::string& ensemble, ensembles::MemberId id) {
+  return ensemble + "/member-" + std::to_string(id);
+}
+
+core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
+                         Spread spread) {
+  using Json = json::Value;
+  const ensembles::Site& site = member.site;
+  Json ports = Json::array();
+  for (const auto& [name, number] : {std::pair("client", site.client_port),
+                                     {"peer", site.peer_port},
+                                     {"metrics", site.http_port}}) {
+    ports.push(Json::object({{"name", name}, {"port", std::int64_t{number}}}));
+  }
+  const Json check = Json::object({{"path", "/ready"},
+                                   {"portIndex", 2},
+                                   {"intervalSeconds", 1},
+                                   {"timeoutSeconds", 2},
+                                   {"gracePeriodSeconds", 0},
+                                   {"maxConsecutiveFailures", 0}});
+  Json json = ensemble_spec_to_json(ensemble.spec);
+  json.set("ensemble", {})
+      .set("id", "/" + app_of_member(ensemble.name, member.id))
+      .set("args", Json::array().push("sleep").push("2147483647"))
+      .set("labels", Json::object({{core::ensemble_label, ensemble.name}, {"discovery", "off"}}))
+      .set("portDefinitions", std::move(ports))
+      .set("requirePorts", member.is_placed())
+      .set("healthChecks", Json::array().push(check))
+      .set("restartPolicy", "never");
+  Faults ignored;  // the spec was accepted once
+  core::App app = restored_from(new_app(), json, &ignored);
+  if (member.is_placed()) {
+    app.constraints = {{"@agent", core::Constraint::Operator::is, site.agent_id}};
+    return app;
+  }
+  keep_apart(ensemble, "@agent", &ensembles::Site::agent_id, &app);
+  if (spread != Spread::agent) {
+    keep_apart(ensemble, "hostname", &ensembles::Site::hostname, &app);
+  }
+  if (spread == Spread::zone) {
+    keep_apart(ensemble, "@zone", &ensembles::Site::zone, &app);
+  }
+  return app;
+}
+
+std::string key_of_member(const ensembles::Ensemble& ensemble, ensembles::MemberId id) {
+  std::string name = ensemble.name;
+  std::ranges::replace_if(
+      name, [](char c) { return c == '/' || c == '.'; }, '_');
+  return fmt::format("{}-{}-{}", name, ensemble.created_ms, id);
+}
+
+// The port for elections is not used, but the line must have one.
+std::string server_line(const ensembles::Member& member) {
+  const ensembles::Site& site = member.site;
+  return fmt::format("server.{}={}:{}:participant;{}", member.id,
+                     ports::to_string(ports::HostPort{site.address, site.peer_port}),
+                     site.http_port,
+                     ports::to_string(ports::HostPort{site.address, site.client_port}));
+}
+
+mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
+                             const std::string& super_digest) {
+  mesos::MemberOrder order;
+  order.key = key_of_member(ensemble, member.id);
+  order.id = member.id;
+  order.founds = !ensemble.founded;
+  order.restart = member.restart;
+  // A member holds its state twice while it loads a snapshot from another.
+  const std::int64_t state_limit_kib = ensemble.spec.mem_milli * 1024 / 1000 / 2;
+  order.settings = {"tickTime=500",
+                    "initLimit=20",
+                    "syncLimit=10",
+                    "maxSessionTimeout=120000",
+                    "maxClientCnxns=0",  // through a virtual IP all come from a few addresses
+                    "standaloneEnabled=false",
+                    "reconfigEnabled=true",
+                    "4lw.commands.whitelist=ruok,srvr,mntr,isro,conf",
+                    fmt::format("synod.stateLimit={}K", state_limit_kib),
+                    "DigestAuthenticationProvider.superDigest=" + super_digest,
+                    "metricsProvider.httpHost=" + member.site.address,
+                    fmt::format("metricsProvider.httpPort={}", member.site.http_port)};
+  for (const ensembles::Member& one : ensemble.members) {
+    if (one.is_placed()) {
+      order.settings.push_back(server_line(one));
+      order.has_peers = order.has_peers || one.id != member.id;
+    }
+  }
+  return order;
+}
+
+}  // namespace synod::services

@@ -1,0 +1,162 @@
+#include "orchestration/services/ensemble_watch.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "orchestration/services/ensemble_member.h"
+#include "orchestration/services/ensembles/decide.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::services {
+namespace {
+
+constexpr Duration look_time_max = Duration::millis(1500);
+constexpr Duration reconfigure_time_max = Duration::seconds(5);
+constexpr char membership_path[] = "/zookeeper/config";
+
+std::int64_t leading_number(std::string_view text, int base = 10) {
+  std::int64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return number;
+}
+
+ensembles::Membership membership_from(std::string_view config) {
+  constexpr std::string_view server = "server.";
+  constexpr std::string_view version = "version=";
+  ensembles::Membership membership;
+  for (const std::string_view line : text::split(config, '\n')) {
+    if (line.starts_with(server)) {
+      membership.voters.insert(
+          static_cast<ensembles::MemberId>(leading_number(line.substr(server.size()))));
+    } else if (line.starts_with(version)) {
+      membership.version = leading_number(line.substr(version.size()), 16);
+    }
+  }
+  return membership;
+}
+
+}  // namespace
+
+void EnsembleWatch::look(const ensembles::Ensemble& ensemble, ensembles::View view,
+                         std::function<void(const ensembles::View&)> done) {
+  view_ = std::move(view);
+  done_ = std::move(done);
+  applied_before_ = std::exchange(applied_, std::nullopt);
+  std::erase_if(heard_, [&](const auto& one) { return ensemble.find(one.first) == nullptr; });
+  open_ = 1;
+  for (const ensembles::Member& member : ensemble.members) {
+    if (!member.is_placed() || !ensembles::may_start(ensemble)) {
+      continue;
+    }
+    ++open_;
+    heard_.try_emplace(member.id, lane_.now());
+    questions_.push_back(std::make_unique<zkclient::FourLetterWord>(
+        lane_, network_, ports::HostPort{member.site.address, member.site.client_port},
+        ports::DialOptions{look_time_max}, "mntr",
+        look_scope_.wrap([this, id = member.id](const Result<std::string>& text) {
+          if (text.ok()) {
+            take_report(id, *text);
+          }
+          answered();
+        })));
+  }
+  lane_.after(look_time_max, look_scope_.wrap([this] { finish(); }));
+  if (questions_.empty()) {
+    client_.reset();
+    return answered();
+  }
+  connect(ensemble);
+  read_membership();
+}
+
+// A new client also gets away from a server that accepts connections and is cut off or frozen.
+void EnsembleWatch::connect(const ensembles::Ensemble& ensemble) {
+  std::vector<ports::HostPort> servers;
+  for (const ensembles::Member& member : ensemble.members) {
+    if (member.is_placed()) {
+      servers.push_back({member.site.address, member.site.client_port});
+    }
+  }
+  if (client_ != nullptr && servers == servers_ && looks_without_quorum_ == 0) {
+    return;
+  }
+  servers_ = servers;
+  zkclient::ClientOptions options;
+  options.connect.servers = std::move(servers);
+  options.connect.digest = "super:" + ensemble.password;
+  options.session_timeout = Duration::seconds(4);
+  options.dialling = zkclient::Dialling::all_at_once;
+  client_ = std::make_unique<zkclient::Client>(lane_, network_, std::move(options),
+                                               [](zkclient::State) {});
+}
+
+void EnsembleWatch::read_membership() {
+  client_->sync(membership_path, look_scope_.wrap([this](const zkclient::Answer<void>& synced) {
+    if (!synced.ok()) {
+      return answered();
+    }
+    client_->get_data(membership_path, nullptr,
+                      look_scope_.wrap([this](const zkclient::Answer<zkclient::Data>& config) {
+                        if (config.ok()) {
+                          view_.membership = membership_from(config->data);
+                        }
+                        answered();
+                      }));
+  }));
+}
+
+void EnsembleWatch::take_report(ensembles::MemberId id, const std::string& text) {
+  auto lines = zkclient::lines_of_mntr(text);
+  if (!lines.contains("zk_synod_serving")) {
+    return;  // something else has its port
+  }
+  const std::int64_t applied = leading_number(lines["zk_synod_slot_applied"]);
+  applied_ = std::max(applied_.value_or(0), applied);
+  heard_[id] = lane_.now();
+  const std::string& version = lines["zk_version"];
+  view_.members[id].report = ensembles::Report{
+      lines["zk_synod_serving"] == "1", lines["zk_synod_votes"] == "1",
+      lines["zk_server_state"] == "leader" || lines["zk_server_state"] == "standalone",
+      applied_before_ && applied >= *applied_before_, version.substr(0, version.find(','))};
+}
+
+void EnsembleWatch::answered() {
+  if (--open_ == 0) {
+    lane_.after(Duration(), look_scope_.wrap([this] { finish(); }));
+  }
+}
+
+void EnsembleWatch::finish() {
+  look_scope_.reset();
+  questions_.clear();
+  looks_without_quorum_ = view_.membership ? 0 : looks_without_quorum_ + 1;
+  for (const auto& [id, heard] : heard_) {
+    ensembles::Sight& sight = view_.members[id];
+    sight.silent = sight.report ? Duration() : lane_.now() - heard;
+  }
+  std::exchange(done_, nullptr)(view_);
+}
+
+void EnsembleWatch::reconfigure(const ensembles::Ensemble& ensemble,
+                                const ensembles::Membership& from,
+                                const std::set<ensembles::MemberId>& voters,
+                                std::function<void(const std::string&)> done) {
+  std::string lines;
+  for (const ensembles::Member& member : ensemble.members) {
+    if (voters.contains(member.id)) {
+      lines += (lines.empty() ? "" : ",") + server_line(member);
+    }
+  }
+  const auto once = scope_.wrap([this, done = std::move(done)](const std::string& error) {
+    scope_.reset();
+    done(error);
+  });
+  lane_.after(reconfigure_time_max, [late = once]() mutable { late("no answer"); });
+  client_->reconfig("", "", lines, from.version,
+                    [ended = once](const zkclient::Answer<zkclient::Data>& answer) mutable {
+                      ended(answer.ok() ? "" : zkclient::to_string(answer.error()));
+                    });
+}
+
+}  // namespace synod::services
