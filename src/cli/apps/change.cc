@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "cli/apps/documents.h"
+#include "cli/apps/ensembles.h"
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
@@ -110,9 +111,11 @@ int apply_in_order(Session& session, const Target& target, const ChangeOptions& 
     const auto rejection = [&app](const http::Response& response) {
       return Error{code_of_rejection(response), rejection_of_app(response, app)};
     };
-    const int exit =
-        submit_and_follow(session, target, options,
-                          {{app.name()}, "PUT", forced_path(app.name()), app.json, rejection});
+    const int exit = is_ensemble(app)
+                         ? apply_ensemble(session, target, options, app)
+                         : submit_and_follow(
+                               session, target, options,
+                               {{app.name()}, "PUT", forced_path(app.name()), app.json, rejection});
     if (exit != exit_success) {
       if (!options.as_json()) {
         tell_how_far(apps, i);
@@ -130,6 +133,10 @@ int apply_atomically(Session& session, const Target& target, const ChangeOptions
   };
   Submission all{{}, "PUT", "/v2/apps?force=true", Json::array(), rejection};
   for (const Spec& app : apps) {
+    if (is_ensemble(app)) {
+      return fail("apply", Error{ErrorCode::invalid_argument,
+                                 app.name() + " is an ensemble, which --atomic cannot include"});
+    }
     all.apps.push_back(app.name());
     all.body.push(app.json);
   }

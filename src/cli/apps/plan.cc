@@ -8,6 +8,7 @@
 #include <map>
 
 #include "cli/apps/documents.h"
+#include "cli/apps/ensembles.h"
 #include "cli/apps/redact.h"
 #include "cli/apps/validate.h"
 #include "cli/client/cluster_view.h"
@@ -180,6 +181,9 @@ Json where(Session& session, const Target& target, const Json& app, const Cluste
 }
 
 std::string change_in_words(const Json& app) {
+  if (app["kind"].as_string() == "ensemble" && app["action"].as_string() != "none") {
+    return std::string(app["action"].as_string()) + " the ensemble";
+  }
   const std::string_view action = app["action"].as_string();
   const std::int64_t before = app["instances"]["before"].as_int();
   const std::int64_t after = app["instances"]["after"].as_int();
@@ -277,13 +281,25 @@ int plan(const TargetOptions& options, const std::vector<std::string>& files) {
   if (!target.ok()) {
     return fail_to_plan(target.error());
   }
-  const auto planned = ask_for_plan(session, *target, *wanted);
+  Json apps = Json::array();
+  std::size_t changes = 0;
+  std::vector<Spec> plain;
+  for (const Spec& spec : *wanted) {
+    if (!is_ensemble(spec)) {
+      plain.push_back(spec);
+    } else if (const auto ensemble = plan_ensemble(session, *target, spec); ensemble.ok()) {
+      changes += (*ensemble)["action"].as_string() == "none" ? 0 : 1;
+      apps.push(*ensemble);
+    } else {
+      return fail_to_plan(ensemble.error());
+    }
+  }
+  const auto planned = plain.empty() ? Result<Json>(Json::object({{"steps", Json::array()}}))
+                                     : ask_for_plan(session, *target, plain);
   if (!planned.ok()) {
     return fail_to_plan(planned.error());
   }
   const auto view = read_cluster_view(session, *target);
-  Json apps = Json::array();
-  std::size_t changes = 0;
   for (Json app : (*planned)["apps"].items()) {
     changes += app["action"].as_string() == "none" ? 0 : 1;
     app.set("fields", for_others(app["fields"]));

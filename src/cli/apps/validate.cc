@@ -5,6 +5,7 @@
 
 #include <cstdio>
 
+#include "cli/apps/ensembles.h"
 #include "cli/client/refusal.h"
 #include "cli/client/services_client.h"
 #include "cli/config/commands.h"
@@ -72,7 +73,10 @@ FileReport check_file(const std::string& path) {
   for (const Spec& spec : *specs) {
     report.names.push_back(spec.name());
     for (const SpecProblem& problem :
-         services::validate_spec(jobs ? SpecKind::job : SpecKind::app, spec.json)) {
+         services::validate_spec(jobs                ? SpecKind::job
+                                 : is_ensemble(spec) ? SpecKind::ensemble
+                                                     : SpecKind::app,
+                                 spec.json)) {
       report.errors.push(Json::object({{"message", problem_line(spec, problem)},
                                        {"line", std::uint64_t{spec.line_of(problem.steps)}},
                                        {"field", problem.field}}));
