@@ -18,11 +18,12 @@ constexpr const char* sample_txn =
 
 keyspace::Store sample_store() {
   keyspace::Store store;
-  store.apply(0, 0, encode({{}, 0, keyspace::GrantLease{7, 10}}), false);
+  store.apply(0, 0, keyspace::encode({{}, 0, keyspace::GrantLease{7, 10}}), false);
   for (const char* key : {"a", "b", "a"}) {
-    store.apply(0, 0, encode({{}, 0, keyspace::Op{keyspace::Put{key, "value", 7}}}), false);
+    store.apply(0, 0, keyspace::encode({{}, 0, keyspace::Op{keyspace::Put{key, "value", 7}}}),
+                false);
   }
-  store.apply(0, 0, encode({{}, 0, keyspace::Compact{3}}), false);
+  store.apply(0, 0, keyspace::encode({{}, 0, keyspace::Compact{3}}), false);
   return store;
 }
 
@@ -68,7 +69,7 @@ void take_protobuf(ByteView bytes) {
   using Kind = keyspace::OpResult::Kind;
   for (const Kind kind : {Kind::range, Kind::put, Kind::remove, Kind::txn}) {
     if (auto op = etcdwire::decode_op(kind, *message); op.ok()) {
-      const Bytes command = encode({{}, 0, std::move(op).value()});
+      const Bytes command = keyspace::encode({{}, 0, std::move(op).value()});
       SYNOD_CHECK(encode(keyspace::decode(command).value()) == command);
       apply_command(command);
     }
@@ -106,7 +107,7 @@ std::vector<Bytes> seeds() {
   const Bytes database = writer.next(SIZE_MAX);  // without its checksum
   SYNOD_CHECK(
       etcdwire::read_snapshot(database + writer.next(1), "").value()->history().newest("a"));
-  return {'\0' + txn, Bytes("\1") + sample_txn, '\2' + encode({{}, 0, *op}),
+  return {'\0' + txn, Bytes("\1") + sample_txn, '\2' + keyspace::encode({{}, 0, *op}),
           '\3' + records_of(store), '\4' + database};
 }
 
