@@ -7,7 +7,7 @@
 #include <charconv>
 
 #include "network/names/ads/messages.h"
-#include "platform/base/text/strings.h"
+#include "network/names/core/callers.h"
 #include "platform/ports/address.h"
 
 namespace synod::names::ads {
@@ -40,18 +40,13 @@ constexpr char front_name[] = "synod/front";
 
 // "shop/web, shop/team/*" as beginnings and names of identities.
 std::vector<std::string> callers_of(const core::App& app) {
-  std::vector<std::string> callers;
-  const auto label = app.labels.find("discovery.callers");
-  const std::string_view list = label == app.labels.end() ? "" : std::string_view(label->second);
-  for (std::string_view one : text::fields(list, ",")) {
-    one.remove_prefix(std::min(one.find_first_not_of(" /"), one.size()));
-    one = one.substr(0, one.find_last_not_of(" *") + 1);
-    if (!one.empty()) {
-      callers.push_back(identities + std::string(one));
-    }
+  const auto admitted = core::admitted_callers(app);
+  std::vector<std::string> callers = admitted.value_or(std::vector<std::string>());
+  for (std::string& caller : callers) {
+    caller.insert(0, identities);
   }
-  if (callers.empty() && label != app.labels.end()) {
-    callers.push_back("nobody");
+  if (admitted && callers.empty()) {
+    callers.emplace_back("nobody");
   }
   return callers;
 }
