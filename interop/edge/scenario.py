@@ -16,12 +16,14 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, '../../test/system'))
 from cluster import Cluster, Failed, wait_for  # noqa: E402
 from ingress import SERVER, Ingress, put  # noqa: E402
-from names import demand  # noqa: E402
+from names import ask, demand  # noqa: E402
+
+SERVICE_PORT = 7051
 
 
-def grpcurl(port: int, method: str, messages: list[str], *flags: str) -> subprocess.CompletedProcess[str]:
+def grpcurl(address: str, method: str, messages: list[str], *flags: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(['grpcurl', '-import-path', HERE, '-proto', 'echo.proto', '-authority', 'shop.example.com',
-                           '-max-time', '20', '-d', '@', *flags, f'127.0.0.1:{port}', f'Echo/{method}'],
+                           '-max-time', '20', '-d', '@', *flags, address, f'Echo/{method}'],
                           input=''.join(json.dumps({'text': text}) for text in messages), capture_output=True,
                           text=True,
                           check=False)
@@ -32,21 +34,24 @@ def grpc_passes_the_ingress(cluster: Cluster) -> None:
         environment = {'SERVER': server.read(),
                        **{name: os.environ[name] for name in ('PYTHONPATH', 'LD_LIBRARY_PATH')}}
     put(cluster, {'id': '/echo', 'cmd': 'exec /usr/bin/python3 -c "$SERVER"', 'cpus': 0.1, 'mem': 128,
-                  'env': environment, 'portDefinitions': [{'port': 0, 'name': 'grpc'}],
+                  'env': environment, 'portDefinitions': [{'port': SERVICE_PORT, 'name': 'grpc'}],
                   'labels': {'ingress': 'shop.example.com'}})
     with Ingress(cluster) as ingress:
-        wait_for('a call', lambda: grpcurl(ingress.port, 'Say', ['one'], '-plaintext').returncode == 0, interval=0.3)
+        plain = f'127.0.0.1:{ingress.port}'
+        wait_for('a call', lambda: grpcurl(plain, 'Say', ['one'], '-plaintext').returncode == 0, interval=0.3)
         trusted = ('-cacert', f'{ingress.certificates}/shop.example.com.pem')
-        for port, flags in ((ingress.port, ('-plaintext',)), (ingress.tls_port, trusted)):
+        virtual_ip = wait_for('the virtual IP', lambda: ask(('127.0.0.1', cluster.base_port + 49), 'echo.synod')[1])[0]
+        for address, flags in ((plain, ('-plaintext',)), (f'127.0.0.1:{ingress.tls_port}', trusted),
+                               (f'{virtual_ip}:{SERVICE_PORT}', ('-plaintext',))):
             messages = ['one', 'x' * 1_000_000, 'three']
-            got = grpcurl(port, 'Chat', messages, *flags)
-            demand(re.findall(r'"text": "(.*)"', got.stdout) == messages, f'a stream with {flags}: {got.stderr}')
-            got = grpcurl(port, 'Fail', [''], *flags)
-            demand('NotFound' in got.stderr and 'no such thing' in got.stderr, f'an error with {flags}: {got.stderr}')
+            got = grpcurl(address, 'Chat', messages, *flags)
+            demand(re.findall(r'"text": "(.*)"', got.stdout) == messages, f'a stream at {address}: {got.stderr}')
+            got = grpcurl(address, 'Fail', [''], *flags)
+            demand('NotFound' in got.stderr and 'no such thing' in got.stderr, f'an error at {address}: {got.stderr}')
         cluster.run('scale', 'echo', '0')
-        wait_for('UNAVAILABLE', lambda: 'Unavailable' in grpcurl(ingress.port, 'Say', [''], '-plaintext').stderr,
+        wait_for('UNAVAILABLE', lambda: 'Unavailable' in grpcurl(plain, 'Say', [''], '-plaintext').stderr,
                  interval=0.3)
-    print(' grpcurl: calls, streams and errors, with and without TLS', flush=True)
+    print(' grpcurl: calls, streams and errors, with and without TLS, and at the virtual IP', flush=True)
 
 
 def traefik_runs_as_printed(cluster: Cluster) -> None:

@@ -86,7 +86,6 @@ TEST(Routes, AnAssignedHostGoesToItsOwnerAlone) {
   EXPECT_EQ(found(routes, "a.org", "/"), "evil/web:0");
 }
 
-// Quadratic work would not end within the test's time limit.
 TEST(Routes, ManyAppsLoadAndGo) {
   constexpr int count = 30'000;
   Routes routes;
