@@ -213,6 +213,14 @@ class Checks:
             demand(out.returncode == 2 and flag.split('=')[0] in out.stderr, f'{flag}: {out}')
 
 
+def tasks_keep_the_machines_servers_if_port_53_is_taken(program):
+    with socket.socket(type=socket.SOCK_DGRAM) as other:
+        other.bind(('', 53))
+        with Cluster(program, coordinators=1, masters=1, agents=1, services=1) as cluster:
+            seen = cluster.run('run', '--foreground', '--', 'cat /etc/resolv.conf').stdout
+    demand('nameserver 127.0.0.53' in seen, seen)
+
+
 CHECKS = [name for name in vars(Checks) if name.strip('_').count('_') > 2]
 
 
@@ -231,9 +239,10 @@ def main():
         return 77
     run('sh', '-ec', '''ip link set lo up; ip addr add 10.0.0.1/32 dev lo; mkdir /run/upper /run/work
         mount -t overlay overlay -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc''')
+    replace_resolv_conf('127.0.0.53')
+    tasks_keep_the_machines_servers_if_port_53_is_taken(options.synod)
     serve_dns('127.0.0.53', '192.0.2.7')
     serve_dns('127.0.0.54', '192.0.2.8')
-    replace_resolv_conf('127.0.0.53')
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
         program = shutil.copy(options.synod, f'{folder}/synod')  # one that can be upgraded

@@ -13,6 +13,7 @@
 #include "network/dataplane/overlay.h"
 #include "network/names/window.h"
 #include "orchestration/containerizer/paths.h"
+#include "platform/machine/datagrams.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::cli {
@@ -140,6 +141,22 @@ Status add_address_ranges(const NamesFlags& flags, const agent::Options& options
                       network);
 }
 
+// Tasks must not get a resolver that cannot start as their only one.
+bool can_serve_port_53(machine::Machine& machine) {
+  ports::Lane& lane = machine.main_lane();
+  const std::uint64_t random = lane.entropy().next();
+  const ports::Address unused{fmt::format("127.95.{}.{}", random & 255, random >> 8 & 255), 53};
+  const auto socket =
+      machine::make_datagram_network()->open(lane, unused, [](const ports::Address&, ByteView) {});
+  if (!socket.ok()) {
+    lane.log().warning("agent",
+                       "tasks use the machine's name servers, and do not find names in .synod: {}; "
+                       "does another program listen on port 53 of all addresses?",
+                       socket.error().message);
+  }
+  return socket.ok();
+}
+
 Result<DataplaneSettings> settings_of(machine::Machine& machine, const NamesFlags& flags,
                                       const agent::Options& options) {
   DataplaneSettings settings;
@@ -167,7 +184,7 @@ Result<DataplaneSettings> settings_of(machine::Machine& machine, const NamesFlag
     settings.task_ports.emplace_back(range.begin, range.end);
   }
   SYNOD_TRY(add_address_ranges(flags, options, machine.network(), &settings));
-  if (options.is_root && settings.dns_port != 0) {
+  if (options.is_root && settings.dns_port != 0 && can_serve_port_53(machine)) {
     settings.resolver =
         fmt::format("127.{}.{}.53", settings.dns_port >> 8, settings.dns_port & 255);
     settings.container_resolver =
