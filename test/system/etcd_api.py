@@ -134,6 +134,7 @@ def check_users(servers):
     anybody.call('auth/role/grant', name='ann', perm={'permType': 'READWRITE', **prefix('ann/')})
     anybody.call('auth/enable')
     refused(3, 'user name is empty', anybody.get, 'k/0')
+    assert len(anybody.call('cluster/member/list')['members']) == 3
     refused(3, 'authentication failed', anybody.call, 'auth/authenticate', name='ann', password='wrong')
     root, ann = (servers.gateway(1, anybody.call('auth/authenticate', name=name, password=name + ' secret')['token'])
                  for name in ('root', 'ann'))

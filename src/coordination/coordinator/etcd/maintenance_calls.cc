@@ -11,6 +11,7 @@ constexpr std::int64_t alarm_no_space = 1;
 // The alarm is the ensemble's. etcd's tools pass this back when they clear it.
 constexpr std::int64_t alarm_member = 1;
 
+// Needs no login, as up to etcd 3.5: Patroni 3 asks before it logs in.
 void list_members(Context& context, const CallPtr& call) {
   const auto settings =
       context.edge.read_shared([](const Shared& shared) { return shared.state.settings(); });
@@ -34,9 +35,7 @@ void list_members(Context& context, const CallPtr& call) {
         .flag(5, server.observer);
     out.sized(2, member.take());
   }
-  const keyspace::Failure known = context.edge.read(
-      [&](const keyspace::Store& store) { return store.users().check_known(call->caller); });
-  known != keyspace::Failure::none ? call->fail(known) : call->answer(out.take());
+  call->answer(out.take());
 }
 
 void tell_status(Context& context, const CallPtr& call) {
