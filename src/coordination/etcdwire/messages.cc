@@ -149,6 +149,17 @@ std::optional<keyspace::AuthChange> decode_permission(const std::string& role,
                               .access = static_cast<keyspace::Access>(permission->number(1))};
 }
 
+std::size_t records_size(const keyspace::OpResult& result) {
+  std::size_t size = 0;
+  for (const keyspace::RecordPtr& record : result.records) {
+    size += sized_field_size(record_size(*record, result.keys_only));
+  }
+  for (const keyspace::OpResult& child : result.children) {
+    size += records_size(child);
+  }
+  return size;
+}
+
 Bytes encode_result(Header header, const keyspace::OpResult& result) {
   header.revision = result.revision;
   Writer out = respond(header);
@@ -161,11 +172,7 @@ Bytes encode_result(Header header, const keyspace::OpResult& result) {
     }
     return out.take();
   }
-  std::size_t size = 16;
-  for (const keyspace::RecordPtr& record : result.records) {
-    size += sized_field_size(record_size(*record, result.keys_only));
-  }
-  out.reserve(size);
+  out.reserve(records_size(result) + 16);
   if (result.kind == Kind::remove) {
     out.number(2, result.count);
   }

@@ -31,6 +31,9 @@ Result<keyspace::Op, keyspace::Failure> decode_op(keyspace::OpResult::Kind kind,
 // The response to it. The header's revision is the result's.
 Bytes encode_result(Header header, const keyspace::OpResult& result);
 
+// Of all records in it, as fields.
+std::size_t records_size(const keyspace::OpResult& result);
+
 // A KeyValue, as a field of `out`.
 void write_record(Writer& out, std::uint32_t field, const keyspace::Record& record,
                   bool keys_only = false);

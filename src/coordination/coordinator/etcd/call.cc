@@ -57,6 +57,15 @@ void Call::send(ByteView message) {
                             : http::grpc_message(message));
 }
 
+void Call::begin_message(std::uint32_t size) {
+  begin_stream();
+  Bytes prefix(1, '\0');  // not compressed
+  for (int shift = 24; shift >= 0; shift -= 8) {
+    prefix += static_cast<char>(size >> shift);
+  }
+  send_piece(prefix);
+}
+
 void Call::finish() {
   begin_stream();
   stream_->end();

@@ -28,6 +28,10 @@ class Call {
   void answer(ByteView message);
   // One of many; the first begins the stream.
   void send(ByteView message);
+  // By gRPC only: one message of `size` bytes, which follow in pieces.
+  bool is_json() const { return is_json_; }
+  void begin_message(std::uint32_t size);
+  void send_piece(ByteView piece) { stream_->write_record(piece); }
   void begin_stream();
   void finish();
   void fail(keyspace::Failure failure) { fail(etcdwire::error_of(failure)); }

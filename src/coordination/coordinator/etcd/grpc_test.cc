@@ -119,6 +119,31 @@ TEST_F(EtcdGrpc, AWatchOfMuchHistoryComesInFragmentsAndItsProgressComesLast) {
   EXPECT_EQ(Message::parse(periodic)->message(1)->number(3), puts + 1);
 }
 
+TEST_F(EtcdGrpc, ALargeRangeArrivesWhole) {
+  for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"}) {
+    ASSERT_EQ(call("KV/Put", Writer().bytes(1, key).bytes(2, Bytes(200'000, *key)).take()), "0");
+  }
+  const std::int32_t id =
+      begin("KV/Range", Writer().bytes(1, "a").bytes(2, "z").number(3, 7).take(), true);
+  const Bytes bytes = next(id);
+  const Message response = Message::parse(bytes).value();
+  EXPECT_EQ(response.number(4), 8);
+  EXPECT_TRUE(response.flag(3));
+  EXPECT_TRUE(response.message(2)->bytes(5) == Bytes(200'000, 'g'));  // the last one
+  EXPECT_TRUE(until([&] { return client->answers[id].trailers["grpc-status"] == "0"; }));
+}
+
+TEST_F(EtcdGrpc, ATransactionCannotMultiplyItsResponseWithoutBound) {
+  for (const char* key : {"a", "b", "c", "d", "e", "f"}) {
+    ASSERT_EQ(call("KV/Put", Writer().bytes(1, key).bytes(2, Bytes(200'000, 'x')).take()), "0");
+  }
+  Writer txn;
+  for (int i = 0; i < 128; ++i) {
+    txn.sized(2, Writer().sized(1, Writer().bytes(1, "a").bytes(2, "z").take()).take());
+  }
+  EXPECT_EQ(call("KV/Txn", txn.take()), "8");
+}
+
 TEST(EtcdCredentials, ATokenHoldsForItsKeyAndItsTime) {
   const std::string token = issue_token("key", {"ann", 3}, WallTime{0});
   EXPECT_EQ(read_token("key", token, WallTime{1000})->user, "ann");
