@@ -92,6 +92,12 @@ Setter reload_into(TlsKeys ZooConfig::*keys) {
   };
 }
 
+// Where the key is not in ssl.quorum.keyStore.location.
+Status parse_peer_key_file(const Property& p, ZooConfig& c) {
+  c.peer_tls.files.key_path = p.value;
+  return {};
+}
+
 Status parse_my_id_key(const Property& p, ZooConfig& c) {
   std::uint32_t id = 0;
   SYNOD_TRY(number<std::uint32_t>(p, 0, 255, id));
@@ -174,6 +180,7 @@ const std::map<std::string, Setter, std::less<>>& setters() {
       {"synod.slowRequestMs", number_into<std::int32_t>(&ZooConfig::slow_request_ms, 0, ms_max)},
       {"synod.stateLimit", size_into(&ZooConfig::state_limit_bytes)},
       {"synod.backupLog", size_into(&ZooConfig::backup_log_size_bytes_max)},
+      {"synod.peerKeyFile", parse_peer_key_file},
       {"synod.leaseMs", number_into<std::int32_t>(&ZooConfig::lease_ms, 0, ms_max)},
       {"synod.linearizableReads", boolean_into(&ZooConfig::linearizable_reads)},
       {"DigestAuthenticationProvider.enabled", boolean_into(&ZooConfig::digest_enabled)},
