@@ -249,6 +249,30 @@ void NamesFeed::tell_ends(const names::core::Row* before, const names::core::Ins
   }
 }
 
+bool NamesFeed::refresh_ensemble(const std::string& name) {
+  const names::core::Row* before = directory_.table().find(name);
+  names::core::Instances instances;
+  bool found = false;
+  const std::string prefix = name + "/member-";
+  for (auto it = core_.apps().lower_bound(prefix);
+       it != core_.apps().end() && it->first.starts_with(prefix); ++it) {
+    if (core::ensemble_of(it->second.app) == name) {
+      found = true;
+      instances.merge(told_instances(it->second, before));
+    }
+  }
+  for (auto& [id, instance] : instances) {
+    instance.ports.resize(std::min<std::size_t>(instance.ports.size(), 1));
+  }
+  if (found) {
+    names::core::App told;
+    told.name = name;
+    told.ports.push_back({"client", 2181, "tcp"});
+    directory_.edit().put(std::move(told), std::move(instances));
+  }
+  return found;
+}
+
 std::size_t NamesFeed::refresh(const std::string& app) {
   const auto it = core_.apps().find(app);
   if (const std::string run = row_of_run(app); !run.empty()) {
@@ -261,6 +285,12 @@ std::size_t NamesFeed::refresh(const std::string& app) {
     directory_.edit().put(std::move(told),
                           told_instances(it->second, directory_.table().find(run)));
     return it->second.instances.size();
+  }
+  if (core::last_of(app).starts_with("member-") && !core::group_of(app).empty()) {
+    stale_.insert(std::string(core::group_of(app)));
+  }
+  if (it == core_.apps().end() && refresh_ensemble(app)) {
+    return 1;
   }
   if (it == core_.apps().end() || is_kept_out(it->second.app)) {
     if (!unreadable_.contains(app)) {

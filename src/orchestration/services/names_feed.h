@@ -83,6 +83,8 @@ class NamesFeed {
   void refresh();
   // How many instances it has.
   std::size_t refresh(const std::string& app);
+  // A managed ensemble has one name for the client ports of all its members. False: there is none.
+  bool refresh_ensemble(const std::string& name);
   names::core::Instances told_instances(const core::Core::Entry& entry,
                                         const names::core::Row* before);
   names::core::Instance told_instance(const core::Core::Entry& entry,
