@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/agent/members/user.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
 #include "orchestration/agent/runner/limits.h"
@@ -144,6 +145,25 @@ void Node::perform_master(const core::ToMaster& effect) {
     call.set_type(AgentCall::GOODBYE);
   }
   link_->send(std::move(call));
+}
+
+void Node::keep_members() {
+  MembersOptions options{options_.work_dir + "/members", options_.program, boot_id_, {}};
+  // By which `synod down` finds what is left of a local cluster.
+  if (const auto cluster = options_.executor_environment.find("SYNOD_CLUSTER");
+      cluster != options_.executor_environment.end()) {
+    options.environment.insert(*cluster);
+  }
+  members_ = std::make_unique<Members>(
+      LauncherPorts{ports_.lane, ports_.files_lane, ports_.disk, ports_.processes}, ports_.network,
+      *removal_, std::move(options),
+      MembersHandler{
+          [this](const std::string& framework, const std::string& task) {
+            return user_of_member(*core_, launcher_->options(), framework, task);
+          },
+          [this](const std::string& framework, const mesos::MemberAnswer& answer) {
+            on_executor_message({framework, mesos::members_executor}, mesos::to_text(answer));
+          }});
 }
 
 void Node::arm() {

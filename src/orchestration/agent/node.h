@@ -26,7 +26,7 @@
 #include "orchestration/agent/load_watch.h"
 #include "orchestration/agent/master_link.h"
 #include "orchestration/agent/master_source.h"
-#include "orchestration/agent/members.h"
+#include "orchestration/agent/members/members.h"
 #include "orchestration/agent/meter.h"
 #include "orchestration/agent/model/options.h"
 #include "orchestration/agent/runner/launcher.h"
@@ -123,16 +123,13 @@ class Node {
   void perform_master(const core::ToMaster& effect);
   void on_executor_event(core::EventBody body);
   void arm();
+  void keep_members();
   void append(const core::Persist& effect);
   void on_durable(std::uint64_t seq, bool is_long);
   void on_master(std::optional<ports::HostPort> master);
   void warn_if_unreachable();  // precondition: a master is known
   void on_event(const mesos::internal::MasterEvent& event);
   void end(const Status& why);
-
-  // node_members.cc
-  void keep_members();
-  Result<std::string> user_of_member(const std::string& framework, const std::string& task) const;
 
   // node_report.cc
   void subscribe();

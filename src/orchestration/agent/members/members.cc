@@ -1,4 +1,4 @@
-#include "orchestration/agent/members.h"
+#include "orchestration/agent/members/members.h"
 
 #include <utility>
 

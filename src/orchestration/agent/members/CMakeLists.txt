@@ -1,0 +1,2 @@
+synod_folder(agent/members LINKS synod_base synod_json synod_ports synod_access synod_http synod_mesos
+  synod_containerizer synod_agent_core synod_agent_model synod_agent_os)
