@@ -499,7 +499,7 @@ Status add_group_network(const Options& options, const Request& request, Plan& p
     return {};
   }
   plan.network = group_network(request.key.parent, state_directory(parent) + "/network",
-                               options.network_prefix, shared.hostname, !options.resolver.empty());
+                               options.network_addresses(), shared.hostname);
   if (plan.container) {
     plan.container->network = Container::Network::bridge;
     plan.container->joined_network = plan.network->file;
