@@ -171,6 +171,33 @@ synod_system_test(system_ingress 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress_differential 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_differential.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_ingress_protocols 240 BUSY ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_protocols.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_ingress_network 240 TIMED ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_network.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_ingress_network PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_dataplane 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/dataplane.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_dataplane PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_dataplane_machines 240 TIMED ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/dataplane_machines.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_dataplane_machines PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_etcd_api 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_api.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_managed_ensembles 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/managed_ensembles.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_managed_ensembles_slow 400 HUNT ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/managed_ensembles.py" --synod $<TARGET_FILE:synod>
+  --slow --only a_hanging_member_is_killed)
+synod_system_test(system_certificates 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/certificates.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_certificates PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_cluster_backup 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_backup.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_cluster_backup PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_volume_commands 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_commands.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_volume_commands PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_ingress_labels 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_labels.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_server_ports 240 ${system}
@@ -313,6 +340,10 @@ set(three_machines "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines.py" --syno
 synod_system_test(system_three_machines 900 TIMED HUNT ${system} ${three_machines})
 synod_system_test(system_three_machines_secured 900 TIMED HUNT ${system} ${three_machines} --secured)
 set_tests_properties(system_three_machines system_three_machines_secured PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_three_machines_upgrade 900 TIMED HUNT ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_upgrade.py" --synod $<TARGET_FILE:synod>
+  --roots "${PROJECT_BINARY_DIR}/roots")
+set_tests_properties(system_three_machines_upgrade PROPERTIES SKIP_RETURN_CODE 77)
 # A few of all their faults, other ones every time, each for long.
 synod_system_test(system_long_faults 900 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/faults.py" --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>
@@ -326,11 +357,12 @@ synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
   "exec /usr/bin/python3 -B '${chaos}' --synod '$<TARGET_FILE:synod>' --rounds 1 --stop-seconds 6 --zk zk://$ZK_ADDRESSES/mesos")
 
 # Unmodified third-party clients and servers (interop/README.md).
-# What needs PyPI runs in `./dev test --all` only: the rest takes Debian's packages and npm.
-foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon)
+# What needs other registries runs in `./dev test --all` only: the rest takes Debian's packages and npm.
+foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
+    edge etcdctl jetcd kubernetes patroni-etcd)
   if(EXISTS "${PROJECT_SOURCE_DIR}/interop/${name}/run")
     set(when "")
-    if(name MATCHES "^(pymesos|airflow|marathon)$")
+    if(name MATCHES "^(pymesos|airflow|marathon|edge|etcdctl|jetcd|kubernetes|patroni-etcd)$")
       set(when HUNT)
     endif()
     synod_system_test(interop_${name} 300 BUSY ${when} "${PROJECT_SOURCE_DIR}/interop/run" ${name})
