@@ -102,6 +102,16 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   if (entry.removed) {
     there(app.name, effects);  // it need not be gone any more
   }
+  // A new app of the same name does not wait for the deleted volumes, whose agent may be dead.
+  if (entry.removed && event.undoes.empty() && !before.volumes.empty()) {
+    for (auto& [index, instance] : entry.instances) {
+      if (!instance.home.empty() && instance.task_id.empty()) {
+        instance.next_generation = std::max(event.at_ms, instance.generation + 1);
+        releasing_.erase({app.name, index});
+        abandon_volumes(entry, instance);
+      }
+    }
+  }
   // Whoever waits for it later runs on with as many as there were.
   entry.held = is_new ? 0 : entry.after.empty() ? before.instances : entry.held;
   if (!entry.after.empty() && entry.former && app.instances != before.instances) {
