@@ -43,13 +43,17 @@ std::string to_json(const ClusterFile& file) {
     for (const std::string& word : process.command) {
       command.push(word);
     }
-    processes.push(Json::object({{"role", process.role},
-                                 {"id", process.id},
-                                 {"pid", process.process.pid},
-                                 {"start_time", process.process.start_time},
-                                 {"address", process.address},
-                                 {"log", process.log},
-                                 {"command", command}}));
+    Json item = Json::object({{"role", process.role},
+                              {"id", process.id},
+                              {"pid", process.process.pid},
+                              {"start_time", process.process.start_time},
+                              {"address", process.address},
+                              {"log", process.log},
+                              {"command", command}});
+    if (!process.etcd.empty()) {
+      item.set("etcd", process.etcd);
+    }
+    processes.push(std::move(item));
   }
   Json json = Json::object({{"supervisor", to_json(file.supervisor)}, {"zk", file.zk}});
   if (!file.tls.empty()) {
@@ -74,6 +78,7 @@ Result<ClusterFile> parse_cluster_file(const std::string& text) {
     process.process = process_of(item);
     process.address = std::string(item["address"].as_string());
     process.log = std::string(item["log"].as_string());
+    process.etcd = std::string(item["etcd"].as_string());
     for (const Json& word : item["command"].items()) {
       process.command.emplace_back(word.as_string());
     }

@@ -27,6 +27,7 @@ struct ClusterProcess {
   std::string address;
   std::string log;
   std::vector<std::string> command;
+  std::string etcd = {};  // a coordinator's URL for etcd's clients, if it serves them
 };
 
 struct ClusterFile {

@@ -122,7 +122,8 @@ void Supervisor::write_file() {
   file.tls = plan_.tls;
   for (const auto& child : children_) {
     const PlannedProcess& plan = *child->plan;
-    file.processes.push_back({plan.role, plan.id, child->id, plan.address, plan.log, plan.command});
+    file.processes.push_back(
+        {plan.role, plan.id, child->id, plan.address, plan.log, plan.command, plan.etcd});
   }
   const Status written = write_cluster_file(disk_, plan_.directory, file);
   if (!written.ok()) {

@@ -316,9 +316,19 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
                     fmt::format("quorum {}/{}, ballot {}", view.coordinators_alive(),
                                 view.coordinators(), view.json["quorum"]["ballot"].as_int())});
   }
+  std::string etcd_urls;
+  for (const ClusterProcess* process : target.file->of_role("coordinator")) {
+    etcd_urls += (etcd_urls.empty() ? "" : ",") + process->etcd;
+  }
+  const auto print_rows = [&rows, &etcd_urls] {
+    std::fputs(table(rows).c_str(), stdout);
+    if (!etcd_urls.empty()) {
+      std::printf(" etcd API      %s\n", etcd_urls.c_str());
+    }
+  };
   const auto masters = addresses_of(target, "master");
   if (masters.empty()) {
-    std::fputs(table(rows).c_str(), stdout);
+    print_rows();
     std::printf(" logs          %s/logs    ready in %s\n%s\n", short_path(target.directory).c_str(),
                 span_in_words(millis).c_str(),
                 as_typed(" try:  synod zk set -c /config/limit 100      synod status      "
@@ -332,7 +342,7 @@ void print_ready(Session& session, const ClusterView& view, const Target& target
     rows.push_back({"agents", members(target, "agent", ""),
                     shares_of(view) + found_by_agents(session, target)});
   }
-  std::fputs(table(rows).c_str(), stdout);
+  print_rows();
   std::printf(" console       %s%s   logs  %s/logs    ready in %s\n",
               http::scheme_of(session.tls()), masters.front().c_str(),
               short_path(target.directory).c_str(), span_in_words(millis).c_str());

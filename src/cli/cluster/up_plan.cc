@@ -23,6 +23,8 @@ struct Ports {
 };
 
 constexpr std::int64_t members_max = 9;  // of one role on one machine
+// etcd's API is served this far behind each client port: there is room for as many coordinators.
+constexpr std::int64_t etcd_port_offset = 5;
 constexpr std::int64_t task_ports = 1000;
 
 Ports ports_from(std::int64_t base) {
@@ -152,7 +154,21 @@ class Planner {
           data, client_port(ports_.client + i), ports_.client + i, servers);
       plan_.files[data + "/myid"] = std::to_string(i + 1) + "\n";
       add("coordinator", id, ports_.client + i, {"coordinator", "--config", data + "/zoo.cfg"});
+      if (options_.coordinators <= etcd_port_offset) {
+        serve_etcd(ports_.client + etcd_port_offset + i, plan_.files[data + "/zoo.cfg"]);
+      }
     }
+  }
+
+  // For the coordinator that was added last.
+  void serve_etcd(std::int64_t port, std::string& zoo_config) {
+    zoo_config += fmt::format("synod.etcd.port={}\nsynod.etcd.localUsers={}\n", port,
+                              options_.local.empty() ? "owner" : options_.local);
+    if (options_.secure) {
+      zoo_config += fmt::format("synod.etcd.certFile={}\nsynod.etcd.trustedCaFile={}\n",
+                                in_tls("server.pem"), in_tls("authority.pem"));
+    }
+    plan_.processes.back().etcd = (options_.secure ? "https://" : "http://") + at(port);
   }
 
   // How people call the servers, for the page.

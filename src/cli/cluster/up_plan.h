@@ -44,6 +44,7 @@ struct PlannedProcess {
   std::string log;
   std::vector<std::string> command;
   std::string work_directory;
+  std::string etcd = {};  // a coordinator's URL for etcd's clients
 };
 
 struct AgentShare {

@@ -229,7 +229,7 @@ constexpr CommandInfo zookeeper_commands[] = {
      "synod backup --config /etc/synod/zoo.cfg --to /backup/synod"},
     {"restore", "", "restore a backup to a point in time, as a new ensemble",
      "synod restore --from /backup/synod --to /srv/restored"},
-    {"import", "", "convert the data directory of Apache ZooKeeper into a coordinator's",
+    {"import", "", "convert Apache ZooKeeper's data, or an etcd snapshot, into a coordinator's",
      "synod import --from /var/lib/zookeeper --to /srv/coordinator"},
     {"mirror", "", "replicate a live Apache ZooKeeper ensemble, then replace it",
      "synod mirror --zk zk1:2181,zk2:2181,zk3:2181 --to /srv/coordinator"},

@@ -122,6 +122,12 @@ Result<int> export_data(const ExportFlags& flags) {
   }
   SYNOD_TRY(write_file(disk, directory, replayed.state));
   say_what_it_is(flags, replayed.state);
+  if (replayed.state.keys() != nullptr) {
+    std::fputs(
+        "synod export: the keys of etcd's API are not exported; save them with etcdctl snapshot "
+        "save\n",
+        stderr);
+  }
   return exit_success;
 }
 
