@@ -52,7 +52,9 @@ PAGES = [
          skipped={'synod quota /shop guaranteed': 'needs ten CPUs'}),
     Page('docs/audit-log.md', skipped={'journalctl': 'needs systemd'}),
     Page('docs/tls.md', skipped={'synod master': PLACEHOLDER, 'synod ps': 'needs the host h1',
-                                 'curl': 'needs the host h1', 'synod zk': 'needs the host h1'}),
+                                 'curl': 'needs the host h1', 'synod zk': 'needs the host h1',
+                                 'synod tls auto': 'in certificates.py', 'synod tls revoke': 'in certificates.py',
+                                 'synod tls rotate': 'in certificates.py'}),
     # Last: it kills the leading master.
     Page('README.md', before={'build/synod run': 'mkdir build && ln -s "$(command -v synod)" build/synod'},
          skipped={'./dev': 'the cluster is running already'}),
