@@ -17,6 +17,7 @@ int coordinator_main(const std::vector<std::string>& arguments);
 int data_main(const std::vector<std::string>& arguments);
 int dataplane_main(const std::vector<std::string>& arguments);
 int doctor_main(const std::vector<std::string>& arguments);
+int ensemble_main(const std::vector<std::string>& arguments);
 int down_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
 int exec_main(const std::vector<std::string>& arguments);
@@ -86,6 +87,7 @@ std::span<const Command> commands() {
       {"data", data_main},
       {"dataplane", dataplane_main},
       {"doctor", doctor_main},
+      {"ensemble", ensemble_main},
       {"down", down_main},
       {"drain", drain_main},
       {"exec", exec_main},

@@ -290,7 +290,8 @@ class Leave {
     }
     return Error{ErrorCode::permission_denied,
                  "this machine has data that exists nowhere else:" + found +
-                     "\nCopy it away, then type: synod leave --lose-data"};
+                     "\nMove volumes with: synod volume move APP AGENT. Or copy it away, then "
+                     "type: synod leave --lose-data"};
   }
 
   std::string agent_work_dir() const {

@@ -31,6 +31,7 @@ std::vector<std::string> volumes_with_data(const std::string& work_dir) {
   std::vector<std::string> found;
   find_volumes(work_dir + "/volumes", 1, &found);     // NAME
   find_volumes(work_dir + "/persistent", 2, &found);  // ROLE/ID
+  find_volumes(work_dir + "/members", 1, &found);     // of managed ensembles
   std::sort(found.begin(), found.end());
   return found;
 }

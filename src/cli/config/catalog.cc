@@ -221,7 +221,21 @@ constexpr VerbInfo verbs_of_data[] = {
      "synod data recover --dir /var/lib/synod/coordinator"},
 };
 
+constexpr VerbInfo verbs_of_ensemble[] = {
+    {"create", "NAME", "create an ensemble, and wait until all its members vote",
+     "synod ensemble create shop/zk --members 3"},
+    {"list ls", "", "list ensembles", "synod ensemble list"},
+    {"show describe", "NAME", "show an ensemble's state, addresses and members",
+     "synod ensemble show shop/zk -o json"},
+    {"scale", "NAME N", "change the number of members", "synod ensemble scale shop/zk 5"},
+    {"restart", "NAME", "restart its members one at a time, with the installed release",
+     "synod ensemble restart shop/zk"},
+    {"delete rm remove", "NAME", "delete an ensemble", "synod ensemble delete --wipe shop/zk"},
+};
+
 constexpr CommandInfo zookeeper_commands[] = {
+    {"ensemble", "", "run ZooKeeper-compatible ensembles on the cluster",
+     "synod ensemble create shop/zk", verbs_of_ensemble},
     {"zk", "", "read and write znodes, as a ZooKeeper client", "synod zk ls /", verbs_of_zk},
     {"data", "", "check or repair a coordinator's data directory",
      "synod data verify --dir /var/lib/synod/coordinator", verbs_of_data},

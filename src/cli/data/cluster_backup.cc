@@ -375,7 +375,7 @@ class ClusterBackup {
       std::printf(" keep     the CA's directory, for the certificates of new machines\n");
     }
     std::printf(
-        " lacks    volumes (synod volume backup), task logs, the audit log and "
+        " lacks    volumes (synod volume backup), managed ensembles, task logs, the audit log and "
         "/etc/synod/synod.conf\n%s",
         lacks_keys ? " lacks    the key of some secrets, which that machine did not have\n" : "");
   }

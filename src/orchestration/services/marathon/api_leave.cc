@@ -110,7 +110,9 @@ void Api::leave(const http::Request& request, http::Responder responder) {
   }
   json::Value apps = json::Value::array();
   for (const auto& [name, entry] : core_.apps()) {
-    if (only_asks ? has_data_on(entry, agent) : core::Core::leaves(entry, agent)) {
+    // The app of an ensemble's member is deleted once another member votes in its place.
+    const bool is_member = !core::ensemble_of(entry.app).empty() && entry.tasks_on.contains(agent);
+    if (only_asks ? has_data_on(entry, agent) : is_member || core::Core::leaves(entry, agent)) {
       apps.push(name);
     }
   }
