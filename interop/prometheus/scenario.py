@@ -266,7 +266,9 @@ class Scenario:
         for step in (self.healthy, self.dashboard, self.failing_workloads, self.scarce_resources, self.failing_agent,
                      self.elections, self.full_coordinators, self.no_quorum):
             step()
-        silent = self.prometheus.alerts - self.prometheus.fired
+        # These need TLS or a day. promtool tests the rules, and certificates.py and cluster_backup.py the metrics.
+        untried = {'SynodCertificateExpiring', 'SynodCertificateNotRenewed', 'SynodBackupOld'}
+        silent = self.prometheus.alerts - self.prometheus.fired - untried
         demand(not silent, f'no step makes these fire: {sorted(silent)}')
 
 

@@ -133,3 +133,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the ingress requests to {{ $labels.to }} fail."
+  - name: synod-upkeep
+    rules:
+      - alert: SynodCertificateExpiring
+        expr: min by (kind, name) (synod_certificate_expiry_timestamp_seconds{renewal="manual"}) - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.kind }} certificate {{ $labels.name }} expires within 30 days."
+      # With the default lifetime of 30 days, a certificate is renewed when 20 are left.
+      - alert: SynodCertificateNotRenewed
+        expr: min by (name) (synod_certificate_expiry_timestamp_seconds{renewal="automatic",kind="node"}) - time() < 15 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The automatic renewal of the certificate {{ $labels.name }} is overdue."
+      - alert: SynodBackupOld
+        expr: time() - max(synod_last_backup_timestamp_seconds) > 25 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of the cluster is older than 25 hours."

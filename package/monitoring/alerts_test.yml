@@ -231,3 +231,30 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, to: /web}
             exp_annotations: {summary: "10% of the ingress requests to /web fail."}
+
+  - name: certificates are announced by how they are renewed, and backups age
+    interval: 5m
+    input_series:
+      # They expire after 30 days and one hour, and after 15 days and one hour.
+      - {series: 'synod_certificate_expiry_timestamp_seconds{kind="node",name="h1",renewal="manual"}', values: 2595600x320}
+      - {series: 'synod_certificate_expiry_timestamp_seconds{kind="node",name="h2",renewal="automatic"}', values: 1299600x320}
+      - {series: synod_last_backup_timestamp_seconds, values: 0x320}
+    alert_rule_test:
+      - {eval_time: 1h, alertname: SynodCertificateExpiring}
+      - eval_time: 70m
+        alertname: SynodCertificateExpiring
+        exp_alerts:
+          - exp_labels: {severity: warning, kind: node, name: h1}
+            exp_annotations: {summary: "The node certificate h1 expires within 30 days."}
+      - {eval_time: 2h, alertname: SynodCertificateNotRenewed}
+      - eval_time: 130m
+        alertname: SynodCertificateNotRenewed
+        exp_alerts:
+          - exp_labels: {severity: warning, name: h2}
+            exp_annotations: {summary: "The automatic renewal of the certificate h2 is overdue."}
+      - {eval_time: 25h, alertname: SynodBackupOld}
+      - eval_time: 26h
+        alertname: SynodBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "The last backup of the cluster is older than 25 hours."}
