@@ -25,6 +25,10 @@ context.load_cert_chain(sys.argv[2])
 print(urllib.request.urlopen(sys.argv[3], context=context, timeout=10).read().decode())'''
 
 
+def openssl(*words: str, given: str = '') -> str:
+    return subprocess.run(['openssl', *words], input=given, capture_output=True, text=True, check=True).stdout
+
+
 class Story:
     def __init__(self, machines: Machines, days: int) -> None:
         self.m = machines
@@ -82,11 +86,11 @@ class Story:
     def expired_copy(self, name: str) -> str:
         """Its last day was yesterday."""
         path = f'{self.m.directory}/expired-{name}.pem'
-        signed = subprocess.run(['openssl', 'x509', '-in', self.pem(name), '-CA', self.pem('authority'), '-CAkey',
-                                 self.ca + '/authority.key', '-days', '-1'], capture_output=True, text=True, check=True)
-        key = subprocess.run(['openssl', 'pkey', '-in', self.pem(name)], capture_output=True, text=True, check=True)
+        request = openssl('x509', '-in', self.pem(name), '-x509toreq', '-key', self.pem(name), '-copy_extensions=copy')
+        signed = openssl('x509', '-req', '-CA', self.pem('authority'), '-CAkey', self.ca + '/authority.key',
+                         '-days', '-1', '-copy_extensions=copy', given=request)
         with open(path, 'w') as out, open(self.pem('authority')) as authority:
-            out.write(key.stdout + signed.stdout + authority.read())
+            out.write(openssl('pkey', '-in', self.pem(name)) + signed + authority.read())
         return path
 
     def is_healthy(self) -> None:

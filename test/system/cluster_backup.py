@@ -68,6 +68,8 @@ def of_synod_up(synod: str) -> None:
         gets_the_secret(output)
         for address in old.addresses('coordinator'):
             expect('metrics', metrics_at('127.0.0.2:' + address.rsplit(':', 1)[1]), 'znode_count')
+        etcd = old.of_role('coordinator')[0]['etcd'].removeprefix('http://')
+        call(etcd, 'POST', '/v3/kv/put', {'key': 'aw==', 'value': 'dg=='})
         expect('doctor', str(doctor_says(old, 'backup')), "False, 'synod cluster backup FILE")
         for _ in range(3):
             expect('the backup', old.run('cluster', 'backup', kept, '--keep', '2').stdout, '1 app, .* 1 secret')
@@ -94,6 +96,8 @@ def of_synod_up(synod: str) -> None:
             expect('data in the way', old.run('cluster', 'restore', files[1], password, check=False).stderr, 'holds')
             new.run('cluster', 'restore', files[1], password, f'--base-port={new.base_port}')
             gets_the_secret(output)
+            etcd = new.of_role('coordinator')[0]['etcd'].removeprefix('http://')
+            expect("etcd's keys", str(call(etcd, 'POST', '/v3/kv/range', {'key': 'aw=='})), 'dg==')
         finally:
             new.__exit__(None, None, None)
 
