@@ -18,6 +18,7 @@ int data_main(const std::vector<std::string>& arguments);
 int dataplane_main(const std::vector<std::string>& arguments);
 int doctor_main(const std::vector<std::string>& arguments);
 int ensemble_main(const std::vector<std::string>& arguments);
+int etcd_main(const std::vector<std::string>& arguments);
 int down_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
 int exec_main(const std::vector<std::string>& arguments);
@@ -88,6 +89,7 @@ std::span<const Command> commands() {
       {"dataplane", dataplane_main},
       {"doctor", doctor_main},
       {"ensemble", ensemble_main},
+      {"etcd", etcd_main},
       {"down", down_main},
       {"drain", drain_main},
       {"exec", exec_main},

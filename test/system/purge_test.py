@@ -8,7 +8,7 @@ import unittest
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / 'package/scripts/postrm'
 
 
-def purge(files, directories=()):
+def purge(files, directories=(), mounted=False):
     """The files that remain, and what the script printed."""
     with tempfile.TemporaryDirectory() as root:
         state = pathlib.Path(root, 'var/lib/synod')
@@ -20,7 +20,9 @@ def purge(files, directories=()):
         script = SCRIPT.read_text()
         for path in ('/var/lib/synod', '/etc/synod', '/run/systemd'):
             script = script.replace(path, root + path)
-        said = subprocess.run(['sh', '-c', script, 'postrm', 'purge'], capture_output=True, text=True, check=True)
+        front = ['unshare', '-rm', 'sh', '-c', 'mount --bind "$0" "$0" && exec "$@"', state] if mounted else []
+        said = subprocess.run([*front, 'sh', '-c', script, 'postrm', 'purge'], capture_output=True, text=True,
+                              check=True)
         left = sorted(str(path.relative_to(state)) for path in state.rglob('*') if path.is_file())
         return left if state.exists() else None, said.stdout + said.stderr
 
@@ -35,6 +37,10 @@ class Purge(unittest.TestCase):
         left, said = purge([*data, 'secrets.key', 'agent/meta/journal'])
         self.assertEqual(left, data)
         self.assertEqual(said.count('holds volumes with data'), 3)
+
+    @unittest.skipIf(subprocess.run(['unshare', '-rm', 'true'], capture_output=True).returncode, 'no namespaces')
+    def test_a_mount_point_is_emptied(self):
+        self.assertEqual(purge(['secrets.key', 'coordinator/log/1'], mounted=True), ([], ''))
 
 
 if __name__ == '__main__':

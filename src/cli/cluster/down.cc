@@ -12,6 +12,7 @@
 #include "cli/config/flags.h"
 #include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
+#include "orchestration/containerizer/network.h"
 
 namespace synod::cli {
 namespace {
@@ -79,10 +80,25 @@ bool wait_until(Session& session, Duration patience, const std::function<bool()>
   return true;
 }
 
+// What all bridged containers share goes with the last one, and no agent is left to see to that.
+void remove_container_rules(Session& session) {
+  ports::Processes& processes = session.machine().processes();
+  ports::ProcessSpec spec;
+  // The kernel removes an ended container's interface a moment later.
+  spec.argv = {"/bin/sh", "-c",
+               "for _ in 1 2 3 4 5 6 7 8 9 10; do (" + containerizer::disconnect_script("") +
+                   "); nft list table ip synod || exit 0; sleep 0.1; done"};
+  spec.env = {{"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}};
+  if (const auto child = processes.spawn(session.lane(), spec); child.ok()) {
+    wait_until(session, task_patience, [&] { return !processes.alive((*child)->id()); });
+  }
+}
+
 }  // namespace
 
 bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups) {
-  cgroups.note(left());
+  const auto before = left();
+  cgroups.note(before);
   // Executors end their task with its grace and note its exit status in a file. Then they would
   // wait for an agent to tell; there is none any more.
   signal_all(session, left(), SIGTERM);
@@ -98,6 +114,10 @@ bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups)
   }
   // The kernel may count an ended process for a moment longer.
   wait_until(session, task_patience, [&] { return cgroups.remove_all(session.machine().disk()); });
+  if (std::ranges::any_of(before,
+                          [](const auto& one) { return one.env.contains("SYNOD_NETWORK"); })) {
+    remove_container_rules(session);
+  }
   return true;
 }
 

@@ -262,6 +262,8 @@ constexpr VerbInfo verbs_of_ingress[] = {
 constexpr CommandInfo server_commands[] = {
     {"coordinator", "", "run a coordinator: a ZooKeeper-compatible server",
      "synod coordinator --config /etc/synod/zoo.cfg"},
+    {"etcd", "", "run a coordinator from etcd's flags: an etcd-compatible server",
+     "synod etcd --name m1 --data-dir /var/lib/synod/m1"},
     {"master", "", "run a master: a Mesos-compatible resource manager",
      "synod master --zk zk://10.0.0.1:2181/mesos"},
     {"agent", "", "run an agent, which runs tasks on this machine",
