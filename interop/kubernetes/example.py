@@ -37,7 +37,8 @@ def main() -> None:
                            stdout=subprocess.DEVNULL)
         port = free_base_port()
         try:
-            synod('up', '--base-port', str(free_base_port()), '--masters', '1', '--agents', '1', '--services', '1')
+            synod('up', '--detach', '--base-port', str(free_base_port()),
+                  '--masters', '1', '--agents', '1', '--services', '1')
             with open(f'{directory}/cluster/cluster.json') as f:
                 urls = ','.join(process['etcd'] for process in json.load(f)['processes'] if 'etcd' in process)
             subprocess.run([f'{ROOT}/examples/kubernetes/prepare', f'{directory}/kubernetes', urls, str(port)],
