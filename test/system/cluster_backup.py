@@ -68,6 +68,7 @@ def of_synod_up(synod: str) -> None:
         gets_the_secret(output)
         for address in old.addresses('coordinator'):
             expect('metrics', metrics_at('127.0.0.2:' + address.rsplit(':', 1)[1]), 'znode_count')
+        expect('a place for the list of coordinators', str(old.of_role('services')[0]['command']), '--work_dir=')
         etcd = old.of_role('coordinator')[0]['etcd'].removeprefix('http://')
         call(etcd, 'POST', '/v3/kv/put', {'key': 'aw==', 'value': 'dg=='})
         expect('doctor', str(doctor_says(old, 'backup')), "False, 'synod cluster backup FILE")
@@ -152,6 +153,7 @@ class Joined:
         expect('on an agent', self.on(2, 'cluster', 'backup', file, code=1), 'pass --auth')
         self.on(2, 'cluster', 'backup', file, '--auth', self.auth)
         self.on(1, 'cluster', 'backup', file + '.local')
+        m.on(3, 'cluster', 'backup', file + '.far', '--auth', self.auth, '--master', m.switch.address(1))
         told = m.on(1, 'backup', '--config', m.folder(1) + '/c1/zoo.cfg', '--to', backup)
         if 'not running' in told:
             raise Failed(f'a coordinator with TLS is taken to be down: {told}')

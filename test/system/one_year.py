@@ -158,7 +158,7 @@ class Year:
         lost.lose_power()
         self.nodes.remove(lost)
         here = self.nodes[0]
-        synod(here, 'drain', '--gone', lost.address, within=60)
+        synod(here, 'drain', '--gone', str(lost), within=60)
         number = shows(here, rf'server\.(\d+)={lost.address}:', 'zk', 'config', within=15)[1]
         synod(here, 'zk', 'reconfig', '--remove', number, '--auth', self.auth)
         self.at_desk('tls', 'revoke', str(lost))

@@ -410,6 +410,23 @@ class ClusterBackup {
   std::int64_t zxid_ = 0;
 };
 
+// A master that was named knows the coordinators.
+Result<Target> target_with_coordinators(Session& session, const TargetOptions& options) {
+  SYNOD_TRY_ASSIGN(Target target, find_target(session, options));
+  if (!target.zk.empty()) {
+    return target;
+  }
+  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, target));
+  std::string servers;
+  for (const json::Value& one : view.json["coordinators"].items()) {
+    servers += (servers.empty() ? "" : ",") + std::string(one["address"].as_string());
+  }
+  TargetOptions named = options;
+  named.master.clear();
+  named.zk = "zk://" + servers + "/mesos";
+  return servers.empty() ? Result<Target>(target) : find_target(session, named);
+}
+
 int back_up_cluster(const ClusterFlags& flags) {
   if (const char* order = std::getenv(backup_order_variable)) {
     return serve_backup_order(order);
@@ -419,7 +436,7 @@ int back_up_cluster(const ClusterFlags& flags) {
                 {ErrorCode::invalid_argument, "FILE must be a file: it is read back to verify it"});
   }
   Session session(LogLevel::error, machine::Others::nothing);
-  const auto target = find_target(session, flags.target);
+  const auto target = target_with_coordinators(session, flags.target);
   const Status done = target.ok() ? ClusterBackup(session, *target, flags).run() : target.error();
   return done.ok() ? exit_success : fail("cluster", done.error());
 }
