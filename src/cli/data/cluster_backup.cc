@@ -423,7 +423,7 @@ Result<Target> target_with_coordinators(Session& session, const TargetOptions& o
   }
   TargetOptions named = options;
   named.master.clear();
-  named.zk = "zk://" + servers + "/mesos";
+  named.zk = "zk://" + servers + "/mesos" + (target.tls.empty() ? "" : "?tls=" + target.tls);
   return servers.empty() ? Result<Target>(target) : find_target(session, named);
 }
 
