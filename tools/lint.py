@@ -58,7 +58,7 @@ THIRD_PARTY = [
     (r'boost/', {'platform/http'}),
     (r'openssl/', {'coordination/coordinator/zookeeper', 'platform/access', 'platform/machine',
         'platform/machine/crypto', 'coordination/coordinator/etcd', 'coordination/etcdwire'}),
-    (r'nghttp2/', {'platform/http'}),
+    (r'nghttp2/', {'platform/http', 'network/proxy'}),
     (r'spdlog/', {'platform/machine'}),
     (r'(gssapi|krb5|cjose)/', {'platform/machine/crypto'}),
     (r'google/protobuf/', {'network/names/ads', 'orchestration/agent', 'orchestration/containerizer',
