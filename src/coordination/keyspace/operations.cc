@@ -6,10 +6,19 @@
 
 namespace synod::keyspace {
 
+// A transaction is applied in one step on every replica: it may read each key once, and a million
+// more.
+bool Store::can_read(const KeyRange& keys, Plan& plan) const {
+  constexpr std::int64_t extra_keys_read_max = 1'000'000;
+  plan.keys_read += keys.is_single() ? 1 : history_.index().count_live(keys);
+  return plan.keys_read <= history_.index().live() + extra_keys_read_max;
+}
+
 // The compares of nested transactions see the state before the whole, as in etcd.
 Failure Store::prepare(const Caller& caller, const Op& op, Plan& plan) const {
   if (const auto* range = std::get_if<Range>(&op.request)) {
-    return history_.check_readable(range->revision);
+    return can_read(range->keys, plan) ? history_.check_readable(range->revision)
+                                       : Failure::too_many_ops;
   }
   if (const auto* request = std::get_if<Put>(&op.request)) {
     plan.growth_bytes += request->key.size() + request->value.size() + record_cost_bytes;
@@ -26,6 +35,11 @@ Failure Store::prepare(const Caller& caller, const Op& op, Plan& plan) const {
     return check_lease_keys(caller, request->lease, Access::write);
   }
   if (const auto* txn = std::get_if<Txn>(&op.request)) {
+    for (const Compare& compare : txn->compares) {
+      if (!can_read(compare.keys, plan)) {
+        return Failure::too_many_ops;
+      }
+    }
     const bool succeeded = holds(history_, *txn);
     plan.branches.push_back(succeeded);
     for (const Op& child : succeeded ? txn->success : txn->failure) {

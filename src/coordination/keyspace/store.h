@@ -68,6 +68,7 @@ class Store {
     std::vector<bool> branches;
     std::size_t taken = 0;
     std::uint64_t growth_bytes = 0;
+    std::int64_t keys_read = 0;
     Revision revision = 0;  // of its writes
     bool answers = true;
   };
@@ -78,6 +79,7 @@ class Store {
   Failure change_users(const AuthChange& change);
   Failure check_room(const Command& command, std::uint64_t growth_bytes);
 
+  bool can_read(const KeyRange& keys, Plan& plan) const;
   Failure prepare(const Caller& caller, const Op& op, Plan& plan) const;
   OpResult run(Op& op, Plan& plan);
   OpResult run_read(const Op& op, Plan& plan) const;

@@ -159,6 +159,20 @@ TEST(Store, ATransactionThatFailsChangesNothing) {
   EXPECT_EQ(store.history().revision(), 1);
 }
 
+TEST(Store, TheWorkOfATransactionIsBounded) {
+  Store store;
+  for (int i = 0; i < 2000; ++i) {
+    run(store, put(std::to_string(i), ""));
+  }
+  Txn inner;
+  inner.compares.assign(40, {.keys = {"0", "a"}, .value = {}});
+  Txn txn;
+  txn.success.assign(40, Op{inner});
+  EXPECT_EQ(validate(Op{txn}, 128), Failure::too_many_ops);
+  EXPECT_EQ(run(store, Op{txn}).failure, Failure::too_many_ops);
+  EXPECT_EQ(run(store, Op{inner}).failure, Failure::none);
+}
+
 TEST(Store, TheQuotaCountsHistoryAndItsAlarmStaysUntilItIsCleared) {
   Store store;
   const Bytes value(1000, 'x');

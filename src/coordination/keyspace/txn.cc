@@ -40,6 +40,22 @@ Failure validate_fields(const Op& op, std::size_t ops_max) {
   return Failure::none;
 }
 
+// The limit of each list alone would allow tens of thousands in a few levels.
+constexpr std::size_t tree_ops_factor = 4;
+
+std::size_t count_ops(const Op& op) {
+  std::size_t count = 0;
+  if (const auto* txn = std::get_if<Txn>(&op.request)) {
+    count = txn->compares.size();
+    for (const std::vector<Op>* branch : {&txn->success, &txn->failure}) {
+      for (const Op& child : *branch) {
+        count += 1 + count_ops(child);
+      }
+    }
+  }
+  return count;
+}
+
 // What an operation may write.
 struct Footprint {
   std::set<ByteView> puts;
@@ -106,6 +122,9 @@ Failure validate(const Op& op, std::size_t ops_max) {
   const Failure failure = validate_fields(op, ops_max);
   if (failure != Failure::none || !std::holds_alternative<Txn>(op.request)) {
     return failure;
+  }
+  if (count_ops(op) / tree_ops_factor > ops_max) {
+    return Failure::too_many_ops;
   }
   Footprint all;
   return collect_writes(op, all) ? Failure::none : Failure::duplicate_key;
