@@ -116,6 +116,7 @@ class Http2Client final : public ports::StreamHandler {
     flush();
   }
   void say(const Bytes& bytes) { stream_->write(bytes); }
+  std::size_t unsent(std::int32_t id) { return bodies_[id].first.size(); }
   bool is_connected() const { return stream_ != nullptr; }
 
   void on_bytes(ByteView bytes) override {

@@ -19,7 +19,7 @@ class EtcdGrpc : public testing::Test {
  protected:
   EtcdGrpc() {
     sim::SimMachine& machine = world.add_machine({.name = "m", .address = "10.0.0.1"});
-    machine.start("coordinator", [](sim::SimProcess& p) {
+    server = &machine.start("coordinator", [](sim::SimProcess& p) {
       NodeOptions options;
       options.config =
           parse_zoo_config(
@@ -79,6 +79,7 @@ class EtcdGrpc : public testing::Test {
   }
 
   sim::World world{{}};
+  sim::SimProcess* server = nullptr;
   sim::SimProcess* process = nullptr;
   http::Http2Client* client = nullptr;
   http::GrpcReader reader{1 << 24};
@@ -142,6 +143,41 @@ TEST_F(EtcdGrpc, ATransactionCannotMultiplyItsResponseWithoutBound) {
     txn.sized(2, Writer().sized(1, Writer().bytes(1, "a").bytes(2, "z").take()).take());
   }
   EXPECT_EQ(call("KV/Txn", txn.take()), "8");
+}
+
+TEST_F(EtcdGrpc, WithoutALoginNothingReachesTheLog) {
+  const Bytes no_password = Writer().flag(1, true).take();
+  ASSERT_EQ(call("Auth/UserAdd", Writer().bytes(1, "root").sized(3, no_password).take()), "0");
+  ASSERT_EQ(call("Auth/UserGrantRole", Writer().bytes(1, "root").bytes(2, "root").take()), "0");
+  ASSERT_EQ(call("Auth/AuthEnable", ""), "0");
+  const std::uint64_t digest = server->program<Node>()->shared().state.digest();
+  EXPECT_EQ(call("KV/Put", Writer().bytes(1, "a").take()), "3");
+  EXPECT_EQ(call("Lease/LeaseGrant", ""), "3");
+  EXPECT_EQ(server->program<Node>()->shared().state.digest(), digest);
+  EXPECT_EQ(call("Cluster/MemberList", ""), "0");
+}
+
+TEST_F(EtcdGrpc, AStreamWhoseClientReadsNothingIsNotReadEither) {
+  process->machine().start("slow", [this](sim::SimProcess& p) {
+    auto made = std::make_shared<http::Http2Client>(p.main_lane(), p.network(),
+                                                    ports::Address{"10.0.0.1", 2379}, 0);
+    process = &p;
+    client = made.get();
+    return made;
+  });
+  world.run_for(Duration::seconds(1));
+  const std::int32_t id = begin("Lease/LeaseKeepAlive", "", false);
+  const std::int32_t watch = begin("Watch/Watch", "", false);
+  // Each is answered with a refusal of some 80 bytes.
+  const Bytes refused = http::grpc_message(Writer().sized(1, Writer().number(3, -1).take()).take());
+  Bytes flood;
+  while (flood.size() < 1'000'000) {
+    flood += refused;
+  }
+  process->main_lane().post([&] { client->go_on(watch, flood, false); });
+  world.run_for(Duration::seconds(2));
+  EXPECT_GT(client->unsent(watch), 100'000U);
+  EXPECT_EQ(client->unsent(id), 0U);
 }
 
 TEST(EtcdCredentials, ATokenHoldsForItsKeyAndItsTime) {

@@ -119,19 +119,34 @@ class Service::Parts {
     if (is_draining_ || (call.requires_leader && context_.edge.lost_leader())) {
       return call.fail(is_draining_ ? keyspace::Failure::stopped : keyspace::Failure::no_leader);
     }
-    const bool is_identified = method == etcdwire::MethodId::authenticate ||
-                               identify(arrival.request, is_current, call.caller);
+    const keyspace::Failure unknown = check_caller(arrival, is_current);
     const bool needs_no_quorum =
         method == etcdwire::MethodId::status || method == etcdwire::MethodId::health;
-    if (is_identified && (context_.edge.has_caught_up() || needs_no_quorum)) {
+    if (unknown == keyspace::Failure::none && (context_.edge.has_caught_up() || needs_no_quorum)) {
       return call.method().streams_requests() ? open_stream(arrival) : serve_unary(arrival);
     }
     if (is_current) {
-      return call.fail(keyspace::Failure::invalid_token);
+      return call.fail(unknown);
     }
     context_.edge.barrier([this, arrival = std::move(arrival)](keyspace::Failure failure) mutable {
       failure != keyspace::Failure::none ? arrival.call->fail(failure)
                                          : admit(std::move(arrival), true);
+    });
+  }
+
+  // Before anything of the call reaches the log or opens a stream. Apply checks again.
+  keyspace::Failure check_caller(const Arrival& arrival, bool is_current) const {
+    using enum etcdwire::MethodId;
+    const etcdwire::MethodId method = arrival.call->method().id;
+    if (method == authenticate || method == auth_status || method == member_list ||
+        method == health) {
+      return keyspace::Failure::none;
+    }
+    if (!identify(arrival.request, is_current, arrival.call->caller)) {
+      return keyspace::Failure::invalid_token;
+    }
+    return context_.edge.read([&arrival](const keyspace::Store& store) {
+      return store.users().check_known(arrival.call->caller);
     });
   }
 
@@ -228,22 +243,25 @@ class Service::Parts {
       return open.received_all();
     }
     const auto reader = std::make_shared<http::GrpcReader>(context_.options.request_bytes_max);
-    arrival.body.read(scope_.wrap([this, id = open.id, reader](ByteView piece) {
-      if (OpenCall* same = context_.find(id)) {
-        reader->feed(piece);
-        while (const std::optional<Bytes> message = reader->next()) {
-          receive(*same, *message);
-        }
-        if (reader->trouble() != http::GrpcStatus::ok) {
-          fail_framing(same->call(), reader->trouble());
-        }
-      }
-    }),
-                      scope_.wrap([this, id = open.id] {
-                        if (OpenCall* same = context_.find(id)) {
-                          same->received_all();
-                        }
-                      }));
+    arrival.body.read(
+        scope_.wrap([this, id = open.id, reader, body = arrival.body](ByteView piece) {
+          if (OpenCall* same = context_.find(id)) {
+            reader->feed(piece);
+            while (const std::optional<Bytes> message = reader->next()) {
+              receive(*same, *message);
+            }
+            if (reader->trouble() != http::GrpcStatus::ok) {
+              fail_framing(same->call(), reader->trouble());
+            } else if (!same->call().has_room()) {  // each request has a response
+              paused_.emplace(id, body).first->second.pause();
+            }
+          }
+        }),
+        scope_.wrap([this, id = open.id] {
+          if (OpenCall* same = context_.find(id)) {
+            same->received_all();
+          }
+        }));
   }
 
   void receive(OpenCall& open, ByteView bytes) const {
@@ -259,6 +277,7 @@ class Service::Parts {
     const Instant now = lane().now();
     wake();
     context_.edge.tick();
+    resume_streams();
     for (const auto& [id, open] : context_.open) {
       if (open->call().requires_leader && context_.edge.lost_leader()) {
         open->call().fail(keyspace::Failure::no_leader);
@@ -274,6 +293,18 @@ class Service::Parts {
       if (does_chores_) {
         publish_url();
         compact_old_history(now);
+      }
+    }
+  }
+
+  void resume_streams() {
+    for (auto it = paused_.begin(); it != paused_.end();) {
+      const OpenCall* open = context_.find(it->first);
+      if (open != nullptr && !open->call().has_room()) {
+        ++it;
+      } else {
+        it->second.resume();
+        it = paused_.erase(it);
       }
     }
   }
@@ -327,6 +358,7 @@ class Service::Parts {
   const bool does_chores_;
   Instant chores_at_;
   std::deque<std::pair<Instant, keyspace::Revision>> samples_;
+  std::map<std::uint64_t, http::RequestBody> paused_;  // by the id of their OpenCall
   bool is_draining_ = false;
   http::Server server_;  // goes before the calls, which then say nothing to their clients
   ports::Scope scope_;

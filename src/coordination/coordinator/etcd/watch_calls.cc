@@ -16,6 +16,7 @@ constexpr std::uint32_t compact_revision_field = 5;
 constexpr std::uint32_t cancel_reason_field = 6;
 constexpr std::uint32_t fragment_field = 7;
 constexpr std::int64_t no_watch_id = -1;
+constexpr std::size_t watches_max = 1'000'000;  // of one edge
 
 // As Go prints it: its client parses this.
 std::string reason_of(keyspace::Failure failure) {
@@ -121,7 +122,8 @@ class WatchStream final : public OpenCall {
     const std::string refusal =
         denied != keyspace::Failure::none ? reason_of(denied)
         : options.start < 0 ? std::string(etcdwire::error_of(keyspace::Failure::compacted).text)
-        : options.keys.is_empty() ? "mvcc: watcher range is empty"
+        : context_.watches.size() >= watches_max ? "too many watches"
+        : options.keys.is_empty()                ? "mvcc: watcher range is empty"
         : options.id != 0 && watches_.contains(options.id)
             ? "mvcc: duplicate watch ID provided on the WatchStream"
             : "";

@@ -43,6 +43,7 @@ class Watches {
   void run();
   void run_soon();
 
+  std::size_t size() const { return entries_.size(); }
   keyspace::Revision head() const { return head_; }
   // Whether the watcher's next event, if any, is the first after head().
   bool is_at_head(Id id) const;
