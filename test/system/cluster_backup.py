@@ -79,6 +79,9 @@ def of_synod_up(synod: str) -> None:
             raise Failed(f'--keep 2 has left {files}, and doctor says {doctor_says(old, "backup")}')
         wait_for('the metric', lambda: 'synod_last_backup_timestamp_seconds' in metrics_at(old.addresses('master')[0]),
                  interval=0.2)
+        key = old.directory + '/secrets.key'
+        os.rename(key, key + '.away')
+        expect('without the key', old.run('cluster', 'backup', kept, '--keep', '1', check=False).stderr, 'incomplete')
         with open(files[1], 'rb') as file:
             whole = file.read()
         if b'sleep 600' in whole or os.stat(files[1]).st_mode & 0o077:

@@ -22,12 +22,13 @@ from residents import call  # noqa: E402
 class App:
     """Each start adds a line to a file in its volume."""
 
-    def __init__(self, cluster: Cluster, name: str, image: str = '') -> None:
+    def __init__(self, cluster: Cluster, name: str, image: str = '', volume: str = '') -> None:
         self.cluster, self.name = cluster, name
         self.file = os.path.join(cluster.directory, name.replace('/', '_') + '.tar')
-        self.pattern = f'volumes/{name}' if image else f'persistent/synod/{name.replace("/", "?")}*'
+        volume = volume or name
+        self.pattern = f'volumes/{volume}' if image else f'persistent/synod/{name.replace("/", "?")}*'
         persistent = {'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}
-        container = ({'docker': {'image': image, 'parameters': [{'key': 'volume', 'value': f'{name}:/data'}]}}
+        container = ({'docker': {'image': image, 'parameters': [{'key': 'volume', 'value': f'{volume}:/data'}]}}
                      if image else {'type': 'MESOS', 'volumes': [persistent]})
         call(cluster.addresses('services')[0], 'POST', '/v2/apps',
              {'id': '/' + name, 'cpus': 0.1, 'mem': 64, 'container': container, 'taskKillGracePeriodSeconds': 0,
@@ -129,6 +130,16 @@ def outlive_their_agent(cluster: Cluster, saved: list[App], image: str) -> None:
     print(' the apps of a dead agent start again under their own names', flush=True)
 
 
+def replaces_no_other_apps_data(app: App, image: str) -> None:
+    elsewhere = 'a2' if app.agent() == 'a1' else 'a1'
+    app.cluster.run('drain', '--keep', app.agent())
+    other = App(app.cluster, 'other', image, volume=app.name)
+    other.has_started(1, elsewhere)
+    app.cluster.run('stop', 'other')
+    for words in (('move', elsewhere), ('restore', app.file, '--agent', elsewhere)):
+        expect(words[0], app.volume(*words, '--yes', code=1), 'other.1 has a volume named')
+
+
 def is_removed_after_its_app(app: App) -> None:
     agent = app.agent()
     refused = app.cluster.run('volume', 'rm', app.name, '--agent', agent, '--yes', check=False)
@@ -156,6 +167,7 @@ def main() -> int:
             is_saved_and_moved(app)
         outlive_their_agent(cluster, apps, image)
         if image:
+            replaces_no_other_apps_data(apps[1], image)
             is_removed_after_its_app(apps[1])
     return 0
 

@@ -199,11 +199,12 @@ Status ClusterCertificates::revoke(const std::string& name) {
       " all certificates named %s that exist now are revoked: running nodes reject new connections "
       "with them\n",
       name.c_str());
-  return {};
+  return check_agents_everywhere(
+      "still accepts it. Copy the lines `Revoked:` from another node's file to its file");
 }
 
-// Agents replace the files. A server on a machine without one would keep the old CA.
-Status ClusterCertificates::check_agents_everywhere() {
+// Agents replace the files. A server on a machine without one keeps its file as it is.
+Status ClusterCertificates::check_agents_everywhere(std::string_view consequence) {
   SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session_, target_));
   std::set<std::string> hosts;
   for (const json::Value& agent : view.json["agents"].items()) {
@@ -215,23 +216,26 @@ Status ClusterCertificates::check_agents_everywhere() {
       const std::string host = host_in(server["address"].as_string());
       if (!hosts.contains(host) && !flags_.force) {
         return Error{ErrorCode::busy,
-                     host +
-                         " runs a server but no agent, which would update its certificate. Install "
-                         "its new file yourself, and pass --force"};
+                     fmt::format("{} runs a server but no agent, so it {}, and pass --force", host,
+                                 consequence)};
       }
     }
   }
+  return {};
+}
+
+Status ClusterCertificates::check_rotatable() {
   if (target_.file && !target_.joined &&
       std::filesystem::exists(target_.directory + "/tls/server.pem")) {
     return Error{ErrorCode::unsupported, "the CA of a cluster of `synod up` cannot be rotated"};
   }
-  return {};
+  return check_agents_everywhere("would keep the old CA. Install its new file yourself");
 }
 
 // Until it is done, next/ holds the new CA; from its middle on, former/ holds the old one.
 Status ClusterCertificates::begin_rotation() {
   SYNOD_TRY(files_.open(false));
-  SYNOD_TRY(check_agents_everywhere());
+  SYNOD_TRY(check_rotatable());
   auto former = read_authority(files_.path("former"));
   auto next = read_authority(files_.path("next"));
   if (former.ok() && !next.ok()) {
@@ -279,7 +283,7 @@ Status ClusterCertificates::finish_rotation() {
         ErrorCode::busy,
         target_.tls + " is from before the rotation, and would stop working: use its new file"};
   }
-  SYNOD_TRY(check_agents_everywhere());
+  SYNOD_TRY(check_rotatable());
   SYNOD_TRY_ASSIGN(const std::int64_t revision, install_intermediate());
   SYNOD_TRY(await({.revision = revision, .by_all = true, .renewed = true}));
   SYNOD_TRY_ASSIGN(const json::Value answer,

@@ -51,7 +51,8 @@ class ClusterCertificates {
   Result<json::Value> ask(const json::Value& change = {});
   Result<std::int64_t> install_intermediate();
   Status await(const Confirmation& wanted);
-  Status check_agents_everywhere();
+  Status check_agents_everywhere(std::string_view consequence);
+  Status check_rotatable();
 
   Session& session_;
   const Target& target_;

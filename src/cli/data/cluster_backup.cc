@@ -170,6 +170,13 @@ class ClusterBackup {
     SYNOD_TRY_ASSIGN(NewFile file, fetch());
     SYNOD_TRY_ASSIGN(const OpenedBackup backup, open_backup(disk_, file.temporary_path(), login_));
     SYNOD_TRY(file.commit());
+    if (backup.manifest["lacks_keys"].as_bool()) {
+      report(backup);
+      return Error{
+          ErrorCode::corrupt,
+          "this backup is incomplete, so it does not count and no older one is deleted. Copy the "
+          "secrets key to all masters, or set the secrets again that cannot be decrypted"};
+    }
     const json::Value last = json::Value::object({{"format", 1}, {"at", backup.manifest["at"]}});
     SYNOD_TRY(write_node(last_backup_node, json::to_string(last)));
     report(backup);

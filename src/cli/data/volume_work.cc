@@ -161,11 +161,33 @@ Result<InstanceHome> VolumeWork::choose_home(std::int64_t instance,
   return home_on(*best);
 }
 
+// --yes is no consent to replace the data of another app.
+Status VolumeWork::check_name_is_free(const InstanceHome& agent, const AppVolume& volume) {
+  SYNOD_TRY_ASSIGN(const std::vector<StatefulApp> all, client_.apps());
+  const auto is_same = [&](const AppVolume& one) {
+    return one.is_named && one.name == volume.name;
+  };
+  for (const StatefulApp& other : all) {
+    for (const auto& [number, home] : other.homes) {
+      if (other.name != app_.name && home.agent_id == agent.agent_id &&
+          std::ranges::any_of(other.volumes, is_same)) {
+        return Error{ErrorCode::busy,
+                     fmt::format("{}.{} has a volume named {} on {}: choose another agent",
+                                 other.name, number, volume.name, agent.agent_name)};
+      }
+    }
+  }
+  return {};
+}
+
 // The path to upload to. On another agent a persistent volume begins as a seed, whatever is there.
 Result<std::string> VolumeWork::destination(const Change& change, const AppVolume& volume,
                                             bool replaces_own) {
   const std::string path = volume_path(app_, change.instance, volume);
   const InstanceHome own = home_of(change.instance);
+  if (volume.is_named && change.home.agent_id != own.agent_id) {
+    SYNOD_TRY(check_name_is_free(change.home, volume));
+  }
   std::vector<InstanceHome> affected;
   if (volume.is_named || change.home.agent_id == own.agent_id) {
     affected.push_back(change.home);
@@ -247,8 +269,8 @@ Status VolumeWork::stop_for(const std::vector<std::int64_t>& instances) {
 Status VolumeWork::apply(const std::vector<Change>& changes) {
   for (const Change& change : changes) {
     for (const Upload& upload : change.uploads) {
+      is_half_changed_ = true;  // also if only the answer is lost
       SYNOD_TRY(client_.commit(upload));
-      is_half_changed_ = true;
     }
     SYNOD_TRY(client_.place(app_.name, change.instance, change.home));
   }

@@ -56,6 +56,7 @@ class VolumeWork {
   Result<InstanceHome> choose_home(std::int64_t instance, const std::vector<Change>& earlier) const;
   Status check_room(const json::Value& agent, std::size_t instances) const;
   Result<std::string> destination(const Change& change, const AppVolume& volume, bool replaces_own);
+  Status check_name_is_free(const InstanceHome& agent, const AppVolume& volume);
   Status check_unshared(const std::vector<std::int64_t>& instances);
   Status upload_instance(ports::File& file, const json::Value& saved, Change* change);
   Status stop_for(const std::vector<std::int64_t>& instances);

@@ -328,7 +328,13 @@ class ClusterCa final : public master::Extension {
     }
     const machine::CertificateFacts own = node.certificates.front();
     std::erase_if(nodes_, [this](const auto& one) { return !is_recent(one.second); });
-    nodes_[std::string(asked["address"].as_string())] = std::move(node);
+    const std::string address(asked["address"].as_string());
+    // No node confirms in the place of another one that has reported lately.
+    const auto earlier = nodes_.find(address);
+    if (earlier == nodes_.end() || earlier->second.certificates.front().name == own.name ||
+        machine::is_revoked(record.trust.revoked, earlier->second.certificates.front())) {
+      nodes_[address] = std::move(node);
+    }
     json::Value answer = json::Value::object(
         {{"next_ms", std::max(node_poll_ms_min,
                               node_poll_ms_each * static_cast<std::int64_t>(nodes_.size()))}});

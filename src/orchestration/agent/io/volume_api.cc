@@ -52,7 +52,7 @@ fi
 if [ -e "$2" ]; then mv -T -- "$2" "$old"; fi
 mv -T -- "$1" "$2"
 sync -f -- "$2"
-rm -rf --one-file-system -- "$old"
+rm -rf --one-file-system -- "$old" || true
 )sh";
 
 constexpr char remove_script[] = R"sh(
