@@ -178,6 +178,16 @@ class Checks:
                 exchange(kept)
             wait_for('the old process to exit', lambda: not is_running(old))
 
+    def a_successor_that_cannot_run_nft_keeps_the_rules(self):
+        old, nft = dataplane_pid(self.work_dir), shutil.which('nft')
+        with self.load():
+            run('mount', '--bind', '/bin/false', nft)
+            os.utime(self.c.synod)
+            self.restart_agent(signal.SIGTERM)
+            wait_for('a successor', lambda: dataplane_pid(self.work_dir) != old)
+            wait_for('a warning', lambda: 'nftables failed' in self.c.run('explain', 'web').stdout, 10, 0.2)
+            run('umount', '--lazy', nft)
+
     def a_crashed_data_plane_is_started_again(self):
         old = dataplane_pid(self.work_dir)
         os.kill(old, signal.SIGKILL)

@@ -14,6 +14,7 @@ import subprocess
 import sys
 
 from cluster import Failed, wait_for, why_no_images
+from dataplane_clients import kernel_state
 from image_registry import Image, Registry, shell_files
 from image_tasks import SERVER
 from images import SKIPPED, enter_network, one_agent
@@ -103,6 +104,8 @@ def main():
             told = cluster.run('explain', 'db.shop.synod').stdout
             if 'tasks resolve this name automatically' not in told or f':{PLAIN_PORT}' not in told:
                 raise Failed(f'synod explain: {told}')
+        if left := kernel_state():
+            raise Failed(f'synod down left {left}')
     finally:
         registry.close()
     return 0

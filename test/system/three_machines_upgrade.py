@@ -82,6 +82,7 @@ def play(base, packages):
         demand(not story.check.wrong, 'the machines did not become a cluster')
         synod(machines[0], 'apply', '/root/app.json', within=60)
         upgrade_under_load(story, switch)
+        synod(machines[0], 'kill', 'web', within=60)  # its constraint would keep the machine from leaving
         purge(machines[2])
         demand(not kernel_state(*switch.on(3)), f'the purge left {kernel_state(*switch.on(3))}')
     except Failed as error:
