@@ -89,7 +89,7 @@ void Dataplane::start_dns(const DataplanePorts& ports, names::Directory& directo
   if (steering_ != nullptr) {
     dns.virtual_ips = steering_->range();
     dns.is_pending = [this](const names::core::Row& row) {
-      return steering_->is_pending(row.app.name);
+      return steering_->trouble().empty() && steering_->is_pending(row.app.name);
     };
   }
   dns_ = std::make_unique<names::DnsServer>(lane_, network_, ports.listening_datagrams, directory,

@@ -21,6 +21,7 @@ Steering::Steering(ports::Lane& lane, ports::Network& network, ports::DatagramNe
       options_(std::move(options)),
       handler_(std::move(handler)) {
   while (options_.is_inherited && take_slot(true)) {
+    has_worked_ = true;
   }
 }
 
@@ -131,6 +132,7 @@ void Steering::on_applied(const Status& status) {
     command_ = std::make_unique<Command>(
         lane_, processes_, std::vector<std::string>{"/bin/sh", "-c", uninstall_script(id())}, "",
         [](const Status&) {});
+    slots_.clear();  // a successor would take them for a sign of working rules
     return handler_.unavailable();
   }
   if (!status.ok()) {
@@ -138,9 +140,11 @@ void Steering::on_applied(const Status& status) {
       lane_.log().warning("dataplane", "cannot update nftables: {}", trouble_);
     }
     needs_whole_table_ = true;
-    return apply_later(backoff_.next(lane_.entropy().next()));
+    apply_later(backoff_.next(lane_.entropy().next()));
+    return handler_.applied();
   }
-  if (!std::exchange(has_worked_, true)) {
+  has_worked_ = true;
+  if (probe_timer_ == ports::TimerId()) {
     lane_.log().info("dataplane", "steering virtual IPs in {} by the nftables table synod_vip_{}",
                      to_string(options_.range), id());
     probe_timer_ = lane_.after(steering_probe_interval, [this] { probe(); });

@@ -37,8 +37,8 @@ struct SteeringOptions {
 class Steering {
  public:
   struct Handler {
-    std::function<void()> applied;
-    // The very first installation failed: this machine cannot do it.
+    std::function<void()> applied;  // or failed to: see trouble()
+    // The very first installation failed, and no predecessor had rules: this machine cannot do it.
     std::function<void()> unavailable;
   };
 
@@ -92,7 +92,7 @@ class Steering {
   std::set<std::string> pending_;
   std::set<std::string> applying_;
   bool is_available_ = true;
-  bool has_worked_ = false;
+  bool has_worked_ = false;  // in this process, or in its predecessor
   bool needs_whole_table_ = true;
   bool is_frozen_ = false;
   std::string trouble_;
