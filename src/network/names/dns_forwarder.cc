@@ -9,7 +9,6 @@
 namespace synod::names {
 namespace {
 
-constexpr std::size_t forwarded_queries_max = 2000;
 constexpr Duration next_server_after = Duration::seconds(1);
 // Resolvers give up after five seconds.
 constexpr Duration forwarding_timeout = Duration::seconds(4);
@@ -45,6 +44,8 @@ class DnsForwarder::Query {
     owner_.lane_.cancel(deadline_);
     owner_.lane_.cancel(timer_);
   }
+
+  void give_up() { finish(std::nullopt); }
 
  private:
   struct Attempt final : ports::StreamHandler {
@@ -173,15 +174,16 @@ class DnsForwarder::Query {
 };
 
 DnsForwarder::DnsForwarder(ports::Lane& lane, ports::Network& network,
-                           ports::DatagramNetwork& datagrams)
-    : lane_(lane), network_(network), datagrams_(datagrams) {}
+                           ports::DatagramNetwork& datagrams, std::size_t queries_max)
+    : lane_(lane), network_(network), datagrams_(datagrams), queries_max_(queries_max) {}
 
 DnsForwarder::~DnsForwarder() = default;
 
 void DnsForwarder::forward(const dns::Question& question, ByteView message, bool by_tcp,
                            Done done) {
-  if (queries_.size() >= forwarded_queries_max) {
-    return done(std::nullopt);
+  // Queries for one slow domain must not keep all others out.
+  if (queries_.size() >= queries_max_) {
+    queries_.extract(queries_.begin()).mapped()->give_up();
   }
   const std::uint64_t number = ++queries_made_;
   queries_[number] =

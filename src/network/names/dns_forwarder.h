@@ -25,10 +25,11 @@ namespace synod::names {
 
 class DnsForwarder {
  public:
-  // nullopt: no server responded in time, or too many queries are under way.
+  // nullopt: no server responded in time. Of too many queries under way, the oldest ends so.
   using Done = std::function<void(std::optional<Bytes>)>;
 
-  DnsForwarder(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams);
+  DnsForwarder(ports::Lane& lane, ports::Network& network, ports::DatagramNetwork& datagrams,
+               std::size_t queries_max = 2000);
   ~DnsForwarder();
 
   void set_servers(std::vector<ports::Address> servers) { servers_ = std::move(servers); }
@@ -41,6 +42,7 @@ class DnsForwarder {
   ports::Lane& lane_;
   ports::Network& network_;
   ports::DatagramNetwork& datagrams_;
+  const std::size_t queries_max_;
   std::vector<ports::Address> servers_;
   std::map<ports::Address, Instant> silent_until_;
   std::map<std::uint64_t, std::unique_ptr<Query>> queries_;

@@ -47,7 +47,8 @@ class Forwarding : public testing::Test {
                      [this](const auto&, ByteView message) { told = dns::read_answer(message); })
               .value();
       at = {"127.94.9.53", client->address().port};
-      forwarder = std::make_unique<DnsForwarder>(real.lane(), real.machine().network(), *network);
+      forwarder =
+          std::make_unique<DnsForwarder>(real.lane(), real.machine().network(), *network, 2);
       forwarder->set_servers(addresses);
       const DnsPlace place{.at = at,
                            .forwards_for = [is_allowed](const auto&) { return is_allowed; }};
@@ -126,6 +127,44 @@ TEST_F(Forwarding, ResponsesToOtherQueriesAreIgnored) {
                        address_response(question, "192.0.2.7")};
   }});
   EXPECT_EQ(ask("example.com").records.at(0).text, "192.0.2.7");
+}
+
+TEST_F(Forwarding, QueriesThatHangDoNotKeepOthersOut) {
+  start({[this](const dns::Question& question) {
+    return question.name == "slow.example" ? std::vector<Bytes>() : answers(question);
+  }});
+  send("slow.example");
+  send("slow.example");
+  send("example.com");
+  EXPECT_TRUE(real.eventually([this] { return told && told->code == dns::Code::ok; }));
+}
+
+TEST_F(Forwarding, IdleConnectionsDoNotKeepOthersOut) {
+  struct Connection final : ports::StreamHandler {
+    void on_bytes(ByteView bytes) override { heard += bytes; }
+    void on_eof() override {}
+    void on_closed(const Error&) override {}
+    std::unique_ptr<ports::Dial> dial;
+    std::unique_ptr<ports::Stream> stream;
+    Bytes heard;
+  };
+  start({});
+  std::vector<Connection> all(201);
+  for (Connection& one : all) {
+    real.on_lane([&] {
+      one.dial = real.machine().network().dial(real.lane(), at, {}, [this, &one](auto dialled) {
+        one.stream = std::move(dialled).value();
+        one.stream->attach(real.lane(), one);
+      });
+    });
+    EXPECT_TRUE(real.eventually([&] { return one.stream != nullptr; }));
+  }
+  const Bytes query = dns::question_bytes("example.com", dns::Type::a);
+  real.on_lane([&] {
+    all.back().stream->write(Bytes{'\0', static_cast<char>(query.size())} + query);
+  });
+  EXPECT_TRUE(real.eventually([&] { return !all.back().heard.empty(); }));
+  real.on_lane([&] { all.clear(); });
 }
 
 TEST_F(Forwarding, WithoutAnyServerTheClientGetsAFailure) {

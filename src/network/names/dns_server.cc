@@ -56,8 +56,8 @@ class DnsServer::Caller final : public ports::StreamHandler {
       if (!is_question || stream_->buffered() > dns::stream_size_max * 4) {
         return stream_->close();
       }
+      wait();
     }
-    wait();
   }
   void on_eof() override {
     has_ended_ = true;
@@ -258,10 +258,11 @@ void DnsServer::answer(Asked asked, bool is_known) {
 }
 
 void DnsServer::accept(const Place& place, std::unique_ptr<ports::Stream> stream) {
-  if (callers_.size() < tcp_callers_max) {
-    const std::uint64_t number = ++called_;
-    callers_[number] = std::make_unique<Caller>(*this, place, number, std::move(stream));
+  if (callers_.size() >= tcp_callers_max) {
+    callers_.erase(callers_.begin());
   }
+  const std::uint64_t number = ++called_;
+  callers_[number] = std::make_unique<Caller>(*this, place, number, std::move(stream));
 }
 
 }  // namespace synod::names

@@ -8,7 +8,8 @@
 // Where some names alone are followed, the first question for another one waits until it has come.
 //
 // Source   RFC 7766 (TCP). What is answered: network/names/dns/answers.h.
-// Bounds   tcp_callers_max at a time, each silent for tcp_silence_max at most.
+// Bounds   tcp_callers_max at a time, each without a question for tcp_silence_max at most; the
+//          oldest gives way to a new one.
 // Threads  Confined to its Lane.
 #pragma once
 
