@@ -10,8 +10,9 @@ namespace synod::containerizer {
 namespace {
 
 // The same for everybody who puts it there. What comes from outside answers a container, or does
-// not get in: its ports are open where they are mapped, and nowhere else.
-constexpr char firewall_rules[] = R"sh(nft -f - <<RULES
+// not get in: its ports are open where they are mapped, and nowhere else. The data plane knows a
+// container by its source address, so it may use no other, where the kernel can check that.
+constexpr char firewall_rules[] = R"sh(load_rules() { nft -f - <<RULES
 add table ip synod
 delete table ip synod
 table ip synod {
@@ -23,8 +24,14 @@ table ip synod {
     type filter hook forward priority 0
     iifname != "synod*" oifname "synod*" ct state != { established, related } drop
   }
+  $1
 }
 RULES
+}
+load_rules "chain sources {
+    type filter hook prerouting priority -300
+    iifname \"synod*\" iifname != \"synodvx\" fib saddr . iif oif missing drop
+  }" 2>/dev/null || load_rules ""
 )sh";
 
 // A firewall that forwards nothing by itself, as Docker makes one, is told of these. So is one that
@@ -123,8 +130,6 @@ std::string connect_script(const std::string& container_id, const NetworkAddress
 forward=/proc/sys/net/ipv4/ip_forward
 [ "$(cat $forward)" = 1 ] || echo 1 >$forward
 ip link add "$name" type veth peer name eth0 netns "$pid"
-# The data plane knows a container by its source address.
-{ echo 1 >"/proc/sys/net/ipv4/conf/$name/rp_filter"; } 2>/dev/null || true
 ip addr add "$net.0.1/32" dev "$name"
 ip link set "$name" up
 tries=0 range=$net.0.0/16

@@ -41,12 +41,6 @@ struct GroupNetwork {
 };
 GroupNetwork group_network(const std::string& container_id, const std::string& directory,
                            const NetworkAddresses& addresses, const std::string& hostname);
-inline GroupNetwork group_network(const std::string& container_id, const std::string& directory,
-                                  const std::string& prefix, const std::string& hostname,
-                                  bool names) {
-  return group_network(container_id, directory, {prefix, "", names ? prefix + ".0.1" : ""},
-                       hostname);
-}
 // In place of connect_script, for a container that joins it.
 std::string join_script(const GroupNetwork& network, const std::string& hostname);
 // "127.0.0.1:31000=80 10.0.0.5:31000=80": what its executor leads into it.
