@@ -270,6 +270,21 @@ TEST_F(VirtualIpsTest, ContainersAreAdmittedByTheAppThatTheirAddressBelongsTo) {
   });
 }
 
+TEST(OverlayPeers, ASubnetStaysWithTheMachineThatHasIt) {
+  using Machines = std::set<std::string>;
+  core::Table table;
+  for (const char* address : {"10.0.0.1", "10.0.1.1", "10.0.1.7", "10.0.2.7", "127.0.0.1"}) {
+    core::Instances agent = instances({5051});
+    agent.begin()->second.address = address;
+    table.put({std::string("@agent/") + address, {}, {}}, agent);
+  }
+  const core::IpRange range = *core::parse_ip_range("172.30.0.0/16");
+  EXPECT_EQ(overlay_peers(table, range, "10.0.1.1", {}).machines, Machines{"10.0.1.7"});
+  const OverlayPeers peers = overlay_peers(table, range, "10.0.1.1", {"10.0.2.7"});
+  EXPECT_EQ(peers.machines, Machines{"10.0.2.7"});
+  EXPECT_TRUE(peers.conflict.starts_with("10.0.1.7 is not connected")) << peers.conflict;
+}
+
 TEST(OverlaySubnet, FollowsFromTheMachinesAddress) {
   const auto subnet = [](const char* range, const char* machine) {
     const auto found = overlay_subnet(*core::parse_ip_range(range), machine);

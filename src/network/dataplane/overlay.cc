@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace synod::dataplane {
 namespace {
@@ -22,7 +23,8 @@ std::string overlay_mac(const std::string& machine) {
                      address >> 8 & 255, address & 255);
 }
 
-// Idempotent. Only the agents' addresses may send into the overlay.
+// Idempotent. Only the agents' addresses may send into the overlay, and not their containers,
+// which are masqueraded as these.
 std::string overlay_script(const IpRange& range, const std::string& machine,
                            const std::set<std::string>& peers) {
   std::string senders = machine;
@@ -49,6 +51,10 @@ table ip synod_overlay {{
   chain senders {{
     type filter hook input priority -1
     udp dport {port} ip saddr != {{ {senders} }} drop
+  }}
+  chain containers {{
+    type filter hook forward priority -1
+    iifname "synod*" ip daddr {{ {senders} }} udp dport {port} drop
   }}
 }}
 END
@@ -83,6 +89,36 @@ std::optional<IpRange> overlay_subnet(const IpRange& range, const std::string& m
     return std::nullopt;
   }
   return IpRange{range.first + (*address << 8) % range.size(), 24};
+}
+
+OverlayPeers overlay_peers(const names::core::Table& table, const IpRange& range,
+                           const std::string& machine, const std::set<std::string>& before) {
+  // The best claim first: ours, then one that we honour already, then by address.
+  std::set<std::pair<int, std::string>> claims;
+  claims.emplace(0, machine);
+  for (auto row = table.rows().lower_bound(agent_rows);
+       row != table.rows().end() && row->first.starts_with(agent_rows); ++row) {
+    for (const auto& [id, agent] : row->second.instances) {
+      claims.emplace(before.contains(agent.address) ? 1 : 2, agent.address);
+    }
+  }
+  OverlayPeers peers;
+  std::map<std::uint32_t, std::string> owners;
+  for (const auto& [rank, address] : claims) {
+    const auto subnet = overlay_subnet(range, address);
+    if (!subnet) {
+      continue;
+    }
+    const std::string& owner = owners.try_emplace(subnet->first, address).first->second;
+    if (owner != address) {
+      peers.conflict =
+          fmt::format("{} is not connected: {} has its subnet {}; use a larger --container_overlay",
+                      address, owner, to_string(*subnet));
+    } else if (address != machine) {
+      peers.machines.insert(address);
+    }
+  }
+  return peers;
 }
 
 Overlay::Overlay(ports::Lane& lane, ports::Processes& processes, names::Directory& directory,
@@ -124,34 +160,10 @@ void Overlay::apply_later(Duration delay) {
   }
 }
 
-void Overlay::find_peers() {
-  std::map<std::uint32_t, std::set<std::string>> by_subnet;
-  by_subnet[overlay_subnet(range_, machine_)->first].insert(machine_);
-  const names::core::Rows& rows = directory_.table().rows();
-  for (auto row = rows.lower_bound(agent_rows);
-       row != rows.end() && row->first.starts_with(agent_rows); ++row) {
-    for (const auto& [id, agent] : row->second.instances) {
-      if (const auto subnet = overlay_subnet(range_, agent.address)) {
-        by_subnet[subnet->first].insert(agent.address);
-      }
-    }
-  }
-  peers_.clear();
-  std::string conflict;
-  for (const auto& [first, machines] : by_subnet) {
-    if (machines.size() == 1) {
-      peers_.insert(*machines.begin());
-    } else {
-      conflict = fmt::format("{} and {} have the same subnet {}; use a larger --container_overlay",
-                             *machines.begin(), *machines.rbegin(), to_string(IpRange{first, 24}));
-    }
-  }
-  peers_.erase(machine_);
-  report(conflict, &conflict_);
-}
-
 void Overlay::apply() {
-  find_peers();
+  OverlayPeers peers = overlay_peers(directory_.table(), range_, machine_, peers_);
+  peers_ = std::move(peers.machines);
+  report(peers.conflict, &conflict_);
   command_ = std::make_unique<Command>(
       lane_, processes_, std::vector<std::string>{"/bin/sh"},
       overlay_script(range_, machine_, peers_), [this](const Status& status) {

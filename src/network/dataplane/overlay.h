@@ -2,8 +2,8 @@
 // a VXLAN device with a route to that of every other agent in the table.
 //
 // A machine's subnet and its device's MAC address follow from its own address, so nothing is
-// allocated, stored or learned. Two machines whose addresses yield the same subnet are reported,
-// and neither is routed to.
+// allocated, stored or learned. If the addresses of two machines yield the same subnet, that is
+// reported, and it stays with the one that had it.
 //
 // Source   RFC 7348; ip-link(8), bridge(8).
 // Threads  Confined to its Lane.
@@ -26,6 +26,14 @@ namespace synod::dataplane {
 std::optional<names::core::IpRange> overlay_subnet(const names::core::IpRange& range,
                                                    const std::string& machine);
 
+struct OverlayPeers {
+  std::set<std::string> machines;
+  std::string conflict;  // one of them, in words
+};
+// The other agents' machines, one for each subnet. `before`: those that were routed to so far.
+OverlayPeers overlay_peers(const names::core::Table& table, const names::core::IpRange& range,
+                           const std::string& machine, const std::set<std::string>& before);
+
 class Overlay final : public names::DirectoryListener {
  public:
   // Precondition: `machine`, this one's address, has a subnet.
@@ -45,7 +53,6 @@ class Overlay final : public names::DirectoryListener {
  private:
   void apply_later(Duration delay);
   void apply();
-  void find_peers();
   void report(const std::string& trouble, std::string* last);
 
   ports::Lane& lane_;
