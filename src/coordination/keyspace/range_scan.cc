@@ -1,6 +1,7 @@
 #include "coordination/keyspace/range_scan.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace synod::keyspace {
 namespace {

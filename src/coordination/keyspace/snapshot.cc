@@ -1,5 +1,7 @@
 #include "coordination/keyspace/snapshot.h"
 
+#include <utility>
+
 namespace synod::keyspace {
 namespace {
 

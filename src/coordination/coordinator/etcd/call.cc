@@ -4,6 +4,8 @@
 #include "platform/http/grpc.h"
 #include "platform/json/writer.h"
 
+#include <utility>
+
 namespace synod::coordinator::etcd {
 namespace {
 
