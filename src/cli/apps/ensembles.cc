@@ -65,6 +65,7 @@ class EnsembleCommand {
     return Error{
         response.status == 404   ? ErrorCode::not_found
         : response.status == 422 ? ErrorCode::invalid_argument
+        : response.status == 409 ? ErrorCode::already_exists
                                  : ErrorCode::refused,
         response.status == 404 ? message_of(response) : name_ + ": " + message_of(response)};
   }
@@ -117,9 +118,9 @@ class EnsembleCommand {
   int remove(const EnsembleFlags& flags) {
     const auto sent = call("DELETE", {}, fmt::format("?wipe={}&force={}", flags.wipe, flags.force));
     if (!sent.ok()) {
-      const bool keeps_data = sent.error().code == ErrorCode::refused && !flags.wipe;
+      const bool keeps_data = sent.error().code == ErrorCode::already_exists && !flags.wipe;
       return keeps_data ? fail(command_,
-                               Error{ErrorCode::refused,
+                               Error{ErrorCode::permission_denied,
                                      name_ + " has data, which would be deleted with it"},
                                "synod ensemble delete --wipe " + name_)
                         : fail(command_, sent.error());
@@ -181,7 +182,7 @@ class EnsembleCommand {
         return exit_success;
       } else if (const std::string_view why = (*ensemble)["refusal"].as_string(); !why.empty()) {
         return fail(command_,
-                    Error{ErrorCode::refused,
+                    Error{ErrorCode::permission_denied,
                           fmt::format("{} is stored, but a member cannot start: {}", name_, why)},
                     "synod ensemble show " + name_);
       } else if (const std::string_view kind = (*ensemble)["message"].as_string();

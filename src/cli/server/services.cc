@@ -14,12 +14,24 @@
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "network/names/dns_server.h"
 #include "orchestration/services/node.h"
+#include "platform/machine/crypto/authority.h"
 #include "platform/machine/datagrams.h"
 #include "platform/machine/machine.h"
 #include "platform/machine/server_ports.h"
 
 namespace synod::cli {
 namespace {
+
+// Nothing renews them, and the CA's key is not kept.
+Result<std::string> make_peer_pem() {
+  constexpr int days = 30 * 365;
+  SYNOD_TRY_ASSIGN(const machine::Identity authority,
+                   machine::make_authority({.name = "Synod ensemble", .days = days}));
+  SYNOD_TRY_ASSIGN(
+      const machine::Identity member,
+      machine::make_certificate(authority, {.name = "member", .hosts = {"member"}, .days = days}));
+  return member.certificate + member.key + authority.certificate;
+}
 
 // Of the tzdata package.
 std::optional<Bytes> read_zone(const std::string& name) {
@@ -179,6 +191,7 @@ int services_main(const std::vector<std::string>& arguments) {
   options.listen = {ip, static_cast<std::uint16_t>(port)};
   options.advertised = {hostname.empty() ? ip : hostname, static_cast<std::uint16_t>(port)};
   options.read_zone = read_zone;
+  options.make_peer_pem = make_peer_pem;
   options.digest_of = [](const std::string& login) { return coordinator::digest_identity(login); };
   options.audit = audit_options(audit, work_dir);
   options.sentinel_command = {own_path(), "sentinel"};

@@ -158,6 +158,8 @@ void Node::keep_members() {
       LauncherPorts{ports_.lane, ports_.files_lane, ports_.disk, ports_.processes}, ports_.network,
       *removal_, std::move(options),
       MembersHandler{
+          [this] { return core_->agent_id(); },
+
           [this](const std::string& framework, const std::string& task) {
             return user_of_member(*core_, launcher_->options(), framework, task);
           },

@@ -22,6 +22,7 @@ std::string to_text(const MemberOrder& order) {
                                               {"task", order.task},
                                               {"id", order.id},
                                               {"settings", std::move(settings)},
+                                              {"peer_pem", order.peer_pem},
                                               {"founds", order.founds},
                                               {"has_peers", order.has_peers},
                                               {"restart", order.restart}}));
@@ -45,6 +46,7 @@ std::optional<MemberOrder> member_order_from(std::string_view text) {
   for (const json::Value& line : json["settings"].items()) {
     order.settings.emplace_back(line.as_string());
   }
+  order.peer_pem = std::string(json["peer_pem"].as_string());
   order.founds = json["founds"].as_bool();
   order.has_peers = json["has_peers"].as_bool();
   order.restart = json["restart"].as_int();

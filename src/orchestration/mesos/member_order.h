@@ -22,6 +22,7 @@ struct MemberOrder {
   std::string task;  // that holds its resources; a new member runs as its user
   std::uint32_t id = 0;
   std::vector<std::string> settings;  // lines of zoo.cfg
+  std::string peer_pem;               // certificate, key and CA for TLS between members
   // It may begin a history of its own. Otherwise, without data, it needs others to learn from.
   bool founds = false;
   bool has_peers = false;

@@ -11,6 +11,7 @@ namespace {
 
 // Each is asked once a second.
 constexpr std::size_t ensembles_max = 200;
+constexpr std::size_t ensembles_in_namespace_max = 20;
 
 const char* role_of_member(const ensembles::Member& member, const ensembles::View& view) {
   const auto sight = view.members.find(member.id);
@@ -132,7 +133,12 @@ std::string EnsembleApi::why_taken(const std::string& name) const {
   if (keeper_.all().size() >= ensembles_max) {
     return "a cluster has at most " + std::to_string(ensembles_max) + " ensembles";
   }
+  const std::string top = name.substr(0, name.find('/'));
+  std::size_t neighbours = 0;
   for (const auto& [other, kept] : keeper_.all()) {
+    if (core::is_within(other, top) && ++neighbours == ensembles_in_namespace_max) {
+      return "a top-level namespace has at most " + std::to_string(neighbours) + " ensembles";
+    }
     if (core::is_within(other, name) || core::is_within(name, other)) {
       return "the name overlaps that of the ensemble " + other;
     }
@@ -185,6 +191,12 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
     return responder.respond(refusal(409, conflict));
   }
   if (is_new) {
+    auto pem =
+        make_peer_pem_ ? make_peer_pem_() : Error{ErrorCode::unsupported, "no way to make keys"};
+    if (!pem.ok()) {
+      return responder.respond(refusal(500, pem.error().message));
+    }
+    ensemble.peer_pem = std::move(*pem);
     ensemble.name = name;
     ensemble.password = to_string(lane_.entropy().uuid());
     ensemble.created_ms = lane_.wall().millis;

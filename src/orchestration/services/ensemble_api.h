@@ -12,11 +12,18 @@
 
 namespace synod::services {
 
+// A new CA, and one certificate with its key for all members of an ensemble, as PEM.
+using MakePeerPem = std::function<Result<std::string>()>;
+
 class EnsembleApi {
  public:
   EnsembleApi(ports::Lane& lane, EnsembleKeeper& keeper, const core::Core& apps,
-              std::function<Api::LeaderStatus()> leader)
-      : lane_(lane), keeper_(keeper), apps_(apps), leader_(std::move(leader)) {}
+              std::function<Api::LeaderStatus()> leader, MakePeerPem make_peer_pem)
+      : lane_(lane),
+        keeper_(keeper),
+        apps_(apps),
+        leader_(std::move(leader)),
+        make_peer_pem_(std::move(make_peer_pem)) {}
 
   void serve(http::Router& router);
 
@@ -39,6 +46,7 @@ class EnsembleApi {
   EnsembleKeeper& keeper_;
   const core::Core& apps_;
   std::function<Api::LeaderStatus()> leader_;
+  MakePeerPem make_peer_pem_;
 };
 
 }  // namespace synod::services

@@ -120,6 +120,7 @@ Bytes ensemble_to_record(const ensembles::Ensemble& ensemble) {
        {"name", ensemble.name},
        {"spec", ensemble_spec_to_json(ensemble.spec)},
        {"password", ensemble.password},
+       {"peer_pem", ensemble.peer_pem},
        {"created_ms", ensemble.created_ms},
        {"restart", ensemble.restart},
        {"next_id", ensemble.next_id},
@@ -141,6 +142,7 @@ Result<ensembles::Ensemble> ensemble_from_record(const Bytes& record) {
   }
   ensemble.name = std::string(json["name"].as_string());
   ensemble.password = std::string(json["password"].as_string());
+  ensemble.peer_pem = std::string(json["peer_pem"].as_string());
   ensemble.created_ms = json["created_ms"].as_int();
   ensemble.restart = json["restart"].as_int();
   ensemble.next_id = static_cast<ensembles::MemberId>(json["next_id"].as_int());

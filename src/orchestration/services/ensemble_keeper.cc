@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint64_t of_ensembles = std::uint64_t{1} << 62;  // among the requests of apps
 constexpr Duration look_interval_changing = Duration::millis(100);
 constexpr Duration look_interval_at_rest = Duration::seconds(1);
+constexpr Duration quick_looks_for = Duration::seconds(10);  // after each step
 constexpr Duration order_retry = Duration::millis(500);
 constexpr Duration order_refresh = Duration::seconds(10);  // for an agent that has lost its disk
 constexpr Duration deploy_retry = Duration::seconds(1);
@@ -44,6 +45,7 @@ void EnsembleKeeper::store(const ensembles::Ensemble& ensemble, std::function<vo
   Kept& kept = all_[ensemble.name];
   kept.record = ensemble;
   kept.state = kept.state == ensembles::State::healthy ? ensembles::State::progressing : kept.state;
+  kept.stored_at = lane_.now();
   ++kept.writes;
   store_->store_ensemble(ensemble.name, ensemble_to_record(ensemble),
                          scope_.wrap([this, &kept, done = std::move(done)] {
@@ -94,7 +96,8 @@ void EnsembleKeeper::act(Kept& kept, const ensembles::Ensemble& seen, const ense
   kept.is_busy = false;
   kept.view = view;
   // Who has caught up is known from the second look on.
-  if (kept.writes > 0 || kept.record != seen || !callbacks_.leads() || ++kept.looks == 1) {
+  if (kept.writes > 0 || kept.record != seen || !callbacks_.leads() || ++kept.looks == 1 ||
+      kept.watch->doubts_quorum()) {
     return look_later(kept, Duration());
   }
   const ensembles::Decision decision = ensembles::decide(seen, view);
@@ -108,7 +111,7 @@ void EnsembleKeeper::act(Kept& kept, const ensembles::Ensemble& seen, const ense
   }
   if (!decision.reconfigure || !view.membership) {
     const bool changes =
-        kept.state == ensembles::State::progressing || kept.state == ensembles::State::pending;
+        kept.state != ensembles::State::healthy && lane_.now() - kept.stored_at < quick_looks_for;
     return look_later(kept, changes ? look_interval_changing : look_interval_at_rest);
   }
   kept.is_busy = true;

@@ -45,6 +45,7 @@ class EnsembleKeeper {
   struct Kept {
     ensembles::Ensemble record;  // the newest
     int writes = 0;              // of it, under way
+    Instant stored_at;
     ensembles::State state = ensembles::State::progressing;
     std::string message = "its members have not been asked yet";
     ensembles::View view;

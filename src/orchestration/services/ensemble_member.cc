@@ -102,6 +102,7 @@ mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensemble
   mesos::MemberOrder order;
   order.key = key_of_member(ensemble, member.id);
   order.id = member.id;
+  order.peer_pem = ensemble.peer_pem;
   order.founds = !ensemble.founded;
   order.restart = member.restart;
   // A member holds its state twice while it loads a snapshot from another.
@@ -113,6 +114,9 @@ mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensemble
                     "maxClientCnxns=0",  // through a virtual IP all come from a few addresses
                     "standaloneEnabled=false",
                     "reconfigEnabled=true",
+                    "sslQuorum=true",
+                    "ssl.quorum.hostnameVerification=false",  // its CA signs for nobody else
+
                     "4lw.commands.whitelist=ruok,srvr,mntr,isro,conf",
                     fmt::format("synod.stateLimit={}K", state_limit_kib),
                     "DigestAuthenticationProvider.superDigest=" + super_digest,

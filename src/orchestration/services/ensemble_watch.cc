@@ -12,6 +12,7 @@ namespace synod::services {
 namespace {
 
 constexpr Duration look_time_max = Duration::millis(1500);
+constexpr Duration silent_member_patience = Duration::millis(200);
 constexpr Duration reconfigure_time_max = Duration::seconds(5);
 constexpr char membership_path[] = "/zookeeper/config";
 
@@ -49,16 +50,20 @@ void EnsembleWatch::look(const ensembles::Ensemble& ensemble, ensembles::View vi
     if (!member.is_placed() || !ensembles::may_start(ensemble)) {
       continue;
     }
-    ++open_;
+    // One that is known to be silent must not slow down every look.
+    const bool is_awaited = !silent_.contains(member.id);
+    open_ += is_awaited ? 1 : 0;
     heard_.try_emplace(member.id, lane_.now());
     questions_.push_back(std::make_unique<zkclient::FourLetterWord>(
         lane_, network_, ports::HostPort{member.site.address, member.site.client_port},
         ports::DialOptions{look_time_max}, "mntr",
-        look_scope_.wrap([this, id = member.id](const Result<std::string>& text) {
+        look_scope_.wrap([this, id = member.id, is_awaited](const Result<std::string>& text) {
           if (text.ok()) {
             take_report(id, *text);
           }
-          answered();
+          if (is_awaited) {
+            answered();
+          }
         })));
   }
   lane_.after(look_time_max, look_scope_.wrap([this] { finish(); }));
@@ -74,9 +79,12 @@ void EnsembleWatch::look(const ensembles::Ensemble& ensemble, ensembles::View vi
 void EnsembleWatch::connect(const ensembles::Ensemble& ensemble) {
   std::vector<ports::HostPort> servers;
   for (const ensembles::Member& member : ensemble.members) {
-    if (member.is_placed()) {
+    if (member.is_placed() && (serving_.empty() || serving_.contains(member.id))) {
       servers.push_back({member.site.address, member.site.client_port});
     }
+  }
+  if (servers.empty()) {
+    servers = servers_;
   }
   if (client_ != nullptr && servers == servers_ && looks_without_quorum_ == 0) {
     return;
@@ -84,7 +92,6 @@ void EnsembleWatch::connect(const ensembles::Ensemble& ensemble) {
   servers_ = servers;
   zkclient::ClientOptions options;
   options.connect.servers = std::move(servers);
-  options.connect.digest = "super:" + ensemble.password;
   options.session_timeout = Duration::seconds(4);
   options.dialling = zkclient::Dialling::all_at_once;
   client_ = std::make_unique<zkclient::Client>(lane_, network_, std::move(options),
@@ -123,7 +130,8 @@ void EnsembleWatch::take_report(ensembles::MemberId id, const std::string& text)
 
 void EnsembleWatch::answered() {
   if (--open_ == 0) {
-    lane_.after(Duration(), look_scope_.wrap([this] { finish(); }));
+    lane_.after(silent_.empty() ? Duration() : silent_member_patience,
+                look_scope_.wrap([this] { finish(); }));
   }
 }
 
@@ -131,8 +139,17 @@ void EnsembleWatch::finish() {
   look_scope_.reset();
   questions_.clear();
   looks_without_quorum_ = view_.membership ? 0 : looks_without_quorum_ + 1;
+  // Now and then all get their full time: one may be slow rather than silent.
+  const bool awaits_all = ++looks_ % 10 == 0;
+  silent_.clear();
+  serving_.clear();
   for (const auto& [id, heard] : heard_) {
     ensembles::Sight& sight = view_.members[id];
+    if (!sight.report && !awaits_all) {
+      silent_.insert(id);
+    } else if (sight.report && sight.report->serves) {
+      serving_.insert(id);
+    }
     sight.silent = sight.report ? Duration() : lane_.now() - heard;
   }
   std::exchange(done_, nullptr)(view_);
@@ -142,21 +159,36 @@ void EnsembleWatch::reconfigure(const ensembles::Ensemble& ensemble,
                                 const ensembles::Membership& from,
                                 const std::set<ensembles::MemberId>& voters,
                                 std::function<void(const std::string&)> done) {
+  // Another program may have the port of a member that is down, so the password goes only to one
+  // that its agent knows to run and that has just answered.
+  zkclient::ClientOptions options;
+  options.connect.digest = "super:" + ensemble.password;
+  options.session_timeout = reconfigure_time_max;
   std::string lines;
   for (const ensembles::Member& member : ensemble.members) {
+    if (serving_.contains(member.id) && view_.members[member.id].restarted) {
+      options.connect.servers.push_back({member.site.address, member.site.client_port});
+    }
     if (voters.contains(member.id)) {
       lines += (lines.empty() ? "" : ",") + server_line(member);
     }
   }
   const auto once = scope_.wrap([this, done = std::move(done)](const std::string& error) {
     scope_.reset();
+    lane_.after(Duration(), [ended = std::move(super_client_)] {});
     done(error);
   });
+  if (options.connect.servers.empty()) {
+    lane_.after(Duration(), [none = once]() mutable { none("no agent confirms its member"); });
+    return;
+  }
   lane_.after(reconfigure_time_max, [late = once]() mutable { late("no answer"); });
-  client_->reconfig("", "", lines, from.version,
-                    [ended = once](const zkclient::Answer<zkclient::Data>& answer) mutable {
-                      ended(answer.ok() ? "" : zkclient::to_string(answer.error()));
-                    });
+  super_client_ = std::make_unique<zkclient::Client>(lane_, network_, std::move(options),
+                                                     [](zkclient::State) {});
+  super_client_->reconfig("", "", lines, from.version,
+                          [ended = once](const zkclient::Answer<zkclient::Data>& answer) mutable {
+                            ended(answer.ok() ? "" : zkclient::to_string(answer.error()));
+                          });
 }
 
 }  // namespace synod::services

@@ -23,6 +23,8 @@ class EnsembleWatch {
   // a second or two.
   void look(const ensembles::Ensemble& ensemble, ensembles::View view,
             std::function<void(const ensembles::View&)> done);
+  // One look without an answer may only have asked a member that has just failed.
+  bool doubts_quorum() const { return looks_without_quorum_ == 1; }
   // The next look shows the outcome. `done`: with what went wrong, or "".
   void reconfigure(const ensembles::Ensemble& ensemble, const ensembles::Membership& from,
                    const std::set<ensembles::MemberId>& voters,
@@ -39,6 +41,7 @@ class EnsembleWatch {
   ports::Network& network_;
   std::vector<ports::HostPort> servers_;  // of the client
   std::unique_ptr<zkclient::Client> client_;
+  std::unique_ptr<zkclient::Client> super_client_;  // during a reconfiguration
   std::vector<std::unique_ptr<zkclient::FourLetterWord>> questions_;
   std::size_t open_ = 0;
   ensembles::View view_;
@@ -47,7 +50,10 @@ class EnsembleWatch {
   // A member has caught up if it has applied what the best had applied at the look before.
   std::optional<std::int64_t> applied_before_;
   std::optional<std::int64_t> applied_;
+  std::set<ensembles::MemberId> silent_;  // at the last look
+  std::set<ensembles::MemberId> serving_;
   int looks_without_quorum_ = 0;
+  std::uint64_t looks_ = 0;
   ports::Scope look_scope_;
   ports::Scope scope_;
 };

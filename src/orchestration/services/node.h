@@ -64,6 +64,7 @@ struct NodeOptions {
   ReadZone read_zone;  // none: schedules of jobs may be in UTC alone
   // "super:HASH" of "super:PASSWORD", for the zoo.cfg of managed ensembles.
   std::function<std::string(const std::string&)> digest_of = [](const std::string&) { return ""; };
+  MakePeerPem make_peer_pem;
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
   PlantedTaskBug planted = PlantedTaskBug::none;
@@ -130,7 +131,8 @@ class Node : public election::ElectionHandler {
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleKeeper ensembles_{lane_, network_, core_, ensemble_callbacks()};
-  EnsembleApi ensemble_api_{lane_, ensembles_, core_, [this] { return leader_status(); }};
+  EnsembleApi ensemble_api_{lane_, ensembles_, core_, [this] { return leader_status(); },
+                            options_.make_peer_pem};
   NamesFeed names_;
   PortFailures port_failures_{lane_, names_.directory()};
   IngressHosts hosts_{core_, names_, port_failures_, [this] { return leader_status(); }};

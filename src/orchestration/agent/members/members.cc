@@ -86,14 +86,24 @@ void Members::recover(const std::string& key) {
                             member->directory);
     return;
   }
+  const json::Value last = read_member_file(ports_.disk, member->directory + "/process.json");
+  const ports::ProcessId process{last["pid"].as_int(),
+                                 static_cast<std::uint64_t>(last["start_time"].as_int())};
+  const bool runs =
+      last["boot_id"].as_string() == options_.boot_id && ports_.processes.alive(process);
+  // No order would reach it any more. Its ensemble replaces it once it is silent.
+  if (stored["agent_id"].as_string() != handler_.agent_id()) {
+    ports_.lane.log().warning("agent",
+                              "{} belongs to a former agent of this machine and is not started",
+                              member->directory);
+    static_cast<void>(runs ? ports_.processes.signal(process, ports::signal_terminate) : Status());
+    return;
+  }
   member->order = *order;
   member->framework = std::string(stored["framework"].as_string());
   member->user = std::string(stored["user"].as_string());
   Member& kept = *(members_[key] = std::move(member));
-  const json::Value last = read_member_file(ports_.disk, kept.directory + "/process.json");
-  const ports::ProcessId process{last["pid"].as_int(),
-                                 static_cast<std::uint64_t>(last["start_time"].as_int())};
-  if (last["boot_id"].as_string() != options_.boot_id || !ports_.processes.alive(process)) {
+  if (!runs) {
     return start(kept);
   }
   kept.process = process;
@@ -140,12 +150,20 @@ void Members::obey(const std::string& framework, const mesos::MemberOrder& order
 
 Status Members::save(const Member& member, const mesos::MemberOrder& order) {
   SYNOD_TRY(ports_.disk.make_passing_directories(member.directory));
-  SYNOD_TRY(ports::write_file_atomically(
-      ports_.disk, member.directory + "/member.json",
+  // Private before it has any content: the order holds a key.
+  const std::string ours;
+  const std::string path = member.directory + "/member.json";
+  SYNOD_TRY(ports_.disk.write_private(
+      path + ".new", &ours,
       json::to_string(json::Value::object({{"format", 1},
+                                           {"agent_id", handler_.agent_id()},
                                            {"framework", member.framework},
                                            {"user", member.user},
                                            {"order", mesos::to_text(order)}}))));
+  SYNOD_TRY_ASSIGN(const auto file, ports_.disk.open(path + ".new", ports::OpenMode::write));
+  SYNOD_TRY(file->flush());
+  SYNOD_TRY(ports_.disk.rename(path + ".new", path));
+  SYNOD_TRY(ports_.disk.sync_directory(member.directory));
   return ports_.disk.sync_directory(options_.directory);
 }
 
@@ -171,7 +189,11 @@ Status Members::spawn(Member& member) {
   }
   SYNOD_TRY(disk.make_directories(data));
   SYNOD_TRY(member.user.empty() ? Status() : disk.set_owner(data, member.user));
-  std::string settings = "dataDir=" + data + "\nmyid=" + std::to_string(member.order.id) + "\n";
+  const std::string key = member.directory + "/peer.pem";
+  SYNOD_TRY(disk.write_private(key, &member.user, member.order.peer_pem));
+  std::string settings = "dataDir=" + data + "\nmyid=" + std::to_string(member.order.id) +
+                         "\nssl.quorum.keyStore.location=" + key +
+                         "\nssl.quorum.trustStore.location=" + key + "\n";
   for (const std::string& line : member.order.settings) {
     settings += line + "\n";
   }

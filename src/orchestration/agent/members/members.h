@@ -25,6 +25,7 @@ struct MembersOptions {
 };
 
 struct MembersHandler {
+  std::function<std::string()> agent_id;
   // As whom a new member of that task runs; "": as the agent. An error: it may have none.
   std::function<Result<std::string>(const std::string& framework, const std::string& task)> user_of;
   std::function<void(const std::string& framework, const mesos::MemberAnswer&)> answer;

@@ -54,6 +54,7 @@ struct Ensemble {
   std::string name;
   Spec spec;
   std::string password;         // of its super user
+  std::string peer_pem;         // certificate, key and CA for TLS between its members
   std::int64_t created_ms = 0;  // tells it from an earlier one of that name
   std::int64_t restart = 0;     // raised to restart all members
   MemberId next_id = 1;
