@@ -198,6 +198,16 @@ set_tests_properties(system_cluster_backup PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_volume_commands 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_commands.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_volume_commands PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_team_tokens 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/team_tokens.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_cluster_backup_joined 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_backup.py" --synod $<TARGET_FILE:synod> --joined)
+set_tests_properties(system_cluster_backup_joined PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_certificates_rotation 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/certificates.py" --synod $<TARGET_FILE:synod> --rotation)
+set_tests_properties(system_certificates_rotation PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_etcd_commands 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_commands.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress_labels 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_labels.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_server_ports 240 ${system}
@@ -344,6 +354,10 @@ synod_system_test(system_three_machines_upgrade 900 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_upgrade.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")
 set_tests_properties(system_three_machines_upgrade PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_one_year 3600 TIMED HUNT ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/one_year.py" --synod $<TARGET_FILE:synod>
+  --roots "${PROJECT_BINARY_DIR}/roots")
+set_tests_properties(system_one_year PROPERTIES SKIP_RETURN_CODE 77)
 # A few of all their faults, other ones every time, each for long.
 synod_system_test(system_long_faults 900 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/faults.py" --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>

@@ -14,6 +14,7 @@ import os
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 import threading
 
@@ -35,10 +36,9 @@ class Writer(threading.Thread):
 
     def __init__(self, address):
         super().__init__(daemon=True)
-        self.client = KazooClient(address, timeout=30,
+        self.client = KazooClient(address, timeout=6,
                                   connection_retry=KazooRetry(max_tries=-1, delay=0.05, max_delay=0.2))
         self.client.start(30)
-        self.session = self.client.client_id[0]
         self.client.create('/writes')
         self.acknowledged = set()
         self.done = threading.Event()
@@ -47,7 +47,7 @@ class Writer(threading.Thread):
     def run(self):
         while not self.done.wait(0.02):
             with contextlib.suppress(KazooException, KazooTimeoutError):
-                path = self.client.create_async('/writes/w', sequence=True).get(timeout=5)
+                path = self.client.create_async('/writes/w', sequence=True).get(timeout=10)
                 self.acknowledged.add(os.path.basename(path))
 
     def progresses(self):
@@ -126,6 +126,12 @@ class Ensembles:
         expect(f'roles in {out}', sorted(one['role'] for one in members), ['follower', 'follower', 'leader'])
         expect('agents', len({one['agent'] for one in members}), 3)
         expect('a second one', self.c.run('ensemble', 'create', NAME, check=False).returncode, 1)
+        for name in ('member.json', 'peer.pem'):
+            expect(f'who may read {name}', os.stat(f'{self.directory(members[0])}/{name}').st_mode & 0o077, 0)
+        host, port = members[0]['address'].split(':')
+        peer = subprocess.run(['openssl', 's_client', '-connect', f'{host}:{members[0]["metrics_port"] - 1}'],
+                              input='', capture_output=True, text=True, timeout=20, check=False)
+        expect(f'TLS at the peer port beside {port}', 'Synod ensemble' in peer.stdout, True)
         self.apply()
         expect('the plan of the same', self.c.run('plan', self.file, check=False).returncode, 0)
 
@@ -157,6 +163,8 @@ class Ensembles:
     def a_drain_moves_its_member_first(self):
         members = self.healthy()
         old = next(one for one in members if one['role'] == 'leader')
+        self.writer.progresses()
+        session = self.writer.client.client_id[0]
         self.c.run('drain', old['agent'])
         now = self.show()['members']
         expect(f'voters after the drain: {now}', (sum(one['role'] in ('leader', 'follower') for one in now),
@@ -168,7 +176,8 @@ class Ensembles:
         self.c.run('drain', '--off', now[0]['agent'])
         self.healthy('the same members', lambda after: [one['id'] for one in after] == [one['id'] for one in now])
         self.c.run('drain', '--off', old['agent'])
-        expect('the session', self.writer.client.client_id[0], self.writer.session)
+        self.writer.progresses()
+        expect('the session', self.writer.client.client_id[0], session)
 
     def members_return_without_a_master(self):
         members = self.healthy()
@@ -251,6 +260,7 @@ class Ensembles:
         expect('what runs after down', self.c.processes_left(), [])
         self.c.up()
         self.healthy()
+        self.c.run('ensemble', 'restart', NAME)
 
     def it_is_deleted_only_with_wipe(self):
         self.writer.finish()
@@ -268,8 +278,9 @@ def main():
     parser.add_argument('--slow', action='store_true')
     parser.add_argument('--only')
     options = parser.parse_args()
-    logging.getLogger('kazoo').setLevel(logging.CRITICAL)
     with Cluster(options.synod, coordinators=1, masters=1, agents=4, services=1) as cluster:
+        logging.basicConfig(filename=f'{cluster.directory}/logs/kazoo.log', level=logging.INFO,
+                            format='%(asctime)s %(message)s')
         all_of = Ensembles(cluster)
         steps = [all_of.a_restart_takes_one_member_at_a_time, all_of.it_shrinks_and_grows,
                  all_of.a_drain_moves_its_member_first, all_of.a_member_outlives_its_agent_and_its_task,
