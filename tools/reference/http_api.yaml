@@ -325,6 +325,39 @@ groups:
       POST /v1/jobs/{job}/runs/{run}/actions/stop: {at: {scheduler: change}, does: Stop a run, gives: {200: Run}}
       GET /v1/queue: {at: {scheduler: see}, does: List the runs that wait for capacity}
 
+  - name: Ensembles and volumes
+    about: See [managed-ensembles.md](managed-ensembles.md) and [formats/volumes.md](formats/volumes.md).
+    parameters:
+      id: string The name of an ensemble or app, or a transfer's ID.
+      restart: boolean Must be `true`.
+      wipe: boolean `true` confirms that the ensemble's data is deleted.
+      force: boolean For an ensemble that is being deleted, `true` stops waiting for its agents.
+    routes:
+      GET /synod/v1/ensembles: {at: {scheduler: see}, does: List managed ensembles}
+      GET /synod/v1/ensembles/{id}: {at: {scheduler: see}, does: 'Get an ensemble''s state, addresses and members'}
+      PUT /synod/v1/ensembles/{id}:
+        at: {scheduler: change}
+        does: Create or replace an ensemble's definition
+        note: 'With `If-None-Match: *` it must be new.'
+        body: json
+        gives: {200: json, 201: json}
+      PATCH /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Change some of its fields, body: json}
+      POST /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Restart its members, query: [restart!]}
+      DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
+      GET /synod/v1/volumes:
+        {at: {scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
+      PUT /synod/v1/volumes/{id}:
+        at: {scheduler: change}
+        does: Assign the volumes of a stopped instance to an agent, or give them up
+        note: Naming an agent needs `own` on `/`.
+        body: {instance!: integer, agent_id: string, agent: string}
+      DELETE /synod/v1/volumes:
+        {at: {agent: read /}, does: Delete a volume, note: This and the transfers need `own` on `/`., body: json}
+      POST /synod/v1/volumes/transfers: {at: {agent: read /}, does: Begin a volume's download or upload, body: json}
+      POST /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Send or receive a piece, body: bytes}
+      PUT /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Commit an upload}
+      DELETE /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Abandon a transfer}
+
   - name: Cluster status and operations
     about: >-
       What the CLI and the web console use. The responses are described in
@@ -555,6 +588,10 @@ groups:
     routes:
       GET /synod/v1/rights:
         {at: {master: see}, does: 'Get the mode, grants, limits and users', gives: {200: AccessControl}}
+      POST /synod/v1/rights/key:
+        at: {master: own /}
+        does: Rotate the key that signs logins
+        body: {now: boolean Ends all logins at once.}
       POST /synod/v1/rights/state:
         at: {master: own /}
         does: Turn access control on or off, or start audit mode
