@@ -130,6 +130,13 @@ int serve(services::NodeOptions options, const std::string& work_dir, std::uint1
   return code;
 }
 
+// What the scheduler's own folder may not include.
+void add_machine_functions(services::NodeOptions* options) {
+  options->read_zone = read_zone;
+  options->make_peer_pem = make_peer_pem;
+  options->digest_of = [](const std::string& login) { return coordinator::digest_identity(login); };
+}
+
 }  // namespace
 
 int services_main(const std::vector<std::string>& arguments) {
@@ -190,9 +197,7 @@ int services_main(const std::vector<std::string>& arguments) {
   }
   options.listen = {ip, static_cast<std::uint16_t>(port)};
   options.advertised = {hostname.empty() ? ip : hostname, static_cast<std::uint16_t>(port)};
-  options.read_zone = read_zone;
-  options.make_peer_pem = make_peer_pem;
-  options.digest_of = [](const std::string& login) { return coordinator::digest_identity(login); };
+  add_machine_functions(&options);
   options.audit = audit_options(audit, work_dir);
   options.sentinel_command = {own_path(), "sentinel"};
   options.sentinel_environment = own_environment();

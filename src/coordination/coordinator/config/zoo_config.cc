@@ -134,8 +134,9 @@ Setter size_into(Field ZooConfig::*field) {
   };
 }
 
+constexpr std::int32_t ms_max = 24 * 3600 * 1000;
+
 const std::map<std::string, Setter, std::less<>>& setters() {
-  constexpr std::int32_t ms_max = 24 * 3600 * 1000;
   static const std::map<std::string, Setter, std::less<>> all = {
       {"clientPort", port_into(&ZooConfig::client_port)},
       {"clientPortAddress", text_into(&ZooConfig::client_port_address)},
