@@ -269,7 +269,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   // Shown to programs that size themselves by it.
   if (options.cgroups.memory) {
     around.memory_bytes = plan.limits.memory_bytes_max;
+    around.dies_whole = options.cgroups.version == CgroupVersion::v2;
   }
+  around.cpus_milli = options.cgroups.cpu ? plan.limits.cpus_milli_max : 0;
   around.hides_other_cgroups = options.cgroups.version == CgroupVersion::v2;
   around.binds_read_only_below = binds_read_only_below(host.kernel);
   const bool is_command = request.kind == RunKind::command;

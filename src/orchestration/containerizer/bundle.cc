@@ -322,6 +322,24 @@ Json devices_of(const Container& container, const Surroundings& around, Json& de
   return devices;
 }
 
+Json cgroup_limits_of(const Surroundings& around) {
+  constexpr std::int64_t period_us = 100'000;
+  Json resources = Json::object();
+  if (around.memory_bytes > 0) {
+    resources.set("memory", Json::object({{"limit", around.memory_bytes}}));
+  }
+  if (around.cpus_milli > 0) {
+    resources.set(
+        "cpu",
+        Json::object({{"quota", std::max<std::int64_t>(1000, period_us * around.cpus_milli / 1000)},
+                      {"period", period_us}}));
+  }
+  if (around.dies_whole) {
+    resources.set("unified", Json::object({{"memory.oom.group", "1"}}));
+  }
+  return resources;
+}
+
 Json linux_of(const Container& container, const Surroundings& around) {
   Json namespaces = Json::array();
   const auto own = [&namespaces](const char* type) {
@@ -350,10 +368,7 @@ Json linux_of(const Container& container, const Surroundings& around) {
   Json device_rules =
       Json(Json::Array{Json::object({{"allow", container.privileged}, {"access", "rwm"}})});
   const Json devices = devices_of(container, around, device_rules);
-  Json resources = Json::object({{"devices", device_rules}});
-  if (around.memory_bytes > 0) {
-    resources.set("memory", Json::object({{"limit", around.memory_bytes}}));
-  }
+  Json resources = cgroup_limits_of(around).set("devices", device_rules);
   if (container.processes_max > 0) {
     resources.set("pids", Json::object({{"limit", container.processes_max}}));
   }

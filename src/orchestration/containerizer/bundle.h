@@ -45,6 +45,8 @@ struct Surroundings {
   bool hides_other_cgroups = false;                   // it sees its own as the root
   bool binds_read_only_below = true;  // the kernel can: also what is mounted below a volume
   std::uint64_t memory_bytes = 0;     // 0: the group above limits it
+  std::int64_t cpus_milli = 0;        // the same
+  bool dies_whole = false;            // out of memory, all of its processes are killed
   std::map<std::string, std::string> environment;  // MESOS_TASK_ID and the like
   std::map<std::string, std::string> secrets;      // variables
   std::optional<User> user;                        // this machine's, in place of the image's
