@@ -7,6 +7,7 @@ Those with an image are skipped where the agent cannot run one.
 """
 import argparse
 import base64
+import glob
 import json
 import os
 import subprocess
@@ -109,14 +110,19 @@ class Definitions:
         seen = os.path.join(self.shared, 'seen')
         self.create('pods', {
             'id': '/store', 'volumes': [{'name': 'data', 'persistent': {'size': 10}}],
-            'scheduling': {'killSelection': 'Youngest_First'},
+            'scheduling': {'killSelection': 'Youngest_First', 'backoff': {'backoff': 0}},
             'containers': [container('writer', 'echo start >>writer/starts; exec sleep 1000'),
                            container('reader', f'while sleep 0.1; do cp reader/starts {seen}; done')]})
         wait_for('the first start', lambda: content(seen) == 'start\n')
-        instance = self.api.ask('GET', 'pods/store::status')[1]['instances'][0]['id']
-        expect('the kill', self.api.ask('DELETE', f'pods/store::instances/{instance}')[0], 200)
-        wait_for('the second start on the same volume', lambda: content(seen) == 'start\n' * 2)
+        # Several times: its executor and its tasks return their resources in no fixed order.
+        for starts in range(2, 6):
+            instance = wait_for('an instance', lambda: [
+                one['id'] for one in self.api.ask('GET', 'pods/store::status')[1]['instances']
+                if one['status'] == 'STABLE'])[0]
+            expect('the kill', self.api.ask('DELETE', f'pods/store::instances/{instance}')[0], 200)
+            wait_for(f'start {starts} on the same volume', lambda count=starts: content(seen) == 'start\n' * count)
         self.api.ask('DELETE', 'pods/store?force=true')
+        wait_for('the volume to go with it', lambda: not glob.glob(f'{self.c.directory}/a1/persistent/*/store.*'))
 
     def roles_and_frameworks_have_metrics(self):
         with urllib.request.urlopen(f'http://{self.c.addresses("master")[0]}/metrics/snapshot', timeout=10) as answer:
@@ -136,11 +142,15 @@ class Definitions:
         network = {'mode': 'container', 'name': 'backend'}
         self.create('apps', {
             'id': '/shop/private', **SMALL, 'secrets': {'pull': {'source': 'shop/registry'}}, 'networks': [network],
-            'cmd': 'grep /dev/shm /proc/mounts >/out/shm; exec sleep 1000', 'taskKillGracePeriodSeconds': 0,
+            'cmd': 'grep -h . /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us >/out/cpu; '
+                   'grep /dev/shm /proc/mounts >/out/shm; exec sleep 1000',
+            'taskKillGracePeriodSeconds': 0, 'resourceLimits': {'cpus': 0.5},
             'container': {'type': 'MESOS', 'docker': {**image, 'pullConfig': {'secret': 'pull'}},
                           'linuxInfo': {'ipcInfo': {'shmSize': 5}},
                           'volumes': [{'containerPath': '/out', 'hostPath': self.shared}]}})
         wait_for('its /dev/shm', lambda: 'size=5120k' in content(os.path.join(self.shared, 'shm')))
+        # Java and Go size their thread pools by it. The executor's tenth of a CPU is included.
+        expect('the CPU limit that it sees', content(os.path.join(self.shared, 'cpu')).split()[:1], ['60000'])
         app = wait_for('the task', lambda: (lambda one: one['tasksRunning'] and one)(self.app('shop/private')))
         expect('the network', app['networks'], [network])
         expect('an address of its own', app['tasks'][0]['ipAddresses'][0]['ipAddress'].startswith('127.'), False)

@@ -124,6 +124,13 @@ std::map<std::string, core::Kept> kept_in(const v1::Offer& offer) {
     *held = resource;
     held->clear_allocation_info();  // as with all else that is asked for: the offer says it
   }
+  // A pod's tasks return their part before its executor returns the volumes. That part alone would
+  // start the next instance without them.
+  std::erase_if(all, [&bags](const auto& one) {
+    return std::ranges::none_of(bags[one.first].resources(), [](const v1::Resource& resource) {
+      return resource.disk().has_persistence();
+    });
+  });
   for (auto& [instance, kept] : all) {
     kept.resources = mesos::encode_protobuf(bags[instance]);
   }
