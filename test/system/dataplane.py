@@ -193,6 +193,8 @@ class Checks:
         os.kill(old, signal.SIGKILL)
         wait_for('the next one', lambda: dataplane_pid(self.work_dir) != old)
         wait_for('its virtual IPs', lambda: works(lambda: call_lines(self.address)))
+        # The process that the previous check replaced is still there, and must not keep the UDP ports.
+        demand(works(lambda: ask(self.resolver, 'web.synod')), 'no DNS after the crash')
 
     def flushed_rules_come_back(self):
         run('nft', 'flush', 'ruleset')

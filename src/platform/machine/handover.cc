@@ -178,8 +178,8 @@ Status Handover::take_over(std::function<void()> replaced) {
     return last_error("listen for a successor");
   }
   if (predecessor_.is_open()) {
-    send_handover(predecessor_.get(), handover_taken);  // fails only if it has exited
-    predecessor_.reset();
+    // Fails only if it has exited. The connection stays open, so that it notices our exit.
+    send_handover(predecessor_.get(), handover_taken);
   }
   replaced_ = std::move(replaced);
   control_waiter_.assign(control_.get());
@@ -218,9 +218,9 @@ void Handover::on_successor() {
 void Handover::on_confirmation() {
   std::vector<Descriptor> none;
   const char kind = receive_handover(successor_.get(), &none);
-  successor_waiter_.release();
-  successor_.reset();
   if (kind != handover_taken) {
+    successor_waiter_.release();
+    successor_.reset();
     return await_successor();
   }
   control_waiter_.release();
@@ -230,11 +230,14 @@ void Handover::on_confirmation() {
   for (Socket* socket : sockets_) {
     socket->stop_receiving();
   }
-  timer_ = lane_.after(udp_sends_after_handover, [this] {
+  const auto stop_sending = [this] {
     for (Socket* socket : sockets_) {
       socket->sender.reset();
     }
-  });
+  };
+  timer_ = lane_.after(udp_sends_after_handover, stop_sending);
+  // If the successor crashes, the next process must be able to bind the same ports.
+  successor_waiter_.wait_readable(stop_sending);
   replaced_();
 }
 
