@@ -141,6 +141,21 @@ class Ensembles:
                 return found and four_letter_word(f'{found[0]}:2181', 'ruok') == 'imok' and f'{found[0]}:2181'
         self.writer = Writer(wait_for('its name', address))
 
+    def it_obeys_the_quota(self):
+        self.c.run('quota', '/shop', 'mem=500')
+
+        def refused(*words):
+            out = self.c.run(*words, check=False)
+            return out.returncode != 0 and 'of its 500' in out.stderr
+        wait_for('the quota to count', lambda: '384' in self.c.run('quota', '/shop').stdout)
+        expect('a second ensemble', refused('ensemble', 'create', 'shop/more', '--members', '1', '--mem', '128Mi'), True)
+        with open(self.file, 'w') as file:
+            file.write(f'id: {NAME}\nmem: 256Mi\nensemble: {{members: 3}}\n')
+        expect('larger members', refused('apply', self.file), True)
+        self.c.run('quota', '/shop', 'mem=100')
+        self.apply()  # what does not grow is accepted
+        self.c.run('quota', '/shop', 'mem=384')  # full: members must still be replaced in the later steps
+
     def a_restart_takes_one_member_at_a_time(self):
         members = self.healthy()
         before = [self.pid(one) for one in members]
@@ -282,7 +297,7 @@ def main():
         logging.basicConfig(filename=f'{cluster.directory}/logs/kazoo.log', level=logging.INFO,
                             format='%(asctime)s %(message)s')
         all_of = Ensembles(cluster)
-        steps = [all_of.a_restart_takes_one_member_at_a_time, all_of.it_shrinks_and_grows,
+        steps = [all_of.a_restart_takes_one_member_at_a_time, all_of.it_shrinks_and_grows, all_of.it_obeys_the_quota,
                  all_of.a_drain_moves_its_member_first, all_of.a_member_outlives_its_agent_and_its_task,
                  all_of.a_lost_disk_is_refilled, all_of.a_taken_port_is_reported, all_of.a_silent_machine_is_replaced,
                  all_of.members_return_without_a_master, *[all_of.a_hanging_member_is_killed] * options.slow,

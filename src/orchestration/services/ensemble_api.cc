@@ -1,5 +1,7 @@
 #include "orchestration/services/ensemble_api.h"
 
+#include <utility>
+
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/ensemble_json.h"
 #include "orchestration/services/marathon/answers.h"
@@ -157,6 +159,48 @@ std::string EnsembleApi::why_taken(const std::string& name) const {
   return "";
 }
 
+// Members' apps are never refused, so that a full namespace can still replace a member. The quota
+// is therefore checked here, against what all ensembles will reserve.
+std::string EnsembleApi::quota_excess(const ensembles::Ensemble& changed) const {
+  using Amounts = core::Quotas::Amounts;
+  std::map<std::string, Amounts> more;
+  const auto count = [&](const std::string& name, const Amounts& amounts, std::int64_t times) {
+    for (const auto& [folder, quota] : apps_.quotas().folders()) {
+      for (std::size_t i = 0; i < amounts.size() && core::is_within(name, folder); ++i) {
+        more[folder][i] += amounts[i] * times;
+      }
+    }
+  };
+  const auto count_desired = [&](const ensembles::Ensemble& one, std::int64_t sign) {
+    const ensembles::Spec& spec = one.spec;
+    count(one.name, {spec.cpus_milli, spec.mem_milli, spec.disk_milli, 1000, 1000},
+          sign * static_cast<std::int64_t>(spec.members));
+  };
+  count_desired(changed, 1);
+  if (const auto known = keeper_.all().find(changed.name); known != keeper_.all().end()) {
+    count_desired(known->second.record, -1);
+  }
+  const std::map<std::string, Amounts> growth = more;
+  for (const auto& [name, kept] : keeper_.all()) {
+    count_desired(kept.record, kept.record.removed ? 0 : 1);
+    for (const ensembles::Member& member : kept.record.members) {
+      const auto app = apps_.apps().find(app_of_member(name, member.id));
+      if (app != apps_.apps().end() && !app->second.removed) {
+        count(name, core::amounts_of(app->second.app), -1);
+      }
+    }
+  }
+  // Only what this change increases can be refused.
+  for (auto& [folder, amounts] : more) {
+    const auto grown = growth.find(folder);
+    for (std::size_t i = 0; i < amounts.size(); ++i) {
+      amounts[i] = grown != growth.end() && grown->second[i] > 0 ? amounts[i] : 0;
+    }
+  }
+  const auto excess = apps_.quotas().excess(more);
+  return excess ? "/" + excess->folder + " would need " + core::in_words(*excess) : "";
+}
+
 // PUT gives the whole definition, PATCH some fields. With "If-None-Match: *" it must be new.
 void EnsembleApi::put(const std::string& name, const http::Request& request,
                       http::Responder responder) {
@@ -190,6 +234,11 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
   if (!conflict.empty()) {
     return responder.respond(refusal(409, conflict));
   }
+  ensemble.name = name;
+  const ensembles::Spec before = std::exchange(ensemble.spec, spec);
+  if (const std::string excess = quota_excess(ensemble); !excess.empty()) {
+    return responder.respond(refusal(422, excess));
+  }
   if (is_new) {
     auto pem =
         make_peer_pem_ ? make_peer_pem_() : Error{ErrorCode::unsupported, "no way to make keys"};
@@ -197,13 +246,11 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
       return responder.respond(refusal(500, pem.error().message));
     }
     ensemble.peer_pem = std::move(*pem);
-    ensemble.name = name;
     ensemble.password = to_string(lane_.entropy().uuid());
     ensemble.created_ms = lane_.wall().millis;
-  } else if (spec.mem_milli != ensemble.spec.mem_milli) {
+  } else if (spec.mem_milli != before.mem_milli) {
     ++ensemble.restart;  // for the new limit of its state
   }
-  ensemble.spec = spec;
   store(ensemble, is_new ? 201 : 200, std::move(responder));
 }
 

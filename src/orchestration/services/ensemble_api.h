@@ -40,6 +40,8 @@ class EnsembleApi {
   // nullptr, and 404 was answered.
   const EnsembleKeeper::Kept* find(const std::string& name, http::Responder& responder) const;
   std::string why_taken(const std::string& name) const;
+  // Empty if it fits into the quotas.
+  std::string quota_excess(const ensembles::Ensemble& changed) const;
   void store(const ensembles::Ensemble& ensemble, int status, http::Responder responder);
 
   ports::Lane& lane_;
