@@ -166,6 +166,12 @@ class Joined:
         self.is_restored_from_a_coordinator(backup)
 
 
+def of_secure_up(synod: str) -> None:
+    with Cluster(synod, coordinators=1, masters=1, agents=1, services=1, secure=True) as cluster:
+        for name in ('first', 'second'):
+            cluster.run('cluster', 'backup', f'{cluster.directory}/{name}.backup')
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -173,6 +179,7 @@ def main() -> int:
     options = parser.parse_args()
     if not options.joined:
         of_synod_up(options.synod)
+        of_secure_up(options.synod)
         return 0
     try:
         enter()

@@ -22,7 +22,7 @@
 #include "cli/data/backup_file.h"
 #include "cli/data/new_file.h"
 #include "coordination/coordinator/journal/offline.h"
-#include "coordination/election/election.h"
+#include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/znode/loader.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/base/saved_text.h"
@@ -250,13 +250,13 @@ class ClusterBackup {
     if (auto error = connection.connect()) {
       return *std::move(error);
     }
-    zkclient::ConnectString closed = zk_;
-    closed.digest = login_;
+    // Not the scheme `auth`: it adds the certificate's name, and any password would then pass.
+    const zkwire::AclList only_login = {
+        {zkwire::perm::all, {"digest", coordinator::digest_identity(login_)}}};
     const std::string path = zk_.path + rights::records_path + "/" + name;
     const auto answer = std::make_shared<std::optional<zkclient::Answer<zkwire::Stat>>>();
     connection.client().create(
-        path, data, zkclient::CreateMode::persistent, [](const auto&) {},
-        election::private_acl_for(closed));
+        path, data, zkclient::CreateMode::persistent, [](const auto&) {}, only_login);
     connection.client().set_data(path, data, -1,
                                  [answer](auto stat) { answer->emplace(std::move(stat)); });
     connection.turn_until([&] { return answer->has_value(); }, backup_write_patience);
