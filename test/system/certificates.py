@@ -133,12 +133,15 @@ def expiry(machines: Machines) -> None:
 
 def rotation(machines: Machines) -> None:
     s = Story(machines, days=3650)
-    s.offline('client', 'alice', 'bob')
+    s.offline('client', 'alice', 'bob', 'carol')
     old = shutil.copy(s.pem('alice'), machines.directory)
     expect('without a CA of the masters', s.tls('rotate', code=1), 'synod tls auto')
     s.tls('auto')
     expect('the second step first', s.tls('rotate', '--finish', code=2), 'synod tls rotate')
-    expect('the first step', s.tls('rotate'), 'synod tls rotate --finish')
+    s.tls('revoke', 'carol')
+    expect('the first step', s.tls('rotate'), '(?s)carol is revoked.*synod tls rotate --finish')
+    if s.admitted_by(s.pem('carol'), (3,)) != 0:
+        raise Failed('the rotation has readmitted a revoked user')
     if s.admitted_by(old, (3,)) != 3 or s.admitted_by(s.pem('alice'), (3,)) != 3:
         raise Failed('between the steps not both CAs are trusted')
     s.tls('rotate', '--finish')

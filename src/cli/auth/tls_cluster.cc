@@ -257,7 +257,16 @@ Status ClusterCertificates::begin_rotation() {
     SYNOD_TRY(write_authority(files_.path("former"), *former));
   }
   SYNOD_TRY(files_.replace_authority({next->certificate + former->certificate, next->key}));
+  SYNOD_TRY_ASSIGN(const json::Value state, ask());
   for (const std::string& name : files_.names()) {
+    SYNOD_TRY_ASSIGN(const auto inside, machine::read_certificates(files_.path(name + ".pem")));
+    const json::Value* revoked_at = state["revoked"].find(inside.front().name);
+    if (revoked_at != nullptr && inside.front().issued.millis / 1000 <= revoked_at->as_int()) {
+      std::printf(
+          " %s is revoked and gets no new certificate; to give it one: synod tls renew %s\n",
+          name.c_str(), name.c_str());
+      continue;
+    }
     SYNOD_TRY(files_.renew(name));
   }
   SYNOD_TRY(remove_directory(files_.path("next")));
