@@ -140,6 +140,13 @@ def main():
     if missing:
         print(f'skipped: {missing}')
         return SKIPPED
+    with tempfile.TemporaryDirectory(prefix='synod_image_') as made:
+        if not options.image:  # before the network is left: it may download packages
+            told(f'{PACKAGE}/image', os.path.abspath(options.synod), '9.8.7', made, timeout=500)
+        return play_all(options.image or made, options.only)
+
+
+def play_all(images, only):
     try:
         enter()
     except Unavailable as why:
@@ -147,10 +154,8 @@ def main():
         return SKIPPED
     directory = tempfile.mkdtemp(prefix='synod_deployed_')
     told('mount', '-t', 'tmpfs', 'tmpfs', directory)  # overlays cannot lie on an overlay, as the root may be one
-    if not options.image:
-        told(f'{PACKAGE}/image', os.path.abspath(options.synod), '9.8.7', directory, timeout=500)
-    image = Image(directory, options.image or directory)
-    names = options.only.split(',') if options.only else ['settings', *sorted(
+    image = Image(directory, images)
+    names = only.split(',') if only else ['settings', *sorted(
         os.path.basename(path).removesuffix('.yaml') for path in glob.glob(f'{FILES}/*.yaml'))]
     for name in names:
         if name == 'settings':
