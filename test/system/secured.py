@@ -152,8 +152,10 @@ class Scene:
         except NoAuthError:
             pass
         stranger = KazooClient(self.servers[0].client, sasl_options=login('x'))
-        stranger.start(timeout=30)  # the session comes first, then the login
-        wait_for('the refusal of a wrong password', lambda: stranger.state == KazooState.LOST)
+        states = []
+        stranger.add_listener(states.append)
+        stranger.start_async()  # the session comes first, then the login; start() fails if it sees both
+        wait_for('the refusal of a wrong password', lambda: states == [KazooState.CONNECTED, KazooState.LOST])
         stranger.stop()
         stranger.close()
         change = '\toperation=create\tznode=/mine\tznode_type=persistent\tresult=success'
