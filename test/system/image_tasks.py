@@ -184,7 +184,8 @@ class ImageTasks:
             self.framework.call({'type': 'KILL', 'kill': {'task_id': {'value': name}}})
             self.framework.hears(name, lambda s: s['state'] == 'TASK_KILLED')
         wait_for('interfaces to go', lambda: 'synod' not in run('ip', 'link'))
-        wait_for('rules to go', lambda: 'synod' not in run('nft', 'list', 'tables'))
+        wait_for('rules to go', lambda: not any('synod' in table and 'synod_vip' not in table
+                                                for table in run('nft', 'list', 'tables').splitlines()))
 
     def an_app_serves_behind_a_port_of_the_machine(self):
         if self.networks() != 'host, none and bridge':

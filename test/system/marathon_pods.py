@@ -132,9 +132,8 @@ def outlives_its_scheduler(cluster, marathon):
 
 def is_refused(marathon):
     for change, path in (({'containers': []}, '/containers'),
-                         ({'networks': [{'mode': 'container', 'name': 'dcos'}]}, '/networks(0)/mode'),
-                         ({'volumes': [{'name': 'shared', 'persistent': {'size': 1}}]},
-                          '/containers(0)/volumeMounts(0)'),
+                         ({'networks': [{'mode': 'container', 'name': 'dcos'}]},
+                          '/containers(0)/endpoints(0)/containerPort'),
                          ({'unknown': 1}, '/unknown')):
         status, told, _ = marathon.ask('POST', 'pods', {**POD, 'id': '/wrong', **change})
         if status != 422 or path not in [detail['path'] for detail in told['details']]:

@@ -274,8 +274,8 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
   instance.home_name = "a1";
   EXPECT_EQ(why(),
             "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
-            "does; if it never will, discard the data and start elsewhere: synod scale web 0, then "
-            "synod scale web 2");
+            "does; if it never will, start elsewhere from a backup: synod volume restore web.1 "
+            "FILE, or discard the data: synod volume rm web.1 --yes");
   offered("S1", core::Misfit::cpus);
   EXPECT_EQ(why(),
             "no_room: its volumes are on a1, which does not have enough cpus | starts there once "
