@@ -1,4 +1,5 @@
 #include "cli/client/logs.h"
+#include "platform/base/text/strings.h"
 
 #include <fmt/format.h>
 
@@ -21,7 +22,9 @@ std::uint64_t number_in_header(std::string_view text) {
 // An answer's own words, out of {"error": ...} where it is one.
 Error error_of_log(const http::Response& answer) {
   const auto json = json::parse(answer.body);
-  const std::string words = json.ok() ? std::string((*json)["error"].as_string()) : "";
+  // A master that cannot reach the agent says why in plain text.
+  const std::string words = json.ok() ? std::string((*json)["error"].as_string())
+                                      : std::string(text::trim(answer.body).substr(0, 300));
   return Error{answer.status == 404   ? ErrorCode::not_found
                : answer.status == 403 ? ErrorCode::permission_denied
                                       : ErrorCode::unreachable,

@@ -175,10 +175,11 @@ int logs_main(const std::vector<std::string>& arguments) {
   }
   if (options.names.size() != 1 ||
       (options.only != "" && options.only != "stdout" && options.only != "stderr")) {
-    return fail(
-        "logs",
-        Error{ErrorCode::invalid_argument, "expected one name, and stdout or stderr for --stream"},
-        "synod logs web.1 --stream=stderr");
+    return fail("logs",
+                Error{ErrorCode::invalid_argument, options.names.size() != 1
+                                                       ? "expected the name of one app, task or job"
+                                                       : "--stream is stdout or stderr"},
+                "synod logs web.1 --stream=stderr");
   }
   if (options.follow && options.previous) {
     return fail("logs",
