@@ -57,6 +57,7 @@ bool holds_jobs(const SpecFile& file) {
 struct FileReport {
   std::vector<std::string> names;  // of its apps or jobs
   Json errors = Json::array();
+  Json warnings = Json::array();
 };
 
 FileReport check_file(const std::string& path) {
@@ -72,6 +73,10 @@ FileReport check_file(const std::string& path) {
   }
   for (const Spec& spec : *specs) {
     report.names.push_back(spec.name());
+    for (const std::string& warning :
+         jobs ? std::vector<std::string>() : services::label_warnings(spec.json)) {
+      report.warnings.push(spec.name() + ": " + warning);
+    }
     for (const SpecProblem& problem :
          services::validate_spec(jobs                ? SpecKind::job
                                  : is_ensemble(spec) ? SpecKind::ensemble
@@ -160,12 +165,16 @@ int validate_main(const std::vector<std::string>& arguments) {
     const FileReport report = check_file(path);
     const bool ok = report.errors.items().empty();
     valid = valid && ok;
-    reports.push(Json::object({{"file", path}, {"valid", ok}, {"errors", report.errors}}));
+    reports.push(Json::object(
+        {{"file", path}, {"valid", ok}, {"errors", report.errors}, {"warnings", report.warnings}}));
     if (output == "json") {
       continue;
     }
     for (const Json& error : report.errors.items()) {
       std::fprintf(stderr, "%s\n", std::string(error["message"].as_string()).c_str());
+    }
+    for (const Json& warning : report.warnings.items()) {
+      fmt::print(stderr, " warning: {}\n", warning.as_string());
     }
     if (ok) {
       std::fputs(fmt::format(" {} is valid: {}\n", path, fmt::join(report.names, ", ")).c_str(),

@@ -106,7 +106,8 @@ Result<proxy::Destination, http::Response> Server::route(const http::ProxiedRequ
   const Route* found = routes_.find(host, request.target);
   if (found == nullptr) {
     return http::text_response(
-        404, "No app is routed for " + (host.empty() ? "requests without a host" : host) + ".\n");
+        404, "No app is routed for " +
+                 (host.empty() ? "requests without a host" : host + " and this path") + ".\n");
   }
   if (found->is_blocked) {
     return http::text_response(

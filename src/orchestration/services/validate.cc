@@ -4,11 +4,13 @@
 #include <string_view>
 #include <utility>
 
+#include "network/names/core/exposure.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/ensemble_json.h"
 #include "orchestration/services/marathon/group_json.h"
 #include "orchestration/services/metronome/job_limits.h"
+#include "orchestration/services/names_feed.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/pods.h"
 
@@ -63,6 +65,12 @@ Faults definition_faults(SpecKind kind, const json::Value& definition) {
 }
 
 }  // namespace
+
+std::vector<std::string> label_warnings(const json::Value& app) {
+  const auto read = app_from_json(app);
+  return read.ok() ? names::core::exposure_of(table_app(*read)).warnings
+                   : std::vector<std::string>();
+}
 
 SpecProblem spec_problem(const std::string& path, const std::string& error) {
   SpecProblem problem{{}, "", error};

@@ -23,6 +23,9 @@ struct SpecProblem {
 // Empty if it is valid.
 std::vector<SpecProblem> validate_spec(SpecKind kind, const json::Value& definition);
 
+// What an app's labels for discovery and the ingress fail to do; none if the app is invalid.
+std::vector<std::string> label_warnings(const json::Value& app);
+
 // From one error of a 422 response: "/healthChecks(0)/path", "error.expected.jsstring".
 SpecProblem spec_problem(const std::string& path, const std::string& error);
 

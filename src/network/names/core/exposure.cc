@@ -123,6 +123,14 @@ class LabelReader {
     route.port = find("ingress.port") ? port_named(value_of("ingress.port")).value_or(0) : 0;
     route.is_https_only = value_of("ingress.https") == "only";
     for (const std::string& item : items) {
+      if (item.find("://") != std::string::npos) {
+        warn("label ingress is ignored for \"" + item + "\": write HOST or HOST/PATH, no scheme");
+        continue;
+      }
+      if (item.ends_with("/*")) {
+        warn("label ingress: the * of \"" + item +
+             "\" is taken literally; a path matches everything below it");
+      }
       const std::size_t slash = std::min(item.find('/'), item.size());
       route.host = plain_host(item.substr(0, slash));
       route.path = route_path(item.substr(slash));
@@ -264,13 +272,15 @@ class LabelReader {
   // Only the app's own server, or an Envoy that it starts, sees a caller's certificate. The data
   // plane knows containers by their addresses.
   void check_callers() {
+    for (const std::string& caller : list_items(value_of("discovery.callers"))) {
+      if (caller.ends_with(".synod")) {
+        warn("label discovery.callers takes paths such as /shop/cart, not the name " + caller);
+      }
+    }
     if (!port_named("behind")) {
       warn(
-          "label discovery.callers is checked when a container with a bridge network calls the "
-          "app's virtual IP. For callers on a host network and at the instances' own ports it is "
-          "NOT enforced unless the app's server is gRPC with xDS credentials, and Envoy clients "
-          "cannot reach any other server. Put an Envoy in front of it, with a port named "
-          "\"behind\" (docs/service-mesh.md)");
+          "label discovery.callers is NOT enforced for callers on the host network, nor at the "
+          "instances' own ports, except by a gRPC server with xDS (docs/service-mesh.md)");
     } else {
       warn(
           "label discovery.callers is enforced only at the first port, by the Envoy that the app "

@@ -73,6 +73,16 @@ TEST(Exposure, other_labels_close_nothing) {
   EXPECT_THAT(exposed_by({{"HAPROXY_0_AUTH", "x"}}).warnings, IsEmpty());
 }
 
+TEST(Exposure, habits_from_other_systems_are_pointed_out) {
+  const Exposure url = exposed_by({{"ingress", "https://a.org"}});
+  EXPECT_THAT(url.routes, IsEmpty());
+  EXPECT_THAT(url.warnings, ElementsAre(HasSubstr("no scheme")));
+  EXPECT_THAT(exposed_by({{"ingress", "a.org/api/*"}}).warnings,
+              ElementsAre(HasSubstr("taken literally")));
+  EXPECT_THAT(exposed_by({{"discovery.callers", "cart.shop.synod"}}).warnings.at(0),
+              HasSubstr("takes paths"));
+}
+
 TEST(Exposure, a_list_of_callers_comes_with_what_it_does_not_cover) {
   EXPECT_THAT(exposed_by({{"discovery.callers", "/a"}}).warnings,
               ElementsAre(HasSubstr("NOT enforced")));
