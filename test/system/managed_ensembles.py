@@ -148,7 +148,7 @@ class Ensembles:
             out = self.c.run(*words, check=False)
             return out.returncode != 0 and 'of its 500' in out.stderr
         wait_for('the quota to count', lambda: '384' in self.c.run('quota', '/shop').stdout)
-        expect('a second ensemble', refused('ensemble', 'create', 'shop/more', '--members', '1', '--mem', '128Mi'), True)
+        expect('a second one', refused('ensemble', 'create', 'shop/more', '--members', '1', '--mem', '128Mi'), True)
         with open(self.file, 'w') as file:
             file.write(f'id: {NAME}\nmem: 256Mi\nensemble: {{members: 3}}\n')
         expect('larger members', refused('apply', self.file), True)
