@@ -97,7 +97,8 @@ def dnsperf(port: int, questions: str) -> Callable[[int], None]:
     def load(requests: int) -> None:
         out = subprocess.run(['dnsperf', '-s', '127.0.0.1', '-p', str(port), '-d', questions, '-n', str(requests),
                               '-q', str(CONNECTIONS)], capture_output=True, text=True, check=False).stdout
-        if not re.search(rf'NOERROR {requests} ', out):
+        answered = re.search(r'NOERROR (\d+) ', out)
+        if not answered or int(answered[1]) < requests * 0.999:  # UDP may lose a few
             raise Failed(f'dnsperf at port {port}: {out}')
     return load
 
