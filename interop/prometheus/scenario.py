@@ -25,6 +25,7 @@ from kazoo.exceptions import SystemZookeeperError
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, '../../test/system'))
 from cluster import Cluster, Failed, wait_for  # noqa: E402
+from names import leader  # noqa: E402
 from ports import free_base_port  # noqa: E402
 from servers import Server, demand, wait_until_served  # noqa: E402
 
@@ -65,7 +66,8 @@ def start(stack: contextlib.ExitStack, log: str, *command: str) -> subprocess.Po
 
 
 class Prometheus:
-    def __init__(self, stack: contextlib.ExitStack, directory: str, address: str, targets: dict[str, list[str]]):
+    def __init__(self, stack: contextlib.ExitStack, directory: str, address: str, targets: dict[str, list[str]],
+                 certificate: str = ''):
         self.address = address
         self.fired: set[str] = set()
         with open(f'{MONITORING}/alerts.yml') as f:
@@ -74,8 +76,10 @@ class Prometheus:
         for rule in (rule for group in rules['groups'] for rule in group['rules']):
             rule.pop('for', None)
             self.alerts.add(rule['alert'])
+        files = dict.fromkeys(('ca_file', 'cert_file', 'key_file'), certificate)
+        tls = {'scheme': 'https', 'tls_config': files} if certificate else {}
         config = {'global': {'scrape_interval': '1s', 'evaluation_interval': '1s'}, 'rule_files': ['rules.yml'],
-                  'scrape_configs': [{'job_name': f'synod-{role}', 'static_configs': [{'targets': addresses}]}
+                  'scrape_configs': [{'job_name': f'synod-{role}', 'static_configs': [{'targets': addresses}], **tls}
                                      for role, addresses in targets.items()]}
         for name, content in (('rules.yml', rules), ('prometheus.yml', config)):
             with open(f'{directory}/{name}', 'w') as f:
@@ -128,11 +132,9 @@ class Scenario:
             'agent': [*self.cluster.addresses('agent'), self.spare_agent], 'ingress': [ingress_metrics]})
 
     def send(self, method: str, path: str, body: object = None) -> None:
-        scheduler = self.cluster.addresses('services')[0]
-
         def answered() -> object:
-            answer = call(scheduler, path, method, body)
-            return answer[0] not in (0, 503) and answer
+            answer = call(leader(self.cluster), path, method, body)  # the others redirect jobs
+            return answer[0] not in (0, 307, 503) and answer
         status, text = wait_for(f'{method} {path}', answered, timeout=PATIENCE_SECONDS, interval=0.2)
         demand(status < 300, f'{method} {path}: {status} {text}')
 
@@ -226,13 +228,13 @@ class Scenario:
 
     def elections(self) -> None:
         def restart_leader() -> None:
-            leader = next((server for server in self.coordinators if server.leads()), None)
-            if leader is not None:
-                instance = f'127.0.0.1:{leader.peer_port + 20}'
+            leading = next((server for server in self.coordinators if server.leads()), None)
+            if leading is not None:
+                instance = f'127.0.0.1:{leading.peer_port + 20}'
                 self.prometheus.wait(f'synod_elections{{instance="{instance}"}} > 0')
-                leader.stop()
-                leader.start()
-                wait_for('its vote', leader.votes, timeout=PATIENCE_SECONDS)
+                leading.stop()
+                leading.start()
+                wait_for('its vote', leading.votes, timeout=PATIENCE_SECONDS)
                 self.prometheus.wait(f'synod_elections{{instance="{instance}"}} == 0')
         self.prometheus.fires('SynodFrequentElections', restart_leader)
 
@@ -262,13 +264,31 @@ class Scenario:
         self.prometheus.fires('SynodNoLeadingMaster')
         self.prometheus.fires('SynodNoLeadingScheduler')
 
+    def upkeep(self) -> None:
+        """In a second cluster, with TLS. The day since the backup is simulated by changing its record."""
+        with contextlib.ExitStack() as stack:
+            cluster = stack.enter_context(Cluster(SYNOD, coordinators=1, masters=1, agents=1, secure=True))
+            tls = f'{cluster.directory}/tls'
+            prometheus = Prometheus(stack, cluster.directory, f'127.0.0.1:{free_base_port()}',
+                                    {'master': cluster.addresses('master')}, f'{tls}/client.pem')
+            cluster.run('cluster', 'backup', f'{cluster.directory}/saved')
+            prometheus.wait('synod_last_backup_timestamp_seconds')
+            prometheus.wait('absent(ALERTS{alertname=~"SynodCertificate.*|SynodBackupOld"})')
+            subprocess.run([SYNOD, 'tls', 'renew', 'server', '--days=10', '--dir', tls], check=True)
+            prometheus.fires('SynodCertificateExpiring', name='server')
+            cluster.run('tls', 'auto', '--lifetime=24h', '--dir', cluster.directory)
+            prometheus.fires('SynodCertificateNotRenewed', name='server')
+            with open(f'{tls}/registry') as f:
+                login = f.read().removeprefix('zk://').split('@')[0]
+            cluster.run('zk', 'set', '/mesos.rights/backup', '{"format":1,"at":1000}', f'--auth=digest:{login}')
+            prometheus.fires('SynodBackupOld')
+        self.prometheus.fired |= prometheus.fired
+
     def run(self) -> None:
         for step in (self.healthy, self.dashboard, self.failing_workloads, self.scarce_resources, self.failing_agent,
-                     self.elections, self.full_coordinators, self.no_quorum):
+                     self.elections, self.full_coordinators, self.no_quorum, self.upkeep):
             step()
-        # These need TLS or a day. promtool tests the rules, and certificates.py and cluster_backup.py the metrics.
-        untried = {'SynodCertificateExpiring', 'SynodCertificateNotRenewed', 'SynodBackupOld'}
-        silent = self.prometheus.alerts - self.prometheus.fired - untried
+        silent = self.prometheus.alerts - self.prometheus.fired
         demand(not silent, f'no step makes these fire: {sorted(silent)}')
 
 
