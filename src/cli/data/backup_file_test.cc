@@ -19,6 +19,7 @@ Bytes cheap_backup_key(ByteView salt) { return access::hmac_sha256("password", s
 std::vector<Bytes> sample_backup(const BackupKey& key) {
   BackupEncoder encoder(key, Bytes(backup_salt_size, 's'));
   std::vector<Bytes> pieces;
+  pieces.reserve(std::size(sample_records) + 1);
   for (const Bytes& record : sample_records) {
     pieces.push_back(encoder.encode(record));
   }

@@ -43,6 +43,12 @@ constexpr std::string_view backup_suffix = ".backup";
 
 using ByteSink = std::function<Status(ByteView)>;
 
+// Empty if it is not set.
+std::string backup_variable(const char* name) {
+  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing here sets one
+  return value == nullptr ? "" : value;
+}
+
 // ---- on a machine with a coordinator
 
 // `directory`: of `synod up` or `synod join --dir`; empty with the package.
@@ -55,8 +61,8 @@ std::vector<std::string> local_zoo_configs(ports::Disk& disk, const std::string&
     }
     return paths;
   }
-  const char* named = std::getenv("SYNOD_ZOO_CFG");
-  return {named != nullptr && *named != '\0' ? named : installed_zoo_config(disk)};
+  const std::string named = backup_variable("SYNOD_ZOO_CFG");
+  return {named.empty() ? installed_zoo_config(disk) : named};
 }
 
 Result<znode::State> state_after_start(Session& session, const std::string& config_path,
@@ -145,9 +151,8 @@ Status write_local_backup(Session& session, const json::Value& order, const std:
 // As the child of a master.
 int serve_backup_order(const std::string& order) {
   Session session;
-  const char* directory = std::getenv("SYNOD_CLUSTER");
   Status done = write_local_backup(
-      session, json::parse(order).value_or({}), directory == nullptr ? "" : directory,
+      session, json::parse(order).value_or({}), backup_variable("SYNOD_CLUSTER"),
       [](ByteView bytes) {
         const bool written = std::fwrite(bytes.data(), 1, bytes.size(), stdout) == bytes.size() &&
                              std::fflush(stdout) == 0;
@@ -435,7 +440,7 @@ Result<Target> target_with_coordinators(Session& session, const TargetOptions& o
 }
 
 int back_up_cluster(const ClusterFlags& flags) {
-  if (const char* order = std::getenv(backup_order_variable)) {
+  if (const std::string order = backup_variable(backup_order_variable); !order.empty()) {
     return serve_backup_order(order);
   }
   if (flags.file == "-") {

@@ -20,7 +20,7 @@ Worker::Worker(ports::Lane& lane, ports::Network& network, std::string zone)
     : lane_(lane), network_(network), directory_(lane), balancer_(std::move(zone)) {
   proxy::Options options;
   options.reports = this;
-  http_ = std::make_unique<proxy::Proxy>(cluster(), std::move(options));
+  http_ = std::make_unique<proxy::Proxy>(cluster(), options);
 }
 
 // Connections count themselves as they go.

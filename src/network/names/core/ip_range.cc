@@ -10,7 +10,7 @@ namespace {
 std::optional<std::uint32_t> decimal_up_to(std::string_view digits, std::uint32_t max) {
   std::uint32_t number = 0;
   const char* const end = digits.data() + digits.size();
-  const auto [rest, error] = std::from_chars(digits.data(), end, number);
+  const auto [rest, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   const bool is_plain = error == std::errc() && rest == end && (digits[0] != '0' || digits == "0");
   return is_plain && number <= max ? std::optional(number) : std::nullopt;
 }
