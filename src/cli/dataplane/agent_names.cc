@@ -43,7 +43,7 @@ void stop_dataplanes(ports::Processes& processes, const std::string& directory) 
   }
 }
 
-// Machines that were set up before go on as they were until somebody says otherwise.
+// An existing agent keeps its stored mode until --service_ports is given.
 std::string stored_service_ports(ports::Disk& disk, const std::string& work_dir) {
   const std::string path = work_dir + "/service_ports";
   if (const Bytes kept = ports::read_file(disk, path, 16).value_or(""); !kept.empty()) {

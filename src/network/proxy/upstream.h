@@ -29,7 +29,7 @@ class UpstreamHandler {
   // `is_last`: neither a body nor trailers follow.
   virtual void on_head(const http::Response& head, bool is_last) = 0;
   virtual void on_body(ByteView piece) = 0;
-  // That is all for now.
+  // All bytes read so far have been passed on: the time to flush.
   virtual void on_input_handled() = 0;
   virtual void on_end(const http::Headers& trailers) = 0;
   virtual void on_failed(UpstreamFailure failure) = 0;
