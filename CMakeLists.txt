@@ -131,7 +131,7 @@ set(SYNOD_FOLDERS
   network/names/core network/names/dns network/names/xds network/names/calls network/proxy network/names
   network/names/ads
   orchestration/services/spec orchestration/services/records orchestration/services/explain
-  orchestration/services/marathon orchestration/services/metronome
+  orchestration/services/marathon orchestration/services/metronome orchestration/compose
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dataplane
   orchestration/jvm cli)
