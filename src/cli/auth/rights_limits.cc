@@ -54,12 +54,14 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
     const std::string name = words[i].substr(0, equals);
     const std::string value = equals == std::string::npos ? "" : words[i].substr(equals + 1);
     const bool is_answer = name == "root" || name == "privileged";
-    const bool is_list = name == "capabilities" || name == "host_paths";
+    const bool is_list =
+        name == "capabilities" || name == "host_paths" || name == "ports" || name == "roles";
     if (equals == std::string::npos || (!is_answer && !is_list && name != "run_as")) {
       return Error{ErrorCode::invalid_argument,
                    "\"" + words[i] +
                        "\" is not a limit: use run_as=USER, root=yes|no, privileged=yes|no, "
-                       "capabilities=NAME,... and host_paths=PATH[:ro],..."};
+                       "capabilities=NAME,..., host_paths=PATH[:ro],..., ports=PORT[-PORT],... and "
+                       "roles=ROLE,..."};
     }
     if (is_answer && value != "yes" && value != "no") {
       return Error{ErrorCode::invalid_argument, name + " must be yes or no, not \"" + value + "\""};

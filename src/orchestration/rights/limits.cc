@@ -49,7 +49,8 @@ bool is_user_name(const std::string& name) {
 
 Status check_lists(const Limits& limits) {
   std::size_t count = 0;
-  for (const auto* list : {&limits.capabilities, &limits.host_paths}) {
+  for (const auto* list :
+       {&limits.capabilities, &limits.host_paths, &limits.ports, &limits.roles}) {
     count += *list ? (*list)->size() : 0;
   }
   if (count > limits::rights_paths.value) {
@@ -65,6 +66,11 @@ Status check_lists(const Limits& limits) {
       return impossible("capabilities are written as NET_ADMIN, not " + name);
     }
   }
+  for (const std::string& span : limits.ports.value_or(std::vector<std::string>())) {
+    if (!access::is_port_range(span)) {
+      return impossible("ports are written as 8080 or 9000-9100, not " + span);
+    }
+  }
   return {};
 }
 
@@ -76,6 +82,8 @@ Status check_within(const LimitsBook& book, const std::string& place, const Limi
                      : limits.capabilities && *limits.capabilities != walls->capabilities
                          ? "capabilities"
                      : limits.host_paths && *limits.host_paths != walls->host_paths ? "host_paths"
+                     : limits.ports && *limits.ports != walls->ports                ? "ports"
+                     : limits.roles && *limits.roles != walls->roles                ? "roles"
                                                                                     : nullptr;
   return more == nullptr
              ? Status()
@@ -97,10 +105,14 @@ Status change_limits(Limits* limits, const json::Value& wish) {
       limits->capabilities = std::move(told.capabilities);
     } else if (name == "host_paths") {
       limits->host_paths = std::move(told.host_paths);
+    } else if (name == "ports") {
+      limits->ports = std::move(told.ports);
+    } else if (name == "roles") {
+      limits->roles = std::move(told.roles);
     } else if (name != "place") {
       return impossible("\"" + name +
-                        "\" is not a limit: valid ones are run_as, root, privileged, capabilities "
-                        "and host_paths");
+                        "\" is not a limit: valid ones are run_as, root, privileged, capabilities, "
+                        "host_paths, ports and roles");
     }
   }
   return check_lists(*limits);
@@ -199,8 +211,8 @@ void Api::set_limits(const http::Request& request, http::Responder responder) {
   if (!body.ok() || !(*body)["place"].is_string()) {
     responder.respond(http::error_response(
         400,
-        "expected {\"place\":\"/shop\"} with run_as, root, privileged, capabilities or "
-        "host_paths"));
+        "expected {\"place\":\"/shop\"} with run_as, root, privileged, capabilities, "
+        "host_paths, ports or roles"));
     return;
   }
   obey(to_limits(access::place_of_app((*body)["place"].as_string()), *body, users_,

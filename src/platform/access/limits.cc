@@ -1,6 +1,7 @@
 #include "platform/access/limits.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "platform/access/rights.h"
 
@@ -32,6 +33,31 @@ std::string_view path_in(std::string_view host_path) {
   return host_path.substr(0, host_path.size() - (is_read_only(host_path) ? 3 : 0));
 }
 
+struct PortSpan {
+  std::uint16_t first = 0;
+  std::uint16_t last = 0;
+};
+
+std::optional<PortSpan> port_span_from(std::string_view text) {
+  const auto read = [](std::string_view digits, std::uint16_t* port) {
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), *port);
+    return error == std::errc() && end == digits.data() + digits.size() && *port != 0;
+  };
+  const std::size_t dash = text.find('-');
+  PortSpan span;
+  const bool is_read = read(text.substr(0, dash), &span.first) &&
+                       read(dash == text.npos ? text : text.substr(dash + 1), &span.last);
+  return is_read && span.first <= span.last ? std::optional(span) : std::nullopt;
+}
+
+bool covers_ports(const std::vector<std::string>& allowed, std::string_view wanted) {
+  const auto inner = port_span_from(wanted);
+  return inner && std::any_of(allowed.begin(), allowed.end(), [&](const std::string& text) {
+           const auto outer = port_span_from(text);
+           return outer && outer->first <= inner->first && inner->last <= outer->last;
+         });
+}
+
 // What a place has of what its folder has.
 void narrow(Walls* walls, const Limits& limits) {
   walls->root = walls->root && limits.root.value_or(true);
@@ -50,6 +76,18 @@ void narrow(Walls* walls, const Limits& limits) {
       }
     }
     walls->host_paths = std::move(left);
+  }
+  if (limits.ports) {
+    std::vector<std::string> left = *limits.ports;
+    std::erase_if(left, [&](const std::string& span) { return !covers_ports(walls->ports, span); });
+    walls->ports = std::move(left);
+  }
+  if (limits.roles) {
+    std::vector<std::string> left = *limits.roles;
+    std::erase_if(left, [&](const std::string& role) {
+      return std::find(walls->roles.begin(), walls->roles.end(), role) == walls->roles.end();
+    });
+    walls->roles = std::move(left);
   }
 }
 
@@ -98,6 +136,8 @@ std::optional<Walls> walls_of(const LimitsBook& book, const std::string& place) 
     walls.privileged = limits.privileged.value_or(false);
     walls.capabilities = limits.capabilities.value_or(std::vector<std::string>());
     walls.host_paths = limits.host_paths.value_or(std::vector<std::string>());
+    walls.ports = limits.ports.value_or(std::vector<std::string>());
+    walls.roles = limits.roles.value_or(std::vector<std::string>());
   }
   for (std::size_t end = place.find('/', 1); end != std::string::npos;) {
     end = place.find('/', end + 1);
@@ -115,6 +155,12 @@ bool covers(const std::vector<std::string>& host_paths, std::string_view path, b
   });
 }
 
+bool is_port_range(std::string_view text) { return port_span_from(text).has_value(); }
+
+bool may_publish(const Walls& walls, std::uint32_t port) {
+  return covers_ports(walls.ports, std::to_string(port));
+}
+
 bool is_root(std::string_view user) {
   const std::string_view name = user.substr(0, user.find(':'));
   return name == "root" || (!name.empty() && name.find_first_not_of('0') == std::string::npos);
@@ -128,6 +174,8 @@ std::string to_text(const Walls& walls) {
                            {"privileged", walls.privileged},
                            {"capabilities", to_json(walls.capabilities)},
                            {"host_paths", to_json(walls.host_paths)},
+                           {"ports", to_json(walls.ports)},
+                           {"roles", to_json(walls.roles)},
                            {"framework_names_user", walls.framework_names_user}}));
 }
 
@@ -143,6 +191,8 @@ Result<Walls> walls_from(std::string_view text) {
   walls.privileged = json["privileged"].as_bool();
   walls.capabilities = texts_in(json["capabilities"]);
   walls.host_paths = texts_in(json["host_paths"]);
+  walls.ports = texts_in(json["ports"]);
+  walls.roles = texts_in(json["roles"]);
   walls.framework_names_user = json["framework_names_user"].as_bool();
   return walls;
 }
@@ -164,6 +214,12 @@ json::Value to_json(const std::string& place, const Limits& limits) {
   if (limits.host_paths) {
     json.set("host_paths", to_json(*limits.host_paths));
   }
+  if (limits.ports) {
+    json.set("ports", to_json(*limits.ports));
+  }
+  if (limits.roles) {
+    json.set("roles", to_json(*limits.roles));
+  }
   return json;
 }
 
@@ -174,6 +230,8 @@ Result<Limits> limits_from(const json::Value& json) {
   SYNOD_TRY_ASSIGN(limits.privileged, answer_in(json, "privileged"));
   SYNOD_TRY_ASSIGN(limits.capabilities, list_in(json, "capabilities"));
   SYNOD_TRY_ASSIGN(limits.host_paths, list_in(json, "host_paths"));
+  SYNOD_TRY_ASSIGN(limits.ports, list_in(json, "ports"));
+  SYNOD_TRY_ASSIGN(limits.roles, list_in(json, "roles"));
   return limits;
 }
 

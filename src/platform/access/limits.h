@@ -32,6 +32,8 @@ struct Limits {
   std::optional<bool> privileged;
   std::optional<std::vector<std::string>> capabilities;  // that may be added: "NET_ADMIN"
   std::optional<std::vector<std::string>> host_paths;    // that may be mounted: "/srv/shop:ro"
+  std::optional<std::vector<std::string>> ports;  // that may be published: "8080", "9000-9100"
+  std::optional<std::vector<std::string>> roles;  // whose reserved resources apps may use
 
   friend bool operator==(const Limits&, const Limits&) = default;
 };
@@ -59,6 +61,8 @@ struct Walls {
   std::vector<std::string> host_paths;
   // The framework's own user names somebody. Else it stands there for lack of another.
   bool framework_names_user = true;
+  std::vector<std::string> ports = {};
+  std::vector<std::string> roles = {};
 
   friend bool operator==(const Walls&, const Walls&) = default;
 };
@@ -72,6 +76,11 @@ std::optional<Walls> walls_of(const LimitsBook& book, const std::string& place);
 // Whether `path` may be mounted by one of these: "/srv/shop", "/srv/shop:ro".
 bool covers(const std::vector<std::string>& host_paths, std::string_view path, bool read_only);
 
+// Whether it is a port or a range of ports: "8080", "9000-9100".
+bool is_port_range(std::string_view text);
+// Whether tasks may publish this port of their machine.
+bool may_publish(const Walls& walls, std::uint32_t port);
+
 bool is_root(std::string_view user);
 
 // Between servers of one cluster, and as an agent keeps it: JSON.
@@ -82,7 +91,7 @@ Result<Walls> walls_from(std::string_view text);
 std::string record_of(const LimitsBook& book);
 Status take_limits(LimitsBook* book, ByteView data);
 json::Value to_json(const std::string& place, const Limits& limits);
-// Of {"run_as","root","privileged","capabilities","host_paths"}: what is null counts as not set.
+// Of an object with the members of Limits: what is null counts as not set.
 Result<Limits> limits_from(const json::Value& json);
 
 }  // namespace synod::access

@@ -57,6 +57,31 @@ TEST(Limits, PlaceBelowHasLessNeverMore) {
   EXPECT_TRUE(walls_of(book, "/shop/api")->root);
 }
 
+TEST(Limits, PortsAndRolesAreListedAndNarrowed) {
+  Limits shop = limits_of("70000");
+  shop.ports = Texts{"80", "9000-9100"};
+  shop.roles = Texts{"public", "gpu"};
+  Limits web;
+  web.ports = Texts{"9050", "443"};
+  web.roles = Texts{"gpu", "other"};
+  LimitsBook book;
+  ASSERT_TRUE(take_limits(&book, record_of(book_of({{"/shop", shop}, {"/shop/web", web}}))).ok());
+  const Walls api = *walls_from(to_text(*walls_of(book, "/shop/api")));
+  for (const std::uint32_t port : {80U, 9000U, 9100U}) {
+    EXPECT_TRUE(may_publish(api, port)) << port;
+  }
+  for (const std::uint32_t port : {0U, 8080U, 8999U, 9101U, 65616U}) {
+    EXPECT_FALSE(may_publish(api, port)) << port;
+  }
+  EXPECT_EQ(api.roles, shop.roles);
+  EXPECT_EQ(walls_of(book, "/shop/web")->ports, Texts{"9050"});
+  EXPECT_EQ(walls_of(book, "/shop/web")->roles, Texts{"gpu"});
+  EXPECT_FALSE(may_publish(*walls_of(book, "/pay"), 80));
+  for (const char* text : {"", "0", "-1", "80-", "90-80", "65536", "80 ", "http", "1-2-3"}) {
+    EXPECT_FALSE(is_port_range(text)) << text;
+  }
+}
+
 TEST(Limits, RecordComesBackAndDamageChangesNothing) {
   Limits shop = limits_of("70000", Texts{"/srv:ro"});
   shop.root = true;
