@@ -224,7 +224,8 @@ void Core::on(const Retry& event, Effects& effects) {
   answer_with(store(it->second), event.request);
 }
 
-void Core::retry(Entry& entry, Instant now) {
+void Core::retry(Entry& entry, Instant now, bool also_finished) {
+  (void)also_finished;
   for (auto& [index, instance] : entry.instances) {
     if (is_over(instance.phase) || instance.phase == Phase::restarting) {
       instance.failures = 0;

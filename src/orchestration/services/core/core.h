@@ -34,7 +34,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <ostream>
 #include <set>
 #include <string>
 #include <tuple>
@@ -46,297 +45,15 @@
 #include "orchestration/services/core/catalog.h"
 #include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/deployment.h"
+#include "orchestration/services/core/events.h"
 #include "orchestration/services/core/machines.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/quotas.h"
 #include "orchestration/services/core/round.h"
 #include "orchestration/services/core/types.h"
-#include "platform/base/one_of.h"
 #include "platform/base/planted_tasks.h"
 
 namespace synod::services::core {
-
-// --- events. `now` is the Lane's monotonic time.
-
-// Some of the records, before Lead: so that ten thousand keep nobody waiting.
-struct Learn {
-  Instant now;
-  std::vector<Record> records;
-};
-// This process leads and has read the records; `records` are those that it has not learnt yet.
-// `token` makes its task ids unique for good.
-struct Lead {
-  Instant now;
-  std::string token;
-  std::vector<Record> records;
-  std::vector<Plan> plans = {};
-  std::map<std::string, GroupVersions> groups = {};
-  std::int64_t newest_ms = 0;  // of the versions that Past keeps
-  // Apps whose records only a later release can read: their tasks are left alone.
-  std::set<std::string> unreadable = {};
-  // Changes that a leader before had begun.
-  std::vector<Intent> intents = {};
-  std::int64_t at_ms = 0;  // WallTime
-};
-struct Subscribed {
-  Instant now;
-};
-// The master went away; offers are void. Apps and instances stay.
-struct Disconnected {
-  Instant now;
-};
-struct Offers {
-  Instant now;
-  std::vector<Offer> offers;
-  std::int64_t at_ms = 0;  // WallTime
-};
-struct Rescind {
-  Instant now;
-  std::string offer_id;
-};
-struct Update {
-  Instant now;
-  std::string task_id;
-  std::string agent_id;
-  TaskState state = TaskState::staging;
-  std::string uuid;        // empty: not to be acknowledged
-  std::string message;     // "exit status 3"
-  std::string source;      // who says so: "executor", "agent", "master"; may be empty
-  std::int64_t at_ms = 0;  // WallTime, of whoever says so
-  std::optional<bool> healthy = {};
-  bool agent_gone = false;                     // lost because its agent is
-  bool drained = false;                        // killed because its agent is to be empty
-  std::optional<std::uint32_t> answered = {};  // the status that its readiness check was given
-  std::string last_lines = {};                 // that it printed, if it failed; for people alone
-  bool never_began = false;                    // failed: what comes before its program did
-  bool unknown = false;                        // lost: nobody has heard of it
-  std::string probe = {};        // the result of its last health probe, if that failed
-  bool agent_restarted = false;  // failed because its machine was rebooted
-  std::string address = {};      // IPv4, of its container
-};
-// The master gave the agent up. What ran there may be lost, whoever was told of it.
-struct AgentLost {
-  Instant now;
-  std::string agent_id;
-};
-// One change of any number of apps: all of it is taken, or nothing. `request` comes back in Reply.
-struct Deploy {
-  Instant now;
-  std::uint64_t request = 0;
-  std::string id;  // names it from now on; a UUID
-  // WallTime, and the name of the new version: above next_version_ms() - 1.
-  std::int64_t at_ms = 0;
-  bool force = false;  // takes apps over that another one is changing
-  std::vector<App> apps = {};
-  std::vector<std::string> removed = {};
-  std::vector<std::string> restarted = {};  // every instance is replaced
-  GroupChanges groups = {};
-  std::set<std::string> chosen = {};  // tasks that end first where there are to be fewer
-  // Nobody follows it or asks later what the apps were: those that carry runs of jobs.
-  bool passing = false;
-  std::string by = {};  // who wants it
-  // The agent that has the volumes of the new apps already: id and name.
-  std::pair<std::string, std::string> home = {};
-  std::string undoes = {};  // the deployment that it takes back
-  bool reverts = false;     // the core's own answer to a failed deployment
-};
-// Nobody waits for the deployment any more; what it wants is wanted all the same.
-struct Abandon {
-  Instant now;
-  std::uint64_t request = 0;
-  std::string id;
-};
-// Nothing more is replaced for the deployment; or it goes on.
-struct Hold {
-  Instant now;
-  std::uint64_t request = 0;
-  std::string id;
-  bool on_hold = true;
-};
-// Failed and backing-off instances start again at once; running ones are left alone.
-struct Retry {
-  Instant now;
-  std::uint64_t request = 0;
-  std::string name;
-};
-// Ends one task. Its instance gets another one, unless it is a single run: that is over then.
-struct EndTask {
-  Instant now;
-  std::uint64_t request = 0;
-  std::string task_id;
-};
-// Destroys the persistent volumes of these instances, after their tasks have ended; those on a lost
-// agent, if it returns. The instances start again with empty volumes, on any agent.
-struct Wipe {
-  Instant now;
-  std::uint64_t request = 0;
-  std::string app;
-  std::vector<std::uint32_t> instances;
-  std::int64_t at_ms = 0;
-  // Set: one instance without a task has its volumes, named ones too, on this agent from now on.
-  std::optional<std::pair<std::string, std::string>> home = {};  // id and name; empty: any
-};
-// What apps run on the agent is to run elsewhere: each instance ends once another one serves in its
-// place, as in a change. Single runs stay.
-struct Leave {
-  Instant now;
-  std::uint64_t request = 0;
-  std::string agent_id;
-};
-// What folders may want at most, by name; replaces what was set before. Nothing ends for it.
-struct SetQuotas {
-  Instant now;
-  std::map<std::string, Quotas::Limits> limits;
-  std::set<std::string> guaranteed = {};  // folders for whose roles the masters keep room
-  std::map<std::string, Quotas::Amounts> of_frameworks = {};  // what these use, by role
-};
-// What callers of apps were answered.
-struct Answered {
-  struct Of {
-    std::string name;
-    std::uint64_t trial = 0;  // the version that was tried out, if it was that one; else 0
-    Answers answers;
-  };
-  Instant now;
-  std::vector<Of> apps;
-};
-// The Store or Erase with this serial is durable.
-struct Stored {
-  Instant now;
-  std::uint64_t serial = 0;
-  std::string why_not = {};  // it never will be
-};
-struct Tick {
-  Instant now;
-};
-
-// The core's own GoOn has come round.
-struct GoOn {
-  Instant now;
-};
-
-SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
-             Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn);
-
-// --- effects
-
-struct TaskLaunch {
-  std::string task_id;
-  std::string name;  // "web.1"
-  std::uint32_t index = 0;
-  std::vector<std::uint32_t> ports;
-  Kept kept = {};               // of an app with volumes; if nothing is, they are made first
-  std::int64_t generation = 0;  // of these
-};
-struct AppLaunch {
-  App app;  // what all of `tasks` run
-  std::vector<TaskLaunch> tasks;
-};
-struct Accept {
-  std::string offer_id;
-  std::string agent_id;
-  std::vector<AppLaunch> apps;
-  std::vector<Kept> released = {};  // and with them the files of their volumes
-};
-struct Decline {
-  std::string offer_id;
-  Duration refuse;
-};
-struct Suppress {};
-struct Revive {
-  std::set<std::string> folders = {};  // offers are wanted in their roles as well
-};
-struct Kill {
-  std::string task_id;
-  std::string agent_id;
-  Duration grace;
-};
-struct Acknowledge {
-  std::string task_id;
-  std::string agent_id;
-  std::string uuid;
-};
-// Empty: implicit.
-struct Reconcile {
-  std::vector<std::pair<std::string, std::string>> tasks;  // (task id, agent id)
-};
-// Replaces the record of the app; answered by Stored. Stores and erasures take effect in order.
-struct Store {
-  std::uint64_t serial = 0;
-  Record record;
-  bool in_blocks = false;  // it has many instances, and only some will be in the next
-  // Only the instances in these blocks are in the record; the others are as they were stored.
-  std::optional<std::set<std::uint32_t>> blocks = {};
-  bool is_for_status = false;  // nothing waits for it
-};
-struct Erase {
-  std::uint64_t serial = 0;
-  std::string name;
-};
-// The same for what lies beside the records of apps.
-struct StorePlan {
-  std::uint64_t serial = 0;
-  Plan plan;
-};
-struct ErasePlan {
-  std::uint64_t serial = 0;
-  std::string id;
-};
-// What the app is from now on, to be kept by Past.
-struct StorePast {
-  std::uint64_t serial = 0;
-  std::string app;
-  std::optional<Then> before;  // for when nothing is kept of it yet
-  Then now;
-};
-struct StoreGroup {
-  std::uint64_t serial = 0;
-  std::string name;
-  GroupVersions versions;  // none: it is forgotten
-};
-struct StoreIntent {
-  std::uint64_t serial = 0;
-  Intent intent;
-};
-struct EraseIntent {
-  std::uint64_t serial = 0;
-  std::string id;  // of the change
-};
-// Send Tick at or after `at`; replaces the timer set before.
-struct SetTimer {
-  Instant at;
-};
-// There is more to do: send GoOn once others have had their turns.
-struct Continue {};
-struct Reply {
-  std::uint64_t request = 0;
-  std::string error;                     // empty: done, and durable
-  std::vector<std::string> locked = {};  // deployments that are in the way
-};
-// How far a deployment is.
-struct Progress {
-  enum class Kind { begun, step_done, done, given_up };
-  Kind kind = Kind::begun;
-  Plan plan;
-};
-// The kind of a Note by which a new leader says that a task, begun earlier, still runs.
-inline constexpr char reconciled_note[] = "reconciled";
-// What happened to an app, in words, for `synod run` and the page.
-struct Note {
-  std::string app;
-  std::uint32_t index = 0;  // 0: the app as a whole
-  std::string kind;  // "launched", "running", "ended", "restarting", "gave_up", "killed", "wanted"
-  std::string text;
-  // Of the launch it tells of, for whoever wants its output; empty for what is of no one launch.
-  std::string task_id;
-  std::string agent_id;
-};
-
-SYNOD_ONE_OF(Effect, Accept, Decline, Suppress, Revive, Kill, Acknowledge, Reconcile, Store, Erase,
-             StorePlan, ErasePlan, StorePast, StoreGroup, StoreIntent, EraseIntent, SetTimer,
-             Continue, Reply, Progress, Note);
-using Effects = std::vector<Effect>;
 
 // Instances are stored by blocks of as many places, where an app has more than fit into one record
 // that is written at each change.
@@ -407,6 +124,12 @@ class Core {
     bool goes_back = false;                    // the new version has failed with its share
     bool in_blocks = false;                    // the last record was written so
     std::pair<std::string, std::string> home;  // of the volumes of new instances: id, name
+    std::string failed_dependency;             // why one that it waits for will not get there
+    // Of a global app.
+    std::map<std::uint32_t, Node> nodes;              // by place
+    std::map<std::string, std::uint32_t> place_on;    // the reverse, by the agent's id
+    std::map<std::string, std::string> beyond_quota;  // why these agents get no instance
+    std::optional<Instant> discovers_until;           // agents may still have to be offered
   };
   const std::map<std::string, Entry>& apps() const { return apps_; }
   const std::map<std::string, Plan>& plans() const { return plans_; }
@@ -451,6 +174,8 @@ class Core {
   static std::optional<Instant> canary_end(const Entry& entry);
   // What it runs.
   static const App& ran(const Entry& entry, const Instance& instance);
+  // The condition that the app names for this dependency, or for a group that holds it.
+  static std::optional<Condition> condition_on(const App& app, const std::string& other);
   // Whether it is to leave that agent when the agent is drained.
   static bool leaves(const Entry& entry, const std::string& agent_id);
   // Whether its checks, if it has any, say that it serves.
@@ -522,7 +247,7 @@ class Core {
   void alarm(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void wait_anew(Entry& entry, const std::set<std::string>& chosen = {});
   static void choose_places(Entry& entry, const std::set<std::string>& chosen);
-  void retry(Entry& entry, Instant now);
+  void retry(Entry& entry, Instant now, bool also_finished = false);
   void answer_with(std::uint64_t serial, std::uint64_t request);
   std::uint64_t store(Entry& entry);
   void write_records(Effects& effects);
@@ -569,6 +294,9 @@ class Core {
   void take_up_groups();
   std::string check_catalog() const;
   void wait_for(Entry& entry, const std::string& other);
+  void wait_for_conditions(Entry& entry, const Plan& plan, bool was_waiting);
+  void check_dependencies(Entry& entry);
+  void notify_dependants(const std::string& app);
   void remember(const std::string& app, const App* before, std::int64_t at_ms, const App* now,
                 std::uint64_t request, Effects& effects);
   std::uint64_t next_document() { return ++document_; }
@@ -609,6 +337,9 @@ class Core {
   void take_task(Entry& entry, Instance& instance);
   void drop_task(Entry& entry, Instance& instance);
   void ended(Entry& entry, Instance& instance, const Update& event, Effects& effects);
+  void ended_by_itself(Entry& entry, Instance& instance, const Update& event, bool recovered,
+                       bool by_others, Effects& effects);
+  void end_doubt(Entry& entry, Instance& instance);
   void begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked, bool moves);
   void blame(const Entry& entry, const Instance& instance, const Update& event);
   void wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects& effects);
@@ -641,12 +372,22 @@ class Core {
   Unplaced take_out(Entry& entry, std::uint32_t index);
   void put_in(Entry& entry, Unplaced unplaced, std::uint32_t index);
 
-  // overtaking.cc: a change that comes while another one is rolled out
+  // and a change that comes while another one is rolled out
   bool may_serve(const Entry& entry, const Instance& instance) const;
   std::map<std::uint64_t, std::uint32_t> places_served(const Entry& entry) const;
   void overtake(Entry& entry, const App& before) const;
   void go_back(Entry& entry, const App& before) const;
   bool stands_in(Entry& entry, Instance& next);
+
+  // global.cc: one instance on each matching agent
+  static constexpr Duration node_patience = Duration::seconds(30);  // without an offer
+  void discover_nodes(Entry& entry, Instant now);
+  void follow_nodes(const Offer& offer, Instant now);
+  void add_node(Entry& entry, const Offer& offer, Instant now);
+  void drop_node(Entry& entry, std::uint32_t place);
+  void count_nodes(Entry& entry);
+  void lose_node(const std::string& agent_id);
+  void wait_for_node(Entry& entry, Instance& instance, Instant now);
 
   // canary.cc: a share of the calls first
   void on(const Answered& event, Effects& effects);
@@ -682,6 +423,9 @@ class Core {
   void take_turn(Round* round, InLine in_line, Instant now);
   std::optional<Misfit> misfit(const Entry& entry, const InLine& in_line, const Offer& offer,
                                const Space& space) const;
+  bool takes_offers_of(const Entry& entry, const std::string& role) const;
+  Node required_agent(const Entry& entry, const Instance& instance) const;
+  bool has_published_ports_free(const App& app, const Offer& offer) const;
   std::size_t best_room(const Entry& entry, const InLine& in_line, Round* round, Instant now);
   void note_misfits(Entry& entry, const InLine& in_line, Round* round);
   void assign(Entry& entry, Instance& instance, Room& room, Instant now, std::int64_t at_ms);
@@ -709,6 +453,11 @@ class Core {
   std::map<std::string, Plan> plans_;  // deployments under way, by id
   // Apps of the same plans that wait for each; some that do not wait any more.
   std::map<std::string, std::set<std::string>> awaited_;
+  std::set<std::string> deferred_;  // whose dependencies are checked once no change is half done
+  std::set<std::string> globals_;
+  // The published ports that tasks hold: by host, then by task.
+  std::map<std::string, std::map<std::string, std::vector<Port>>> published_;
+  bool has_reserved_roles_ = false;  // some app has named one
   const Past* past_;
   BlockSizes sizes_;
   Matches matches_;
@@ -787,7 +536,5 @@ class Core {
 
 // Whether users of apps see it: it is wanted, and by them.
 bool is_shown(const Core::Entry& entry);
-
-std::ostream& operator<<(std::ostream& out, const Effect& effect);
 
 }  // namespace synod::services::core

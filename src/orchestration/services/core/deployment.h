@@ -106,6 +106,7 @@ struct Tried {
   std::array<std::uint64_t, misfits> why = {};
   // Of some agents. Apps that are alike share it.
   std::shared_ptr<const Agents> agents;
+  std::string required_agent = {};  // the name of the only one that the instance may run on
 
   const Agents& last() const {
     static const Agents none;

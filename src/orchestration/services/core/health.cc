@@ -52,26 +52,6 @@ Cause failing_check(const Core::Entry& entry, const Instance& instance) {
                                              (instance.probe.empty() ? "" : ": " + instance.probe)};
 }
 
-Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
-  const App& app = Core::definition(entry, instance.index);
-  std::array<bool, misfits> found = {};
-  for (const auto& [agent, last] : entry.tried.last()) {
-    found.at(static_cast<std::size_t>(last.why)) = true;
-  }
-  const std::array<std::string, misfits> texts = {
-      instance.home.empty() ? "placement constraints are not met" : "its volumes are not available",
-      "not enough CPU", "not enough memory", "not enough disk",
-      demands_ports(app) ? required_ports_text(app) : "not enough free ports"};
-  std::string text;
-  for (std::size_t i = 0; i < misfits; ++i) {
-    text += !found.at(i) ? "" : (text.empty() ? "" : ", ") + texts.at(i);
-  }
-  const std::string name = instance_name(entry, instance);
-  return text.empty()
-             ? Cause{reasons::waiting_for_offer, name + " is waiting for a node with capacity"}
-             : Cause{reasons::unschedulable, name + " cannot be placed: " + text};
-}
-
 // Of an instance that is on its way to being ready.
 std::optional<Cause> unready_cause(const Core::Entry& entry, const Census& census) {
   if (census.failing_probe != nullptr) {
@@ -214,6 +194,26 @@ Census census_of(const Core::Entry& entry) {
     census.unready += entry.places.size() > known ? 1 : 0;
   }
   return census;
+}
+
+Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
+  const App& app = Core::definition(entry, instance.index);
+  std::array<bool, misfits> found = {};
+  for (const auto& [agent, last] : entry.tried.last()) {
+    found.at(static_cast<std::size_t>(last.why)) = true;
+  }
+  const std::array<std::string, misfits> texts = {
+      instance.home.empty() ? "placement constraints are not met" : "its volumes are not available",
+      "not enough CPU", "not enough memory", "not enough disk",
+      demands_ports(app) ? required_ports_text(app) : "not enough free ports"};
+  std::string text;
+  for (std::size_t i = 0; i < misfits; ++i) {
+    text += !found.at(i) ? "" : (text.empty() ? "" : ", ") + texts.at(i);
+  }
+  const std::string name = instance_name(entry, instance);
+  return text.empty()
+             ? Cause{reasons::waiting_for_offer, name + " is waiting for a node with capacity"}
+             : Cause{reasons::unschedulable, name + " cannot be placed: " + text};
 }
 
 std::string required_ports_text(const App& app) {

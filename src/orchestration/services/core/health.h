@@ -41,6 +41,9 @@ Health health_of(const Core::Entry& entry, const Census& census);
 // What a deployment of the app waits for, failures aside.
 Cause waiting_for(const Core::Entry& entry, const Census& census);
 
+// Why an instance that waits has no offer that fits.
+Cause placement_cause(const Core::Entry& entry, const Instance& instance);
+
 // "no node has port 80 free"
 std::string required_ports_text(const App& app);
 

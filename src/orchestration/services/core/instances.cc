@@ -604,7 +604,8 @@ void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, boo
 Duration Core::patience_with(const App& app, const Instance& instance) {
   const bool downloads = !app.container.empty() || !app.fetch.empty();
   const std::uint32_t doublings = std::min(instance.losses, patience_doublings_max);
-  return (downloads ? download_patience : begin_patience) * (std::int64_t{1} << doublings);
+  return (downloads ? download_patience : begin_patience) * (std::int64_t{1} << doublings) +
+         app.init_time;
 }
 
 // A launch without a sign of life is asked about; one that takes too long is ended, so that another

@@ -294,7 +294,7 @@ std::optional<Misfit> Core::misfit(const Entry& entry, const InLine& in_line, co
       return Misfit::constraint;
     }
   }
-  return space.misses(app, own);
+  return space.misses(app, own, matches_);
 }
 
 // An agent on which it has not just failed; of these the one with the fewest tasks of the app, then
@@ -431,7 +431,7 @@ void Core::assign(Entry& entry, Instance& instance, Room& room, Instant now, std
   instance.agent_name = room.offer->agent_name;
   instance.host = room.offer->host;
   const Kept own = kept_for(*room.offer, app, instance);
-  instance.ports = room.left.take(app, own, &room.next_port);
+  instance.ports = room.left.take(app, own, matches_, &room.next_port, &instance.allotment);
   if (!own.resources.empty()) {
     room.kept[instance.task_id] = own;
   }

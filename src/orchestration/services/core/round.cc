@@ -13,13 +13,88 @@ std::uint64_t count_ports(const std::vector<PortRange>& ranges) {
   return count;
 }
 
-// With its volumes, if they are not there yet.
+bool has_port(const Pool& pool, std::uint32_t port) {
+  return std::any_of(pool.ports.begin(), pool.ports.end(), [port](const PortRange& range) {
+    return range.begin <= port && port <= range.end;
+  });
+}
+
+// False: it is not there.
+bool remove_port(std::uint32_t port, Pool* pool) {
+  std::vector<PortRange>& ranges = pool->ports;
+  for (std::size_t i = 0; i < ranges.size(); ++i) {
+    const PortRange range = ranges[i];
+    if (port < range.begin || port > range.end) {
+      continue;
+    }
+    ranges.erase(ranges.begin() + static_cast<long>(i));
+    if (port < range.end) {
+      ranges.insert(ranges.begin() + static_cast<long>(i), {port + 1, range.end});
+    }
+    if (port > range.begin) {
+      ranges.insert(ranges.begin() + static_cast<long>(i), {range.begin, port - 1});
+    }
+    return true;
+  }
+  return false;
+}
+
+// From next_port on; else from the beginning. Precondition: there is one.
+std::uint32_t take_next_port(std::uint32_t* next_port, Pool* pool) {
+  std::uint32_t port = pool->ports.front().begin;
+  for (const PortRange& range : pool->ports) {
+    if (range.end >= *next_port) {
+      port = std::max(range.begin, *next_port);
+      break;
+    }
+  }
+  remove_port(port, pool);
+  *next_port = port + 1;
+  return port;
+}
+
+// With its volumes on the main disk, if they are not there yet.
 std::int64_t disk_of(const App& app, const Kept& own) {
   std::int64_t disk = app.disk_milli;
   for (const Volume& volume : app.volumes) {
-    disk += own.resources.empty() ? volume.size_milli : 0;
+    disk += own.resources.empty() && volume.type == DiskType::root ? volume.size_milli : 0;
   }
   return disk;
+}
+
+bool holds(const Disk& disk, const Volume& volume, const Matches& matches) {
+  const bool is_too_large = volume.size_max_milli != 0 && disk.size_milli > volume.size_max_milli;
+  return disk.type == volume.type && disk.size_milli >= volume.size_milli && !is_too_large &&
+         std::ranges::all_of(volume.constraints, [&](const Constraint& constraint) {
+           return suits(constraint, &disk.path, {}, matches);
+         });
+}
+
+// For each volume that is not there yet the smallest disk that holds it; a mount is taken whole.
+// nullopt: one fits nowhere.
+std::optional<std::vector<Disk>> take_disks(const App& app, const Kept& own, const Matches& matches,
+                                            std::vector<Disk>* disks) {
+  std::vector<Disk> taken;
+  for (std::size_t i = 0; i < app.volumes.size() && own.resources.empty(); ++i) {
+    const Volume& volume = app.volumes[i];
+    if (volume.type == DiskType::root) {
+      taken.push_back({DiskType::root, "", volume.size_milli});
+      continue;
+    }
+    Disk* best = nullptr;
+    for (Disk& disk : *disks) {
+      if (holds(disk, volume, matches) && (best == nullptr || disk.size_milli < best->size_milli)) {
+        best = &disk;
+      }
+    }
+    if (best == nullptr) {
+      return std::nullopt;
+    }
+    taken.push_back({best->type, best->path,
+                     best->type == DiskType::mount ? best->size_milli : volume.size_milli});
+    best->size_milli -= taken.back().size_milli;
+  }
+  return taken;
 }
 
 }  // namespace
@@ -34,83 +109,97 @@ Kept kept_for(const Offer& offer, const App& app, const Instance& instance) {
 }
 
 Space::Space(const Offer& offer)
-    : cpus_milli_(offer.cpus_milli),
-      mem_milli_(offer.mem_milli),
-      disk_milli_(offer.disk_milli),
-      ranges_(offer.ports),
-      ports_(count_ports(ranges_)) {}
-
-bool Space::has_port(std::uint32_t port) const {
-  return std::any_of(ranges_.begin(), ranges_.end(), [port](const PortRange& range) {
-    return range.begin <= port && port <= range.end;
-  });
-}
+    : role_(offer.folder),
+      free_{offer.cpus_milli, offer.mem_milli, offer.disk_milli, offer.ports},
+      reserved_(offer.reserved),
+      disks_(offer.disks) {}
 
 bool Space::has_ports(const App& app) const {
-  return app.ports.size() <= ports_ &&
-         std::all_of(app.ports.begin(), app.ports.end(), [&](const Port& port) {
-           const std::uint32_t demanded = demanded_port(app, port);
-           return demanded == 0 || has_port(demanded);
-         });
-}
-
-std::optional<Misfit> Space::misses(const App& app, const Kept& own) const {
-  return app.cpus_milli > cpus_milli_ + own.cpus_milli      ? std::optional(Misfit::cpus)
-         : app.mem_milli > mem_milli_ + own.mem_milli       ? std::optional(Misfit::mem)
-         : disk_of(app, own) > disk_milli_ + own.disk_milli ? std::optional(Misfit::disk)
-         : !has_ports(app)                                  ? std::optional(Misfit::ports)
-                                                            : std::nullopt;
-}
-
-void Space::remove_port(std::uint32_t port) {
-  for (std::size_t i = 0; i < ranges_.size(); ++i) {
-    const PortRange range = ranges_[i];
-    if (port < range.begin || port > range.end) {
-      continue;
-    }
-    ranges_.erase(ranges_.begin() + static_cast<long>(i));
-    if (port < range.end) {
-      ranges_.insert(ranges_.begin() + static_cast<long>(i), {port + 1, range.end});
-    }
-    if (port > range.begin) {
-      ranges_.insert(ranges_.begin() + static_cast<long>(i), {range.begin, port - 1});
-    }
-    return;
-  }
-}
-
-// From next_port on; else from the beginning. Precondition: there is one.
-std::uint32_t Space::take_next_port(std::uint32_t* next_port) {
-  std::uint32_t port = ranges_.front().begin;
-  for (const PortRange& range : ranges_) {
-    if (range.end >= *next_port) {
-      port = std::max(range.begin, *next_port);
-      break;
+  const bool takes_free = uses_unreserved(app);
+  const bool takes_reserved = uses_reserved(app);
+  std::uint64_t needed = 0;
+  for (const Port& port : app.ports) {
+    const std::uint32_t demanded = demanded_port(app, port);
+    const bool is_free = has_port(free_, demanded);
+    const bool is_reserved = has_port(reserved_, demanded);
+    if (demanded == 0 || (is_free && takes_free) || (is_reserved && takes_reserved)) {
+      ++needed;
+    } else if (!port.published || is_free || is_reserved) {
+      return false;
     }
   }
-  remove_port(port);
-  *next_port = port + 1;
-  return port;
+  return needed <= (takes_free ? count_ports(free_.ports) : 0) +
+                       (takes_reserved ? count_ports(reserved_.ports) : 0);
 }
 
-std::vector<std::uint32_t> Space::take(const App& app, const Kept& own, std::uint32_t* next_port) {
-  cpus_milli_ -= std::max<std::int64_t>(app.cpus_milli - own.cpus_milli, 0);
-  mem_milli_ -= std::max<std::int64_t>(app.mem_milli - own.mem_milli, 0);
-  disk_milli_ -= std::max<std::int64_t>(disk_of(app, own) - own.disk_milli, 0);
-  ports_ -= app.ports.size();
-  const auto number = [&app](std::size_t i) { return demanded_port(app, app.ports[i]); };
-  for (std::size_t i = 0; i < app.ports.size(); ++i) {
-    remove_port(number(i));
+std::optional<Misfit> Space::misses(const App& app, const Kept& own, const Matches& matches) const {
+  const bool takes_free = uses_unreserved(app);
+  const bool takes_reserved = uses_reserved(app);
+  const auto usable = [&](std::int64_t Pool::*amount) {
+    return (takes_free ? free_.*amount : 0) + (takes_reserved ? reserved_.*amount : 0);
+  };
+  if (app.cpus_milli > usable(&Pool::cpus_milli) + own.cpus_milli) {
+    return Misfit::cpus;
   }
+  if (app.mem_milli > usable(&Pool::mem_milli) + own.mem_milli) {
+    return Misfit::mem;
+  }
+  std::vector<Disk> disks = app.volumes.empty() ? std::vector<Disk>() : disks_;
+  if (disk_of(app, own) > usable(&Pool::disk_milli) + own.disk_milli ||
+      !take_disks(app, own, matches, &disks)) {
+    return Misfit::disk;
+  }
+  return has_ports(app) ? std::nullopt : std::optional(Misfit::ports);
+}
+
+std::vector<std::uint32_t> Space::take_ports(const App& app, std::uint32_t* next_port,
+                                             Allotment* allotment) {
   std::vector<std::uint32_t> taken;
-  for (std::size_t i = 0; i < app.ports.size(); ++i) {
-    taken.push_back(number(i) != 0 ? number(i) : take_next_port(next_port));
+  for (const Port& port : app.ports) {
+    const std::uint32_t number = demanded_port(app, port);
+    const bool is_first = number != 0 && std::ranges::count(taken, number) == 0;  // TCP, then UDP
+    if (is_first && remove_port(number, &reserved_)) {
+      allotment->reserved.ports.insert(number);
+    } else if (is_first && !remove_port(number, &free_)) {
+      allotment->unoffered.insert(number);
+    }
+    taken.push_back(number);
+  }
+  for (std::uint32_t& number : taken) {
+    if (number == 0 && uses_reserved(app) && !reserved_.ports.empty()) {
+      number = take_next_port(next_port, &reserved_);
+      allotment->reserved.ports.insert(number);
+    } else if (number == 0) {
+      number = take_next_port(next_port, &free_);
+    }
   }
   return taken;
 }
 
+// What is reserved for its role goes first: nobody else can use that.
+std::vector<std::uint32_t> Space::take(const App& app, const Kept& own, const Matches& matches,
+                                       std::uint32_t* next_port, Allotment* allotment) {
+  const bool takes_reserved = uses_reserved(app);
+  const auto take_amount = [&](std::int64_t Pool::*amount, std::int64_t wanted) {
+    const std::int64_t needed = std::max<std::int64_t>(wanted, 0);
+    const std::int64_t share = takes_reserved ? std::min(needed, reserved_.*amount) : 0;
+    reserved_.*amount -= share;
+    free_.*amount -= needed - share;
+    return share;
+  };
+  *allotment = {};
+  ReservedShare& share = allotment->reserved;
+  share.role = takes_reserved ? role_ : "";
+  share.cpus_milli = take_amount(&Pool::cpus_milli, app.cpus_milli - own.cpus_milli);
+  share.mem_milli = take_amount(&Pool::mem_milli, app.mem_milli - own.mem_milli);
+  share.disk_milli = take_amount(&Pool::disk_milli, disk_of(app, own) - own.disk_milli);
+  allotment->disks = take_disks(app, own, matches, &disks_).value_or(std::vector<Disk>());
+  return take_ports(app, next_port, allotment);
+}
+
 std::optional<Need> Need::of(const App& app) {
-  if (!app.constraints.empty() || app.keeps == Keeps::volumes || demands_ports(app)) {
+  if (!app.constraints.empty() || is_bound_to_home(app) || demands_ports(app) || app.global ||
+      app.colocated || !reserved_role(app).empty()) {
     return std::nullopt;
   }
   return Need{app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size()};

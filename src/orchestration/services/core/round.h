@@ -27,25 +27,25 @@ class Space {
  public:
   explicit Space(const Offer& offer);
 
-  std::int64_t cpus_milli() const { return cpus_milli_; }
+  std::int64_t cpus_milli() const { return free_.cpus_milli + reserved_.cpus_milli; }
   // What the app misses in it, but for its constraints. `own`: what is reserved for the instance
   // beside it.
-  std::optional<Misfit> misses(const App& app, const Kept& own) const;
+  std::optional<Misfit> misses(const App& app, const Kept& own, const Matches& matches) const;
   // Takes the ports that the app names, for others those that are next from `next_port` on.
   // Precondition: it fits.
-  std::vector<std::uint32_t> take(const App& app, const Kept& own, std::uint32_t* next_port);
+  std::vector<std::uint32_t> take(const App& app, const Kept& own, const Matches& matches,
+                                  std::uint32_t* next_port, Allotment* allotment);
 
  private:
-  bool has_port(std::uint32_t port) const;
+  bool uses_reserved(const App& app) const { return !role_.empty() && reserved_role(app) == role_; }
   bool has_ports(const App& app) const;
-  void remove_port(std::uint32_t port);
-  std::uint32_t take_next_port(std::uint32_t* next_port);
+  std::vector<std::uint32_t> take_ports(const App& app, std::uint32_t* next_port,
+                                        Allotment* allotment);
 
-  std::int64_t cpus_milli_ = 0;
-  std::int64_t mem_milli_ = 0;
-  std::int64_t disk_milli_ = 0;
-  std::vector<PortRange> ranges_;
-  std::uint64_t ports_ = 0;  // in `ranges_`
+  std::string role_;
+  Pool free_;
+  Pool reserved_;  // for `role_`
+  std::vector<Disk> disks_;
 };
 
 // An offer, and what becomes of it.
@@ -96,6 +96,7 @@ struct InLine {
   bool takes_any = true;        // also machines that the app avoids: nothing better came
   std::uint64_t revision = 0;   // of the entry, when `spreads` were counted
   std::uint64_t version = 0;    // of the app that they are of
+  Node required;                // the only agent on which that instance may run; no id: any
   std::vector<Spread> spreads;  // of each constraint, over instances of that version
 };
 

@@ -60,6 +60,9 @@ inline constexpr char superseded[] = "Superseded";
 inline constexpr char cancelled[] = "Cancelled";
 inline constexpr char scaled_to_zero[] = "ScaledToZero";
 inline constexpr char completed[] = "Completed";
+inline constexpr char running_to_completion[] = "RunningToCompletion";
+inline constexpr char dependency_failed[] = "DependencyFailed";
+inline constexpr char no_matching_nodes[] = "NoMatchingNodes";
 }  // namespace reasons
 
 struct Cause {

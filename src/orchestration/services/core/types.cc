@@ -31,12 +31,47 @@ const char* to_string(Phase phase) {
 }
 
 std::uint32_t demanded_port(const App& app, const Port& port) {
-  return app.bridged ? port.outside : app.ports_required ? port.number : 0;
+  return app.bridged ? port.outside : app.ports_required || port.published ? port.number : 0;
 }
 
 bool demands_ports(const App& app) {
   return std::any_of(app.ports.begin(), app.ports.end(),
                      [&app](const Port& port) { return demanded_port(app, port) != 0; });
+}
+
+const char* to_string(Condition condition) {
+  return condition == Condition::started   ? "started"
+         : condition == Condition::healthy ? "healthy"
+                                           : "completed";
+}
+
+bool uses_unreserved(const App& app) {
+  return app.accepted_roles.empty() || std::ranges::count(app.accepted_roles, "*") != 0;
+}
+
+// `role` may always name the app's own namespace, which alone asks for nothing.
+std::string reserved_role(const App& app) {
+  if (!uses_unreserved(app)) {
+    return app.accepted_roles.front();
+  }
+  if (app.role.empty() && app.accepted_roles.empty()) {
+    return "";
+  }
+  const std::string own = group_of(app.name).empty() ? "" : app.name.substr(0, app.name.find('/'));
+  const std::string& role = app.role.empty() ? own : app.role;
+  const bool is_named = std::ranges::count(app.accepted_roles, role) != 0;
+  return (role == own ? is_named && app.volumes.empty() : is_named || app.accepted_roles.empty())
+             ? role
+             : "";
+}
+
+bool is_service(const App& app) {
+  return app.restart == RestartPolicy::always || (app.keeps_result && !app.completes);
+}
+
+bool replaces_in_turn(const App& app) {
+  return app.keeps != Keeps::nothing || app.stops_first || app.global || app.stable_identity ||
+         app.completes;
 }
 
 Duration progress_deadline_of(const App& app) {

@@ -36,6 +36,10 @@ struct Port {
   // and which port of the agent that is, 0: any.
   std::uint32_t inside = 0;
   std::uint32_t outside = 0;
+  // Its port on the machine need not be one that the agent offers. A mapping without `outside`:
+  // the service port is open on every machine.
+  bool published = false;
+  std::string host_ip = {};  // the only address of the machine at which it listens
 
   friend bool operator==(const Port&, const Port&) = default;
 };
@@ -58,14 +62,24 @@ enum class Keeps {
   volumes,  // that have a name: they lie on one agent, and the instance stays with them
 };
 
+// An agent's main disk; a directory whose space volumes share; a file system that one takes whole.
+enum class DiskType { root, path, mount };
+
 // A folder that belongs to one instance, on the agent where that began. The disk that it may fill
 // is reserved, and so is what the instance needs to run there.
 struct Volume {
   std::string path;  // a name in the sandbox
   std::int64_t size_milli = 0;
+  DiskType type = DiskType::root;
+  std::int64_t size_max_milli = 0;           // of the mount that it takes; 0: any
+  std::vector<Constraint> constraints = {};  // on the path of its disk
 
   friend bool operator==(const Volume&, const Volume&) = default;
 };
+
+// What every instance of a dependency must have reached.
+enum class Condition { started, healthy, completed };
+const char* to_string(Condition condition);
 
 inline constexpr std::uint32_t restarts_without_end = UINT32_MAX;
 inline constexpr std::uint32_t without_canary = UINT32_MAX;  // a step behind all
@@ -94,15 +108,22 @@ struct App {
   Keeps keeps = Keeps::nothing;  // as its container says
   std::vector<Volume> volumes;   // of each instance
   std::vector<Constraint> constraints;
-  // As written. Only values that Synod's own choice of roles satisfies are accepted.
+  // As written; reserved_role() says what they mean.
   std::string role;
   std::vector<std::string> accepted_roles;
   std::vector<std::string> dependencies;  // apps and groups that are to serve before it changes
+  std::map<std::string, Condition> conditions;  // of those dependencies that name one
   std::uint32_t instances = 1;
+  bool global = false;           // one instance on each matching agent; the core keeps `instances`
+  bool stable_identity = false;  // two instances never run under one number
+  bool colocated = false;        // on one agent with the other such apps of its group
+  bool stops_first = false;      // an old instance ends before its successor starts
   std::map<std::string, std::string> env;
   std::map<std::string, std::string> labels;
-  std::string secrets;        // which ones it is given, as text: their names
-  std::string fetch;          // what its sandbox is filled with, as text
+  std::string secrets;  // which ones it is given, as text: their names
+  std::string fetch;    // what its sandbox is filled with, as text
+  std::string setup;    // as text: its files, init steps and stop signal, which only agents need
+  Duration init_time;   // the longest that its init steps may take together
   std::string health_checks;  // as text; if empty, an instance that runs is taken to serve
   // As text: asked until the first of these answers, during a deployment; without any an instance
   // is ready at once.
@@ -112,6 +133,10 @@ struct App {
   bool keeps_all_output = false;
   std::string user;
   RestartPolicy restart = RestartPolicy::always;
+  // Written with `restart`: what has finished stays so until the version changes. The older
+  // `restartPolicy` runs it again at each request.
+  bool keeps_result = false;
+  bool completes = false;  // it is deployed once its instances have finished, not once they run
   Duration backoff_first = Duration::seconds(1);
   Duration backoff_max = Duration::seconds(60);
   std::uint32_t backoff_factor_milli = 2000;
@@ -160,6 +185,24 @@ std::uint32_t demanded_port(const App& app, const Port& port);
 bool demands_ports(const App& app);
 // So long the next instance of a place looks for such a port while the old one holds it.
 inline constexpr Duration port_patience = Duration::seconds(3);
+
+// Whether it holds a port of its machine that need not be offered.
+inline bool holds_published(const Port& port, const App& app) {
+  return port.published && demanded_port(app, port) != 0;
+}
+
+// The role whose statically reserved resources it may use; "": none.
+std::string reserved_role(const App& app);
+bool uses_unreserved(const App& app);
+
+// Whether an instance that its machine ends is started elsewhere: it is no single run.
+bool is_service(const App& app);
+// Whether an old instance ends before its successor starts.
+bool replaces_in_turn(const App& app);
+// Whether an instance with a home starts nowhere else, and not beside a task that was lost there.
+inline bool is_bound_to_home(const App& app) {
+  return app.keeps == Keeps::volumes || app.stable_identity;
+}
 
 Duration progress_deadline_of(const App& app);
 
@@ -225,6 +268,35 @@ struct CheckResults {
   friend bool operator==(const CheckResults&, const CheckResults&) = default;
 };
 
+// Unreserved space on a disk other than the main one.
+struct Disk {
+  DiskType type = DiskType::root;
+  std::string path;
+  std::int64_t size_milli = 0;
+
+  friend bool operator==(const Disk&, const Disk&) = default;
+};
+
+// The part of a task's resources that is statically reserved for a role.
+struct ReservedShare {
+  std::string role;
+  std::int64_t cpus_milli = 0;
+  std::int64_t mem_milli = 0;
+  std::int64_t disk_milli = 0;
+  std::set<std::uint32_t> ports;
+
+  friend bool operator==(const ReservedShare&, const ReservedShare&) = default;
+};
+
+// What a launch takes that is not plain, unreserved resources of its offer.
+struct Allotment {
+  std::set<std::uint32_t> unoffered;  // published ports
+  ReservedShare reserved;
+  std::vector<Disk> disks;  // for each of the volumes that are to be made
+
+  friend bool operator==(const Allotment&, const Allotment&) = default;
+};
+
 // Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
 struct Instance {
   std::uint32_t index = 0;  // from 1; of a next one N + next_place
@@ -268,6 +340,7 @@ struct Instance {
   Crashes crashes;
   CheckResults check_results;
   std::string address;  // of its container, if that has a network of its own
+  Allotment allotment;  // storing: for its launch
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };
@@ -278,6 +351,13 @@ bool is_recovering(const Instance& instance);
 // "db.1", and after a wipe "db.1#1766738400000".
 std::string reservation_name(const std::string& instance, std::int64_t generation);
 
+// The agent to which a place of a global app belongs.
+struct Node {
+  std::string agent_id;
+  std::string name;
+  Instant offered_at = {};  // not stored
+};
+
 // What is stored of an app: enough for the next leader to take over without a second launch.
 struct Record {
   App app;
@@ -286,9 +366,10 @@ struct Record {
   // The change waits until these are there; so many instances run on meanwhile.
   std::set<std::string> after;
   std::uint32_t held = 0;
-  std::set<std::uint32_t> places;  // empty: 1 to `instances`
-  std::uint32_t canary_step = 0;   // of the change: so many shares it has had
-  bool canary_passed = false;      // it has proven itself with this one, and is held
+  std::set<std::uint32_t> places;       // empty: 1 to `instances`
+  std::map<std::uint32_t, Node> nodes;  // of a global app, by place
+  std::uint32_t canary_step = 0;        // of the change: so many shares it has had
+  bool canary_passed = false;           // it has proven itself with this one, and is held
   // Those that have a task, a home, or are over (failed, finished). Of one with a task only index,
   // task_id, agent_id, agent_name, ports, version and restarts are stored; of one that is over its
   // phase and `last` as well; of one with a home that and the task that was lost there.
@@ -311,6 +392,14 @@ struct PortRange {
   std::uint32_t end = 0;  // inclusive, as Mesos has it
 };
 
+// Resources of an offer that are alike in who may use them.
+struct Pool {
+  std::int64_t cpus_milli = 0;
+  std::int64_t mem_milli = 0;
+  std::int64_t disk_milli = 0;
+  std::vector<PortRange> ports;
+};
+
 struct Offer {
   std::string id;
   std::string agent_id;
@@ -325,6 +414,8 @@ struct Offer {
   std::map<std::string, Kept> kept = {};           // by reservation_name()
   std::string address = {};                        // of its agent, as numbers
   std::string folder = {};  // made to the role of this one, and for its apps alone
+  Pool reserved = {};       // statically, for that role
+  std::vector<Disk> disks = {};
 };
 
 }  // namespace synod::services::core

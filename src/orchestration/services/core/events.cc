@@ -1,5 +1,5 @@
 // One line for each effect: what scripts compare and logs show.
-#include "orchestration/services/core/core.h"
+#include "orchestration/services/core/events.h"
 
 namespace synod::services::core {
 
