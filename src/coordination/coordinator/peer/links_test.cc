@@ -298,6 +298,33 @@ TEST_F(PeerLinks, a_process_that_dies_is_refused_and_one_that_returns_is_up) {
   EXPECT_TRUE(heard(one, "2 up"));
 }
 
+// The kernel closes a dying process's sockets one by one, the listener perhaps last.
+TEST_F(PeerLinks, a_listener_that_outlives_its_connections_does_not_delay_the_refusal) {
+  sim::SimProcess& one = start(1, ClusterId(9));
+  sim::SimProcess& two = start(2, ClusterId(9));
+  world_.run_for(Duration::seconds(2));
+  one.program<Station>()->heard.clear();
+  two.kill();
+  const Instant killed = world_.now();
+  bool accepted = false;
+  world_.find_machine("10.0.0.2")->start("dying", [&accepted](sim::SimProcess& process) {
+    auto listener = std::make_shared<std::unique_ptr<ports::Listener>>();
+    ports::Lane& lane = process.main_lane();
+    *listener = process.network()
+                    .listen(lane, {"10.0.0.2", 2888}, {},
+                            [&, open = listener.get()](std::unique_ptr<ports::Stream>) {
+                              accepted = true;
+                              lane.after(Duration(), [open] { open->reset(); });
+                            })
+                    .value();
+    return sim::Program(listener);
+  });
+  ASSERT_TRUE(
+      world_.run_until(killed + Duration::seconds(1), [&] { return heard(one, "2 refused"); }));
+  EXPECT_TRUE(accepted);
+  EXPECT_LT((world_.now() - killed).millis(), 9);
+}
+
 // After a long absence the other side asks seldom only.
 TEST_F(PeerLinks, one_that_returns_is_dialled_as_soon_as_it_is_heard) {
   sim::SimProcess& one = start(1, ClusterId(9));

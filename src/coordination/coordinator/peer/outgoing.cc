@@ -12,6 +12,10 @@ constexpr Duration resolve_interval = Duration::seconds(1);
 // A connection that ends sooner is not opened again at once: two servers with one number would cut
 // each other's for ever.
 constexpr Duration young_until = Duration::seconds(1);
+// A dying process closes its sockets one by one: its listener may still accept the first redial.
+// Only a refusal starts an election at once, so the next attempts do not back off.
+constexpr int quick_redials_max = 4;
+constexpr Duration quick_redial_delay = Duration::millis(1);
 
 }  // namespace
 
@@ -65,7 +69,13 @@ bool Links::Outgoing::has_lived() {
   return lived;
 }
 
-void Links::Outgoing::redial_later() { redial(backoff_.next(lane_.entropy().next())); }
+void Links::Outgoing::redial_later() {
+  if (quick_redials_ > 0) {
+    --quick_redials_;
+    return redial(quick_redial_delay);
+  }
+  redial(backoff_.next(lane_.entropy().next()));
+}
 
 void Links::Outgoing::peer_is_there() {
   if (stream_ == nullptr && dial_ == nullptr) {
@@ -131,6 +141,7 @@ void Links::Outgoing::failed(const Error& error) {
   const bool refused =
       error.code == ErrorCode::refused && (addresses_.size() < 2 || reached_ == dialled_);
   ++attempt_;
+  quick_redials_ = refused ? 0 : quick_redials_;
   if (said_.insert(error.message).second) {
     lane_.log().info("peer", "node {} at {}: {}", peer_.value(), ports::to_string(endpoint_),
                      error.message);
@@ -171,6 +182,7 @@ void Links::Outgoing::take(const Frame& frame) {
   }
   if (!up_) {
     up_ = true;
+    quick_redials_ = 0;
     reached_ = dialled_;
     format_ = std::min(hello->format, options_.format);
     up_since_ = lane_.now();
@@ -196,7 +208,12 @@ void Links::Outgoing::on_closed(const Error& reason) {
   lane_.after(Duration(), scope_.wrap([this] { ended_.reset(); }));
   if (was_up) {
     lane_.log().info("peer", "connection to node {} ended: {}", peer_.value(), reason.message);
-    has_lived() ? redial(Duration()) : redial_later();
+    if (has_lived()) {
+      quick_redials_ = quick_redials_max;
+      redial(Duration());
+    } else {
+      redial_later();
+    }
     owner_.on_down(false);
   } else {
     ++attempt_;

@@ -76,6 +76,7 @@ class Links::Outgoing final : public ports::StreamHandler {
   Instant heard_;
   Instant up_since_;
   Backoff backoff_;
+  int quick_redials_ = 0;       // that are left
   std::set<std::string> said_;  // complaints since it was up: each is made once
   ports::TimerId ping_timer_;
   ports::TimerId redial_timer_;
