@@ -24,19 +24,19 @@ const RecordPtr* Index::Entry::at(Revision revision) const {
 
 Index::Place Index::lower_bound(ByteView key) const {
   const auto chunk = std::partition_point(chunks_.begin(), chunks_.end(), [key](const Chunk& c) {
-    return c.entries.back().key() < key;
+    return c.entries.back().searched < key;
   });
   if (chunk == chunks_.end()) {
     return {chunks_.size(), 0};
   }
   const auto entry = std::partition_point(chunk->entries.begin(), chunk->entries.end(),
-                                          [key](const Entry& e) { return e.key() < key; });
+                                          [key](const Entry& e) { return e.searched < key; });
   return {static_cast<std::size_t>(chunk - chunks_.begin()),
           static_cast<std::size_t>(entry - chunk->entries.begin())};
 }
 
 bool Index::holds(Place at, ByteView key) const {
-  return at.chunk < chunks_.size() && chunks_[at.chunk].entries[at.offset].key() == key;
+  return at.chunk < chunks_.size() && chunks_[at.chunk].entries[at.offset].searched == key;
 }
 
 const Index::Entry* Index::find(ByteView key) const {
@@ -80,6 +80,7 @@ RecordPtr Index::add(RecordPtr record) {
   const std::int64_t change = (record->is_deletion() ? 0 : 1) - (previous == nullptr ? 0 : 1);
   chunk.live += change;
   live_ += change;
+  entry.searched = record->key;
   entry.versions.push_back(std::move(record));
   if (chunk.entries.size() > chunk_entries_max) {
     split(at.chunk);

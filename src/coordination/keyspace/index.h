@@ -18,6 +18,7 @@ class Index {
   // The versions of one key, oldest first. Never empty.
   struct Entry {
     std::vector<RecordPtr> versions;
+    ByteView searched;  // key(), which is two more cache misses away
 
     const Bytes& key() const { return versions.back()->key; }
     bool is_live() const { return !versions.back()->is_deletion(); }
