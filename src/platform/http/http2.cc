@@ -108,6 +108,8 @@ Http2Connection::Http2Connection(std::uint64_t id, const Owner& owner,
   nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, Callbacks::on_frame_sent);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::on_stream_close);
   nghttp2_option_set_no_auto_window_update(option, 1);
+  // Else as many closed streams are kept as may be open, only for their priorities.
+  nghttp2_option_set_no_closed_streams(option, 1);
   SYNOD_CHECK(nghttp2_session_server_new2(&session_, callbacks, this, option) == 0);
   nghttp2_option_del(option);
   nghttp2_session_callbacks_del(callbacks);
@@ -157,8 +159,11 @@ void Http2Connection::take_field(Exchange& exchange, std::string_view name,
 }
 
 bool Http2Connection::comes_in_pieces(const Exchange& exchange) const {
+  if (!owner_.options.in_pieces) {
+    return false;
+  }
   Request head = exchange.request;
-  return owner_.options.in_pieces && settle_target(head) && owner_.options.in_pieces(head);
+  return settle_target(head) && owner_.options.in_pieces(head);
 }
 
 void Http2Connection::take_body(std::uint64_t id, Exchange& exchange, ByteView bytes) {
