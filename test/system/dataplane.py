@@ -7,7 +7,9 @@ tasks, and what a restart, an upgrade and a crash do to them.
 It has a network and an /etc of its own, and plays the machine's name server itself. Needs root; 77 without.
 """
 import argparse
+import concurrent.futures
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -132,6 +134,27 @@ class Checks:
             got = len(reader.read(size - (4 << 20)))
             time.sleep(3.5)
             demand(got + len(reader.read()) == size, 'the end is missing')
+
+    def load_is_spread_over_threads(self):
+        """And the agent starts a task meanwhile."""
+        tasks = f'/proc/{dataplane_pid(self.work_dir)}/task'
+
+        def cpu_times():
+            return {thread: int(pathlib.Path(tasks, thread, 'schedstat').read_text().split()[0]) for thread in os.listdir(tasks)}
+
+        def download():
+            with socket.create_connection((self.address, LINES), 30) as caller:
+                caller.sendall(b'flood %d\n' % (8 << 20))
+                demand(len(caller.makefile('rb').read()) == 8 << 20, 'a download is incomplete')
+        before = cpu_times()
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            downloads = [pool.submit(download) for _ in range(32)]
+            self.c.run('run', '--foreground', '--', 'true')
+            for one in downloads:
+                one.result()
+        used = sorted(spent - before.get(thread, 0) for thread, spent in cpu_times().items())
+        demand(used[-1] < 0.75 * sum(used), f'one thread did nearly all the work: {used} ns')
+        print(f'  the busiest thread did {used[-1] / sum(used):.0%} of the work')
 
     def resolver_commands(self):
         def write(name, text):

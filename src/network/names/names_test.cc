@@ -362,6 +362,14 @@ TEST_F(Names, AKeptTableFollowsChangesAndIsWholeOrNotUsed) {
     teller->put(app("shop/web", 80, {{"a", "b\n"}}), instances({31000}));
   });
   EXPECT_TRUE(real.eventually(is_kept));
+  // A mark that no change announces reaches the file only if all rows are serialized again.
+  real.on_lane([this] {
+    core::Row row = *teller->directory.table().find("db");
+    row.app.labels["unannounced"] = "yes";
+    teller->directory.edit().take(row);
+    teller->put(app("last", 80), {});
+  });
+  EXPECT_TRUE(real.eventually([&] { return !is_kept() && text.find("last") != Bytes::npos; }));
   real.on_lane([&] {
     cache.reset();
     for (std::size_t size = 0; size < text.size(); ++size) {
@@ -369,6 +377,46 @@ TEST_F(Names, AKeptTableFollowsChangesAndIsWholeOrNotUsed) {
       EXPECT_FALSE(take_kept(text.substr(0, size), &none)) << size;
       EXPECT_FALSE(none.is_known());
     }
+  });
+}
+
+TEST_F(Names, FollowersOfALargeTableDoNotAllReconnectAtOnce) {
+  constexpr std::size_t count = 12;
+  std::vector<std::unique_ptr<Directory>> directories;
+  std::vector<std::unique_ptr<Follower>> followers;
+  real.on_lane([&] {
+    teller->directory.lead(3, "c");
+    for (int i = 0; i < 3000; ++i) {  // they spread over 300 ms; the backoff alone, over 25
+      teller->directory.edit().put(app(std::to_string(i), 80), {});
+    }
+    teller->directory.tell(true);
+    while (followers.size() < count) {
+      directories.push_back(std::make_unique<Directory>(real.lane()));
+      followers.push_back(std::make_unique<Follower>(real.lane(), real.machine().network(),
+                                                     ports::Tls(), *directories.back()));
+      followers.back()->follow({teller->address()});
+    }
+  });
+  for (const auto& one : followers) {
+    EXPECT_TRUE(real.eventually([&one] { return one->is_current(); }));
+  }
+  std::vector<std::pair<Instant, std::unique_ptr<ports::Stream>>> arrivals;
+  std::unique_ptr<ports::Listener> successor;
+  real.on_lane([&] {
+    const ports::Address at = teller->server.address();
+    teller.reset();
+    const auto note = [&](std::unique_ptr<ports::Stream> stream) {
+      arrivals.emplace_back(real.lane().now(), std::move(stream));
+    };
+    successor = real.machine().network().listen(real.lane(), at, {}, note).value();
+  });
+  EXPECT_TRUE(real.eventually([&] { return arrivals.size() >= count; }));
+  real.on_lane([&] {
+    EXPECT_GT((arrivals.back().first - arrivals.front().first).millis(), 60);
+    followers.clear();
+    directories.clear();
+    successor.reset();
+    arrivals.clear();
   });
 }
 
