@@ -36,7 +36,16 @@ load_rules "chain sources {
 
 // A firewall that forwards nothing by itself, as Docker makes one, is told of these. So is one that
 // lets nothing in, as ufw's: of the resolver and of virtual IPs.
+// firewalld does both, unless the interfaces have a zone already, as the package gives them.
 constexpr char firewall[] = R"sh(firewall() {
+  if zones=$(nft list chain inet firewalld filter_INPUT_ZONES 2>/dev/null ||
+    nft list chain inet firewalld filter_INPUT_POLICIES 2>/dev/null); then
+    case $1$zones in
+      -D*'"synod*"'*_trusted*) firewall-cmd -q --zone=trusted --remove-interface=synod+ || : ;;
+      -D* | *'"synod*"'*) ;;
+      *) firewall-cmd -q --zone=trusted --add-interface=synod+ || : ;;
+    esac
+  fi
   command -v iptables >/dev/null || return 0
   rules "$@" FORWARD '-i synod+' '-o synod+ -m conntrack --ctstate RELATED,ESTABLISHED'
   rules "$@" INPUT '-i synod+ -p udp --dport 53' '-i synod+ -p tcp --dport 53' \
