@@ -230,6 +230,17 @@ exit 0
 )sh");
 }
 
+std::string repair_script() {
+  return firewall + locked(R"sh(any=
+while read -r name _; do
+  case $name in synodvx:*) ;; synod*) any=yes ;; esac
+done </proc/self/net/dev
+[ -n "$any" ] || exit 0
+echo containers
+nft list table ip synod >/dev/null 2>&1 || {
+)sh" + std::string(firewall_rules) + "}\nfirewall -I yes\n");
+}
+
 std::string network_trial_script() {
   return R"sh(for needed in ip=iproute2 nft=nftables nsenter=util-linux flock=util-linux; do
   command -v "${needed%=*}" >/dev/null ||

@@ -52,6 +52,9 @@ inline constexpr char group_networks_directory[] = "groups";
 // Takes away what may be left of a container or group, and what is there for all when it was the
 // last. An empty id: the latter alone.
 std::string disconnect_script(const std::string& container_id);
+// Puts back the rules that a firewall's start or reload has removed. Without containers it does
+// nothing and prints nothing.
+std::string repair_script();
 // Fails on a machine that cannot do it, with the reason on stderr. Touches nothing of the machine.
 // What stands in the way of containers that go out it says on stdout.
 std::string network_trial_script();
