@@ -92,8 +92,10 @@ Result<std::string> value_from_input(bool exact) {
     std::fputs(" the value is not UTF-8 text, so its final newline byte is kept\n", stderr);
   }
   value.resize(size);
-  return value.empty()
-             ? Result<std::string>(Error{ErrorCode::invalid_argument, "standard input was empty"})
+  return value.empty() && !exact
+             ? Result<std::string>(
+                   Error{ErrorCode::invalid_argument,
+                         "standard input was empty; pass --exact for an empty secret"})
              : Result<std::string>(std::move(value));
 }
 
@@ -240,7 +242,8 @@ int secret_main(const std::vector<std::string>& arguments) {
   add_target_flags(flags, &given.target);
   flags.toggle("restart", &given.restart,
                "set, back: do a rolling restart of the apps that use it");
-  flags.toggle("exact", &given.exact, "set: keep the trailing newline of a single line");
+  flags.toggle("exact", &given.exact,
+               "set: keep the trailing newline of a single line, and accept an empty value");
   flags.toggle("force", &given.force, "remove: even if apps or jobs use it");
   flags.text("key=FILE", &given.key, "rekey: the file that the masters' --secrets_key names");
   flags.rest("VERB", &given.words, "");

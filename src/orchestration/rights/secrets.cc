@@ -25,20 +25,16 @@ constexpr std::size_t versions_kept = 2;
 
 std::optional<Error> missing_for_secret(const Asker& asker, const Book& book,
                                         const std::string& place) {
+  // The secret /shop is not of the namespace /shop: others use it.
+  const std::string judged = access::folder_of_secret(place) == "/" ? "/" : place;
   const auto refusal =
-      asker.is_open ? std::nullopt : book.judge(asker.who, Right::change, place, asker.now_ms);
+      asker.is_open ? std::nullopt : book.judge(asker.who, Right::change, judged, asker.now_ms);
   return refusal ? std::optional(Error{ErrorCode::permission_denied, refusal->text}) : std::nullopt;
 }
 
 Status check_secret(const std::string& place) {
   SYNOD_TRY(check_place(place));
-  if (access::folder_of_secret(place) == "/") {
-    return Error{
-        ErrorCode::invalid_argument,
-        "a secret's path must include a namespace or an app, such as /web/key for the app web; " +
-            place + " does not"};
-  }
-  return {};
+  return place == "/" ? Error{ErrorCode::invalid_argument, "a secret needs a name"} : Status();
 }
 
 std::size_t secrets_in(const Book& book, std::string_view folder) {

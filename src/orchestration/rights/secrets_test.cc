@@ -167,12 +167,13 @@ TEST_F(SecretsTest, another_key_opens_nothing_and_says_so) {
   EXPECT_EQ(given(first, "/shop/web"), "hunter");
 }
 
-TEST_F(SecretsTest, there_are_none_at_the_root) {
+TEST_F(SecretsTest, one_at_the_root_needs_the_right_to_change_everything) {
   start(&first);
   const Asker asker{access::of_the_cluster(), false, 1};
-  EXPECT_THAT(change(first, to_set_secret("/key", "x", keys, {}, asker)),
-              HasSubstr("must include a namespace or an app"));
+  EXPECT_EQ(change(first, to_set_secret("/key", "x", keys, {}, asker)), "");
   Asker nobody;
+  EXPECT_THAT(change(first, to_set_secret("/key", "x", keys, {}, nobody)),
+              testing::Not(HasSubstr("/key")));
   EXPECT_THAT(change(first, to_set_secret(place, "x", keys, {}, nobody)),
               HasSubstr("may not change /shop"));
 }

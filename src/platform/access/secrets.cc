@@ -36,6 +36,12 @@ std::string bound_to(std::string_view place, std::int64_t number) {
   return std::string(place) + "\n" + std::to_string(number);
 }
 
+// Root on the agents could read them anyway, and what ran before access control keeps running.
+bool may_use_common_secrets(const Book& book, std::string_view user) {
+  const auto walls = walls_of(book.limits, std::string(user));
+  return book.state != State::on || (walls && walls->root);
+}
+
 }  // namespace
 
 Result<SecretKeys> secret_keys_from(std::string_view text) {
@@ -129,7 +135,14 @@ std::optional<std::string> why_no_secret(const Book& book, std::string_view user
                                          std::string_view source, bool in_environment) {
   const std::string place = place_of_app(source);
   const auto secret = book.secrets.find(place);
-  if (!is_secret_for(user, place) || secret == book.secrets.end()) {
+  const bool is_common = folder_of_secret(place) == "/";
+  if (is_common && !may_use_common_secrets(book, user)) {
+    const std::string top = top_of(user);
+    return "with access control, a secret directly below / is only for namespaces whose tasks may "
+           "be root: set it again as " +
+           (top == "/" ? "/NAMESPACE" : top) + place;
+  }
+  if ((!is_common && !is_secret_for(user, place)) || secret == book.secrets.end()) {
     return "there is no secret " + place + " for " + std::string(user) +
            ": an app or job can use only the secrets under its own path or a parent path";
   }

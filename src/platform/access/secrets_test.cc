@@ -71,7 +71,7 @@ TEST(Secrets, apps_use_those_of_their_folder_and_above) {
   EXPECT_FALSE(is_secret_for("/pay/db", place));
   EXPECT_FALSE(is_secret_for("/shopping/web", place));
   EXPECT_FALSE(is_secret_for("/shop/web", "/shop/eu/key")) << "deeper ones are for fewer";
-  EXPECT_FALSE(is_secret_for("/web", "/key")) << "there are none at the root";
+  EXPECT_FALSE(is_secret_for("/web", "/key")) << "those at the root have a rule of their own";
 
   Book book;
   book.secrets[place] = Secret{{version_of(1, key)}};
@@ -80,6 +80,21 @@ TEST(Secrets, apps_use_those_of_their_folder_and_above) {
   book.secrets.clear();
   EXPECT_EQ(why_no_secret(book, "/pay/db", "shop/db-password", true), for_others)
       << "a refusal tells whether there is one";
+}
+
+TEST(Secrets, one_at_the_root_is_for_all_until_access_control_leaves_it_to_root) {
+  Book book;
+  book.secrets["/key"] = Secret{{version_of(1, key)}};
+  book.limits.places["/old"].root = true;
+  EXPECT_EQ(why_no_secret(book, "/shop/web", "key", true), std::nullopt);
+  book.state = State::on;
+  EXPECT_EQ(why_no_secret(book, "/old/web", "key", true), std::nullopt);
+  for (const char* user : {"/shop/web", "/key", "/"}) {
+    EXPECT_NE(why_no_secret(book, user, "key", true), std::nullopt) << user;
+  }
+  const auto refusal = why_no_secret(book, "/shop/web", "key", true);
+  book.secrets.clear();
+  EXPECT_EQ(why_no_secret(book, "/shop/web", "key", true), refusal);
 }
 
 TEST(Secrets, what_is_known_of_one_is_stored_and_read) {
