@@ -1,6 +1,8 @@
 #include "platform/machine/datagrams.h"
 
 #include <array>
+#include <cstring>
+#include <map>
 
 #include "platform/machine/lane.h"
 #include "platform/machine/posix/descriptor.h"
@@ -13,6 +15,24 @@ namespace {
 // More wait for the next turn, behind whatever else is to be done.
 constexpr int turn_datagrams_max = 64;
 constexpr std::size_t datagram_size_max = 65'536;
+
+constexpr std::size_t dialed_addresses_max = 4096;
+
+// A message header with room for an IP_PKTINFO.
+struct PacketHeader {
+  PacketHeader(SocketAddress& peer, char* bytes, std::size_t size) : part{bytes, size} {
+    header.msg_name = peer.get();
+    header.msg_namelen = peer.size;
+    header.msg_iov = &part;
+    header.msg_iovlen = 1;
+    header.msg_control = control.data();
+    header.msg_controllen = control.size();
+  }
+
+  iovec part;
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(in_pktinfo))> control{};
+  msghdr header{};
+};
 
 class UdpSocket final : public ports::Datagrams {
  public:
@@ -29,10 +49,24 @@ class UdpSocket final : public ports::Datagrams {
   ports::Address address() const override { return local_address_of(socket_.get()); }
 
   void send(const ports::Address& to, ByteView message) override {
-    if (const auto target = to_socket_address(to); target.ok()) {
-      (void)::sendto(socket_.get(), message.data(), message.size(), MSG_DONTWAIT | MSG_NOSIGNAL,
-                     target->get(), target->size);
+    auto target = to_socket_address(to);
+    if (!target.ok()) {
+      return;
     }
+    PacketHeader packet(*target, const_cast<char*>(message.data()), message.size());
+    if (const auto dialed = dialed_.find(to); dialed != dialed_.end()) {
+      in_pktinfo source{};
+      source.ipi_spec_dst = dialed->second;
+      cmsghdr* control = CMSG_FIRSTHDR(&packet.header);
+      control->cmsg_level = IPPROTO_IP;
+      control->cmsg_type = IP_PKTINFO;
+      control->cmsg_len = CMSG_LEN(sizeof(source));
+      std::memcpy(CMSG_DATA(control), &source, sizeof(source));
+    } else {
+      packet.header.msg_control = nullptr;
+      packet.header.msg_controllen = 0;
+    }
+    (void)::sendmsg(socket_.get(), &packet.header, MSG_DONTWAIT | MSG_NOSIGNAL);
   }
 
  private:
@@ -40,21 +74,37 @@ class UdpSocket final : public ports::Datagrams {
     waiter_.wait_readable([this] { receive_some(); });
   }
 
+  // A client accepts a reply only from the address that it has sent to.
+  void note_dialed_address(const ports::Address& peer, const msghdr& header) {
+    const cmsghdr* control = CMSG_FIRSTHDR(&header);
+    if (control == nullptr || control->cmsg_level != IPPROTO_IP ||
+        control->cmsg_type != IP_PKTINFO) {
+      return;
+    }
+    if (dialed_.size() >= dialed_addresses_max && !dialed_.contains(peer)) {
+      dialed_.clear();  // active clients are noted again with their next datagram
+    }
+    in_pktinfo info{};
+    std::memcpy(&info, CMSG_DATA(control), sizeof(info));
+    dialed_[peer] = info.ipi_spec_dst;
+  }
+
   void receive_some() {
     const auto alive = alive_;  // the user may drop us in a callback
     std::array<char, datagram_size_max> buffer;
     for (int i = 0; i < turn_datagrams_max; ++i) {
       SocketAddress from;
-      const ssize_t size = ::recvfrom(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT,
-                                      from.get(), &from.size);
+      PacketHeader packet(from, buffer.data(), buffer.size());
+      const ssize_t size = ::recvmsg(socket_.get(), &packet.header, MSG_DONTWAIT);
       if (size < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) {
         break;
       }
       if (size < 0) {
         continue;  // what an earlier answer met: nobody listens there any more
       }
-      received_(from_socket_address(from.get()),
-                ByteView(buffer.data(), static_cast<std::size_t>(size)));
+      const ports::Address peer = from_socket_address(from.get());
+      note_dialed_address(peer, packet.header);
+      received_(peer, ByteView(buffer.data(), static_cast<std::size_t>(size)));
       if (!*alive) {
         return;
       }
@@ -65,6 +115,7 @@ class UdpSocket final : public ports::Datagrams {
   Descriptor socket_;
   ports::DatagramNetwork::Received received_;
   Waiter waiter_;
+  std::map<ports::Address, in_addr> dialed_;  // by peer, if it listens at all addresses
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // outlives us in receive_some
 };
 
@@ -79,6 +130,9 @@ class UdpNetwork final : public ports::DatagramNetwork {
     }
     const int on = 1;
     (void)::setsockopt(socket.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof(on));
+    if (at.host == "0.0.0.0" && at.port != 0) {
+      (void)::setsockopt(socket.get(), IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
+    }
     if (::bind(socket.get(), address.get(), address.size) != 0) {
       return last_error("listen on " + ports::to_string(at) + " (UDP)");
     }
