@@ -14,6 +14,7 @@
 #include "cli/dataplane/task_resolver.h"
 #include "orchestration/executor/node.h"
 #include "orchestration/executor/shim.h"
+#include "platform/machine/datagrams.h"
 #include "platform/machine/machine.h"
 #include "platform/machine/posix/mounts.h"
 #include "platform/machine/posix/untrusted_paths.h"
@@ -112,8 +113,9 @@ int executor_main(const std::vector<std::string>& arguments) {
   }
   machine::Machine machine({});
   int code = exit_success;
+  const auto datagrams = machine::make_datagram_network();
   auto node =
-      std::make_unique<executor::Node>(*options, machine.main_lane(), machine.network(),
+      std::make_unique<executor::Node>(*options, machine.main_lane(), machine.network(), *datagrams,
                                        machine.disk(), machine.processes(), [&](int result) {
                                          code = result;
                                          machine.stop();

@@ -287,6 +287,14 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.container_resolver = options_.container_resolver;
   made.overlay_prefix = options_.overlay_prefix;
   made.mesh = {options_.xds_port, options_.region, options_.zone, identities_directory()};
+  made.node_facts = {{"node.hostname", hostname_},
+                     {"node.ip", advertised_.host},
+                     {"node.region", options_.region},
+                     {"node.zone", options_.zone}};
+  for (const resources::Attribute& attribute : attributes_) {
+    made.node_facts["node.attribute." + attribute.name] =
+        resources::to_string(attribute).substr(attribute.name.size() + 1);
+  }
   return made;
 }
 

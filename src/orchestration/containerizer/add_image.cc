@@ -2,11 +2,14 @@
 #include <algorithm>
 #include <charconv>
 
+#include "orchestration/containerizer/images/health_check.h"
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/plan.h"
 #include "orchestration/containerizer/preparation.h"
+#include "orchestration/containerizer/task_files.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
+#include "platform/base/text/base64.h"
 
 namespace synod::containerizer {
 
@@ -54,6 +57,9 @@ std::map<std::string, std::string> told_to_executor(const Options& options, cons
 void make_sources(const Container& container, const std::string& bundle, Plan& plan) {
   for (std::size_t i = 0; i < container.mounts.size(); ++i) {
     const Mount& mount = container.mounts[i];
+    if (mount.file || mount.is_anonymous) {
+      continue;
+    }
     if (mount.image) {
       for (const char* name : {"/upper", "/work"}) {
         plan.directories.push_back(volume_changes(bundle, i) + name);
@@ -215,7 +221,7 @@ Status choose_user(const Options& options, const Request& request, const HostFil
 }
 
 // What its executor does between the container's creation and its start.
-void add_network(const Options& options, const std::string& id, const std::string& directory,
+void add_network(const Options& options, const Request& request, const std::string& directory,
                  Plan& plan) {
   const Container& container = *plan.container;
   if (container.network == Container::Network::host) {
@@ -234,8 +240,24 @@ void add_network(const Options& options, const std::string& id, const std::strin
   if (!container.name_servers.empty()) {
     addresses.resolver.clear();
   }
-  plan.files.push_back({directory + "/connect", connect_script(id, addresses, container.hostname)});
+  // Programs such as nginx resolve a name once, so a restarted instance should keep its address.
+  const std::string name = request.tasks.empty() ? "" : request.tasks.front().name();
+  plan.files.push_back({directory + "/connect", connect_script(request.key.container_id, addresses,
+                                                               container.hostname, name)});
   plan.process.env["SYNOD_PORTS"] = ports_text(container.ports, options.agent_ip);
+}
+
+// What the task asks for beyond Mesos' fields, and what its image declares.
+Status add_setup(const Options& options, const Request& request, const ImageFiles& image,
+                 const std::string& directory, Plan& plan) {
+  const json::Value whole = json::parse(image.config).value_or(json::Value());
+  SYNOD_TRY(add_anonymous_volumes(options, whole["config"], directory, plan));
+  if (plan.setup.image_check) {
+    SYNOD_TRY_ASSIGN(const v1::HealthCheck check,
+                     image_health_check(whole["config"], *plan.setup.image_check));
+    plan.process.env["SYNOD_IMAGE_CHECK"] = text::to_base64(check.SerializeAsString());
+  }
+  return add_container_files(options, request, directory, plan);
 }
 
 }  // namespace
@@ -284,7 +306,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   SYNOD_TRY(choose_user(options, request, host, plan, around));
   const v1::CommandInfo& command =
       is_command ? request.tasks.front().command() : request.executor.command();
+  SYNOD_TRY(add_setup(options, request, image, directory, plan));
   SYNOD_TRY_ASSIGN(const Bundle bundle, make_bundle(container, command, image, around));
+  SYNOD_TRY(own_container_files(image, bundle.user, container));
   container.owns_persistent = !around.user;
   if (bundle.user.uid != 0) {
     container.persistent_owner =
@@ -310,7 +334,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
     plan.files.push_back({directory + "/prepare", text});
   }
   part_groups(options, plan);
-  add_network(options, request.key.container_id, directory, plan);
+  add_network(options, request, directory, plan);
   plan.process.env["SYNOD_BUNDLE"] = directory;
   plan.process.env["SYNOD_IMAGE_ROOT"] = image_root_from_bundle(image.id);
   plan.process.env["SYNOD_RUNTIME"] = options.runtime;

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "orchestration/containerizer/paths.h"
+#include "orchestration/mesos/task_setup.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/translate/uri.h"
 #include "platform/base/input_limits.h"
@@ -199,6 +200,9 @@ Result<std::vector<Artifact>> artifacts_from(const ::mesos::v1::CommandInfo& com
                                              const std::string& frameworks_home) {
   std::vector<Artifact> artifacts;
   for (const auto& uri : command.uris()) {
+    if (mesos::is_setup_uri(uri.value())) {
+      continue;
+    }
     const std::size_t begin = uri.value().find_first_not_of(" \t\r\n");
     const std::string value = begin == std::string::npos ? "" : uri.value().substr(begin);
     Artifact artifact;

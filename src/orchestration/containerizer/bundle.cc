@@ -88,9 +88,9 @@ Result<std::vector<std::string>> arguments_of(const Container& container,
   if (command.shell()) {
     return std::vector<std::string>{"/bin/sh", "-c", command.value()};
   }
-  if (container.entrypoint) {
+  if (container.entrypoint && !container.entrypoint->empty()) {
     arguments.push_back(*container.entrypoint);
-  } else if (container.is_docker || !command.has_value()) {
+  } else if (!container.entrypoint && (container.is_docker || !command.has_value())) {
     append(image["Entrypoint"], arguments);
   }
   const std::size_t before = arguments.size();
@@ -106,7 +106,7 @@ Result<std::vector<std::string>> arguments_of(const Container& container,
     }
     arguments.insert(arguments.end(), command.arguments().begin(), command.arguments().end());
   }
-  if (arguments.size() == before && !container.entrypoint) {
+  if (arguments.size() == before && !container.entrypoint && !container.ignores_image_cmd) {
     append(image["Cmd"], arguments);
   }
   if (arguments.empty() || arguments.front().empty()) {
@@ -122,6 +122,9 @@ std::map<std::string, std::string> environment_of(const Container& container,
   std::map<std::string, std::string> environment = {{"PATH", image_path}};
   if (!user.home.empty()) {
     environment["HOME"] = user.home;
+  }
+  if (!container.hostname.empty()) {
+    environment["HOSTNAME"] = container.hostname;
   }
   for (const Json& assignment : image["Env"].items()) {
     const std::string_view text = assignment.as_string();
@@ -237,11 +240,13 @@ void add_wished(const Container& container, const Surroundings& around, Json& mo
                                                             : around.sandbox + "/" + wish.source;
     const std::string target =
         wish.target.front() == '/' ? wish.target : around.sandbox_target + "/" + wish.target;
-    const char* mode = !wish.read_only ? "rw" : around.binds_read_only_below ? "rro" : "ro";
+    // With "ro" the runtime sets all flags anew: a file in memory loses the noexec of /run.
+    const bool is_recursive = around.binds_read_only_below && !wish.file;
+    const char* mode = !wish.read_only ? "rw" : is_recursive ? "rro" : "ro";
     Json one = wish.image && !wish.read_only
                    ? writable_mount(wish, target, volume_changes(around.bundle, i))
                    : bind_mount(source, target, mode);
-    if (container.forbids_device_files && (wish.image || wish.is_named)) {
+    if (container.forbids_device_files && (wish.image || wish.is_named || wish.is_anonymous)) {
       one.set("options", Json(one["options"]).push("nodev"));
     }
     wished.push_back(std::move(one));
@@ -494,7 +499,9 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
   if (!container.hostname.empty()) {
     made.set("hostname", container.hostname);
   }
-  return Bundle{json::to_string(made), std::string(config["StopSignal"].as_string()), user};
+  const std::string of_image(config["StopSignal"].as_string());
+  return Bundle{json::to_string(made),
+                container.stop_signal.empty() ? of_image : container.stop_signal, user};
 }
 
 }  // namespace synod::containerizer

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "orchestration/containerizer/container.h"
+#include "orchestration/containerizer/images/user.h"
 #include "platform/base/result.h"
 #include "platform/ports/processes.h"
 
@@ -28,13 +29,6 @@ struct ImageFiles {
   std::string config;  // the image's config.json
   std::string passwd;  // its /etc/passwd and /etc/group; empty: it has none
   std::string group;
-};
-
-struct User {
-  std::uint32_t uid = 0;
-  std::uint32_t gid = 0;
-  std::vector<std::uint32_t> groups;  // additional ones
-  std::string home;                   // empty: unknown
 };
 
 struct Surroundings {
@@ -55,7 +49,8 @@ struct Surroundings {
   std::uint64_t capabilities = ~0ULL;
   // Of its capabilities those that a program file of the image may claim; nullopt: all.
   std::optional<std::vector<std::string>> usable_capabilities;
-  bool hardening = true;  // Options::hardening
+  bool hardening = true;        // Options::hardening
+  std::string seccomp_profile;  // the text of the one that the container names
 };
 
 // What containers have unless they say otherwise, as with docker: "CHOWN".
@@ -76,9 +71,5 @@ std::string volume_changes(const std::string& bundle, std::size_t mount);
 // invalid_argument, unsupported: what of the task does not fit its image.
 Result<Bundle> make_bundle(const Container& container, const ::mesos::v1::CommandInfo& command,
                            const ImageFiles& image, const Surroundings& around);
-
-// "name", "uid", "name:group", "uid:gid" by the texts of passwd and group, as docker does it.
-Result<User> find_user(const std::string& text, const std::string& passwd,
-                       const std::string& group);
 
 }  // namespace synod::containerizer

@@ -269,9 +269,9 @@ INSTANTIATE_TEST_SUITE_P(
         NotGiven{"user_network", DOCKER(R"(,"network":"USER")"), "network USER"},
         NotGiven{"ports", DOCKER(R"(,"port_mappings":[{"host_port":1,"container_port":1}])"),
                  "other than BRIDGE"},
-        NotGiven{"udp", DOCKER(R"(,"network":"BRIDGE","port_mappings":[
-                {"host_port":1,"container_port":1,"protocol":"udp"}])"),
-                 "protocol \"udp\""},
+        NotGiven{"sctp", DOCKER(R"(,"network":"BRIDGE","port_mappings":[
+                {"host_port":1,"container_port":1,"protocol":"sctp"}])"),
+                 "protocol \"sctp\""},
         NotGiven{"port", DOCKER(R"(,"network":"BRIDGE","port_mappings":[
                 {"host_port":1,"container_port":65536}])"),
                  "not 65536"},

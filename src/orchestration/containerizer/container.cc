@@ -4,6 +4,7 @@
 
 #include "orchestration/containerizer/parameters.h"
 #include "orchestration/containerizer/secrets.h"
+#include "orchestration/mesos/task_setup.h"
 #include "orchestration/mesos/v1.h"
 
 namespace synod::containerizer {
@@ -87,8 +88,8 @@ Status read_source(const v1::Volume& volume, Mount& mount) {
 Status read_volumes(const v1::ContainerInfo& info, const std::string& default_registry,
                     Container& container) {
   for (const v1::Volume& volume : info.volumes()) {
-    if (is_secret(volume)) {  // a link in the sandbox leads to it
-      const auto why = unsupported_secret(volume);
+    if (is_secret(volume)) {  // a link in the sandbox leads to it, or it is one of the task's files
+      const auto why = unsupported_secret(volume, true);
       SYNOD_TRY(why ? Status(Error{ErrorCode::unsupported, *why}) : Status());
       continue;
     }
@@ -127,8 +128,9 @@ Status read_ports(const Mappings& mappings, Container& container) {
   constexpr std::uint32_t port_max = 65535;
   for (const auto& mapping : mappings) {
     const std::string& protocol = mapping.protocol();
-    if (protocol != "" && protocol != "tcp" && protocol != "TCP") {
-      return refused("a port mapping of protocol \"" + protocol + "\" (tcp is)");
+    const bool is_udp = protocol == "udp" || protocol == "UDP";
+    if (!is_udp && protocol != "" && protocol != "tcp" && protocol != "TCP") {
+      return refused("a port mapping of protocol \"" + protocol + "\" (tcp and udp are)");
     }
     for (const std::uint32_t port : {mapping.host_port(), mapping.container_port()}) {
       if (port == 0 || port > port_max) {
@@ -137,7 +139,7 @@ Status read_ports(const Mappings& mappings, Container& container) {
       }
     }
     container.ports.push_back({static_cast<std::uint16_t>(mapping.host_port()),
-                               static_cast<std::uint16_t>(mapping.container_port())});
+                               static_cast<std::uint16_t>(mapping.container_port()), is_udp});
   }
   return {};
 }
@@ -297,6 +299,18 @@ Status check_name(const Mount& mount) {
   return good ? Status()
               : Status(Error{ErrorCode::invalid_argument,
                              "\"" + name + "\" is neither a path nor the name of a volume"});
+}
+
+void apply_setup(const mesos::TaskSetup& setup, Container& container) {
+  container.ignores_image_cmd = setup.ignores_image_cmd;
+  for (const mesos::PortBinding& binding : setup.ports) {
+    for (PortMapping& mapping : container.ports) {
+      if (mapping.host == binding.host_port && mapping.is_udp == binding.is_udp) {
+        mapping.address = binding.address;
+        mapping.is_published = binding.is_published;
+      }
+    }
+  }
 }
 
 bool has_image(const v1::ContainerInfo& info) {

@@ -18,6 +18,10 @@ namespace mesos::v1 {
 class ContainerInfo;
 }
 
+namespace synod::mesos {
+struct TaskSetup;
+}
+
 namespace synod::containerizer {
 
 struct ImageWish {
@@ -30,6 +34,14 @@ struct ImageWish {
 };
 
 struct Mount {
+  // One of the task's own files (task_files.h).
+  struct File {
+    std::string owner;  // as the task names it, and "1000:1000" once the image is known
+    std::string mode;   // "0444"
+
+    friend bool operator==(const File&, const File&) = default;
+  };
+
   // Absolute, or below the sandbox; of a volume with a name that name, until the plan knows where
   // this agent keeps it.
   std::string source;
@@ -44,6 +56,8 @@ struct Mount {
   // the source is mounted by its path.
   std::string confined_to = {};
   bool is_host_path = false;  // `confined_to` comes from the limits of a namespace
+  bool is_anonymous = false;  // a volume that ends with its container
+  std::optional<File> file = std::nullopt;
 
   friend bool operator==(const Mount&, const Mount&) = default;
 };
@@ -70,6 +84,9 @@ struct Device {
 struct PortMapping {
   std::uint16_t host = 0;
   std::uint16_t container = 0;
+  bool is_udp = false;
+  std::string address = {};   // the only one that it listens at; empty: see published_addresses
+  bool is_published = false;  // `host` need not be among the task's resources
 
   friend bool operator==(const PortMapping&, const PortMapping&) = default;
 };
@@ -88,7 +105,9 @@ struct Container : ImageWish {
   std::string user;                       // as docker's --user; empty: not said
   std::vector<std::string> groups;        // in addition to the user's: names or numbers
   std::string directory;                  // to start in; empty: not said
-  std::optional<std::string> entrypoint;  // in place of the image's
+  std::optional<std::string> entrypoint;  // in place of the image's; empty: none
+  bool ignores_image_cmd = false;
+  std::string stop_signal;  // empty: the image's
   std::map<std::string, std::string> environment;
   std::map<std::string, std::string> labels;
   std::vector<std::string> hosts;  // lines for /etc/hosts; host_gateway is this machine's address
@@ -97,6 +116,7 @@ struct Container : ImageWish {
   std::vector<std::string> name_search;
   std::vector<std::string> name_options;
   std::vector<Mount> mounts;
+  std::vector<Mount> anonymous_volumes;  // without a source, until they become `mounts`
   std::vector<MemoryMount> memory_mounts;
   std::vector<Device> devices;
   std::map<std::string, std::string> kernel_settings;  // sysctl(8)'s, of its own namespaces
@@ -111,6 +131,7 @@ struct Container : ImageWish {
   bool owns_persistent = false;   // they are handed over here, not with the sandbox
   bool forbids_device_files = false;  // those that its images and named volumes hold
   Seccomp seccomp = Seccomp::unspecified;
+  std::string seccomp_profile;      // one of the agent's, by name, in place of the built-in one
   bool shows_system_paths = false;  // of /proc and /sys, what is hidden otherwise
   bool privileged = false;
   bool read_only = false;
@@ -134,6 +155,9 @@ Status check_name(const Mount& mount);
 // Precondition: an image is asked for (has_image).
 Result<Container> container_from(const ::mesos::v1::ContainerInfo& info,
                                  const std::string& default_registry);
+
+// What of the setup concerns the container.
+void apply_setup(const mesos::TaskSetup& setup, Container& container);
 
 bool has_image(const ::mesos::v1::ContainerInfo& info);
 

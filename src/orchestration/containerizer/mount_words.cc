@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/parameters.h"
 #include "platform/base/text/strings.h"
@@ -21,6 +22,15 @@ Status add_volume(Mount mount, const std::string& key, const std::string& value,
   }
   SYNOD_TRY(check_name(mount));
   container.mounts.push_back(std::move(mount));
+  return {};
+}
+
+Status add_anonymous_volume(Mount mount, const std::string& key, const std::string& value,
+                            Container& container) {
+  if (!mount.target.starts_with('/') || path_below("/", mount.target).value_or("").empty()) {
+    return wrong_parameter(key, value, "an absolute path in the container, other than /");
+  }
+  container.anonymous_volumes.push_back(std::move(mount));
   return {};
 }
 
@@ -61,10 +71,15 @@ Result<bool> switch_of(const std::string& text, const std::string& value) {
 
 Status read_volume(const std::string& value, Container& container) {
   const std::vector<std::string> parts = text::to_strings(text::split(value, ':'));
-  if (parts.size() != 2 && parts.size() != 3) {
-    return wrong_parameter("volume", value, "/HOST:/CONTAINER[:ro] or NAME:/CONTAINER[:ro]");
+  if (parts.size() > 3) {
+    return wrong_parameter("volume", value,
+                           "/HOST:/CONTAINER[:ro], NAME:/CONTAINER[:ro] or /CONTAINER");
   }
   Mount mount;
+  if (parts.size() == 1) {
+    mount.target = value;
+    return add_anonymous_volume(std::move(mount), "volume", value, container);
+  }
   mount.source = parts[0];
   mount.target = parts[1];
   for (const std::string& mode :
@@ -119,7 +134,8 @@ Status read_mount(const std::string& value, Container& container) {
         "type=bind,source=/HOST,target=/CONTAINER, or type=volume with a name, or "
         "type=tmpfs without a source");
   }
-  return add_volume(std::move(mount), "mount", value, container);
+  const auto add = mount.source.empty() ? add_anonymous_volume : add_volume;
+  return add(std::move(mount), "mount", value, container);
 }
 
 Status read_memory_mount(const std::string& value, Container& container) {

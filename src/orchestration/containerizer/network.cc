@@ -97,9 +97,9 @@ std::string record_of_group(const std::string& container_id) {
 }
 
 // Where the search for a free address begins: containers that start together seldom meet.
-unsigned first_try(const std::string& container_id) {
+unsigned first_try(const std::string& seed) {
   unsigned number = 0;
-  for (const char c : container_id) {
+  for (const char c : seed) {
     number = (number * 31 + static_cast<unsigned char>(c)) % 64516;
   }
   return number;
@@ -131,10 +131,11 @@ Result<std::string> network_prefix(const std::string& network) {
 }
 
 std::string connect_script(const std::string& container_id, const NetworkAddresses& addresses,
-                           const std::string& hostname) {
-  std::string script = "set -e\npid=$1 name=" + interface_of(container_id) +
-                       " net=" + addresses.prefix + " overlay=" + addresses.overlay_prefix +
-                       " n=" + std::to_string(first_try(container_id)) + "\n";
+                           const std::string& hostname, const std::string& task_name) {
+  std::string script =
+      "set -e\npid=$1 name=" + interface_of(container_id) + " net=" + addresses.prefix +
+      " overlay=" + addresses.overlay_prefix +
+      " n=" + std::to_string(first_try(task_name.empty() ? container_id : task_name)) + "\n";
   script += R"sh(case $pid in /*) at=$pid ;; *) at=/proc/$pid/ns/net ;; esac
 forward=/proc/sys/net/ipv4/ip_forward
 [ "$(cat $forward)" = 1 ] || echo 1 >$forward
@@ -207,9 +208,12 @@ cat "$from/hosts" >hosts
 std::string ports_text(const std::vector<PortMapping>& ports, const std::string& agent_ip) {
   std::string text;
   for (const PortMapping& mapping : ports) {
-    for (const std::string& host : published_addresses(agent_ip)) {
+    const std::vector<std::string> hosts = !mapping.address.empty() ? std::vector{mapping.address}
+                                           : mapping.is_published   ? published_addresses("0.0.0.0")
+                                                                    : published_addresses(agent_ip);
+    for (const std::string& host : hosts) {
       text += (text.empty() ? "" : " ") + to_string(ports::Address{host, mapping.host}) + "=" +
-              std::to_string(mapping.container);
+              std::to_string(mapping.container) + (mapping.is_udp ? "/udp" : "");
     }
   }
   return text;
@@ -238,7 +242,8 @@ done </proc/self/net/dev
 [ -n "$any" ] || exit 0
 echo containers
 nft list table ip synod >/dev/null 2>&1 || {
-)sh" + std::string(firewall_rules) + "}\nfirewall -I yes\n");
+)sh" + std::string(firewall_rules) +
+                           "}\nfirewall -I yes\n");
 }
 
 std::string network_trial_script() {

@@ -30,9 +30,9 @@ struct NetworkAddresses {
 
 // Run in the container's directory, with the pid of a process in its network namespace, or with the
 // namespace's file. Says the address on stdout. `hostname` is put into its `hosts`; empty: nothing
-// is.
+// is. Containers with the same `task_name` get the same address where that is free.
 std::string connect_script(const std::string& container_id, const NetworkAddresses& addresses,
-                           const std::string& hostname);
+                           const std::string& hostname, const std::string& task_name = "");
 // One that tasks of a group share. No process holds it: each of them may end before the others do.
 struct GroupNetwork {
   std::string file;       // by which it is entered
@@ -43,7 +43,7 @@ GroupNetwork group_network(const std::string& container_id, const std::string& d
                            const NetworkAddresses& addresses, const std::string& hostname);
 // In place of connect_script, for a container that joins it.
 std::string join_script(const GroupNetwork& network, const std::string& hostname);
-// "127.0.0.1:31000=80 10.0.0.5:31000=80": what its executor leads into it.
+// "127.0.0.1:31000=80 10.0.0.5:31000=80/udp": what its executor leads into it.
 std::string ports_text(const std::vector<PortMapping>& ports, const std::string& agent_ip);
 
 // Where the scripts of groups are run, a file in this directory is named after each group whose

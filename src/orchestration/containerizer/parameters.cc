@@ -7,6 +7,7 @@
 
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/mount_words.h"
+#include "orchestration/mesos/task_setup.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
@@ -258,6 +259,10 @@ Status apply_parameter(const std::string& key, const std::string& value, Contain
   }
   if (key == "init") {
     return read_switch(key, value, container.has_init);
+  }
+  if (key == "stop-signal") {
+    container.stop_signal = value;
+    return mesos::signal_number(value) ? Status() : wrong(key, value, "a signal such as SIGQUIT");
   }
   if (key == "cap-add") {
     container.capabilities_added.push_back(capability(value));

@@ -52,7 +52,7 @@ std::optional<std::string> unsupported_container(const v1::ContainerInfo& contai
       return "volumes in ContainerInfo without an image are not supported by this agent, but for "
              "secrets and host paths";
     }
-    if (auto why = unsupported_secret(volume)) {
+    if (auto why = unsupported_secret(volume, false)) {
       return why;
     }
   }
@@ -75,7 +75,7 @@ std::optional<std::string> unoffered_port(const Container& container, const v1::
   const auto resources = translate::resources_from(task.resources());
   const resources::Ranges held = resources.ok() ? resources->ranges("ports") : resources::Ranges();
   for (const PortMapping& mapping : container.ports) {
-    if (!held.contains(mapping.host)) {
+    if (!held.contains(mapping.host) && !mapping.is_published) {
       return "the mapped port " + std::to_string(mapping.host) +
              " is not among the task's resources (ports)";
     }
@@ -470,11 +470,13 @@ Result<Container, Refusal> container_of(const Options& options, const v1::Execut
   return container;
 }
 
-Result<Container, Refusal> container_of(const Options& options, const v1::TaskInfo& task) {
+Result<Container, Refusal> container_of(const Options& options, const v1::TaskInfo& task,
+                                        const mesos::TaskSetup& setup) {
   auto container = container_of(options, task.container());
   if (!container.ok()) {
     return container;
   }
+  apply_setup(setup, *container);
   if (const auto why = unoffered_port(*container, task)) {
     return Refusal{true, *why};
   }
@@ -570,6 +572,45 @@ bool shares_limits(const Request& request) {
   return !linux_info.has_share_cgroups() || linux_info.share_cgroups();
 }
 
+// What only our own executor carries out, and part of it only in an image.
+Result<mesos::TaskSetup, Refusal> checked_setup(const v1::CommandInfo& command, bool is_command,
+                                                bool is_boxed) {
+  auto setup = mesos::setup_of(command);
+  if (!setup.ok()) {
+    return Refusal{setup.error().code == ErrorCode::invalid_argument, setup.error().message};
+  }
+  if (!is_command && *setup != mesos::TaskSetup()) {
+    return Refusal{true, "a framework's own executor cannot have a task's setup"};
+  }
+  if (!is_boxed && (setup->image_check || setup->ignores_image_cmd)) {
+    return Refusal{true, "the task's setup refers to an image, but it has none"};
+  }
+  return std::move(*setup);
+}
+
+Status add_secrets(const Options&, const Request& request, Plan& plan) {
+  plan.secrets = secrets_of(request, plan.sandbox_owner);
+  add_file_secrets(plan);
+  if (const auto problem = mesos::problem_with(plan.setup.files, plan.container.has_value())) {
+    return Error{ErrorCode::invalid_argument, "the " + problem->field + " of the file " +
+                                                  plan.setup.files[problem->index].path + " " +
+                                                  problem->text};
+  }
+  return {};
+}
+
+void add_inherited(const Options& options, const Request& request, Plan& plan) {
+  // An image does not see this machine's, and may have its own.
+  if (!plan.container && !options.java_library.empty()) {
+    plan.process.env.emplace("MESOS_NATIVE_JAVA_LIBRARY", options.java_library);
+    plan.process.env.emplace("MESOS_NATIVE_LIBRARY", options.java_library);
+  }
+  add_mesh(options, request, plan);
+  if (request.kind == RunKind::command && !plan.sandbox_owner.empty()) {
+    plan.process.env["SYNOD_COMMAND_USER"] = plan.sandbox_owner;
+  }
+}
+
 std::optional<Refusal> refusal_of_messages(const Options& options, const Request& request) {
   if (const auto error = invalid(request)) {
     return Refusal{true, *error};
@@ -600,8 +641,13 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   Plan made;
   const bool is_boxed =
       has_image(is_command ? request.tasks.front().container() : request.executor.container());
+  auto setup = checked_setup(command, is_command, is_boxed);
+  if (!setup.ok()) {
+    return std::move(setup.error());
+  }
+  made.setup = std::move(*setup);
   if (is_boxed) {
-    auto container = is_command ? container_of(options, request.tasks.front())
+    auto container = is_command ? container_of(options, request.tasks.front(), made.setup)
                                 : container_of(options, request.executor);
     if (!container.ok()) {
       return std::move(container.error());
@@ -635,7 +681,7 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.process = process_of(options, request, made.sandbox, *user);
   made.process.cgroups = made.cgroups.directories;
   for (const auto add :
-       {add_group_network, add_terminal, add_executor_socket, add_process_hiding}) {
+       {add_group_network, add_terminal, add_executor_socket, add_process_hiding, add_secrets}) {
     if (const Status added = add(options, request, made); !added.ok()) {
       return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
     }
@@ -643,16 +689,7 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.process.env.merge(rotation_environment(
       options.rotation, command,
       is_command ? request.tasks.front().labels() : request.executor.labels()));
-  // An image does not see this machine's, and may have its own.
-  if (!made.container && !options.java_library.empty()) {
-    made.process.env.emplace("MESOS_NATIVE_JAVA_LIBRARY", options.java_library);
-    made.process.env.emplace("MESOS_NATIVE_LIBRARY", options.java_library);
-  }
-  add_mesh(options, request, made);
-  made.secrets = secrets_of(request, made.sandbox_owner);
-  if (request.kind == RunKind::command && !made.sandbox_owner.empty()) {
-    made.process.env["SYNOD_COMMAND_USER"] = made.sandbox_owner;
-  }
+  add_inherited(options, request, made);
   return made;
 }
 

@@ -21,6 +21,7 @@
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/rotation.h"
 #include "orchestration/containerizer/secrets.h"
+#include "orchestration/mesos/task_setup.h"
 #include "platform/base/instant.h"
 #include "platform/ports/processes.h"
 
@@ -72,6 +73,8 @@ struct Options {
   std::string container_resolver = {};
   std::string overlay_prefix = {};  // network.h
   Mesh mesh = {};
+  std::map<std::string, std::string> seccomp_profiles = {};  // in Docker's format, by name
+  std::map<std::string, std::string> node_facts = {};        // for templates: "node.hostname"
 
   NetworkAddresses network_addresses() const {
     return {network_prefix, overlay_prefix, container_resolver};
@@ -128,7 +131,11 @@ struct Plan {
   SecretWishes secrets;                    // to be had before all else is made
   std::string memory;                      // our folder for them, in memory; empty: there is none
   std::vector<FileWrite> private_files;    // below it
-  std::string identity;  // the folder for the task's certificate; empty: it gets none
+  mesos::TaskSetup setup;
+  std::map<std::string, std::string>
+      file_secrets;                    // values for `setup.files`, until those are made
+  std::vector<FileWrite> owned_files;  // as `private_files`, but the sandbox's owner's
+  std::string identity;                // the folder for the task's certificate; empty: it gets none
 };
 
 Result<Plan, Refusal> plan(const Options& options, const Request& request);

@@ -1,5 +1,7 @@
 #include "orchestration/containerizer/preparation.h"
 
+#include <algorithm>
+
 #include "orchestration/containerizer/bundle.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/paths.h"
@@ -114,7 +116,7 @@ until [ "$(stat -f -c %T init)" = nsfs ]; do
 done
 )sh";
 
-std::string named_volumes(const Container& container, const PreparationPlace& place) {
+std::string filled_volumes(const Container& container, const PreparationPlace& place) {
   std::string lines;
   const std::string owner = quoted(container.volumes_owner);
   for (const Mount& mount : container.mounts) {
@@ -124,11 +126,32 @@ std::string named_volumes(const Container& container, const PreparationPlace& pl
                quoted(volume_namespace_file(place.work_dir, name)) + " " +
                quoted(container.volumes_namespace) + " " + owner + "\n";
     }
-    if (mount.is_named && mount.is_filled && mount.target.starts_with('/')) {
+    if (mount.is_anonymous && !container.volumes_owner.empty()) {
+      lines += "must chown " + owner + " " + quoted(mount.source) + "\n";
+    }
+    if ((mount.is_named || mount.is_anonymous) && mount.is_filled &&
+        mount.target.starts_with('/')) {
       lines += "fill " + quoted(mount.source) + " " + quoted(mount.target) + " " + owner + "\n";
     }
   }
   return lines.empty() ? "" : std::string(claim_script) + fill_script + lines;
+}
+
+std::string own_files(const Container& container) {
+  const auto is_private = [](const Mount& mount) { return mount.file || mount.is_anonymous; };
+  if (std::ranges::none_of(container.mounts, is_private)) {
+    return "";
+  }
+  std::string lines = std::string("must chmod 0700 .") + private_directory + "\n";
+  for (const Mount& mount : container.mounts) {
+    if (mount.file) {
+      lines += "must chown " + quoted(mount.file->owner) + " " + quoted(mount.source) + "\n";
+      lines += "must chmod " + mount.file->mode + " " + quoted(mount.source) + "\n";
+    } else if (mount.is_anonymous) {
+      lines += "must chmod 0755 " + quoted(mount.source) + "\n";
+    }
+  }
+  return lines;
 }
 
 std::string persistent_volumes(const Container& container) {
@@ -164,7 +187,7 @@ std::string confined_sources(const Container& container, const PreparationPlace&
   }
   // Its user's other tasks reach these files through /proc, without its rules for devices.
   lines += container.forbids_device_files ? "must mount -o remount,bind,nodev rootfs\n" : "";
-  return lines.empty() ? "" : must_script + lines;
+  return lines;
 }
 
 }  // namespace
@@ -175,9 +198,11 @@ std::string preparation(const Container& container, const PreparationPlace& plac
     devices += "device " + quoted(container.devices[i].source) + " " +
                device_mark(place.container_id, i, "") + "\n";
   }
-  std::string text = named_volumes(container, place) + persistent_volumes(container);
+  std::string text = filled_volumes(container, place) + persistent_volumes(container);
   text.insert(0, text.empty() ? "" : in_image_script);
-  text += confined_sources(container, place);
+  const std::string files = own_files(container);
+  const std::string sources = confined_sources(container, place);
+  text = (files.empty() && sources.empty() ? "" : must_script) + files + text + sources;
   text += devices.empty() ? "" : device_script + devices;
   text += container.has_init ? init_script : "";
   return text.empty() ? "" : refuse_script + text;

@@ -21,6 +21,10 @@ struct PreparationPlace {
 // Empty: nothing is to be done.
 std::string preparation(const Container& container, const PreparationPlace& place);
 
+// In the container's directory, for root alone: its files and anonymous volumes may belong to any
+// user of the machine.
+inline constexpr char private_directory[] = "/private";
+
 // Where the first process of a container waits that is not the task's: a namespace, by its file.
 inline constexpr char init_file[] = "/init";
 

@@ -1,5 +1,7 @@
 #include "orchestration/containerizer/secrets.h"
 
+#include <utility>
+
 #include "orchestration/containerizer/plan.h"
 #include "orchestration/mesos/v1.h"
 
@@ -67,13 +69,30 @@ std::optional<std::string> unsupported_secrets(const v1::CommandInfo& command) {
   return std::nullopt;
 }
 
-std::optional<std::string> unsupported_secret(const v1::Volume& volume) {
+std::optional<std::string> unsupported_secret(const v1::Volume& volume, bool has_image) {
   const std::string& path = volume.container_path();
-  const bool leaves =
-      path.empty() || path.front() == '/' || ("/" + path + "/").find("/../") != std::string::npos;
-  return leaves ? std::optional<std::string>(
-                      "a secret whose path is not below the sandbox is not supported by this agent")
-                : unsupported_source(volume.source().secret());
+  const bool leaves = path.empty() || (path.front() == '/' && !has_image) ||
+                      ("/" + path + "/").find("/../") != std::string::npos;
+  if (leaves) {
+    return "a secret whose path is not below the sandbox is not supported by this agent, but for "
+           "an absolute path in an image";
+  }
+  return unsupported_source(volume.source().secret());
+}
+
+void add_file_secrets(Plan& plan) {
+  for (SecretWish& wish : plan.secrets.wishes) {
+    if (wish.path.starts_with('/')) {
+      wish.name_in_files = "at " + wish.path;
+      plan.setup.files.push_back(
+          {std::exchange(wish.path, ""), mesos::TaskFile::Kind::secret, wish.name_in_files});
+    }
+  }
+  for (const auto& [name, source] : plan.setup.secrets) {
+    SecretWish& wish = plan.secrets.wishes.emplace_back();
+    wish.source = source;
+    wish.name_in_files = name;
+  }
 }
 
 SecretWishes secrets_of(const Request& request, const std::string& owner) {

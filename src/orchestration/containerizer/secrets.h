@@ -18,6 +18,7 @@ class Volume;
 
 namespace synod::containerizer {
 
+struct Plan;
 struct Request;
 
 struct SecretWish {
@@ -26,7 +27,8 @@ struct SecretWish {
   std::string path;      // it is a file there, below the sandbox
   // What the framework has sent with the task: then nobody is asked, and `source` is empty.
   std::optional<std::string> value = std::nullopt;
-  bool is_pull_config = false;  // for the agent, which pulls the image; the task never sees it
+  bool is_pull_config = false;     // for the agent, which pulls the image; the task never sees it
+  std::string name_in_files = {};  // its value goes into files of the task (task_files.h)
 };
 
 struct SecretWishes {
@@ -38,8 +40,10 @@ struct SecretWishes {
 
 // Precondition: nothing of it is refused by these.
 SecretWishes secrets_of(const Request& request, const std::string& owner);
+// Those that the plan's files name. Secrets at absolute paths become such files.
+void add_file_secrets(Plan& plan);
 std::optional<std::string> unsupported_secrets(const ::mesos::v1::CommandInfo& command);
-std::optional<std::string> unsupported_secret(const ::mesos::v1::Volume& volume);
+std::optional<std::string> unsupported_secret(const ::mesos::v1::Volume& volume, bool has_image);
 std::optional<std::string> unsupported_source(const ::mesos::v1::Secret& secret);
 bool is_secret(const ::mesos::v1::Volume& volume);
 

@@ -104,6 +104,14 @@ std::optional<std::string> group_beyond(const Walls& walls, const Container& con
   return std::nullopt;
 }
 
+std::optional<std::string> port_beyond(const Walls& walls, const PortMapping& port) {
+  if (!port.is_published || access::may_publish(walls, port.host)) {
+    return std::nullopt;
+  }
+  return beyond_walls(walls, "may not publish port " + std::to_string(port.host),
+                      "ports=" + std::to_string(port.host));
+}
+
 }  // namespace
 
 std::optional<std::string> why_beyond(const Walls& walls, const std::string& user,
@@ -117,6 +125,9 @@ std::optional<std::string> why_beyond(const Walls& walls, const std::string& use
   why = why || !hardening ? why : hardening_beyond(walls, *container);
   why = why ? why : group_beyond(walls, *container);
   why = why ? why : image_beyond(walls, container->image);
+  for (const PortMapping& port : container->ports) {
+    why = why ? why : port_beyond(walls, port);
+  }
   for (const Mount& mount : container->mounts) {
     why = why ? why : mount_beyond(walls, mount);
     why = why || !mount.image ? why : image_beyond(walls, mount.image->image);

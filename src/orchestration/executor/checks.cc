@@ -80,7 +80,7 @@ Ask question_of(const v1::HealthCheck& check, const CheckPlace& place) {
                        check.http().scheme() == "https", path_of(check.http().path())});
     case v1::HealthCheck::UNKNOWN: break;
   }
-  return {};
+  return ask_nothing(place.lane);  // of an image without a HEALTHCHECK
 }
 
 Ask question_of(const v1::CheckInfo& check, bool is_https, const CheckPlace& place) {
@@ -177,11 +177,12 @@ Checks::Checks(const v1::TaskInfo& task, const CheckPlace& place, CheckHandler h
   for (const v1::HealthCheck& check : mesos::health_checks_of(task)) {
     HealthProbe* probe =
         health_.emplace_back(std::make_unique<HealthProbe>(check, lane_.now())).get();
-    probe->asker =
-        std::make_unique<Asker>(lane_, times_of(check, startup), question_of(check, place),
-                                [this, probe](const Answer& answer, bool is_startup_probe) {
-                                  heard_health(*probe, answer, is_startup_probe);
-                                });
+    const bool only_waits = type_of(check) == v1::HealthCheck::UNKNOWN;
+    probe->asker = std::make_unique<Asker>(
+        lane_, times_of(check, only_waits ? std::nullopt : startup), question_of(check, place),
+        [this, probe](const Answer& answer, bool is_startup_probe) {
+          heard_health(*probe, answer, is_startup_probe);
+        });
   }
   if (task.has_check()) {
     none_ = std::make_unique<v1::CheckStatusInfo>(no_result(task.check()));

@@ -18,7 +18,8 @@ bool is_private(const std::string& name) {
          name == "MESOS_RECOVERY_TIMEOUT" || name == "MESOS_SUBSCRIPTION_BACKOFF_MAX" ||
          name == "MESOS_CHECKPOINT" || name == "MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD" ||
          name.starts_with("SYNOD_NETWORK") || name == "SYNOD_PORTS" ||
-         name == "SYNOD_SHARED_PORTS" || name.starts_with(secret_prefix);
+         name == "SYNOD_SHARED_PORTS" || name == "SYNOD_FILES_SCRIPT" ||
+         name.starts_with(secret_prefix);
 }
 
 }  // namespace

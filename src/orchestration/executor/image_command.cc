@@ -1,10 +1,10 @@
 #include "orchestration/executor/image_command.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <utility>
 
+#include "orchestration/mesos/task_setup.h"
 #include "platform/json/value.h"
 
 namespace synod::executor {
@@ -103,7 +103,7 @@ void ImageCommand::created() {
     running_ ? handler_.exited(status) : static_cast<void>(ended_early_ = status);
   }));
   if (!options_.connects) {
-    return start_it(*process);
+    return ready(*process);
   }
   using Kind = ports::Descriptor::Kind;
   run({"/bin/sh", "connect", std::to_string(process->pid)},
@@ -118,10 +118,17 @@ void ImageCommand::connected(ports::ProcessId process) {
     return fail(address.error().message);
   }
   address->erase(std::min(address->find('\n'), address->size()));
-  if (const Status ready = handler_.connected(*address); !ready.ok()) {
-    return fail(ready.error().message);
+  if (const Status opened = handler_.connected(*address); !opened.ok()) {
+    return fail(opened.error().message);
   }
-  start_it(process);
+  ready(process);
+}
+
+void ImageCommand::ready(ports::ProcessId process) {
+  if (!handler_.ready) {
+    return start_it(process);
+  }
+  handler_.ready(scope_.wrap([this, process] { start_it(process); }));
 }
 
 void ImageCommand::start_it(ports::ProcessId process) {
@@ -155,29 +162,7 @@ Result<ports::ProcessId> process_in(ports::Disk& disk, ports::Processes& process
 }
 
 int signal_from(const std::string& text) {
-  int number = 0;
-  const char* end = text.data() + text.size();
-  if (const auto [rest, error] = std::from_chars(text.data(), end, number);
-      error == std::errc() && rest == end && number > 0 && number < 65) {
-    return number;
-  }
-  // Linux' numbers on all machines that we run on, from 1.
-  constexpr std::array<std::string_view, 31> names = {
-      "HUP",  "INT",  "QUIT", "ILL",    "TRAP",   "ABRT",  "BUS",  "FPE",  "KILL", "USR1", "SEGV",
-      "USR2", "PIPE", "ALRM", "TERM",   "STKFLT", "CHLD",  "CONT", "STOP", "TSTP", "TTIN", "TTOU",
-      "URG",  "XCPU", "XFSZ", "VTALRM", "PROF",   "WINCH", "IO",   "PWR",  "SYS"};
-  const std::string_view name = std::string_view(text).substr(text.starts_with("SIG") ? 3 : 0);
-  if (const auto at = std::find(names.begin(), names.end(), name); at != names.end()) {
-    return static_cast<int>(at - names.begin()) + 1;
-  }
-  // "RTMIN+3", as systemd wants it, and "RTMAX-1": counted as the C library does.
-  constexpr int first = 34;
-  constexpr int last = 64;
-  const std::string_view base = name.substr(0, 5);
-  const std::string_view distance = name.substr(std::min<std::size_t>(6, name.size()));
-  std::from_chars(distance.data(), distance.data() + distance.size(), number = 0);
-  const int counted = base == "RTMIN" ? first + number : base == "RTMAX" ? last - number : 0;
-  return counted >= first && counted <= last ? counted : ports::signal_terminate;
+  return mesos::signal_number(text).value_or(ports::signal_terminate);
 }
 
 }  // namespace synod::executor

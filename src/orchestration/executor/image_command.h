@@ -4,6 +4,7 @@
 //   create   in a mount namespace of its own: the overlay over the image's files is mounted there,
 //            and the container takes it along. Nothing is ever mounted where others see it.
 //   connect  a network of its own, if it has one, gets its address by the agent's script
+//   ready    the task's init steps run in it
 //   start    the command runs
 //
 // What a container leaves (groups, files) is the agent's to remove, however it ended.
@@ -48,6 +49,8 @@ struct ImageCommandHandler {
   std::function<void(ports::ProcessId)> running;
   std::function<void(const std::string& why)> failed;  // then nothing more
   std::function<void(const ports::ExitStatus&)> exited;
+  // Programs can be run in the container; its own waits until `start` is called. Unset: no wait.
+  std::function<void(std::function<void()> start)> ready = {};
 };
 
 class ImageCommand {
@@ -63,6 +66,7 @@ class ImageCommand {
            std::function<void()> then);
   void created();
   void connected(ports::ProcessId process);
+  void ready(ports::ProcessId process);
   void start_it(ports::ProcessId process);
   void fail(const std::string& otherwise);
 

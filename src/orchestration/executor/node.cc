@@ -11,6 +11,7 @@
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
+#include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::executor {
@@ -43,17 +44,19 @@ constexpr Duration taken_within = Duration::millis(50);
 // Also spares a task that is up by then the report of its first, refused, connections.
 constexpr Duration probe_report_delay = Duration::seconds(1);
 constexpr Duration shared_port_interval = Duration::seconds(1);
+constexpr Duration files_timeout = Duration::seconds(60);
+constexpr char init_pid_file[] = "init-step";  // in the bundle
 
 // Of a shared network: once for each port, wherever that listens.
 void tell_ports(const Options& options, v1::NetworkInfo& network) {
-  std::set<std::uint16_t> told;
+  std::set<std::pair<std::uint16_t, bool>> told;
   for (const auto* ports : {&options.ports, &options.shared_ports}) {
     for (const OpenPort& port : *ports) {
-      if (told.insert(port.at.port).second) {
+      if (told.emplace(port.at.port, port.is_udp).second) {
         auto& mapping = *network.add_port_mappings();
         mapping.set_host_port(port.at.port);
         mapping.set_container_port(port.inside);
-        mapping.set_protocol("tcp");
+        mapping.set_protocol(port.is_udp ? "udp" : "tcp");
       }
     }
   }
@@ -78,8 +81,9 @@ std::vector<std::string> last_words(ports::Disk& disk, const std::string& sandbo
 
 }  // namespace
 
-Node::Node(const Options& options, ports::Lane& lane, ports::Network& network, ports::Disk& disk,
-           ports::Processes& processes, std::function<void(int)> finished)
+Node::Node(const Options& options, ports::Lane& lane, ports::Network& network,
+           ports::DatagramNetwork& datagrams, ports::Disk& disk, ports::Processes& processes,
+           std::function<void(int)> finished)
     : options_(options),
       lane_(lane),
       network_(network),
@@ -94,7 +98,8 @@ Node::Node(const Options& options, ports::Lane& lane, ports::Network& network, p
                                shutdown();
                              }}),
       output_(options.output, lane, disk, processes),
-      forwarder_(lane, network) {}
+      forwarder_(lane, network),
+      udp_forwarder_(lane, datagrams) {}
 
 Node::~Node() {
   lane_.cancel(kill_timer_);
@@ -138,6 +143,14 @@ void Node::launch(const v1::TaskInfo& task) {
   }
   task_ = std::make_unique<v1::TaskInfo>(task);
   link_.hold_task(task);
+  setup_ =
+      mesos::setup_of(task.command()).value_or(mesos::TaskSetup());  // the agent has checked it
+  if (!setup_.stop_signal.empty()) {
+    options_.image.stop_signal = signal_from(setup_.stop_signal);
+  }
+  if (!options_.image_check.empty()) {
+    task_->mutable_health_check()->ParsePartialFromString(options_.image_check);
+  }
   if (task.has_check()) {
     check_status_ = std::make_unique<v1::CheckStatusInfo>(no_result(task.check()));
   }
@@ -150,11 +163,73 @@ void Node::launch(const v1::TaskInfo& task) {
   if (!options_.image.bundle.empty()) {
     return launch_in_image();
   }
+  if (const Status joined = join_network(); !joined.ok()) {
+    return end(v1::TASK_FAILED, "Failed to start the command: " + joined.error().message,
+               ports::ExitStatus{});
+  }
+  phase_ = Phase::starting;
+  initialize([this] { run_command(); });
+}
+
+std::vector<InitSteps::Step> Node::init_steps() const {
+  std::vector<InitSteps::Step> steps;
+  const auto process_of = [this](const std::vector<std::string>& argv) {
+    ports::ProcessSpec spec;
+    if (in_image_ == nullptr) {
+      spec = command_spec(options_, *task_, task_->command());
+      spec.argv = argv;
+    } else {
+      spec.argv = exec_arguments(options_.image, {argv, {}, init_pid_file});
+      spec.env = options_.environment;
+      spec.directory = options_.image.bundle;
+    }
+    return spec;
+  };
+  if (!options_.files_script.empty()) {
+    steps.push_back(
+        {"Writing its files", process_of({"/bin/sh", "-c", options_.files_script}), files_timeout});
+  }
+  for (const mesos::InitStep& step : setup_.init_steps) {
+    steps.push_back({"Init step " + step.name, process_of(step.argv), step.timeout});
+  }
+  return steps;
+}
+
+void Node::initialize(std::function<void()> then) {
+  std::vector<InitSteps::Step> steps = init_steps();
+  if (steps.empty()) {
+    return then();
+  }
+  init_ = std::make_unique<InitSteps>(
+      std::move(steps), output_, lane_, processes_,
+      [this](ports::ProcessId process, int number) { signal_step(process, number); },
+      [this, then = std::move(then)](const std::string& failure, const ports::ExitStatus& status) {
+        if (failure.empty()) {
+          return then();
+        }
+        end(kill_asked_ ? v1::TASK_KILLED : v1::TASK_FAILED,
+            lease_expired_.empty() ? failure : lease_expired_, status);
+      });
+  if (kill_asked_) {
+    init_->stop(*kill_asked_);
+  }
+}
+
+// In an image `process` is the runtime, which passes on what it can catch.
+void Node::signal_step(ports::ProcessId process, int number) {
+  if (in_image_ == nullptr) {
+    static_cast<void>(processes_.signal_group(process, number));
+  } else if (number == ports::signal_kill) {
+    end_exec(lane_, disk_, processes_, process, options_.image.bundle + "/" + init_pid_file);
+  } else {
+    static_cast<void>(processes_.signal(process, number));
+  }
+}
+
+void Node::run_command() {
   ports::ProcessSpec spec = command_spec(options_, *task_, task_->command());
   output_.connect(spec);
-  const Status joined = join_network();
-  auto child = joined.ok() ? processes_.spawn(lane_, spec)
-                           : Result<std::unique_ptr<ports::Child>>(joined.error());
+  auto child = processes_.spawn(lane_, spec);
   if (!child.ok()) {
     end(v1::TASK_FAILED, "Failed to start the command: " + child.error().message,
         ports::ExitStatus{});
@@ -194,14 +269,21 @@ void Node::launch_in_image() {
                             end(kill_asked_ ? v1::TASK_KILLED : v1::TASK_FAILED,
                                 "Failed to start the container: " + why, ports::ExitStatus{});
                           },
-                          [this](const ports::ExitStatus& status) { on_exit(status); }});
+                          [this](const ports::ExitStatus& status) { on_exit(status); },
+                          [this](std::function<void()> start) { initialize(std::move(start)); }});
   in_image_->start();
+}
+
+Status Node::forward(const OpenPort& port) {
+  const ports::Address inside{address_, port.inside};
+  return port.is_udp ? udp_forwarder_.forward(port.at, inside)
+                     : forwarder_.forward(port.at, inside);
 }
 
 Status Node::on_connected(const std::string& address) {
   address_ = address;
   for (const OpenPort& port : options_.ports) {
-    SYNOD_TRY(forwarder_.forward(port.at, {address, port.inside}));
+    SYNOD_TRY(forward(port));
   }
   for (const OpenPort& port : options_.shared_ports) {
     forward_when_free(port);
@@ -222,7 +304,7 @@ Status Node::join_network() {
 
 // Another task of the group may lead it in, and end before we do.
 void Node::forward_when_free(const OpenPort& port) {
-  if (!forwarder_.forward(port.at, {address_, port.inside}).ok()) {
+  if (!forward(port).ok()) {
     lane_.after(shared_port_interval, scope_.wrap([this, port] { forward_when_free(port); }));
   }
 }
@@ -248,16 +330,17 @@ void Node::on_running(ports::ProcessId command) {
 // A command gets it with all its children; of a container the first process, which passes on what
 // it likes and takes the others along at its end.
 Status Node::signal(int number) {
-  if (in_image_ == nullptr) {
-    return processes_.signal_group(*command_, number);
-  }
-  return processes_.signal(*command_,
-                           number == ports::signal_terminate ? options_.image.stop_signal : number);
+  const int sent = number == ports::signal_terminate ? options_.image.stop_signal : number;
+  return in_image_ == nullptr ? processes_.signal_group(*command_, sent)
+                              : processes_.signal(*command_, sent);
 }
 
 void Node::kill(Duration grace) {
   if (phase_ == Phase::starting) {
     kill_asked_ = std::min(grace, kill_asked_.value_or(grace));
+    if (init_ != nullptr) {
+      init_->stop(grace);
+    }
   }
   if (phase_ != Phase::running) {
     return;
@@ -393,7 +476,7 @@ void Node::describe_container(v1::TaskStatus& status) const {
       auto& told = *network.add_port_mappings();
       told.set_host_port(mapping.host_port());
       told.set_container_port(mapping.container_port());
-      told.set_protocol("tcp");
+      told.set_protocol(text::equals_ignoring_case(mapping.protocol(), "udp") ? "udp" : "tcp");
     }
   };
   tell(task_->container().docker().port_mappings());

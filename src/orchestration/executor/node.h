@@ -21,7 +21,10 @@
 #include "orchestration/executor/checks.h"
 #include "orchestration/executor/forwarder.h"
 #include "orchestration/executor/image_command.h"
+#include "orchestration/executor/init_steps.h"
 #include "orchestration/executor/output.h"
+#include "orchestration/executor/udp_forwarder.h"
+#include "orchestration/mesos/task_setup.h"
 #include "platform/base/instant.h"
 #include "platform/base/result.h"
 #include "platform/ports/disk.h"
@@ -43,6 +46,7 @@ namespace synod::executor {
 struct OpenPort {
   ports::Address at;
   std::uint16_t inside = 0;
+  bool is_udp = false;
 };
 
 struct Options {
@@ -61,6 +65,8 @@ struct Options {
   // Of a network that the tasks of a group share; empty: there is none.
   std::string network_file;
   std::string network_directory;
+  std::string files_script;  // puts the task's files in place, where there is no image
+  std::string image_check;   // a serialized HealthCheck in place of the task's; empty: none
   // What the command inherits.
   std::map<std::string, std::string> environment;
 };
@@ -71,8 +77,9 @@ Result<Options> options_from_environment(const std::map<std::string, std::string
 class Node {
  public:
   // `finished` is called once, on a later turn: the process may end with that exit code.
-  Node(const Options& options, ports::Lane& lane, ports::Network& network, ports::Disk& disk,
-       ports::Processes& processes, std::function<void(int)> finished);
+  Node(const Options& options, ports::Lane& lane, ports::Network& network,
+       ports::DatagramNetwork& datagrams, ports::Disk& disk, ports::Processes& processes,
+       std::function<void(int)> finished);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
@@ -87,6 +94,11 @@ class Node {
   void on_event(const ::mesos::v1::executor::Event& event);
   void launch(const ::mesos::v1::TaskInfo& task);
   void launch_in_image();
+  void run_command();
+  void initialize(std::function<void()> then);
+  std::vector<InitSteps::Step> init_steps() const;
+  void signal_step(ports::ProcessId process, int number);
+  Status forward(const OpenPort& port);
   void watch_lease();
   Status on_connected(const std::string& address);
   Status join_network();
@@ -128,6 +140,9 @@ class Node {
   std::unique_ptr<ImageCommand> in_image_;
   std::string address_;  // of a container with a network of its own
   Forwarder forwarder_;
+  UdpForwarder udp_forwarder_;
+  mesos::TaskSetup setup_;
+  std::unique_ptr<InitSteps> init_;
   std::optional<ports::ProcessId> command_;  // since it runs
   std::unique_ptr<Checks> checks_;           // while it runs and nobody ends it
   std::unique_ptr<::mesos::v1::CheckStatusInfo> check_status_;

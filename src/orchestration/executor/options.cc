@@ -3,13 +3,14 @@
 #include <sstream>
 
 #include "orchestration/executor/node.h"
+#include "platform/base/text/base64.h"
 #include "platform/base/text/duration.h"
 
 namespace synod::executor {
 
 namespace {
 
-// "127.0.0.1:31000=80 10.0.0.5:31000=80"
+// "127.0.0.1:31000=80 10.0.0.5:31000=80/udp"
 Result<std::vector<OpenPort>> read_ports(const std::string& text) {
   std::vector<OpenPort> ports;
   std::istringstream words(text);
@@ -17,7 +18,7 @@ Result<std::vector<OpenPort>> read_ports(const std::string& text) {
     const std::size_t equals = word.find('=');
     SYNOD_TRY_ASSIGN(const ports::HostPort at, ports::parse_host_port(word.substr(0, equals), 0));
     const std::string port = equals == std::string::npos ? "" : word.substr(equals + 1);
-    OpenPort open{{at.host, at.port}, 0};
+    OpenPort open{{at.host, at.port}, 0, port.ends_with("/udp")};
     std::from_chars(port.data(), port.data() + port.size(), open.inside);
     ports.push_back(std::move(open));
   }
@@ -85,6 +86,8 @@ Result<Options> options_from_environment(const std::map<std::string, std::string
   SYNOD_TRY_ASSIGN(options.shared_ports, read_ports(otherwise_empty("SYNOD_SHARED_PORTS")));
   options.network_file = otherwise_empty("SYNOD_NETWORK_FILE");
   options.network_directory = otherwise_empty("SYNOD_NETWORK_DIRECTORY");
+  options.files_script = otherwise_empty("SYNOD_FILES_SCRIPT");
+  options.image_check = text::from_base64(otherwise_empty("SYNOD_IMAGE_CHECK")).value_or("");
   options.state_directory = options.sandbox + "/.synod";
   options.environment = environment;
   options.output = take_output_options(&options.environment);

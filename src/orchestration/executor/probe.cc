@@ -13,6 +13,18 @@ Answer answer_of(const ports::ExitStatus& status) {
   return Answer{value == 0, value, to_string(status)};
 }
 
+class PassingProbe final : public Probe {
+ public:
+  PassingProbe(ports::Lane& lane, Answered answered) {
+    lane.after(Duration(), scope_.wrap([answered = std::move(answered)] {
+      answered(Answer{true, 0, "it runs"});
+    }));
+  }
+
+ private:
+  ports::Scope scope_;
+};
+
 class TcpProbe final : public Probe {
  public:
   TcpProbe(ports::Lane& lane, ports::Network& network, const ports::Address& to, Answered answered)
@@ -71,6 +83,12 @@ class CommandProbe final : public Probe {
 };
 
 }  // namespace
+
+Ask ask_nothing(ports::Lane& lane) {
+  return [&lane](Answered answered) {
+    return std::make_unique<PassingProbe>(lane, std::move(answered));
+  };
+}
 
 Ask ask_by_tcp(ports::Lane& lane, ports::Network& network, const ports::Address& to) {
   return [&lane, &network, to](Answered answered) {

@@ -34,6 +34,9 @@ using Answered = std::function<void(const Answer&)>;
 // Asks once more.
 using Ask = std::function<std::unique_ptr<Probe>(Answered)>;
 
+// Always passes.
+Ask ask_nothing(ports::Lane& lane);
+
 Ask ask_by_tcp(ports::Lane& lane, ports::Network& network, const ports::Address& to);
 
 struct HttpQuestion {

@@ -147,7 +147,7 @@ void ImagePull::run(std::vector<std::string> argv, Program::Ended ended) {
                                        });
 }
 
-void ImagePull::inspect() {
+std::vector<std::string> ImagePull::skopeo_inspect() const {
   std::vector<std::string> argv = skopeo("inspect");
   argv.insert(argv.begin() + 1,
               "--command-timeout=" +
@@ -155,6 +155,16 @@ void ImagePull::inspect() {
   if (wish_.reference.plain_http) {
     argv.emplace_back("--tls-verify=false");
   }
+  return argv;
+}
+
+// By digest: the tag may have moved on since.
+std::string ImagePull::source_name(std::size_t source) const {
+  return is_remote() ? wish_.reference.repository + "@" + digest_ : wish_.reference.sources[source];
+}
+
+void ImagePull::inspect() {
+  std::vector<std::string> argv = skopeo_inspect();
   argv.insert(argv.end(), {"--no-tags", "--format={{.Digest}}{{range .Layers}}\n{{.}}{{end}}",
                            wish_.reference.sources.front()});
   run(std::move(argv), [this](const ProgramEnd& end) {
@@ -177,11 +187,9 @@ void ImagePull::copy(std::size_t source) {
   if (wish_.reference.plain_http) {
     argv.emplace_back("--src-tls-verify=false");
   }
-  // By digest: the tag may have moved on since.
-  const std::string from =
-      is_remote() ? wish_.reference.repository + "@" + digest_ : wish_.reference.sources[source];
   // umoci reads no other compression.
-  argv.insert(argv.end(), {"--quiet", "--dest-compress-format=gzip", from, layout_image});
+  argv.insert(argv.end(),
+              {"--quiet", "--dest-compress-format=gzip", source_name(source), layout_image});
   run(std::move(argv), [this, source](const ProgramEnd& end) { copied(end, source); });
   if (is_remote()) {
     watch(0, Duration());
@@ -190,7 +198,7 @@ void ImagePull::copy(std::size_t source) {
 
 void ImagePull::copied(const ProgramEnd& end, std::size_t source) {
   if (end.well()) {
-    unpack();
+    read_config(source_name(source));
   } else if (is_remote()) {
     try_again(containerizer::pull_failure(last_words(end.errors)), [this] { mend(); });
   } else if (source + 1 < wish_.reference.sources.size()) {
@@ -295,6 +303,23 @@ std::string ImagePull::progress() const {
   return text + (lately_.empty() ? "" : " (" + lately_ + "; retrying)");
 }
 
+// The copy has OCI's format, which has no place for Docker's HEALTHCHECK.
+void ImagePull::read_config(const std::string& source) {
+  std::vector<std::string> argv = is_remote() ? skopeo_inspect() : skopeo("inspect");
+  argv.insert(argv.end(), {"--config", "--raw", source});
+  run(std::move(argv), [this, source](const ProgramEnd& end) {
+    if (end.well()) {
+      original_config_ = end.output;
+      unpack();
+    } else if (is_remote()) {
+      try_again(containerizer::pull_failure(last_words(end.errors)),
+                [this, source] { read_config(source); });
+    } else {
+      fail(last_words(end.errors));
+    }
+  });
+}
+
 void ImagePull::unpack() {
   run({"umoci", "raw", "unpack", "--image=layout:image", "rootfs"}, [this](const ProgramEnd& end) {
     end.well() ? sync() : fail("unpack: " + last_words(end.errors));
@@ -314,7 +339,9 @@ void ImagePull::settle() {
   });
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, directory = wish_.directory] { return settle_files(*disk, directory); },
+      [disk = &ports_.disk, directory = wish_.directory, config = original_config_] {
+        return settle_files(*disk, directory, config);
+      },
       back);
 }
 

@@ -72,6 +72,7 @@ class ImagePull {
   void copied(const ProgramEnd& end, std::size_t source);
   void open_archive(const ProgramEnd& refused);
   void mend();
+  void read_config(const std::string& source);
   void unpack();
   void sync();
   void settle();
@@ -82,6 +83,8 @@ class ImagePull {
   void fail(const std::string& said);
   void finish(const Result<Pulled>& result);
   std::vector<std::string> skopeo(const char* command) const;
+  std::vector<std::string> skopeo_inspect() const;
+  std::string source_name(std::size_t source) const;
 
   LauncherPorts ports_;
   PullWish wish_;
@@ -89,6 +92,7 @@ class ImagePull {
   Known known_;
   Done done_;
   std::string digest_;
+  std::string original_config_;      // as the source has it
   std::vector<std::string> layers_;  // digests
   bool has_credentials_ = false;
   std::string login_trouble_;  // why there are none that another program should know

@@ -28,6 +28,18 @@ Result<json::Value> read_blob(ports::Disk& disk, const std::string& layout,
   return json::parse(*text);
 }
 
+std::string with_health_check(json::Value config, const std::string& original_config) {
+  const json::Value original = json::parse(original_config).value_or(json::Value());
+  json::Value inner = config["config"];
+  if (original["config"].find("Healthcheck") != nullptr && inner.is_object()) {
+    for (const char* name : {"Healthcheck", "Shell"}) {
+      inner.set(name, original["config"][name]);
+    }
+    config.set("config", std::move(inner));
+  }
+  return json::to_string(config);
+}
+
 }  // namespace
 
 std::string usual_credentials(ports::Disk& disk,
@@ -76,7 +88,8 @@ std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory) {
   return bytes;
 }
 
-Result<std::string> settle_files(ports::Disk& disk, const std::string& directory) {
+Result<std::string> settle_files(ports::Disk& disk, const std::string& directory,
+                                 const std::string& original_config) {
   const std::string layout = directory + "/layout";
   SYNOD_TRY_ASSIGN(const std::string index_text,
                    ports::read_file(disk, layout + "/index.json", document_size_max));
@@ -92,7 +105,8 @@ Result<std::string> settle_files(ports::Disk& disk, const std::string& directory
   if (!system.empty() && system != "linux") {
     return Error{ErrorCode::unsupported, "it is an image for " + std::string(system)};
   }
-  SYNOD_TRY(make_file(disk, directory + "/config.json", text));
+  SYNOD_TRY(
+      make_file(disk, directory + "/config.json", with_health_check(config, original_config)));
   SYNOD_TRY_ASSIGN(const auto names, disk.list(directory));
   for (const std::string& name : names) {
     if (name != "rootfs" && name != "config.json") {

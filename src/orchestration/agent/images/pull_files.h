@@ -31,6 +31,7 @@ Status write_credentials(ports::Disk& disk, const std::string& directory, const 
 std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory);
 
 // Leaves rootfs and config.json, and nothing else; gives the image's id.
-Result<std::string> settle_files(ports::Disk& disk, const std::string& directory);
+Result<std::string> settle_files(ports::Disk& disk, const std::string& directory,
+                                 const std::string& original_config);
 
 }  // namespace synod::agent

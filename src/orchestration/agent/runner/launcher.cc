@@ -7,6 +7,7 @@
 #include "orchestration/agent/os/sweep.h"
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/agent/runner/sandboxes.h"
+#include "orchestration/containerizer/task_files.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/ports/submit.h"
 
@@ -76,6 +77,9 @@ Status make_files(ports::Disk& disk, const containerizer::Plan& plan) {
   const std::string ours;
   for (const containerizer::FileWrite& write : plan.private_files) {
     SYNOD_TRY(disk.write_private(write.path, &ours, write.content));
+  }
+  for (const containerizer::FileWrite& write : plan.owned_files) {
+    SYNOD_TRY(disk.write_private(write.path, &plan.sandbox_owner, write.content));
   }
   for (const std::string& path : plan.wanted_directories) {
     SYNOD_TRY_ASSIGN(const bool there, disk.exists(path));
@@ -309,7 +313,7 @@ void Launcher::complete(const core::ContainerId& id, const std::shared_ptr<Launc
       launch->plan.container
           ? containerizer::add_image(options_, launch->request(), launch->image.image,
                                      launch->image.host, launch->plan)
-          : Status();
+          : containerizer::add_plain_files(options_, launch->request(), launch->plan);
   if (!added.ok()) {
     return failed(id, core::Reason::container_launch_failed, added.error().message);
   }
@@ -392,6 +396,7 @@ void Launcher::fetch(const core::ContainerId& id, const containerizer::Plan& pla
   rest.kept_volumes.clear();
   rest.shared_directories.clear();
   rest.private_files.clear();
+  rest.owned_files.clear();
   rest.links.clear();
   rest.sandbox_owner.clear();
   rest.artifacts.clear();

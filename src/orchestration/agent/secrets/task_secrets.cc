@@ -139,6 +139,10 @@ void TaskSecrets::give(Work& work, const Told& told) {
     }
     return;
   }
+  if (!wish.name_in_files.empty()) {
+    work.plan.file_secrets[wish.name_in_files] = told.value;
+    return;
+  }
   if (!wish.variable.empty()) {
     work.plan.process.env[containerizer::secret_variable_prefix + wish.variable] = told.value;
     return;
@@ -152,7 +156,7 @@ void TaskSecrets::give(Work& work, const Told& told) {
 
 void TaskSecrets::write_files(const std::string& container) {
   Work& work = *works_.at(container);
-  if (work.values.empty() && !work.files.owner.in_image) {
+  if (work.values.empty() && work.plan.file_secrets.empty() && !work.files.owner.in_image) {
     finish(container, std::move(work.plan));
     return;
   }

@@ -1,8 +1,8 @@
-// Users of an image, by its own passwd and group.
+#include "orchestration/containerizer/images/user.h"
+
 #include <charconv>
 #include <optional>
 
-#include "orchestration/containerizer/bundle.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
