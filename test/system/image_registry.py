@@ -49,13 +49,22 @@ class Image:
         }).encode()
         self.digest = digest(self.manifest)
 
+    def in_dockers_format(self):
+        """Itself, with the media types of Docker's manifest, schema 2."""
+        for oci, docker in (('image.manifest.v1', 'distribution.manifest.v2'),
+                            ('image.config.v1', 'container.image.v1'),
+                            ('image.layer.v1.tar+gzip', 'image.rootfs.diff.tar.gzip')):
+            self.manifest = self.manifest.replace(f'vnd.oci.{oci}'.encode(), f'vnd.docker.{docker}'.encode())
+        self.digest = digest(self.manifest)
+        return self
+
     def add(self, data):
         self.blobs[digest(data)] = data
         return {'digest': digest(data), 'size': len(data)}
 
     def layer(self, files):
-        """`files` maps a path to a text, or to a file of this machine ('file:PATH'); one that ends with / is a folder:
-        its text is 'UID:GID:MODE'."""
+        """`files` maps a path to a text, to a file of this machine ('file:PATH') or to a link's target ('link:PATH');
+        one that ends with / is a folder: its text is 'UID:GID:MODE'."""
         out = io.BytesIO()
         with tarfile.open(fileobj=out, mode='w') as tar:
             for path, content in files.items():
@@ -64,6 +73,10 @@ class Image:
                     info.type = tarfile.DIRTYPE
                     info.uid, info.gid = (int(n) for n in content.split(':')[:2])
                     info.mode = int(content.split(':')[2], 8)
+                    tar.addfile(info)
+                    continue
+                if content.startswith('link:'):
+                    info.type, info.linkname = tarfile.SYMTYPE, content[len('link:'):]
                     tar.addfile(info)
                     continue
                 if content.startswith('file:'):
@@ -197,7 +210,8 @@ class Registry:
                 return 401, login, b'{"errors":[{"code":"UNAUTHORIZED","message":"who are you?"}]}'
         if kind == 'manifests' and (name, reference) in self.images:
             image = self.images[name, reference]
-            return 200, {'Content-Type': MANIFEST, 'Docker-Content-Digest': image.digest}, image.manifest
+            media_type = json.loads(image.manifest).get('mediaType', MANIFEST)
+            return 200, {'Content-Type': media_type, 'Docker-Content-Digest': image.digest}, image.manifest
         for (owner, _), image in self.images.items():
             if kind == 'blobs' and owner == name and reference in image.blobs:
                 self.flows.wait()

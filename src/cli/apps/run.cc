@@ -1,8 +1,10 @@
 // `synod run`, `synod kill`: an app is wanted, and is wanted no longer.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdio>
+#include <filesystem>
 #include <set>
 
 #include "cli/apps/foreground.h"
@@ -11,8 +13,10 @@
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
+#include "cli/config/content.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
+#include "platform/base/text/base64.h"
 
 namespace synod::cli {
 namespace {
@@ -33,6 +37,7 @@ struct RunOptions {
   std::vector<std::string> secrets;
   std::string image;
   std::vector<std::string> volumes;
+  std::vector<std::string> files;
   std::vector<std::string> command;
 };
 
@@ -82,6 +87,42 @@ Result<Json> volume_of(const std::string& text) {
   return Json::object({{"hostPath", absolute_path(text.substr(0, first))},
                        {"containerPath", text.substr(first + 1, second - first - 1)},
                        {"mode", mode == "ro" ? "RO" : "RW"}});
+}
+
+// "LOCAL[:PATH]". In an image the working directory is not the sandbox, so / is easier to name.
+Result<Json> sent_file_of(const std::string& text, bool has_image) {
+  namespace fs = std::filesystem;
+  const std::size_t colon = text.rfind(':');
+  const std::string local = text.substr(0, colon);
+  const std::string path = colon != std::string::npos
+                               ? text.substr(colon + 1)
+                               : (has_image ? "/" : "") + fs::path(local).filename().string();
+  const auto content = read_content(local);
+  if (!content.ok()) {
+    return with_context("--file", content.error());
+  }
+  std::error_code ignored;
+  const bool is_program =
+      content->starts_with("#!") || (local != "-" && (fs::status(local, ignored).permissions() &
+                                                      fs::perms::owner_exec) != fs::perms::none);
+  const bool is_ascii = std::ranges::all_of(
+      *content, [](char c) { return c == '\n' || c == '\t' || (c >= ' ' && c <= '~'); });
+  return Json::object(
+      {{"path", path},
+       {is_ascii ? "content" : "contentBase64", is_ascii ? *content : text::to_base64(*content)},
+       {"mode", is_program ? "0755" : "0644"}});
+}
+
+Status add_files(const RunOptions& options, Json* app) {
+  Json files = Json::array();
+  for (const std::string& given : options.files) {
+    SYNOD_TRY_ASSIGN(Json file, sent_file_of(given, !options.image.empty()));
+    files.push(std::move(file));
+  }
+  if (!options.files.empty()) {
+    app->set("files", std::move(files));
+  }
+  return {};
 }
 
 Result<Json> container_of(const RunOptions& options) {
@@ -205,6 +246,7 @@ Result<Json> app_of(const RunOptions& options) {
   } else {
     SYNOD_TRY(add_ports(options, &app, nullptr));
   }
+  SYNOD_TRY(add_files(options, &app));
   // What is tried by hand is tried again soon, and rarely for long.
   app.set("backoffFactor", 2).set("maxLaunchDelaySeconds", 60);
   if (options.foreground) {
@@ -399,6 +441,9 @@ int run_main(const std::vector<std::string>& arguments) {
              "the container image: from a registry (alpine, host:5000/app:1.2) or ./FILE.tar");
   flags.list("volume=HOST:CONTAINER[:ro]", &options.volumes,
              "mount a host path into the container; may be repeated");
+  flags.list("file=FILE[:PATH]", &options.files,
+             "send a local file along: into the working directory, or with an image to /NAME; may "
+             "be repeated");
   flags.toggle("foreground", &options.foreground,
                "run once, stream its output and exit with its exit code");
   flags.command_line("COMMAND", &options.command,

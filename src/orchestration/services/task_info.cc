@@ -11,6 +11,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_secrets.h"
+#include "orchestration/services/spec/app_setup.h"
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/readiness.h"
 #include "orchestration/services/spec/time_text.h"
@@ -27,7 +28,14 @@ namespace v1 = ::mesos::v1;
 // Longer ones could fill what a process may be given.
 constexpr std::size_t label_in_environment_max = 512;
 
-void add_ports(const std::vector<std::uint32_t>& ports, v1::TaskInfo* task) {
+// One port may serve both protocols.
+void add_ports(const core::TaskLaunch& launch, v1::TaskInfo* task) {
+  std::vector<std::uint32_t> ports;
+  for (const std::uint32_t port : launch.ports) {
+    if (!launch.unoffered.contains(port) && std::ranges::count(ports, port) == 0) {
+      ports.push_back(port);
+    }
+  }
   if (ports.empty()) {
     return;
   }
@@ -143,6 +151,7 @@ std::map<std::string, std::string> environment_of(const core::App& app,
   std::map<std::string, std::string> all = {
       {"HOST", host},
       {"MESOS_TASK_ID", launch.task_id},
+      {"SYNOD_INSTANCE", std::to_string(core::place_of(launch.index))},
       {"MARATHON_APP_ID", "/" + app.name},
       {"MARATHON_APP_VERSION", time_text(app.configured_ms)},
       {"MARATHON_APP_RESOURCE_CPUS", fmt::format("{}", static_cast<double>(app.cpus_milli) / 1000)},
@@ -150,6 +159,9 @@ std::map<std::string, std::string> environment_of(const core::App& app,
       {"MARATHON_APP_RESOURCE_DISK", amount(app.disk_milli)},
       {"MARATHON_APP_RESOURCE_GPUS", "0"},
   };
+  if (app.stable_identity) {
+    all["SYNOD_INSTANCE_NAME"] = all["SYNOD_INSTANCE"] + "." + reversed(app.name) + ".synod";
+  }
   const auto container = json::parse(app.container);
   if (container.ok()) {
     all["MARATHON_APP_DOCKER_IMAGE"] = std::string((*container)["docker"]["image"].as_string());
@@ -193,24 +205,26 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   task->mutable_task_id()->set_value(launch.task_id);
   task->mutable_agent_id()->set_value(agent_id);
   fill_amounts(app, launch, task);
-  add_ports(launch.ports, task);
+  add_ports(launch, task);
   add_limit("cpus", app.cpus_max_milli, task);
   add_limit("mem", app.mem_max_milli, task);
   const std::vector<std::uint32_t> listens_at = inside_ports(app, launch);
   if (!app.container.empty()) {
-    fill_container(app.container, task->mutable_container());
+    fill_container(app.container, task->mutable_container(), core::place_of(launch.index), host);
   } else if (!app.plain_container.empty()) {
     fill_plain_container(app.plain_container, task->mutable_container());
   }
   if (app.bridged) {
     std::vector<PortPair> ports;
     for (std::size_t i = 0; i < listens_at.size(); ++i) {
-      ports.push_back({launch.ports[i], listens_at[i]});
+      ports.push_back(
+          {launch.ports[i], listens_at[i], i < app.ports.size() ? app.ports[i].protocol : "tcp"});
     }
     fill_bridge(ports, task->mutable_container());
   }
   fill_command(app, launch, host, task->mutable_command());
   fill_secrets(app, task);
+  fill_setup(app, {core::place_of(launch.index), launch.ports, listens_at}, task);
   fill_discovery(app, launch, task->mutable_discovery());
   if (!app.labels.empty()) {
     add_labels(app.labels, task->mutable_labels());

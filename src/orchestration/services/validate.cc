@@ -12,6 +12,7 @@
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/names_feed.h"
 #include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/pods.h"
 
 namespace synod::services {
@@ -68,8 +69,10 @@ Faults definition_faults(SpecKind kind, const json::Value& definition) {
 
 std::vector<std::string> label_warnings(const json::Value& app) {
   const auto read = app_from_json(app);
-  return read.ok() ? names::core::exposure_of(table_app(*read)).warnings
-                   : std::vector<std::string>();
+  std::vector<std::string> warnings =
+      read.ok() ? names::core::exposure_of(table_app(*read)).warnings : std::vector<std::string>();
+  with_current_fields(app, &warnings);
+  return warnings;
 }
 
 SpecProblem spec_problem(const std::string& path, const std::string& error) {

@@ -44,6 +44,7 @@ std::string changed_parts(const core::App& before, const core::App& after) {
   add("disk", before.disk_milli != after.disk_milli);
   add("its ports", before.ports != after.ports);
   add("its downloads", before.fetch != after.fetch);
+  add("its files or init steps", before.setup != after.setup);
   add("its health checks", before.health_checks != after.health_checks);
   add("its constraints", before.constraints != after.constraints);
   add("its user", before.user != after.user);

@@ -74,7 +74,7 @@ TEST(AppJson, every_field_is_honoured_or_named) {
        "secrets(a) must name its source, as {\"source\":\"shop/db-password\"}"},
       {R"("secrets": {"a": {"source": "b"}},
           "container": {"volumes": [{"containerPath": "/etc/pw", "secret": "a"}]})",
-       "container.volumes with a secret must have a relative containerPath in the sandbox: "
+       "container.volumes with a secret need an image or a relative containerPath in the sandbox: "
        "/etc/pw"},
       {R"("unreachableStrategy": {"inactiveAfterSeconds": 2, "expungeAfterSeconds": 1})",
        "unreachableStrategy inactiveAfterSeconds must not be above expungeAfterSeconds"},

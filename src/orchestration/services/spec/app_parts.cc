@@ -30,7 +30,9 @@ bool has_own_delay(std::string_view protocol) {
   return protocol == "COMMAND" || protocol.starts_with("MESOS");
 }
 
-bool is_command_check(const Json& check) { return check["protocol"].as_string() == "COMMAND"; }
+bool is_command_check(const Json& check) {
+  return check["protocol"].as_string() == "COMMAND" || check["protocol"].as_string() == "IMAGE";
+}
 
 std::string place(const char* list, std::size_t index, const std::string& field) {
   return "/" + std::string(list) + "(" + std::to_string(index) + ")" +
@@ -47,7 +49,46 @@ void copy_number(const Json& from, const char* name, std::int64_t otherwise,
   to->set(name, value == nullptr ? otherwise : value->as_int());
 }
 
+// What it leaves out is the image's. An image without a check counts as an app without one does.
+Json image_check_from(const Json& json, const std::string& where, Faults* faults) {
+  constexpr std::int64_t healthy_after_seconds = 5;
+  std::vector<std::string> known = {"gracePeriodSeconds", "intervalSeconds", "timeoutSeconds",
+                                    "maxConsecutiveFailures"};
+  Json check = Json::object({{"protocol", "IMAGE"}});
+  for (const std::string& name : known) {
+    if (json.find(name) != nullptr) {
+      copy_number(json, name.c_str(), 0, where, &check, faults);
+    }
+  }
+  copy_number(json, "delaySeconds", healthy_after_seconds, where, &check, faults);
+  known.insert(known.end(), {"protocol", "delaySeconds"});
+  reject_unknown_fields(json, where, known, faults);
+  return check;
+}
+
+Json check_command_from(const Json& command, const std::string& where, Faults* faults) {
+  const std::string_view text =
+      command.is_string() ? command.as_string() : command["value"].as_string();
+  const Json& argv = command["argv"];
+  if (says_nothing(argv)) {
+    if (text.empty()) {
+      faults->push_back({where, "is required for a COMMAND check"});
+    }
+    return Json::object({{"value", text}});
+  }
+  if (!text.empty()) {
+    faults->push_back({where, "must have either value or argv"});
+  } else if (!argv.is_array() || argv.items().front().as_string().empty() ||
+             !std::ranges::all_of(argv.items(), &Json::is_string)) {
+    faults->push_back({where + "/argv", "must be a list of strings: a program and its arguments"});
+  }
+  return Json::object({{"argv", argv}});
+}
+
 Json check_from(const Json& json, std::size_t ports, const std::string& where, Faults* faults) {
+  if (json["protocol"].as_string() == "IMAGE") {
+    return image_check_from(json, where, faults);
+  }
   reject_unknown_fields(
       json, where,
       {"protocol", "path", "portIndex", "port", "command", "gracePeriodSeconds", "intervalSeconds",
@@ -61,16 +102,10 @@ Json check_from(const Json& json, std::size_t ports, const std::string& where, F
     faults->push_back({where + "/protocol", "error.unknown.enum.literal", true});
   }
   if (json["ipProtocol"].as_string() == "IPv6") {
-    faults->push_back({where + "/ipProtocol", "IPv6 is not supported"});
+    check.set("ipProtocol", "IPv6");
   }
   if (protocol == "COMMAND") {
-    const Json& command = json["command"];
-    const std::string_view text =
-        command.is_string() ? command.as_string() : command["value"].as_string();
-    if (text.empty()) {
-      faults->push_back({where + "/command", "is required for a COMMAND check"});
-    }
-    check.set("command", Json::object({{"value", text}}));
+    check.set("command", check_command_from(json["command"], where + "/command", faults));
   } else {
     if (protocol.find("HTTP") != std::string::npos) {
       check.set("path", json.find("path") == nullptr ? "/" : json["path"].as_string());
@@ -170,7 +205,7 @@ std::string health_checks_from(const Json& checks, std::size_t ports, Faults* fa
     all.push(check_from(checks.items()[i], ports, place("healthChecks", i, ""), faults));
   }
   if (std::ranges::count_if(all.items(), is_command_check) > 1) {
-    faults->push_back({"/healthChecks", "only one of them may be a COMMAND check"});
+    faults->push_back({"/healthChecks", "only one of them may be a COMMAND or IMAGE check"});
   }
   return all.items().empty() ? "" : json::to_string(all);
 }
@@ -225,6 +260,21 @@ std::optional<Duration> labelled_time(const core::App& app, const std::string& n
 
 namespace {
 
+void fill_check_command(const Json& check, v1::CommandInfo* target) {
+  const Json::Array& argv = check["command"]["argv"].items();
+  if (check["protocol"].as_string() == "IMAGE") {
+    target->set_value("false");  // the agent replaces the whole check (mesos/task_setup.h)
+  } else if (argv.empty()) {
+    target->set_value(std::string(check["command"]["value"].as_string()));
+  } else {
+    target->set_shell(false);
+    target->set_value(std::string(argv.front().as_string()));
+    for (const Json& word : argv) {
+      target->add_arguments(std::string(word.as_string()));
+    }
+  }
+}
+
 void fill_health_check(const Json& check, const std::vector<std::uint32_t>& ports,
                        v1::HealthCheck* target) {
   const std::string_view protocol = check["protocol"].as_string();
@@ -233,17 +283,24 @@ void fill_health_check(const Json& check, const std::vector<std::uint32_t>& port
                                  ? static_cast<std::uint32_t>(check["port"].as_int())
                              : index < ports.size() ? ports[index]
                                                     : 0;
-  if (protocol == "COMMAND") {
+  const bool is_ipv6 = check["ipProtocol"].as_string() == "IPv6";
+  if (is_command_check(check)) {
     target->set_type(v1::HealthCheck::COMMAND);
-    target->mutable_command()->set_value(std::string(check["command"]["value"].as_string()));
+    fill_check_command(check, target->mutable_command());
   } else if (protocol.ends_with("TCP")) {
     target->set_type(v1::HealthCheck::TCP);
     target->mutable_tcp()->set_port(port);
+    if (is_ipv6) {
+      target->mutable_tcp()->set_protocol(v1::NetworkInfo::IPv6);
+    }
   } else {
     target->set_type(v1::HealthCheck::HTTP);
     target->mutable_http()->set_scheme(protocol.ends_with("S") ? "https" : "http");
     target->mutable_http()->set_port(port);
     target->mutable_http()->set_path(std::string(check["path"].as_string()));
+    if (is_ipv6) {
+      target->mutable_http()->set_protocol(v1::NetworkInfo::IPv6);
+    }
   }
   // Marathon's own checks begin after five seconds; only those of agents have a delay of their own.
   target->set_delay_seconds(has_own_delay(protocol)

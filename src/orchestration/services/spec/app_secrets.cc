@@ -166,10 +166,10 @@ void check_secrets(const core::App& app, Faults* faults) {
     demand(file.secret, "/container/volumes");
     if (("/" + file.path + "/").find("/../") != std::string::npos) {
       faults->push_back({"/container/volumes", "must stay in the sandbox: " + file.path});
-    } else if (file.path.starts_with('/')) {
+    } else if (file.path.starts_with('/') && app.container.empty()) {
       faults->push_back(
           {"/container/volumes",
-           "with a secret must have a relative containerPath in the sandbox: " + file.path});
+           "with a secret need an image or a relative containerPath in the sandbox: " + file.path});
     }
   }
 }

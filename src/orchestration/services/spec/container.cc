@@ -9,12 +9,15 @@
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
+#include "orchestration/translate/file_template.h"
 
 namespace synod::services {
 namespace {
 
 namespace v1 = ::mesos::v1;
 using Json = json::Value;
+
+constexpr std::size_t hostname_size_max = 255;
 
 Error unfit(const std::string& field, const std::string& what) {
   return Error{ErrorCode::invalid_argument, "container" + field + " " + what};
@@ -31,8 +34,13 @@ Status refuse_others(const Json& json, const std::string& where,
 }
 
 Status check_docker(const Json& docker) {
-  SYNOD_TRY(refuse_others(docker, ".docker",
-                          {"image", "network", "privileged", "forcePullImage", "parameters"}));
+  SYNOD_TRY(refuse_others(
+      docker, ".docker",
+      {"image", "network", "privileged", "forcePullImage", "parameters", "ignoreImageCmd"}));
+  if (const Json* ignores = docker.find("ignoreImageCmd");
+      ignores != nullptr && ignores->kind() != Json::Kind::boolean) {
+    return unfit(".docker.ignoreImageCmd", "must be true or false");
+  }
   if (docker["image"].as_string().empty()) {
     return unfit(".docker.image", "is missing");
   }
@@ -93,7 +101,66 @@ void fill_host_paths(const Json& volumes, v1::ContainerInfo* target) {
   }
 }
 
+// Of `ipAddress`, the labels become the network's and the discovery ports become mappings.
+void move_address_fields(Json* app, Json* container) {
+  Json address = (*app)["ipAddress"];
+  if (app->find("networks") == nullptr && !says_nothing(address["labels"])) {
+    Json network = Json::object({{"mode", "container"}, {"labels", address["labels"]}});
+    if (!says_nothing(address["networkName"])) {
+      network.set("name", address["networkName"]);
+    }
+    app->set("networks", Json::array().push(std::move(network)));
+    address = without_member(address, "labels");
+  }
+  const Json& discovery = address["discovery"];
+  const bool has_mappings = !says_nothing((*container)["portMappings"]) ||
+                            !says_nothing((*container)["docker"]["portMappings"]);
+  if (discovery.members().size() == 1 && discovery["ports"].is_array() &&
+      (!has_mappings || discovery["ports"].items().empty())) {
+    Json mappings;
+    for (const Json& port : discovery["ports"].items()) {
+      mappings.push(without_member(port, "number").set("containerPort", port["number"]));
+    }
+    if (!mappings.is_null()) {
+      container->set("portMappings", std::move(mappings));
+    }
+    address.set("discovery", Json());
+  }
+  app->set("ipAddress", std::move(address));
+}
+
 }  // namespace
+
+Json with_current_fields(Json app, std::vector<std::string>* warnings) {
+  Json container = app["container"];
+  if (!container.is_null() && !container.is_object()) {
+    return app;
+  }
+  const auto ignore = [warnings](Json* object, const char* name, const char* warning) {
+    if (!says_nothing((*object)[name])) {
+      *object = without_member(*object, name);
+      if (warnings != nullptr) {
+        warnings->emplace_back(warning);
+      }
+    }
+  };
+  if (Json docker = container["docker"]; docker.is_object()) {
+    ignore(&docker, "requirePorts", "container.docker.requirePorts is ignored, as in Marathon");
+    ignore(&docker, "forcePull",
+           "container.docker.forcePull is ignored, as in Marathon; did you mean forcePullImage?");
+    container.set("docker", std::move(docker));
+  }
+  if (Json address = app["ipAddress"]; address.is_object() && !says_nothing(address)) {
+    ignore(&address, "groups", "ipAddress.groups is ignored, as in Marathon");
+    // It still asks for a container network when nothing else is left of it.
+    app.set("ipAddress", std::move(address.set("groups", Json())));
+    move_address_fields(&app, &container);
+  }
+  if (!container.is_null()) {
+    app.set("container", std::move(container));
+  }
+  return app;
+}
 
 Result<std::string> plain_container_from_json(const Json& json) {
   SYNOD_TRY(refuse_others(json, "", {"type", "volumes", "linuxInfo"}));
@@ -193,7 +260,8 @@ core::Keeps kept_by(const std::string& text) {
   return keeps;
 }
 
-void fill_container(const std::string& text, v1::ContainerInfo* target) {
+void fill_container(const std::string& text, v1::ContainerInfo* target, std::uint32_t instance,
+                    const std::string& host) {
   const auto read = json::parse(text);
   const Json json = read.ok() ? *read : Json();
   const Json& docker = json["docker"];
@@ -216,6 +284,14 @@ void fill_container(const std::string& text, v1::ContainerInfo* target) {
       v1::Parameter* parameter = wanted->add_parameters();
       parameter->set_key(std::string(said["key"].as_string()));
       parameter->set_value(std::string(said["value"].as_string()));
+      if (parameter->key() == "hostname") {
+        // What cannot be expanded is then refused as a host name.
+        parameter->set_value(translate::expand_template(
+                                 parameter->value(),
+                                 {{"instance", std::to_string(instance)}, {"node.hostname", host}},
+                                 hostname_size_max)
+                                 .value_or(parameter->value()));
+      }
     }
   }
   fill_host_paths(json["volumes"], target);
@@ -223,23 +299,25 @@ void fill_container(const std::string& text, v1::ContainerInfo* target) {
 }
 
 void fill_bridge(const std::vector<PortPair>& ports, v1::ContainerInfo* target) {
-  const auto fill = [](const PortPair& port, auto* mapping) {
-    mapping->set_host_port(port.outside);
-    mapping->set_container_port(port.inside);
-    mapping->set_protocol("tcp");
+  const auto fill = [&ports](auto* network) {
+    for (const PortPair& port : ports) {
+      for (const char* protocol : {"tcp", "udp"}) {
+        if (port.protocol.find(protocol) != std::string::npos) {
+          auto* mapping = network->add_port_mappings();
+          mapping->set_host_port(port.outside);
+          mapping->set_container_port(port.inside);
+          mapping->set_protocol(protocol);
+        }
+      }
+    }
   };
   if (target->type() == v1::ContainerInfo::DOCKER) {
     target->mutable_docker()->set_network(v1::ContainerInfo::DockerInfo::BRIDGE);
-    for (const PortPair& port : ports) {
-      fill(port, target->mutable_docker()->add_port_mappings());
-    }
-    return;
+    return fill(target->mutable_docker());
   }
   v1::NetworkInfo* network = target->add_network_infos();
   network->set_name("mesos-bridge");
-  for (const PortPair& port : ports) {
-    fill(port, network->add_port_mappings());
-  }
+  fill(network);
 }
 
 }  // namespace synod::services

@@ -19,6 +19,10 @@ class ContainerInfo;
 
 namespace synod::services {
 
+// An app's JSON without the fields that Marathon accepts and ignores, and with those of its older
+// releases in their present places. `warnings`, if given, names the former.
+json::Value with_current_fields(json::Value app, std::vector<std::string>* warnings = nullptr);
+
 // The same in one form, or what of it cannot be given (invalid_argument).
 Result<std::string> container_from_json(const json::Value& json);
 
@@ -35,12 +39,15 @@ Status check_for_agents(const std::string& text, bool bridged);
 core::Keeps kept_by(const std::string& text);
 
 // Precondition: `text` was given by container_from_json.
-void fill_container(const std::string& text, ::mesos::v1::ContainerInfo* target);
+// The parameter `hostname` may name {{ instance }} and {{ node.hostname }}.
+void fill_container(const std::string& text, ::mesos::v1::ContainerInfo* target,
+                    std::uint32_t instance = 1, const std::string& host = "node");
 
 // Its own network, into which these ports of the agent lead. Precondition: filled.
 struct PortPair {
   std::uint32_t outside = 0;
   std::uint32_t inside = 0;
+  std::string protocol = "tcp";  // or "udp", or both
 };
 void fill_bridge(const std::vector<PortPair>& ports, ::mesos::v1::ContainerInfo* target);
 

@@ -1,5 +1,7 @@
 #include "orchestration/services/spec/walls.h"
 
+#include <algorithm>
+
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/walls.h"
 #include "orchestration/mesos/v1.h"
@@ -8,7 +10,33 @@
 
 namespace synod::services {
 
+namespace {
+
+std::optional<std::string> placement_beyond(const access::Walls& walls, const core::App& app) {
+  const std::string top = access::top_of(walls.place);
+  const auto beyond = [&top](const std::string& what, const std::string& setting) {
+    return "tasks of " + top + " may not " + what +
+           "; an owner of / can allow it: synod acl limit " + top + " " + setting;
+  };
+  for (const core::Port& port : app.ports) {
+    const std::uint32_t number = app.bridged && port.outside != 0 ? port.outside : port.number;
+    if (port.published && !access::may_publish(walls, number)) {
+      return beyond("publish port " + std::to_string(number), "ports=" + std::to_string(number));
+    }
+  }
+  const std::string role = core::reserved_role(app);
+  if (!role.empty() && "/" + role != top && std::ranges::count(walls.roles, role) == 0) {
+    return beyond("use the role " + role, "roles=" + role);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
 std::optional<std::string> why_beyond(const access::Walls& walls, const core::App& app) {
+  if (auto why = placement_beyond(walls, app)) {
+    return why;
+  }
   if (is_pod(app)) {
     for (const PodContainer& container : pod_of(app).containers) {
       if (auto why = why_beyond(walls, container.app)) {
