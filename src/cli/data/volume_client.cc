@@ -119,7 +119,13 @@ Result<StatefulApp> VolumeClient::app(const std::string& name) {
   if (found == all.end()) {
     return Error{ErrorCode::not_found, "there is no app \"" + name + "\" with volumes"};
   }
-  return *found;
+  StatefulApp app = *found;
+  if (!app.is_pod) {
+    SYNOD_TRY_ASSIGN(const json::Value whole,
+                     ask_scheduler("GET", "/v2/apps/" + http::percent_encode(name), {}));
+    app.constraints = whole["app"]["constraints"];
+  }
+  return app;
 }
 
 Status VolumeClient::scale(const std::string& app, std::int64_t instances) {

@@ -38,6 +38,7 @@ struct StatefulApp {
   double mem = 0;
   std::vector<AppVolume> volumes;
   std::map<std::int64_t, InstanceHome> homes;  // by the number of the instance
+  json::Value constraints = {};                // as in /v2/apps; only from VolumeClient::app
 };
 
 struct StoredVolume {

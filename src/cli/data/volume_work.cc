@@ -8,6 +8,8 @@
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
 #include "cli/config/typed.h"
+#include "orchestration/services/core/constraints.h"
+#include "orchestration/services/spec/patterns.h"
 #include "platform/base/text/utc.h"
 
 namespace synod::cli {
@@ -27,6 +29,42 @@ InstanceHome home_on(const json::Value& agent) {
 
 double free_on(const json::Value& agent, const char* resource) {
   return agent["total"][resource].as_double() - agent["allocated"][resource].as_double();
+}
+
+// Of those that this agent alone decides, with `coming` more instances.
+std::optional<std::string> broken_constraint(const StatefulApp& app, const json::Value& agent,
+                                             std::size_t coming) {
+  using Operator = services::core::Constraint::Operator;
+  services::Patterns patterns;
+  const auto matches = [&patterns](const std::string& pattern, const std::string& value) {
+    return patterns.match(pattern, value);
+  };
+  const auto there = std::ranges::count_if(
+      app.homes, [&](const auto& one) { return one.second.agent_id == agent["id"].as_string(); });
+  for (const json::Value& constraint : app.constraints.items()) {
+    std::vector<std::string> words;
+    for (const json::Value& word : constraint.items()) {
+      words.emplace_back(word.as_string());
+    }
+    words.resize(3);
+    const std::string& field = words[0];
+    const auto op = services::core::operator_from(words[1]);
+    const bool is_host = field == "hostname" || field == "@hostname";
+    if (!op || op == Operator::group_by || (field.starts_with('@') && !is_host)) {
+      continue;
+    }
+    const json::Value& given = is_host ? agent["hostname"] : agent["attributes"][field];
+    const std::string value = given.is_string() ? std::string(given.as_string()) : to_string(given);
+    services::core::Spread spread;
+    if (const std::size_t others = static_cast<std::size_t>(there) + coming - 1; others > 0) {
+      spread[value] = static_cast<std::uint32_t>(others);
+    }
+    if (!services::core::suits({field, *op, words[2]}, given.is_null() ? nullptr : &value, spread,
+                               matches)) {
+      return to_string(constraint);
+    }
+  }
+  return std::nullopt;
 }
 
 Error needs_consent(const std::string& what) {
@@ -113,6 +151,11 @@ Status VolumeWork::check_room(const json::Value& agent, std::size_t instances) c
   const std::string name(agent["name"].as_string());
   if (agent["state"].as_string() != "active") {
     return Error{ErrorCode::busy, name + " accepts no tasks: synod drain --off " + name};
+  }
+  if (const auto broken = broken_constraint(app_, agent, instances)) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("{} could not run on {}, because of its constraint {}", app_.name,
+                             name, *broken)};
   }
   for (const auto& [resource, amount] :
        {std::pair{"cpus", app_.cpus}, {"mem", app_.mem}, {"disk", disk}}) {
