@@ -323,6 +323,9 @@ set_tests_properties(system_first_lost_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_leaving 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/leaving.py"
   --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_leaving PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_advice 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/advice.py"
+  --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>)
+set_tests_properties(system_advice PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_joined_secrets 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/joined_secrets.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_joined_secrets PROPERTIES SKIP_RETURN_CODE 77)
@@ -373,10 +376,10 @@ synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
 # Unmodified third-party clients and servers (interop/README.md).
 # What needs other registries runs in `./dev test --all` only: the rest takes Debian's packages and npm.
 foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
-    edge etcdctl jetcd kubernetes patroni-etcd)
+    edge etcdctl jetcd kubernetes patroni-etcd firewalls cgroups-v2)
   if(EXISTS "${PROJECT_SOURCE_DIR}/interop/${name}/run")
     set(when "")
-    if(name MATCHES "^(pymesos|airflow|marathon|edge|etcdctl|jetcd|kubernetes|patroni-etcd)$")
+    if(name MATCHES "^(pymesos|airflow|marathon|edge|etcdctl|jetcd|kubernetes|patroni-etcd|firewalls|cgroups-v2)$")
       set(when HUNT)
     endif()
     synod_system_test(interop_${name} 300 BUSY ${when} "${PROJECT_SOURCE_DIR}/interop/run" ${name})
