@@ -57,6 +57,7 @@ def look_at_texts(root: str) -> None:
                         ('fish', 'fish/vendor_completions.d/synod.fish')):
         installed = told('cat', f'{root}/usr/share/{path}')
         demand(installed == told(f'{root}/usr/bin/synod', 'completion', shell), f'{shell}: {installed}')
+    demand('synod+' in told('cat', f'{root}/usr/lib/firewalld/zones/synod.xml'), "firewalld's zone")
     demand('alert:' in told('cat', f'{root}/usr/share/synod/monitoring/alerts.yml'), 'the alert rules')
     print('the manual page and the completion say what the program does', flush=True)
 
