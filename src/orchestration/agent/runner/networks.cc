@@ -11,6 +11,8 @@ namespace {
 
 // Of ended containers, in one command line.
 constexpr std::size_t released_at_once_max = 50;
+// Firewalls remove others' rules when they start or reload, and announce it to nobody.
+constexpr Duration repair_interval = Duration::seconds(10);
 
 Result<std::set<std::string>> with_recorded(ports::Disk& disk, const std::string& directory,
                                             std::set<std::string> groups) {
@@ -78,6 +80,16 @@ void Networks::decide(const std::string& why_not) {
   for (const auto& answer : std::exchange(waiting_, {})) {
     answer(why_not_);
   }
+  repair_later();
+}
+
+void Networks::repair_later() {
+  if (why_not_.empty() && !std::exchange(is_repair_planned_, true)) {
+    ports_.lane.after(repair_interval, scope_.wrap([this] {
+      is_repair_due_ = true;
+      go_on();
+    }));
+  }
 }
 
 std::string Networks::in_words() const {
@@ -91,10 +103,12 @@ std::string Networks::in_words() const {
 }
 
 void Networks::ask(std::function<void(const std::string&)> answer) {
+  was_asked_ = true;
   if (!decided_) {
     waiting_.push_back(std::move(answer));
     return;
   }
+  repair_later();
   ports_.lane.after(Duration(),
                     scope_.wrap([this, answer = std::move(answer)] { answer(why_not_); }));
 }
@@ -124,6 +138,14 @@ void Networks::go_on() {
       made(end.well()
                ? Status()
                : Status(Error{ErrorCode::io, "the group's network: " + last_words(end.errors)}));
+    });
+  }
+  if (std::exchange(is_repair_due_, false)) {
+    return run(containerizer::repair_script(), [this](const ProgramEnd& end) {
+      is_repair_planned_ = false;
+      if (was_asked_ || !end.output.empty()) {
+        repair_later();
+      }
     });
   }
   if (gone_.empty()) {

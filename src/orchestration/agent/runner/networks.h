@@ -47,10 +47,14 @@ class Networks {
   void run(const std::string& script, std::function<void(const ProgramEnd&)> then);
   void decide(const std::string& why_not);
   void go_on();
+  void repair_later();
 
   LauncherPorts ports_;
   NetworksOptions options_;
   bool decided_ = false;
+  bool was_asked_ = false;  // a container may still be on its way
+  bool is_repair_planned_ = false;
+  bool is_repair_due_ = false;
   std::string why_not_;
   std::string warning_;
   std::vector<std::function<void(const std::string&)>> waiting_;
