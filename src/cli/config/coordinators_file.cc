@@ -1,5 +1,8 @@
 #include "cli/config/coordinators_file.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -31,6 +34,12 @@ Servers read_servers(const std::string& path, const std::string& given) {
   return servers;
 }
 
+bool flush_path(const std::string& path) {
+  const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const bool flushed = descriptor >= 0 && ::fsync(descriptor) == 0;
+  return descriptor >= 0 && ::close(descriptor) == 0 && flushed;
+}
+
 void write_servers(const std::string& path, const std::string& given, const Servers& servers) {
   const std::string fresh = path + ".new";
   std::error_code error;
@@ -43,17 +52,16 @@ void write_servers(const std::string& path, const std::string& given, const Serv
     file << "server " << ports::to_string(server) << "\n";
   }
   file.close();
-  if (file) {
+  if (file && flush_path(fresh)) {
     // Everybody's commands on this machine read it.
     using std::filesystem::perms;
     std::filesystem::permissions(
         fresh, perms::owner_read | perms::owner_write | perms::group_read | perms::others_read,
         error);
     std::filesystem::rename(fresh, path, error);
+    flush_path(std::filesystem::path(path).parent_path());
   }
-  if (!file || error) {
-    std::filesystem::remove(fresh, error);
-  }
+  std::filesystem::remove(fresh, error);
 }
 
 class KeptRoster final : public zkclient::Roster {
@@ -78,8 +86,7 @@ class KeptRoster final : public zkclient::Roster {
       servers_ = servers;
     }
     if (!path_.empty()) {
-      // If the queue is full the file stays as it is: it is only a hint for the next start.
-      (void)writer_.try_post(
+      writer_.post(
           [path = path_, given = given_, servers] { write_servers(path, given, servers); });
     }
   }

@@ -6,7 +6,7 @@
 //   given h1:2181,h2:2181      the servers of --zk; for others the file does not count
 //   server 10.0.0.3:2181       one line for each
 //
-// Losing it costs nothing that is not learned again, so it is not flushed.
+// It is flushed: after a power cut it may be the only way to the voters.
 #pragma once
 
 #include <memory>

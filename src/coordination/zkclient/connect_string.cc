@@ -202,7 +202,12 @@ std::vector<ports::HostPort> member_servers(const ConnectString& connect) {
   const bool same_names = std::any_of(known.begin(), known.end(), [&](const auto& server) {
     return std::find(given.begin(), given.end(), server) != given.end();
   });
-  return !known.empty() && (same_names || known.size() > given.size()) ? known : given;
+  // Another name of a server has the same port. With none in common the given ones only observe.
+  const bool same_ports = std::any_of(known.begin(), known.end(), [&](const auto& server) {
+    return std::ranges::count(given, server.port, &ports::HostPort::port) != 0;
+  });
+  const bool are_others = same_names || !same_ports || known.size() > given.size();
+  return !known.empty() && are_others ? known : given;
 }
 
 std::string servers_text(const ConnectString& connect) {

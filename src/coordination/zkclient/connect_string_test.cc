@@ -90,6 +90,9 @@ TEST(ConnectString, members_are_those_of_now_by_the_names_that_were_given) {
   EXPECT_EQ(member_servers(connect), now) << "one has left, another came";
   connect.servers = {{"h2", 2181}, {"h3", 2181}};
   EXPECT_EQ(member_servers(connect), connect.servers) << "the same ones by other names";
+  const Servers adopted{{"10.0.0.2", 31000}, {"10.0.0.3", 31000}};
+  connect.roster->learn(adopted);
+  EXPECT_EQ(member_servers(connect), adopted) << "the votes have moved to other servers";
 }
 
 TEST(ConnectString, says_what_is_wrong_without_telling_passwords) {

@@ -184,7 +184,12 @@ void Coordinators::look(Duration age, std::function<void()> done) {
 // those of --zk count: seen by looks in which none has ever answered.
 void Coordinators::settle_servers() {
   const auto members = zkclient::member_servers(zk_);
-  if (members != members_) {
+  // Observers say nothing about the quorum, so the members are tried again.
+  const bool asks_observers =
+      servers_ != members && std::ranges::any_of(last_, [](const CoordinatorView& one) {
+        return one.state == "observer";
+      });
+  if (members != members_ || asks_observers) {
     members_ = members;
     members_answered_ = false;
     silent_looks_ = 0;
