@@ -148,7 +148,8 @@ void Node::perform_master(const core::ToMaster& effect) {
 }
 
 void Node::keep_members() {
-  MembersOptions options{options_.work_dir + "/members", options_.program, boot_id_, {}};
+  MembersOptions options{
+      options_.work_dir + "/members", options_.program, boot_id_, {}, options_.tls};
   // By which `synod down` finds what is left of a local cluster.
   if (const auto cluster = options_.executor_environment.find("SYNOD_CLUSTER");
       cluster != options_.executor_environment.end()) {
@@ -160,8 +161,8 @@ void Node::keep_members() {
       MembersHandler{
           [this] { return core_->agent_id(); },
 
-          [this](const std::string& framework, const std::string& task) {
-            return user_of_member(*core_, launcher_->options(), framework, task);
+          [this](const std::string& framework, const mesos::MemberOrder& order) {
+            return user_of_member(*core_, launcher_->options(), framework, order);
           },
           [this](const std::string& framework, const mesos::MemberAnswer& answer) {
             on_executor_message({framework, mesos::members_executor}, mesos::to_text(answer));

@@ -25,6 +25,9 @@ std::string to_text(const MemberOrder& order) {
                                               {"peer_pem", order.peer_pem},
                                               {"founds", order.founds},
                                               {"has_peers", order.has_peers},
+                                              {"holds_cluster", order.holds_cluster},
+                                              {"user", order.user},
+                                              {"uses_node_tls", order.uses_node_tls},
                                               {"restart", order.restart}}));
 }
 
@@ -33,6 +36,7 @@ std::string to_text(const MemberAnswer& answer) {
       {{"key", answer.key},
        {"removed", answer.removed},
        {"restart", answer.restart ? json::Value(*answer.restart) : json::Value()},
+       {"was_here", answer.was_here},
        {"error", answer.error}}));
 }
 
@@ -49,6 +53,9 @@ std::optional<MemberOrder> member_order_from(std::string_view text) {
   order.peer_pem = std::string(json["peer_pem"].as_string());
   order.founds = json["founds"].as_bool();
   order.has_peers = json["has_peers"].as_bool();
+  order.holds_cluster = json["holds_cluster"].as_bool();
+  order.user = std::string(json["user"].as_string());
+  order.uses_node_tls = json["uses_node_tls"].as_bool();
   order.restart = json["restart"].as_int();
   return is_member_key(order.key) ? std::optional(order) : std::nullopt;
 }
@@ -56,7 +63,7 @@ std::optional<MemberOrder> member_order_from(std::string_view text) {
 std::optional<MemberAnswer> member_answer_from(std::string_view text) {
   const json::Value json = json::parse(text).value_or({});
   MemberAnswer answer{std::string(json["key"].as_string()), json["removed"].as_bool(), std::nullopt,
-                      std::string(json["error"].as_string())};
+                      std::string(json["error"].as_string()), json["was_here"].as_bool()};
   if (json["restart"].is_number()) {
     answer.restart = json["restart"].as_int();
   }

@@ -27,6 +27,10 @@ struct MemberOrder {
   bool founds = false;
   bool has_peers = false;
   std::int64_t restart = 0;  // a process that was started with another value is restarted
+  // It holds the cluster's own state: it runs as `user`, and whatever becomes of its agent.
+  bool holds_cluster = false;
+  std::string user;
+  bool uses_node_tls = false;  // the agent's certificate, for peers and clients
 
   friend bool operator==(const MemberOrder&, const MemberOrder&) = default;
 };
@@ -36,6 +40,7 @@ struct MemberAnswer {
   bool removed = false;
   std::optional<std::int64_t> restart = {};  // of the process that runs
   std::string error = {};                    // why none does
+  bool was_here = false;                     // this agent has deleted it
 };
 
 std::string to_text(const MemberOrder& order);

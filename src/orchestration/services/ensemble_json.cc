@@ -7,6 +7,8 @@ namespace synod::services {
 namespace {
 
 constexpr std::int64_t ensemble_format = 1;
+// Whoever does not know adoptions must leave such a record alone.
+constexpr std::int64_t adopted_format = 2;
 constexpr std::int64_t member_mem_milli_min = 64'000;
 
 void read_ensemble_part(const json::Value& part, ensembles::Spec* spec, Faults* faults) {
@@ -67,6 +69,44 @@ std::vector<ensembles::Member> members_from_json(const json::Value& all) {
   return members;
 }
 
+json::Value adoption_to_json(const ensembles::Adoption& adoption) {
+  json::Value coordinators = json::Value::array();
+  for (const ensembles::Coordinator& one : adoption.coordinators) {
+    coordinators.push(json::Value::object({{"id", one.id},
+                                           {"peer", one.peer},
+                                           {"clients", one.clients},
+                                           {"host", one.host},
+                                           {"client_port", std::int64_t{one.client_port}},
+                                           {"has_voted", one.has_voted}}));
+  }
+  return json::Value::object({{"login", adoption.login},
+                              {"super_digest", adoption.super_digest},
+                              {"path", adoption.path},
+                              {"user", adoption.user},
+                              {"tls", adoption.tls},
+                              {"took_over", adoption.took_over},
+                              {"releasing", adoption.releasing},
+                              {"coordinators", std::move(coordinators)}});
+}
+
+ensembles::Adoption adoption_from_json(const json::Value& json) {
+  ensembles::Adoption adoption;
+  adoption.login = std::string(json["login"].as_string());
+  adoption.super_digest = std::string(json["super_digest"].as_string());
+  adoption.path = std::string(json["path"].as_string());
+  adoption.user = std::string(json["user"].as_string());
+  adoption.tls = json["tls"].as_bool();
+  adoption.took_over = json["took_over"].as_bool();
+  adoption.releasing = json["releasing"].as_bool();
+  for (const json::Value& one : json["coordinators"].items()) {
+    adoption.coordinators.push_back(
+        {static_cast<ensembles::MemberId>(one["id"].as_int()), std::string(one["peer"].as_string()),
+         std::string(one["clients"].as_string()), std::string(one["host"].as_string()),
+         static_cast<std::uint16_t>(one["client_port"].as_int()), one["has_voted"].as_bool()});
+  }
+  return adoption;
+}
+
 }  // namespace
 
 // The fields that it shares with apps are read as an app's.
@@ -116,7 +156,8 @@ void check_ensemble_name(const std::string& name, Faults* faults) {
 
 Bytes ensemble_to_record(const ensembles::Ensemble& ensemble) {
   return json::to_string(json::Value::object(
-      {{"format", ensemble_format},
+      {{"format", ensemble.adoption ? adopted_format : ensemble_format},
+       {"adoption", ensemble.adoption ? adoption_to_json(*ensemble.adoption) : json::Value()},
        {"name", ensemble.name},
        {"spec", ensemble_spec_to_json(ensemble.spec)},
        {"password", ensemble.password},
@@ -137,7 +178,8 @@ Result<ensembles::Ensemble> ensemble_from_record(const Bytes& record) {
   Faults faults;
   ensembles::Ensemble ensemble;
   ensemble.spec = ensemble_spec_from({}, json["spec"], &faults);
-  if (json["format"].as_int() != ensemble_format || !faults.empty()) {
+  const std::int64_t format = json["format"].as_int();
+  if ((format != ensemble_format && format != adopted_format) || !faults.empty()) {
     return Error{ErrorCode::unsupported, "it was written by a later release"};
   }
   ensemble.name = std::string(json["name"].as_string());
@@ -151,6 +193,9 @@ Result<ensembles::Ensemble> ensemble_from_record(const Bytes& record) {
   ensemble.members = members_from_json(json["members"]);
   ensemble.retired = members_from_json(json["retired"]);
   ensemble.restarting = static_cast<ensembles::MemberId>(json["restarting"].as_int());
+  if (format == adopted_format) {
+    ensemble.adoption = adoption_from_json(json["adoption"]);
+  }
   if (json["proposed"].is_number()) {
     ensemble.proposed = json["proposed"].as_int();
   }

@@ -57,6 +57,20 @@ void EnsembleKeeper::store(const ensembles::Ensemble& ensemble, std::function<vo
                          }));
 }
 
+void EnsembleKeeper::refresh(const std::string& name, std::function<void()> then) {
+  Kept& kept = all_.at(name);
+  kept.after_next_look.push_back(std::move(then));
+  look_later(kept, Duration());
+}
+
+ensembles::Adoption EnsembleKeeper::new_adoption() const {
+  ensembles::Adoption adoption;
+  adoption.path = callbacks_.own.connect.path;
+  adoption.tls = callbacks_.own.connect.tls.enabled();
+  adoption.user = callbacks_.own_user;
+  return adoption;
+}
+
 void EnsembleKeeper::look_later(Kept& kept, Duration delay) {
   kept.wait.reset();
   lane_.after(delay, kept.wait.wrap([this, &kept] { look(kept); }));
@@ -80,12 +94,18 @@ void EnsembleKeeper::look(Kept& kept) {
   }
   ensembles::View view;
   for (const auto& [id, news] : kept.news) {
-    view.members[id] = {
-        {}, {}, site_of(kept, id), news.draining, news.answer.restart, news.answer.removed};
+    view.members[id] = {{},
+                        {},
+                        site_of(kept, id),
+                        news.draining,
+                        news.answer.restart,
+                        news.answer.removed,
+                        news.successor};
   }
   if (kept.watch == nullptr) {
-    kept.watch = std::make_unique<EnsembleWatch>(lane_, network_);
+    kept.watch = std::make_unique<EnsembleWatch>(lane_, network_, callbacks_.own);
   }
+  kept.after_this_look = std::exchange(kept.after_next_look, {});
   kept.is_busy = true;
   kept.watch->look(
       kept.record, std::move(view),
@@ -95,12 +115,15 @@ void EnsembleKeeper::look(Kept& kept) {
 void EnsembleKeeper::act(Kept& kept, const ensembles::Ensemble& seen, const ensembles::View& view) {
   kept.is_busy = false;
   kept.view = view;
+  for (const auto& then : std::exchange(kept.after_this_look, {})) {
+    then();
+  }
   // Who has caught up is known from the second look on.
   if (kept.writes > 0 || kept.record != seen || !callbacks_.leads() || ++kept.looks == 1 ||
       kept.watch->doubts_quorum()) {
     return look_later(kept, Duration());
   }
-  const ensembles::Decision decision = ensembles::decide(seen, view);
+  const ensembles::Decision decision = ensembles::decide(seen, view, callbacks_.planted);
   if (decision.message != kept.message) {
     lane_.log().info("services", "ensemble {}: {}", seen.name, decision.message);
   }
@@ -189,10 +212,14 @@ void EnsembleKeeper::reserve(Kept& kept, const ensembles::Member& member) {
   const bool has_zones = std::ranges::any_of(
       kept.record.members, [](const ensembles::Member& one) { return !one.site.zone.empty(); });
   const Duration for_zone = has_zones ? spread_patience : Duration();
-  const core::App wanted = reservation_of(kept.record, member,
-                                          waited < for_zone                     ? Spread::zone
-                                          : waited < for_zone + spread_patience ? Spread::machine
-                                                                                : Spread::agent);
+  core::App wanted = reservation_of(kept.record, member,
+                                    waited < for_zone                     ? Spread::zone
+                                    : waited < for_zone + spread_patience ? Spread::machine
+                                                                          : Spread::agent);
+  // Its agent then asks for proof that this framework may use that user.
+  if (kept.record.adoption && !callbacks_.assigns_users()) {
+    wanted.user = kept.record.adoption->user;
+  }
   const auto found = apps_.apps().find(wanted.name);
   core::Deploy change;
   if (found == apps_.apps().end()) {
@@ -250,6 +277,9 @@ void EnsembleKeeper::send_orders(Kept& kept) {
       news.ordered = text;
       news.ordered_at = lane_.now();
       callbacks_.send(member.site.agent_id, text);
+      if (order.removes || (order.holds_cluster && order.task.empty())) {
+        send_to_neighbours(member, order);
+      }
     }
   };
   for (const ensembles::Member& member : ensemble.members) {
@@ -273,14 +303,31 @@ void EnsembleKeeper::send_orders(Kept& kept) {
   });
 }
 
+// Its agent may have come back under a new id. Without a task an order starts no new member.
+void EnsembleKeeper::send_to_neighbours(const ensembles::Member& member,
+                                        const mesos::MemberOrder& order) {
+  for (const auto& [id, facts] : agents_) {
+    if (id != member.site.agent_id && facts.address == member.site.address) {
+      callbacks_.send(id, mesos::to_text(order));
+    }
+  }
+}
+
 void EnsembleKeeper::on_message(const std::string& agent_id, const std::string& data) {
   const auto answer = mesos::member_answer_from(data);
+  if (!answer) {
+    return;
+  }
+  const auto sender = agents_.find(agent_id);
+  const bool has_it = sender != agents_.end() && (answer->restart || answer->was_here);
   for (auto& [name, kept] : all_) {
     for (const auto* members : {&kept.record.members, &kept.record.retired}) {
       for (const ensembles::Member& member : *members) {
-        if (answer && member.site.agent_id == agent_id &&
+        const bool is_its_agent = member.site.agent_id == agent_id;
+        if ((is_its_agent || (has_it && sender->second.address == member.site.address)) &&
             answer->key == key_of_member(kept.record, member.id)) {
           kept.news[member.id].answer = *answer;
+          kept.news[member.id].successor = is_its_agent ? "" : agent_id;
         }
       }
     }

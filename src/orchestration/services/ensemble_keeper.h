@@ -30,6 +30,10 @@ class EnsembleKeeper {
     std::function<bool()> leads;  // confirmed at this moment
     // "super:HASH" of "super:PASSWORD", as zoo.cfg has it.
     std::function<std::string(const std::string&)> digest_of;
+    OwnEnsemble own;
+    std::string own_user;
+    std::function<bool()> assigns_users;  // access control does, to each namespace
+    ensembles::PlantedBug planted = ensembles::PlantedBug::none;
   };
 
   struct MemberNews {
@@ -40,7 +44,8 @@ class EnsembleKeeper {
     Instant draining_since;
     std::optional<Instant> unplaced_since;
     Instant deployed_at;
-    std::string refusal;  // of its reservation
+    std::string refusal;    // of its reservation
+    std::string successor;  // of its agent, under a new id
   };
   struct Kept {
     ensembles::Ensemble record;  // the newest
@@ -53,6 +58,8 @@ class EnsembleKeeper {
     std::unique_ptr<EnsembleWatch> watch;
     bool is_busy = false;  // it is being looked at or reconfigured
     int looks = 0;         // by this leader
+    std::vector<std::function<void()>> after_next_look;
+    std::vector<std::function<void()>> after_this_look;
     ports::Scope wait;
   };
 
@@ -64,6 +71,10 @@ class EnsembleKeeper {
   const std::map<std::string, Kept>& all() const { return all_; }
   // `done` once it is durable.
   void store(const ensembles::Ensemble& ensemble, std::function<void()> done = {});
+  // `then` once Kept::view is from after this call; never if the ensemble is erased first.
+  void refresh(const std::string& name, std::function<void()> then);
+  // Without the secrets, which only its requester has.
+  ensembles::Adoption new_adoption() const;
 
   // What the core of apps hears and answers.
   void hear(const core::Event& event);
@@ -85,6 +96,7 @@ class EnsembleKeeper {
   void reserve(Kept& kept, const ensembles::Member& member);
   void deploy(core::Deploy change);
   void send_orders(Kept& kept);
+  void send_to_neighbours(const ensembles::Member& member, const mesos::MemberOrder& order);
   void note_agent(const std::string& agent_id, bool draining);
 
   ports::Lane& lane_;

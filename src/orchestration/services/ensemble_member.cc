@@ -1,6 +1,7 @@
 #include "orchestration/services/ensemble_member.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -31,6 +32,43 @@ void keep_apart(const ensembles::Ensemble& ensemble, const char* field,
   }
   if (!taken.empty()) {
     app->constraints.push_back({field, core::Constraint::Operator::unlike, taken});
+  }
+}
+
+std::string client_part(const ensembles::Ensemble& ensemble, const ports::HostPort& at) {
+  return (ensemble.adoption && ensemble.adoption->tls ? ";;" : ";") + ports::to_string(at);
+}
+
+// The port for elections is not used, but the line must have one.
+std::string line_of_member(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
+                           bool votes) {
+  const ensembles::Site& site = member.site;
+  return fmt::format("server.{}={}:{}:{}{}", member.id,
+                     ports::to_string(ports::HostPort{site.address, site.peer_port}),
+                     site.http_port, votes ? "participant" : "observer",
+                     client_part(ensemble, {site.address, site.client_port}));
+}
+
+std::string line_of_coordinator(const ensembles::Ensemble& ensemble,
+                                const ensembles::Coordinator& one, bool votes) {
+  const bool adds_client = one.clients.empty() && !one.host.empty();
+  return fmt::format(
+      "server.{}={}:{}{}", one.id, one.peer, votes ? "participant" : "observer",
+      adds_client ? client_part(ensemble, {one.host, one.client_port}) : one.clients);
+}
+
+void add_cluster_settings(const ensembles::Ensemble& ensemble, const ensembles::Adoption& adoption,
+                          mesos::MemberOrder* order) {
+  order->holds_cluster = true;
+  order->user = adoption.user;
+  order->uses_node_tls = adoption.tls;
+  order->settings.insert(order->settings.end(),
+                         {adoption.tls ? "sslQuorum=true" : "sslQuorum=false",
+                          "synod.rights=" + adoption.path + ".rights",
+                          "DigestAuthenticationProvider.superDigest=" + adoption.super_digest});
+  for (const ensembles::Coordinator& one : adoption.coordinators) {
+    order->settings.push_back(line_of_coordinator(ensemble, one, true));
+    order->has_peers = true;
   }
 }
 
@@ -88,13 +126,20 @@ std::string key_of_member(const ensembles::Ensemble& ensemble, ensembles::Member
   return fmt::format("{}-{}-{}", name, ensemble.created_ms, id);
 }
 
-// The port for elections is not used, but the line must have one.
-std::string server_line(const ensembles::Member& member) {
-  const ensembles::Site& site = member.site;
-  return fmt::format("server.{}={}:{}:participant;{}", member.id,
-                     ports::to_string(ports::HostPort{site.address, site.peer_port}),
-                     site.http_port,
-                     ports::to_string(ports::HostPort{site.address, site.client_port}));
+std::string server_lines(const ensembles::Ensemble& ensemble,
+                         const std::set<ensembles::MemberId>& voters) {
+  std::vector<std::string> lines;
+  for (const ensembles::Member& member : ensemble.members) {
+    if (voters.contains(member.id)) {
+      lines.push_back(line_of_member(ensemble, member, true));
+    }
+  }
+  if (ensemble.adoption) {
+    for (const ensembles::Coordinator& one : ensemble.adoption->coordinators) {
+      lines.push_back(line_of_coordinator(ensemble, one, voters.contains(one.id)));
+    }
+  }
+  return fmt::format("{}", fmt::join(lines, ","));
 }
 
 mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
@@ -105,8 +150,6 @@ mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensemble
   order.peer_pem = ensemble.peer_pem;
   order.founds = !ensemble.founded;
   order.restart = member.restart;
-  // A member holds its state twice while it loads a snapshot from another.
-  const std::int64_t state_limit_kib = ensemble.spec.mem_milli * 1024 / 1000 / 2;
   order.settings = {"tickTime=500",
                     "initLimit=20",
                     "syncLimit=10",
@@ -114,20 +157,28 @@ mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensemble
                     "maxClientCnxns=0",  // through a virtual IP all come from a few addresses
                     "standaloneEnabled=false",
                     "reconfigEnabled=true",
-                    "sslQuorum=true",
-                    "ssl.quorum.hostnameVerification=false",  // its CA signs for nobody else
-
-                    "4lw.commands.whitelist=ruok,srvr,mntr,isro,conf",
-                    fmt::format("synod.stateLimit={}K", state_limit_kib),
-                    "DigestAuthenticationProvider.superDigest=" + super_digest,
+                    "4lw.commands.whitelist=ruok,srvr,stat,mntr,isro,conf,envi",
                     "metricsProvider.httpHost=" + member.site.address,
                     fmt::format("metricsProvider.httpPort={}", member.site.http_port)};
+  if (ensemble.adoption) {
+    add_cluster_settings(ensemble, *ensemble.adoption, &order);
+  } else {
+    // A member holds its state twice while it loads a snapshot from another.
+    const std::int64_t state_limit_kib = ensemble.spec.mem_milli * 1024 / 1000 / 2;
+    order.settings.insert(order.settings.end(),
+                          {"sslQuorum=true",
+                           "ssl.quorum.hostnameVerification=false",  // its CA signs for nobody else
+                           fmt::format("synod.stateLimit={}K", state_limit_kib),
+                           "DigestAuthenticationProvider.superDigest=" + super_digest});
+  }
   for (const ensembles::Member& one : ensemble.members) {
-    if (one.is_placed()) {
-      order.settings.push_back(server_line(one));
-      order.has_peers = order.has_peers || one.id != member.id;
+    if (one.is_placed() && one.id != member.id) {
+      order.settings.push_back(line_of_member(ensemble, one, true));
+      order.has_peers = true;
     }
   }
+  // The log says who votes. The file only says who may found an ensemble, and an observer may not.
+  order.settings.push_back(line_of_member(ensemble, member, order.founds || !order.has_peers));
   return order;
 }
 

@@ -21,8 +21,10 @@ core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::M
                          Spread spread);
 
 std::string key_of_member(const ensembles::Ensemble& ensemble, ensembles::MemberId id);
-// "server.2=10.0.0.2:31001:31002:participant;10.0.0.2:31000"
-std::string server_line(const ensembles::Member& member);
+// For a reconfiguration: "server.2=10.0.0.2:31001:31002:participant;10.0.0.2:31000,...".
+// Coordinators that are not among the voters observe.
+std::string server_lines(const ensembles::Ensemble& ensemble,
+                         const std::set<ensembles::MemberId>& voters);
 // `super_digest`: the hash of its super user's name and password.
 mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
                              const std::string& super_digest);

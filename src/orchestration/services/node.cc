@@ -123,7 +123,12 @@ EnsembleKeeper::Callbacks Node::ensemble_callbacks() {
           [this](const std::string& agent, const std::string& data) {
             link_->order_member(agent, data);
           },
-          [this] { return leader_status().leads; }, options_.digest_of};
+          [this] { return leader_status().leads; },
+          options_.digest_of,
+          {options_.zk, [this]() -> zkclient::Client& { return election_->client(); }},
+          options_.own_user,
+          [this] { return doors_.are_on(); },
+          options_.planted_ensemble_bug};
 }
 
 void Node::add_routes() {

@@ -65,6 +65,8 @@ struct NodeOptions {
   // "super:HASH" of "super:PASSWORD", for the zoo.cfg of managed ensembles.
   std::function<std::string(const std::string&)> digest_of = [](const std::string&) { return ""; };
   MakePeerPem make_peer_pem;
+  std::string own_user;  // also of the members that hold the cluster's state
+  ensembles::PlantedBug planted_ensemble_bug = ensembles::PlantedBug::none;
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
   PlantedTaskBug planted = PlantedTaskBug::none;

@@ -91,8 +91,9 @@ void Members::recover(const std::string& key) {
                                  static_cast<std::uint64_t>(last["start_time"].as_int())};
   const bool runs =
       last["boot_id"].as_string() == options_.boot_id && ports_.processes.alive(process);
-  // No order would reach it any more. Its ensemble replaces it once it is silent.
-  if (stored["agent_id"].as_string() != handler_.agent_id()) {
+  // No order would reach it any more. Its ensemble replaces it once it is silent. But without the
+  // cluster's state no agent gets an id at all.
+  if (stored["agent_id"].as_string() != handler_.agent_id() && !order->holds_cluster) {
     ports_.lane.log().warning("agent",
                               "{} belongs to a former agent of this machine and is not started",
                               member->directory);
@@ -121,7 +122,7 @@ void Members::obey(const std::string& framework, const mesos::MemberOrder& order
   }
   if (known == members_.end()) {
     auto member = std::make_unique<Member>();
-    const auto user = handler_.user_of(framework, order.task);
+    const auto user = handler_.user_of(framework, order);
     member->directory = options_.directory + "/" + order.key;
     member->framework = framework;
     member->user = user.ok() ? *user : "";
@@ -163,8 +164,10 @@ Status Members::save(const Member& member, const mesos::MemberOrder& order) {
   SYNOD_TRY_ASSIGN(const auto file, ports_.disk.open(path + ".new", ports::OpenMode::write));
   SYNOD_TRY(file->flush());
   SYNOD_TRY(ports_.disk.rename(path + ".new", path));
+  // Up to the agent's work_dir: a name that a power cut takes away takes all data below with it.
   SYNOD_TRY(ports_.disk.sync_directory(member.directory));
-  return ports_.disk.sync_directory(options_.directory);
+  SYNOD_TRY(ports_.disk.sync_directory(options_.directory));
+  return ports_.disk.sync_directory(options_.directory.substr(0, options_.directory.rfind('/')));
 }
 
 void Members::start(Member& member) {
@@ -178,6 +181,28 @@ void Members::start(Member& member) {
   answer(member);
 }
 
+Result<std::string> Members::tls_settings(const Member& member) {
+  const auto stores = [](const std::string& whose, const std::string& key, const std::string& ca) {
+    return whose + "keyStore.location=" + key + "\n" + whose + "trustStore.location=" + ca + "\n";
+  };
+  if (!member.order.holds_cluster) {
+    const std::string key = member.directory + "/peer.pem";
+    SYNOD_TRY(ports_.disk.write_private(key, &member.user, member.order.peer_pem));
+    return stores("ssl.quorum.", key, key);
+  }
+  if (!member.order.uses_node_tls) {
+    return std::string();
+  }
+  // The file itself, so that the member follows its renewals.
+  const ports::Tls& tls = options_.tls;
+  if (!tls.enabled() || !tls.key_path.empty()) {
+    return Error{ErrorCode::unsupported,
+                 "its agent needs --tls, with key and certificate in one file"};
+  }
+  return stores("ssl.", tls.certificate_path, tls.authority_path) +
+         stores("ssl.quorum.", tls.certificate_path, tls.authority_path);
+}
+
 // The directory is the agent's, so that the member's user cannot redirect what root writes there.
 Status Members::spawn(Member& member) {
   ports::Disk& disk = ports_.disk;
@@ -189,11 +214,8 @@ Status Members::spawn(Member& member) {
   }
   SYNOD_TRY(disk.make_directories(data));
   SYNOD_TRY(member.user.empty() ? Status() : disk.set_owner(data, member.user));
-  const std::string key = member.directory + "/peer.pem";
-  SYNOD_TRY(disk.write_private(key, &member.user, member.order.peer_pem));
-  std::string settings = "dataDir=" + data + "\nmyid=" + std::to_string(member.order.id) +
-                         "\nssl.quorum.keyStore.location=" + key +
-                         "\nssl.quorum.trustStore.location=" + key + "\n";
+  SYNOD_TRY_ASSIGN(std::string settings, tls_settings(member));
+  settings += "dataDir=" + data + "\nmyid=" + std::to_string(member.order.id) + "\n";
   for (const std::string& line : member.order.settings) {
     settings += line + "\n";
   }
@@ -203,6 +225,7 @@ Status Members::spawn(Member& member) {
   ports::ProcessSpec spec;
   spec.argv = {options_.program, "coordinator", "--config", member.directory + "/zoo.cfg"};
   spec.env = options_.environment;
+  spec.env["SYNOD_MEMBERS"] = options_.directory;  // by which `synod leave` finds it
   spec.directory = member.directory;
   spec.user = member.user;
   spec.descriptors = {{1, ports::Descriptor::Kind::append_file, log},
@@ -314,7 +337,7 @@ void Members::remove(const std::string& key) {
   moved = moved.ok() ? ports_.disk.sync_directory(options_.directory) : moved;
   removal_.remove({moved.ok() ? removed : member->directory});
   ports_.lane.log().info("agent", "the ensemble member {} was deleted, with its data", key);
-  handler_.answer(member->framework, {key, true});
+  handler_.answer(member->framework, {.key = key, .removed = true, .was_here = true});
 }
 
 void Members::answer(const Member& member) const {
@@ -328,7 +351,9 @@ void Members::answer(const Member& member) const {
 void Members::stop() {
   stopped_ = true;
   for (const auto& [key, member] : members_) {
-    terminate(*member);
+    if (!member->order.holds_cluster) {
+      terminate(*member);
+    }
   }
 }
 

@@ -22,12 +22,14 @@ struct MembersOptions {
   std::string program;
   std::string boot_id;
   std::map<std::string, std::string> environment;
+  ports::Tls tls = {};  // of this node
 };
 
 struct MembersHandler {
   std::function<std::string()> agent_id;
-  // As whom a new member of that task runs; "": as the agent. An error: it may have none.
-  std::function<Result<std::string>(const std::string& framework, const std::string& task)> user_of;
+  // As whom a new member runs; "": as the agent. An error: it may have none.
+  std::function<Result<std::string>(const std::string& framework, const mesos::MemberOrder&)>
+      user_of;
   std::function<void(const std::string& framework, const mesos::MemberAnswer&)> answer;
 };
 
@@ -41,7 +43,7 @@ class Members {
   Members& operator=(const Members&) = delete;
 
   void obey(const std::string& framework, const mesos::MemberOrder& order);
-  // They end, and start again with the next agent.
+  // They end, and start again with the next agent. Those that hold the cluster's state run on.
   void stop();
 
  private:
@@ -50,6 +52,7 @@ class Members {
   void recover(const std::string& key);
   Status save(const Member& member, const mesos::MemberOrder& order);
   void start(Member& member);
+  Result<std::string> tls_settings(const Member& member);
   Status spawn(Member& member);
   void watch(Member& member);
   void exited(Member& member, const ports::ExitStatus& status);

@@ -7,8 +7,8 @@
 namespace synod::agent {
 
 Result<std::string> user_of_member(const core::Core& core, const containerizer::Options& options,
-                                   const std::string& framework, const std::string& task) {
-  const auto found = core.tasks().find({framework, task});
+                                   const std::string& framework, const mesos::MemberOrder& order) {
+  const auto found = core.tasks().find({framework, order.task});
   const core::Executor* executor =
       found == core.tasks().end() || is_terminal(found->second.state)
           ? nullptr
@@ -33,7 +33,17 @@ Result<std::string> user_of_member(const core::Core& core, const containerizer::
   if (!plan.ok()) {
     return Error{ErrorCode::permission_denied, plan.error().message};
   }
-  return plan->sandbox_owner;
+  if (!order.holds_cluster) {
+    return plan->sandbox_owner;
+  }
+  // Limits show that the order is the app scheduler's. Without them the task shows that its
+  // framework may use this user.
+  const bool switches = options.switch_user && options.is_root && order.user != options.own_user;
+  const std::string user = switches ? order.user : "";
+  if (executor->spec.walls.empty() && plan->sandbox_owner != user) {
+    return Error{ErrorCode::permission_denied, "its task does not run as " + order.user};
+  }
+  return user;
 }
 
 }  // namespace synod::agent

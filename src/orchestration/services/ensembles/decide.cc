@@ -9,6 +9,9 @@ namespace {
 
 // Their agents may be gone for good.
 constexpr std::size_t retired_max = 32;
+constexpr MemberId member_id_max = 255;
+// Those below are left to `synod join`.
+constexpr MemberId adopted_id_min = 101;
 
 std::string member_name(MemberId id) { return "member " + std::to_string(id); }
 
@@ -33,7 +36,7 @@ class Decider {
       return {State::failed, "it has no quorum, so no member is replaced"};
     }
     membership_ = *view_.membership;
-    return maintain();
+    return stored_.adoption ? maintain_adopted(*stored_.adoption) : maintain();
   }
 
  private:
@@ -64,9 +67,41 @@ class Decider {
       if (!member.is_placed() && seen.reserved) {
         member.site = *seen.reserved;
       }
+      if (!seen.agent_id.empty()) {
+        member.site.agent_id = seen.agent_id;
+      }
       member.draining = seen.draining.value_or(member.draining);
     }
     std::erase_if(next_.retired, [this](const Member& one) { return sight(one.id).deleted; });
+    if (next_.adoption && view_.membership) {
+      take_cluster_facts(*view_.membership, *next_.adoption);
+    }
+  }
+
+  // Coordinators join and leave at any time.
+  void take_cluster_facts(const Membership& seen, Adoption& adoption) {
+    std::vector<Coordinator> now;
+    for (Coordinator server : seen.servers) {
+      if (stored_.find(server.id) != nullptr) {
+        continue;
+      }
+      server.has_voted = seen.voters.contains(server.id);
+      const auto known = std::ranges::find(adoption.coordinators, server.id, &Coordinator::id);
+      if (known != adoption.coordinators.end()) {
+        server.has_voted = server.has_voted || known->has_voted;
+        if (server.host.empty()) {
+          server.host = known->host;
+          server.client_port = known->client_port;
+        }
+      }
+      now.push_back(std::move(server));
+    }
+    adoption.coordinators = std::move(now);
+    adoption.took_over = adoption.took_over || has_voting_member(stored_, seen);
+    // The version comes from the ensemble that holds this record, and a restore lowers it.
+    if (next_.proposed != seen.version) {
+      next_.proposed.reset();
+    }
   }
 
   void retire(MemberId id) {
@@ -81,7 +116,21 @@ class Decider {
     }
   }
 
-  void add_member() { next_.members.push_back({.id = next_.next_id++, .restart = next_.restart}); }
+  bool is_in_use(MemberId id) const {
+    return next_.find(id) != nullptr || std::ranges::count(next_.retired, id, &Member::id) != 0 ||
+           std::ranges::count(membership_.servers, id, &Coordinator::id) != 0;
+  }
+
+  // A server's number has one byte, so after the last one the oldest are used again.
+  void add_member() {
+    const MemberId lowest = next_.adoption ? adopted_id_min : 1;
+    MemberId id = 0;
+    for (MemberId tries = 0; tries < member_id_max && (id == 0 || is_in_use(id)); ++tries) {
+      id = next_.next_id < lowest || next_.next_id > member_id_max ? lowest : next_.next_id;
+      next_.next_id = id + 1;
+    }
+    next_.members.push_back({.id = id, .restart = next_.restart});
+  }
 
   Decision remove_all() {
     while (!next_.members.empty()) {
@@ -99,6 +148,10 @@ class Decider {
 
   Decision found() {
     if (may_start(stored_)) {
+      // Until its first reconfiguration /zookeeper/config only repeats the leader's zoo.cfg.
+      if (view_.membership && view_.membership->version == 0) {
+        return {.message = "its members are starting", .reconfigure = view_.membership->voters};
+      }
       next_.founded = view_.membership.has_value();
       return next_.founded ? store("it has a quorum")
                            : Decision{State::progressing, "its members are starting"};
@@ -129,6 +182,10 @@ class Decider {
 
   // As near to the target as is safe now.
   std::set<MemberId> next_voters(const std::set<MemberId>& target) const {
+    // Half-way, a member and a coordinator of one machine could both vote (E5).
+    if (stored_.adoption && !stored_.adoption->took_over) {
+      return all_healthy(target) ? target : membership_.voters;
+    }
     std::set<MemberId> voters = membership_.voters;
     std::vector<MemberId> extras;
     std::ranges::set_difference(voters, target, std::back_inserter(extras));
@@ -149,6 +206,73 @@ class Decider {
     return is_safe && voters.size() % 2 == 1 ? voters : membership_.voters;
   }
 
+  // nullopt: these are the voters, and no request for others can still take effect.
+  std::optional<Decision> change_voters(const std::set<MemberId>& voters) {
+    const bool is_proposed = stored_.proposed == membership_.version;
+    if (voters != membership_.voters && !is_proposed) {
+      next_.proposed = membership_.version;
+      return store("changing its voters");
+    }
+    // To the same voters, too: the new version voids a request that may still be on its way (E2).
+    if (voters != membership_.voters ||
+        (is_proposed && planted_ != PlantedBug::deletes_without_fence)) {
+      return Decision{.message = "changing its voters", .reconfigure = voters};
+    }
+    return std::nullopt;
+  }
+
+  Decision maintain_adopted(const Adoption& adoption) {
+    if (adoption.releasing) {
+      return release(adoption);
+    }
+    if (adoption.took_over && !has_voting_member(stored_, membership_)) {
+      return {State::failed,
+              "the cluster's state was restored or moved without its members; remove it: synod "
+              "ensemble release --force " +
+                  stored_.name};
+    }
+    const bool lacks_address = std::ranges::any_of(
+        adoption.coordinators, [](const Coordinator& one) { return one.host.empty(); });
+    if (!adoption.took_over &&
+        (adoption.coordinators.empty() || lacks_address || membership_.has_groups)) {
+      return {State::failed,
+              "the coordinators need server lines with client ports, and no groups; give up: synod "
+              "ensemble release " +
+                  stored_.name};
+    }
+    return maintain();
+  }
+
+  Decision release(const Adoption& adoption) {
+    std::set<MemberId> voters = membership_.voters;
+    if (has_voting_member(stored_, membership_) && planted_ != PlantedBug::deletes_before_release) {
+      voters.clear();
+      for (const Coordinator& one : adoption.coordinators) {
+        if (one.has_voted) {
+          voters.insert(one.id);
+        }
+      }
+      // Members are still replaced meanwhile.
+      if (voters.empty() ||
+          (!all_healthy(voters) && planted_ != PlantedBug::releases_without_gate)) {
+        Decision meanwhile = maintain();
+        const Coordinator* down = blocks_release(adoption, view_);
+        if (meanwhile.state == State::healthy) {
+          meanwhile.state = State::pending;
+          meanwhile.message = "its release waits for " +
+                              (down == nullptr ? "the coordinators" : "coordinator " + down->host);
+        }
+        return meanwhile;
+      }
+    }
+    if (auto change = change_voters(voters)) {
+      return *std::move(change);
+    }
+    next_.adoption.reset();
+    next_.removed = true;
+    return store("the coordinators hold the cluster's state");
+  }
+
   Decision maintain() {
     if (const Member* member = stored_.find(stored_.restarting);
         member != nullptr && sight(member->id).restarted == member->restart &&
@@ -161,16 +285,8 @@ class Decider {
       add_member();
       return store("adding " + member_name(next_.members.back().id));
     }
-    const std::set<MemberId> voters = next_voters(target);
-    const bool is_proposed = stored_.proposed == membership_.version;
-    if (voters != membership_.voters && !is_proposed) {
-      next_.proposed = membership_.version;
-      return store("changing its voters");
-    }
-    // To the same voters, too: the new version voids a request that may still be on its way (E2).
-    if (voters != membership_.voters ||
-        (is_proposed && planted_ != PlantedBug::deletes_without_fence)) {
-      return {.message = "changing its voters", .reconfigure = voters};
+    if (auto change = change_voters(next_voters(target))) {
+      return *std::move(change);
     }
     for (const Member& member : stored_.members) {
       if (!is_voter(member.id) && !target.contains(member.id)) {
@@ -254,6 +370,34 @@ const char* to_string(State state) {
     case State::failed: return "Failed";
   }
   return "Failed";
+}
+
+Ensemble adopted(Ensemble ensemble, Adoption adoption) {
+  std::ranges::copy_if(ensemble.members, std::back_inserter(ensemble.retired), &Member::is_placed);
+  ensemble.members.clear();
+  ensemble.password.clear();
+  ensemble.peer_pem.clear();
+  ensemble.founded = true;
+  ensemble.restarting = 0;
+  ensemble.proposed.reset();
+  ensemble.adoption = std::move(adoption);
+  return ensemble;
+}
+
+const Coordinator* blocks_release(const Adoption& adoption, const View& view) {
+  for (const Coordinator& one : adoption.coordinators) {
+    const auto sight = view.members.find(one.id);
+    if (one.has_voted &&
+        (sight == view.members.end() || !sight->second.report.value_or(Report()).serves)) {
+      return &one;
+    }
+  }
+  return nullptr;
+}
+
+bool has_voting_member(const Ensemble& ensemble, const Membership& membership) {
+  return std::ranges::any_of(ensemble.members,
+                             [&](const Member& one) { return membership.voters.contains(one.id); });
 }
 
 bool may_start(const Ensemble& ensemble) {
