@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <set>
+#include <span>
 
 #include "cli/client/cluster_view.h"
 #include "cli/client/named.h"
@@ -28,10 +29,38 @@ struct EnsembleFlags {
   std::string mem;
   std::string disk;
   std::string replace_after;
+  std::string auth;
+  bool has_members = false;  // the flag was given
   bool wipe = false;
   bool force = false;
   Duration limit;
 };
+
+// "2/3"
+std::string voters_of(const Json& ensemble) {
+  const auto voting = std::ranges::count_if(ensemble["members"].items(), [](const Json& member) {
+    return member["role"].as_string() == "leader" || member["role"].as_string() == "follower";
+  });
+  return fmt::format("{}/{}", voting, ensemble["definition"]["ensemble"]["members"].as_int());
+}
+
+// Empty while it has a quorum.
+std::string recovery_advice(const Json& ensemble) {
+  if (ensemble["state"].as_string() != "Failed" || !ensemble["adoption"].is_null()) {
+    return "";
+  }
+  const auto& members = ensemble["members"].items();
+  const auto best =
+      std::ranges::max_element(members, {}, [](const Json& one) { return one["slot"].as_int(); });
+  if (best == members.end() || (*best)["slot"].as_int() == 0) {
+    return as_typed(fmt::format(
+        "no member with data responds; if all are lost for good: synod ensemble delete --wipe "
+        "--force {}",
+        ensemble["name"].as_string()));
+  }
+  return fmt::format("if a majority is lost for good: `synod data recover` from member {} on {}",
+                     (*best)["id"].as_int(), (*best)["agent"].as_string());
+}
 
 class EnsembleCommand {
  public:
@@ -77,14 +106,8 @@ class EnsembleCommand {
     }
     std::vector<std::vector<std::string>> rows = {{"NAME", "STATE", "MEMBERS", "CONNECT"}};
     for (const Json& one : (*all)["ensembles"].items()) {
-      const auto& members = one["members"].items();
-      const auto voting = std::ranges::count_if(members, [](const Json& member) {
-        return member["role"].as_string() == "leader" || member["role"].as_string() == "follower";
-      });
-      rows.push_back(
-          {std::string(one["name"].as_string()), std::string(one["state"].as_string()),
-           fmt::format("{}/{}", voting, one["definition"]["ensemble"]["members"].as_int()),
-           std::string(one["connect"].as_string())});
+      rows.push_back({std::string(one["name"].as_string()), std::string(one["state"].as_string()),
+                      voters_of(one), std::string(one["connect"].as_string())});
     }
     fmt::print("{}", as_json_ ? json::to_pretty_string(*all) + "\n" : table(rows));
     return exit_success;
@@ -115,8 +138,40 @@ class EnsembleCommand {
     return wait_until_healthy();
   }
 
+  int adopt(const Json& definition, const std::string& auth, const PrepareAdoption& prepare) {
+    const Json before = call("GET").value_or({});
+    const std::int64_t members = definition["ensemble"]["members"].as_int(
+        before["definition"]["ensemble"]["members"].as_int(3));
+    if (const Status fits = check_agents(members); !fits.ok()) {
+      return fail(command_, fits.error(), "synod nodes");
+    }
+    auto body = prepare(session_, target_, auth);
+    const auto sent =
+        body.ok() ? call("POST", body->set("definition", definition), "?adopt=true") : body;
+    return sent.ok() ? wait_until_healthy() : fail(command_, sent.error());
+  }
+
+  int release(bool force) {
+    if (const auto sent = call("POST", {}, "?release=true"); !sent.ok()) {
+      return fail(command_, sent.error());
+    }
+    Waiting waiting(session_, limit_);
+    do {
+      const auto ensemble = call("GET");
+      if (ensemble.ok() ? (*ensemble)["adoption"].is_null()
+                        : ensemble.error().code == ErrorCode::not_found) {
+        fmt::print(" the coordinators hold the cluster's state\n");
+        return wait_until_deleted(force);
+      }
+      const std::string why = ensemble.ok() ? std::string((*ensemble)["message"].as_string())
+                                            : ensemble.error().message;
+      waiting.tell(name_, why, why);
+    } while (waiting.goes_on());
+    return stopped_waiting(waiting);
+  }
+
   int remove(const EnsembleFlags& flags) {
-    const auto sent = call("DELETE", {}, fmt::format("?wipe={}&force={}", flags.wipe, flags.force));
+    const auto sent = call("DELETE", {}, fmt::format("?wipe={}", flags.wipe));
     if (!sent.ok()) {
       const bool keeps_data = sent.error().code == ErrorCode::already_exists && !flags.wipe;
       return keeps_data ? fail(command_,
@@ -125,9 +180,16 @@ class EnsembleCommand {
                                "synod ensemble delete --wipe " + name_)
                         : fail(command_, sent.error());
     }
+    return wait_until_deleted(flags.force);
+  }
+
+ private:
+  int wait_until_deleted(bool force) {
+    constexpr Duration agents_patience = Duration::seconds(3);  // those that are there answer
     Waiting waiting(session_, limit_);
     do {
-      const auto ensemble = call("GET");
+      const bool gives_up = force && waiting.elapsed() > agents_patience;
+      const auto ensemble = gives_up ? call("DELETE", {}, "?force=true") : call("GET");
       if (!ensemble.ok() && ensemble.error().code == ErrorCode::not_found) {
         fmt::print(" {} was deleted\n", name_);
         return exit_success;
@@ -141,7 +203,6 @@ class EnsembleCommand {
     return stopped_waiting(waiting);
   }
 
- private:
   // Those who may not see the agents learn it from the ensemble's state.
   Status check_agents(std::int64_t members) {
     const auto view = read_cluster_view(session_, target_);
@@ -228,8 +289,15 @@ class EnsembleCommand {
     if (const std::string_view why = ensemble["refusal"].as_string(); !why.empty()) {
       fmt::print(" a member cannot start: {}\n", why);
     }
-    if (ensemble["state"].as_string() == "Failed") {
-      fmt::print(" if a majority is lost for good: `synod data recover` on a surviving member\n");
+    if (const std::string advice = recovery_advice(ensemble); !advice.empty()) {
+      fmt::print(" {}\n", advice);
+    }
+    if (ensemble["adoption"]["phase"].as_string() == "adopted") {
+      fmt::print(" it holds the cluster's state\n");
+    }
+    for (const Json& one : ensemble["adoption"]["coordinators"].items()) {
+      fmt::print(" coordinator {} at {}: {}\n", one["id"].as_int(), one["address"].as_string(),
+                 one["role"].as_string());
     }
   }
 
@@ -243,7 +311,10 @@ class EnsembleCommand {
 
 // The scheduler checks the values, units included.
 Result<Json> ensemble_from_flags(const EnsembleFlags& flags) {
-  Json own = Json::object({{"members", flags.members}});
+  Json own = Json::object({});
+  if (flags.has_members || flags.words.front() == "create") {
+    own.set("members", flags.members);
+  }
   if (!flags.replace_after.empty()) {
     SYNOD_TRY_ASSIGN(const Duration after, parse_duration(flags.replace_after));
     own.set("replaceAfterSeconds", after.seconds());
@@ -261,12 +332,14 @@ Result<Json> ensemble_from_flags(const EnsembleFlags& flags) {
   return definition;
 }
 
-int run_ensemble_verb(EnsembleCommand& command, const EnsembleFlags& flags) {
+int run_ensemble_verb(EnsembleCommand& command, const EnsembleFlags& flags,
+                      const PrepareAdoption& prepare) {
   const std::string& verb = flags.words.front();
-  if (verb == "create") {
+  if (verb == "create" || verb == "adopt") {
     const auto definition = ensemble_from_flags(flags);
-    return definition.ok() ? command.change("PUT", *definition, "", true)
-                           : fail("ensemble", definition.error());
+    return !definition.ok()  ? fail("ensemble", definition.error())
+           : verb == "adopt" ? command.adopt(*definition, flags.auth, prepare)
+                             : command.change("PUT", *definition, "", true);
   }
   if (verb == "scale") {
     const Json count = json::parse(flags.words[2]).value_or(Json(flags.words[2]));
@@ -275,6 +348,7 @@ int run_ensemble_verb(EnsembleCommand& command, const EnsembleFlags& flags) {
   }
   return verb == "list"      ? command.list()
          : verb == "show"    ? command.show()
+         : verb == "release" ? command.release(flags.force)
          : verb == "restart" ? command.change("POST", {}, "?restart=true")
                              : command.remove(flags);
 }
@@ -313,23 +387,71 @@ Result<Json> plan_ensemble(Session& session, const Target& target, const Spec& s
                        {"fields", std::move(fields)}});
 }
 
-int ensemble_main(const std::vector<std::string>& arguments) {
+Json all_ensembles(Session& session, const Target& target) {
+  const auto all = EnsembleCommand(session, target, "status", "", false, {}).call("GET");
+  return all.ok() ? (*all)["ensembles"] : Json::array();
+}
+
+bool needs_attention(const Json& ensemble) {
+  const std::string_view state = ensemble["state"].as_string();
+  return state != "Healthy" && state != "Progressing";
+}
+
+std::string ensemble_lines(const Json& ensembles) {
+  constexpr std::size_t listed_max = 5;
+  std::vector<const Json*> listed;
+  for (const Json& one : ensembles.items()) {
+    listed.push_back(&one);
+  }
+  std::ranges::stable_sort(listed, {}, [](const Json* one) {
+    return std::pair((*one)["adoption"].is_null(), !needs_attention(*one));
+  });
+  std::string lines;
+  for (const Json* one : std::span(listed).first(std::min(listed.size(), listed_max))) {
+    const std::string_view state = (*one)["state"].as_string();
+    const std::string advice = recovery_advice(*one);
+    lines += fmt::format(
+        " ensemble {}{}: {}, {} voters{}{}\n", (*one)["name"].as_string(),
+        (*one)["adoption"]["phase"].as_string() == "adopted" ? " (the cluster's state)" : "", state,
+        voters_of(*one),
+        state == "Healthy" ? "" : fmt::format(": {}", (*one)["message"].as_string()),
+        advice.empty() ? "" : "; " + advice);
+  }
+  return listed.size() <= listed_max
+             ? lines
+             : lines + as_typed(fmt::format("          {} more: synod ensemble list\n",
+                                            listed.size() - listed_max));
+}
+
+std::optional<int> explain_ensemble(Session& session, const Target& target, const std::string& name,
+                                    bool as_json) {
+  EnsembleCommand command(session, target, "explain", plain_name(name), as_json, {});
+  return !plain_name(name).empty() && command.call("GET").ok() ? std::optional(command.show())
+                                                               : std::nullopt;
+}
+
+int run_ensemble_command(const std::vector<std::string>& arguments,
+                         const PrepareAdoption& prepare) {
   EnsembleFlags options;
   Flags flags("ensemble");
   add_target_flags(flags, &options.target);
-  flags.number("members", &options.members, "create: 1, 3, 5, 7 or 9");
-  flags.text("cpus=NUMBER", &options.cpus, "create: CPUs of each member; 0.1 by default");
-  flags.text("mem=SIZE", &options.mem, "create: memory of each member; 256 MiB by default");
-  flags.text("disk=SIZE", &options.disk, "create: disk space of each member; 1 GiB by default");
+  flags.number("members", &options.members, "create, adopt: 1, 3, 5, 7 or 9");
+  flags.text("cpus=NUMBER", &options.cpus, "create, adopt: CPUs of each member; 0.1 by default");
+  flags.text("mem=SIZE", &options.mem, "create, adopt: memory of each member; 256 MiB by default");
+  flags.text("disk=SIZE", &options.disk,
+             "create, adopt: disk space of each member; 1 GiB by default");
   flags.text("replace-after=DURATION", &options.replace_after,
-             "create: replace a member that does not respond for this long; 10m by default");
+             "create, adopt: replace a member that does not respond for this long; 10m by default");
+  flags.text("auth=CREDENTIALS", &options.auth,
+             "adopt: digest:super:PASSWORD, if this machine does not keep it");
   flags.toggle("wipe", &options.wipe, "delete: also delete its data");
-  flags.toggle("force", &options.force, "delete: stop waiting for agents that are gone");
+  flags.toggle("force", &options.force, "delete, release: stop waiting for agents that are gone");
   add_timeout_flag(flags, &options.limit);
   flags.rest("VERB", &options.words, "");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
+  options.has_members = flags.given().contains("members");
   Session session;
   const auto target = find_target(session, options.target);
   if (!target.ok()) {
@@ -338,7 +460,7 @@ int ensemble_main(const std::vector<std::string>& arguments) {
   EnsembleCommand command(session, *target, "ensemble",
                           options.words.size() > 1 ? plain_name(options.words[1]) : "",
                           options.target.output == "json", options.limit);
-  return run_ensemble_verb(command, options);
+  return run_ensemble_verb(command, options, prepare);
 }
 
 }  // namespace synod::cli

@@ -1,5 +1,8 @@
-// Managed ensembles in app files.
+// Managed ensembles: `synod ensemble`, and what other commands say of them.
 #pragma once
+
+#include <functional>
+#include <optional>
 
 #include "cli/apps/change.h"
 #include "cli/apps/documents.h"
@@ -14,5 +17,19 @@ int apply_ensemble(Session& session, const Target& target, const ChangeOptions& 
 
 // As an item of `synod plan`'s apps.
 Result<json::Value> plan_ensemble(Session& session, const Target& target, const Spec& spec);
+
+// As /synod/v1/ensembles lists them; none where the scheduler knows no such thing.
+json::Value all_ensembles(Session& session, const Target& target);
+// For `synod status`: the cluster's own and those in trouble first.
+std::string ensemble_lines(const json::Value& ensembles);
+bool needs_attention(const json::Value& ensemble);
+// The exit code; nullopt if there is no ensemble of that name.
+std::optional<int> explain_ensemble(Session& session, const Target& target, const std::string& name,
+                                    bool as_json);
+
+// Checks the coordinators, and returns the credentials for the scheduler. `auth`: of --auth.
+using PrepareAdoption =
+    std::function<Result<json::Value>(Session&, const Target&, const std::string& auth)>;
+int run_ensemble_command(const std::vector<std::string>& arguments, const PrepareAdoption& prepare);
 
 }  // namespace synod::cli

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/apps/ensembles.h"
 #include "cli/apps/explain.h"
 #include "cli/apps/job.h"
 #include "cli/apps/names.h"
@@ -105,7 +106,8 @@ AppsHealth apps_health(Session& session, const Target& target, const ClusterView
   const auto progressing = std::stable_partition(listed.begin(), listed.end(), [](const Json* app) {
     return state_or_guess(*app) != "Progressing";
   });
-  AppsHealth health{progressing == listed.begin(), ""};
+  AppsHealth health{progressing == listed.begin(), "", all_ensembles(session, target)};
+  health.lines = ensemble_lines(health.ensembles);
   for (std::size_t i = 0; i < std::min(listed.size(), apps_max); ++i) {
     health.lines += app_status_line(*listed[i], session.lane().wall().millis);
   }
@@ -118,6 +120,9 @@ AppsHealth apps_health(Session& session, const Target& target, const ClusterView
 
 Json cluster_health(const ClusterView& view, const AppsHealth& apps) {
   Json health = view.json["health"];
+  if (health["ok"].as_bool() && std::ranges::any_of(apps.ensembles.items(), needs_attention)) {
+    health.set("ok", false).set("text", "Attention: not all ensembles are healthy");
+  }
   if (health["ok"].as_bool() && !apps.ok) {
     health.set("ok", false).set("text", "Attention: not all apps are healthy");
   }
@@ -344,6 +349,11 @@ int explain_named(Session& session, const Target& target, const std::string& nam
   }
   const std::string& typed = *of_app;
   const auto named = find_named(session, target, typed);
+  if (!named.ok() || named->kind == Named::Kind::task) {
+    if (const auto exit = explain_ensemble(session, target, typed, as_json)) {
+      return *exit;
+    }
+  }
   if (!named.ok()) {
     return fail("explain", named.error(), "synod ps");
   }
@@ -370,9 +380,10 @@ int explain_main(const std::vector<std::string>& arguments) {
   std::vector<std::string> names;
   Flags flags("explain");
   add_target_flags(flags, &options);
-  flags.rest("NAME", &names,
-             "an app (web), its name (web.synod), an instance (web.1), a job or a task ID "
-             "(default: the cluster)");
+  flags.rest(
+      "NAME", &names,
+      "an app (web), its name (web.synod), an instance (web.1), a job, an ensemble or a task ID "
+      "(default: the cluster)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

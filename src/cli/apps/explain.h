@@ -19,7 +19,8 @@ std::string cause_of(const json::Value& app, std::int64_t now_ms);
 
 struct AppsHealth {
   bool ok = true;     // no app is degraded, pending or failed, and the scheduler answers
-  std::string lines;  // one for each app that is neither healthy nor stopped
+  std::string lines;  // one for each app that is neither healthy nor stopped, and each ensemble
+  json::Value ensembles = json::Value::array();
 };
 AppsHealth apps_health(Session& session, const Target& target, const ClusterView& view);
 

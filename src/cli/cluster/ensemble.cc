@@ -111,4 +111,34 @@ Status Ensemble::check_right() {
   return refused ? Status(no_right()) : Status();
 }
 
+Status Ensemble::check_reconfig_enabled() {
+  const auto answer = ask<zkclient::Data>(
+      [&](auto done) { connection_.client().reconfig("", "0", "", INT64_MAX, std::move(done)); });
+  if (!answer->has_value() || (*answer)->ok()) {
+    return Error{ErrorCode::timed_out, "the coordinator does not respond"};
+  }
+  return (*answer)->error().code == zkwire::Code::reconfig_disabled
+             ? Error{ErrorCode::unsupported,
+                     "the servers' zoo.cfg does not set reconfigEnabled=true"}
+             : Status();
+}
+
+Status Ensemble::allow_changes_by(const std::string& identity) {
+  using AclAndStat = std::pair<zkwire::AclList, zkwire::Stat>;
+  constexpr char path[] = "/zookeeper/config";
+  const auto read =
+      ask<AclAndStat>([&](auto done) { connection_.client().get_acl(path, std::move(done)); });
+  SYNOD_TRY_ASSIGN(AclAndStat now, result_of(*read));
+  const zkwire::Acl entry{zkwire::perm::write, {"digest", identity}};
+  if (std::ranges::count(now.first, entry) != 0) {
+    return {};
+  }
+  now.first.push_back(entry);
+  const auto written = ask<zkwire::Stat>([&](auto done) {
+    connection_.client().set_acl(path, now.first, now.second.aversion, std::move(done));
+  });
+  SYNOD_TRY(result_of(*written));
+  return {};
+}
+
 }  // namespace synod::cli

@@ -30,6 +30,10 @@ class Ensemble {
   // Whether we may change the members. The ensemble judges that last, when a new one has caught up;
   // so it is asked for something that needs as much, and that the version forbids to all.
   Status check_right();
+  // By a request that no version fits.
+  Status check_reconfig_enabled();
+  // Lets this digest identity change the members, too.
+  Status allow_changes_by(const std::string& identity);
 
  private:
   template <typename T>

@@ -20,6 +20,7 @@
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/client/word.h"
+#include "cli/cluster/adopt.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/drain.h"
 #include "cli/cluster/ensemble.h"
@@ -86,6 +87,9 @@ int end_installed_tasks(Session& session) {
     // The data plane outlives the agent, as tasks do.
     auto all = session.machine().processes().find_by_environment(
         "SYNOD_DATAPLANE", installed_work_dirs().front() + "/dataplane");
+    const auto members = session.machine().processes().find_by_environment(
+        "SYNOD_MEMBERS", installed_work_dirs().front() + "/members");
+    all.insert(all.end(), members.begin(), members.end());
     for (const std::string& agent : agents) {
       const auto found =
           session.machine().processes().find_by_environment("MESOS_AGENT_ENDPOINT", agent);
@@ -162,6 +166,9 @@ class Leave {
     SYNOD_TRY_ASSIGN(others_, zkclient::parse_connect_string(target_.zk));
     std::erase_if(others_.servers, [&](const auto& server) { return server.host == own_host_; });
     SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session_, target_));
+    has_only_master_ = std::ranges::all_of(view.json["masters"].items(), [&](const Json& master) {
+      return master["address"].as_string().starts_with(own_host_ + ":");
+    });
     for (const Json& one : view.json["agents"].items()) {
       const bool lives =
           one["state"].as_string() != "gone" && one["state"].as_string() != "unreachable";
@@ -186,8 +193,15 @@ class Leave {
     SYNOD_TRY_ASSIGN(const std::string text, ensemble.read("/zookeeper/config"));
     ensemble.leave();
     SYNOD_TRY_ASSIGN(const coordinator::ZooConfig members, coordinator::parse_members(text));
+    const auto own_members = cluster_members_in(session_.machine().disk(), agent_work_dir());
     bool votes = false;
     for (const coordinator::ServerLine& server : members.servers) {
+      if (own_members.contains(coordinator::number_of(server.id))) {
+        return Error{ErrorCode::permission_denied,
+                     "a member of the ensemble that holds the cluster's state votes here. Move it "
+                     "to a spare machine first: synod drain " +
+                         own_host_ + ". Without one: synod ensemble release NAME"};
+      }
       if (server.peer.host == own_host_) {
         number_ = coordinator::number_of(server.id);
         votes = !server.observer;
@@ -195,8 +209,17 @@ class Leave {
         voters_left_ += server.observer ? 0 : 1;
       }
     }
-    if (!number_ || !votes) {
+    if (!number_) {
       return {};
+    }
+    if (!votes) {
+      observes_ = true;
+      return has_only_master_
+                 ? Status(Error{ErrorCode::permission_denied,
+                                "the cluster's only master is here; on another machine first: "
+                                "synod join " +
+                                    own_host_ + " --coordinator"})
+                 : check_right();
     }
     if (voters_left_ == 0) {
       return check_last();
@@ -463,7 +486,7 @@ class Leave {
   }
 
   std::string remaining_in_words() const {
-    if (!number_ || is_last_) {
+    if (!number_ || is_last_ || observes_) {
       return "";
     }
     return voters_left_ == 1   ? "; 1 coordinator remains, a single point of failure"
@@ -483,6 +506,8 @@ class Leave {
   std::optional<std::uint32_t> number_;  // of our coordinator
   std::size_t voters_left_ = 0;
   bool is_last_ = false;
+  bool observes_ = false;  // our coordinator
+  bool has_only_master_ = false;
   std::set<std::string> bound_apps_;
 };
 

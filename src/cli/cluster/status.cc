@@ -249,9 +249,9 @@ int status_main(const std::vector<std::string>& arguments) {
   if (path.empty() || path.starts_with("notices")) {  // asks every master
     merged.set("notices", gather_notices(session, *target, *view));
   }
-  const bool judges = path.empty() || path.starts_with("health");
+  const bool judges = path.empty() || path.starts_with("health") || path.starts_with("ensembles");
   const AppsHealth apps = judges ? apps_health(session, *target, *view) : AppsHealth();
-  merged.set("health", cluster_health(*view, apps));
+  merged.set("health", cluster_health(*view, apps)).set("ensembles", apps.ensembles);
   if (!path.empty()) {
     return print_path(merged, path);
   }

@@ -6,6 +6,7 @@
 
 #include "cli/cluster/server_logs.h"
 #include "platform/machine/disk.h"
+#include "platform/ports/entropy.h"
 
 namespace synod::cli {
 namespace {

@@ -122,7 +122,7 @@ class ClusterRestore {
     std::printf(
         " restored %s\n lacks    the data of volumes; apps that have some wait for: synod volume "
         "restore APP FILE\n"
-        " lacks    the data of managed ensembles: see \"Monitoring and backups\" in their manual\n"
+        " lacks    the data of managed ensembles; `synod status` says what to do with each\n"
         " repeat   every revocation of a user, token or certificate since the backup\n",
         contents.c_str());
     std::fflush(stdout);
