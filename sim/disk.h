@@ -100,6 +100,14 @@ class SimDisk final : public ports::Disk {
   Result<bool> exists(const std::string& path) override;
   Status remove_tree(const std::string& path) override;
   Result<ports::Space> space(const std::string& path) override;
+  // There are no users. As on a real disk, nothing is flushed.
+  Status write_private(const std::string& path, const std::string* /*user*/,
+                       ByteView bytes) override {
+    SYNOD_TRY_ASSIGN(const auto file, open(path + ".private", ports::OpenMode::create));
+    SYNOD_TRY(file->truncate(0));
+    SYNOD_TRY(file->write_at(0, bytes));
+    return rename(path + ".private", path);
+  }
   Result<std::unique_ptr<ports::DirectoryLock>> lock(const std::string& path) override;
 
   // --- faults

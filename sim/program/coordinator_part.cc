@@ -43,13 +43,10 @@ std::string zoo_cfg(const coordination::ServerPlan& plan, std::uint64_t snapshot
   return text;
 }
 
-}  // namespace
-
-Program start_coordinator(SimProcess& process, const coordination::ServerPlan& plan) {
-  auto config = coordinator::parse_zoo_config(zoo_cfg(plan, plan.snapshot_count));
-  SYNOD_CHECK(config.ok());
-  config->my_id = NodeId(static_cast<std::uint32_t>(plan.id));
-  SYNOD_CHECK(coordinator::complete_zoo_config(*config, std::nullopt).ok());
+Program start_configured(SimProcess& process, coordinator::ZooConfig config,
+                         const coordination::ServerPlan& plan,
+                         const std::function<void(SimProcess&)>& terminated) {
+  SYNOD_CHECK(coordinator::complete_zoo_config(config, std::nullopt).ok());
   SimLane& engine = process.main_lane();
   std::vector<ports::Lane*> edges;
   // As on two cores, one Lane for both, or as on more, edges of their own.
@@ -64,7 +61,7 @@ Program start_coordinator(SimProcess& process, const coordination::ServerPlan& p
       edges,         process.network(),           process.disk(),
       process.gate()};
   coordinator::NodeOptions options;
-  options.config = std::move(config).value();
+  options.config = std::move(config);
   options.planted = plan.planted;
   options.boot_id = process.host().boot_id();
   options.log_slots_kept = plan.log_slots_kept;
@@ -90,7 +87,8 @@ Program start_coordinator(SimProcess& process, const coordination::ServerPlan& p
   };
   auto node = std::make_shared<coordinator::Node>(std::move(ports), std::move(options));
   // SIGTERM. A second one ends it at once.
-  process.on_signal([&process, told = false](int) mutable {
+  process.on_signal([&process, terminated, told = false](int) mutable {
+    terminated(process);
     auto* running = process.program<coordinator::Node>();
     if (running == nullptr || std::exchange(told, true)) {
       process.exit(1);
@@ -99,6 +97,26 @@ Program start_coordinator(SimProcess& process, const coordination::ServerPlan& p
     }
   });
   return node;
+}
+
+}  // namespace
+
+Program start_coordinator(SimProcess& process, const coordination::ServerPlan& plan) {
+  auto config = coordinator::parse_zoo_config(zoo_cfg(plan, plan.snapshot_count));
+  SYNOD_CHECK(config.ok());
+  config->my_id = NodeId(static_cast<std::uint32_t>(plan.id));
+  return start_configured(process, *std::move(config), plan, [](SimProcess&) {});
+}
+
+Program start_member(SimProcess& process, const std::string& path, PlantedBug planted,
+                     const std::function<void(SimProcess&)>& terminated) {
+  auto config = coordinator::parse_zoo_config(
+      ports::read_file(process.disk(), path, std::size_t{1} << 16).value_or("") +
+      "snapCount=200\n");
+  SYNOD_CHECK(config.ok());
+  coordination::ServerPlan plan;
+  plan.planted = planted;
+  return start_configured(process, *std::move(config), plan, terminated);
 }
 
 bool coordinator_leads(const SimProcess& process) {

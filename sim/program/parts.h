@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "orchestration/services/ensembles/decide.h"
 #include "sim/coordination/scenario.h"
 #include "sim/machine.h"
 #include "sim/resources/scenario.h"
@@ -11,6 +12,10 @@ namespace synod::sim {
 
 // A coordinator, its configuration read from the text of a zoo.cfg.
 Program start_coordinator(SimProcess& process, const coordination::ServerPlan& plan);
+
+// A member of a managed ensemble, with the zoo.cfg that its agent has written.
+Program start_member(SimProcess& process, const std::string& path, PlantedBug planted,
+                     const std::function<void(SimProcess&)>& terminated);
 
 // Whether it leads its ensemble.
 bool coordinator_leads(const SimProcess& process);
@@ -26,6 +31,8 @@ bool coordinators_are_lost(const std::map<int, const SimProcess*>& processes);  
 Program start_master(SimProcess& process, const resources::MasterPlan& plan);
 Program start_agent(SimProcess& process, const resources::AgentPlan& plan);
 Program start_scheduler(SimProcess& process, const resources::SchedulerPlan& plan);
+Program start_ensemble_scheduler(SimProcess& process, const resources::SchedulerPlan& plan,
+                                 services::ensembles::PlantedBug planted);
 // What they start: `synod executor`, `synod sentinel`.
 void register_programs(World& world);
 

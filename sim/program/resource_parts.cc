@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "coordination/coordinator/zookeeper/authentication.h"
 #include "coordination/election/sentinel.h"
 #include "orchestration/agent/node.h"
 #include "orchestration/executor/node.h"
@@ -93,7 +94,15 @@ Program start_master(SimProcess& process, const resources::MasterPlan& plan) {
 }
 
 Program start_scheduler(SimProcess& process, const resources::SchedulerPlan& plan) {
+  return start_ensemble_scheduler(process, plan, services::ensembles::PlantedBug::none);
+}
+
+Program start_ensemble_scheduler(SimProcess& process, const resources::SchedulerPlan& plan,
+                                 services::ensembles::PlantedBug planted) {
   services::NodeOptions options;
+  options.planted_ensemble_bug = planted;
+  options.make_peer_pem = [] { return std::string("the simulated network needs none"); };
+  options.digest_of = [](const std::string& login) { return coordinator::digest_identity(login); };
   for (const ports::Address& address : plan.coordinators) {
     options.zk.servers.push_back(host_port(address));
   }

@@ -6,6 +6,7 @@
 #include "platform/base/prng.h"
 #include "sim/auth/scenario.h"
 #include "sim/coordination/scenario.h"
+#include "sim/ensembles/scenario.h"
 #include "sim/program/parts.h"
 
 namespace synod::sim {
@@ -35,11 +36,16 @@ Verdict run_once(const RunOptions& options) {
   if (options.kind == "auth") {
     return auth::run_scenario(scenario, starters, options.planted.task_bug);
   }
+  if (options.kind == "ensembles") {
+    return ensembles::run_scenario(scenario, options.planted.ensemble_bug);
+  }
   if (is_resources(options)) {
     return resources::run_scenario(scenario, starters, options.planted.task_bug);
   }
   return coordination::run_scenario(scenario, start_coordinator);
 }
+
+using EnsembleBug = services::ensembles::PlantedBug;
 
 constexpr NamedBug bug_table[] = {
     {{PlantedBug::answer_before_flush}, "answer_before_flush", "coordination"},
@@ -129,6 +135,10 @@ constexpr NamedBug bug_table[] = {
     {{PlantedBug::none, PlantedTaskBug::serves_before_rights_are_known},
      "serves_before_rights_are_known",
      "auth"},
+    {{.ensemble_bug = EnsembleBug::restarts_without_gate}, "restarts_without_gate", "ensembles"},
+    {{.ensemble_bug = EnsembleBug::releases_without_gate}, "releases_without_gate", "ensembles"},
+    {{.ensemble_bug = EnsembleBug::deletes_before_release}, "deletes_before_release", "ensembles"},
+    {{PlantedBug::skip_flush}, "member_skips_flush", "ensembles"},
 };
 
 }  // namespace

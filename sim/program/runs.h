@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "orchestration/services/ensembles/decide.h"
 #include "platform/base/planted.h"
 #include "platform/base/planted_tasks.h"
 #include "sim/coordination/scenario.h"
@@ -13,15 +14,17 @@
 
 namespace synod::sim {
 
-// One of both at most.
+// One of them at most.
 struct Planted {
   PlantedBug bug = PlantedBug::none;
   PlantedTaskBug task_bug = PlantedTaskBug::none;
+  services::ensembles::PlantedBug ensemble_bug = services::ensembles::PlantedBug::none;
 };
 
 struct RunOptions {
   std::uint64_t seed = 1;
-  std::string kind;  // "coordination", "resources", "auth"; empty: one of the first two
+  std::string
+      kind;  // "coordination", "resources", "auth", "ensembles"; empty: one of the first two
   Planted planted;
   // Ensembles only: see coordination/scenario.h.
   std::string aim;
