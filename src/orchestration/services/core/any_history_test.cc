@@ -23,6 +23,12 @@ class World {
   explicit World(std::uint64_t seed, std::int64_t work_max = without_limit)
       : prng_(seed), core_(PlantedTaskBug::none, remembered_, sizes, nullptr, work_max) {}
 
+  // Also with a global app, one with stable identities, and a run that another app waits for.
+  void run_with_all_kinds() {
+    has_all_kinds_ = true;
+    run();
+  }
+
   void run() {
     lead();
     App job;
@@ -33,7 +39,11 @@ class World {
     deliver(everything);
     for (int i = 0; i < 400; ++i) {
       now_ = now_ + Duration::millis(prng_.between(1, 400));
-      act(prng_.below(21));
+      if (has_all_kinds_ && prng_.chance(1, 8)) {
+        put_other_kind();
+      } else {
+        act(prng_.below(21));
+      }
       // A leader may end with anything undone.
       deliver(prng_.chance(1, 4) ? prng_.below(4) : everything);
     }
@@ -42,6 +52,9 @@ class World {
     }
     machines_fail_ = false;
     for (int i = 0; i < 500; ++i) {
+      if (has_all_kinds_ && i % 20 == 0) {
+        end_one(TaskState::finished, "migrate.");
+      }
       now_ = now_ + Duration::millis(500);
       offer();
       step(Tick{now_});
@@ -57,7 +70,8 @@ class World {
         EXPECT_LE(running, 1);
         continue;
       }
-      const bool over = name == "job" && job_ended_;
+      const bool over = (name == "job" && job_ended_) || name == "migrate";
+      EXPECT_TRUE(name != "each" || entry.app.instances == 3) << told_of(entry);
       EXPECT_FALSE(entry.former.has_value() && !entry.removed)
           << name << " still changes: " << told_of(entry);
       EXPECT_EQ(running, entry.removed || over ? 0 : entry.app.instances) << name;
@@ -149,6 +163,26 @@ class World {
     step(change(std::move(apps)));
   }
 
+  void put_other_kind() {
+    App app;
+    app.command = prng_.chance(2, 3) ? "x" : "y";
+    app.backoff_max = Duration::seconds(2);
+    std::vector<App> apps(2, app);
+    App& one = apps.front();
+    const std::uint64_t kind = prng_.below(3);
+    one.name = kind == 0 ? "each" : kind == 1 ? "quorum" : "migrate";
+    one.global = kind == 0;
+    one.stable_identity = kind == 1;
+    one.instances = kind == 1 ? 3 : 1;
+    one.keeps_result = one.completes = kind == 2;
+    one.restart = kind == 2 ? RestartPolicy::on_failure : RestartPolicy::always;
+    apps.back().name = "site";
+    apps.back().dependencies = {"migrate"};
+    apps.back().conditions["migrate"] = Condition::completed;
+    apps.resize(kind == 2 && prng_.chance(1, 2) ? 2 : 1);
+    step(change(std::move(apps)));
+  }
+
   void lead() {
     queue_.clear();
     stores_.clear();
@@ -197,7 +231,7 @@ class World {
         ASSERT_TRUE(!is_newest || entry != core_.apps().end()) << app.name;
         if (is_newest && entry->second.app.changed_ms <= intent.change->at_ms) {
           EXPECT_EQ(entry->second.app.command, app.command) << app.name;
-          EXPECT_EQ(entry->second.app.instances, app.instances) << app.name;
+          EXPECT_TRUE(app.global || entry->second.app.instances == app.instances) << app.name;
           EXPECT_FALSE(entry->second.removed) << app.name;
         }
       }
@@ -284,12 +318,13 @@ class World {
     }
   }
 
-  void end_one(TaskState state) {
-    if (tasks_.empty()) {
+  // `prefix`: of the task's id; without it any.
+  void end_one(TaskState state, const std::string& prefix = "") {
+    auto it = tasks_.lower_bound(prefix);
+    if (it == tasks_.end() || !it->first.starts_with(prefix)) {
       return;
     }
-    auto it = tasks_.begin();
-    std::advance(it, static_cast<long>(prng_.below(tasks_.size())));
+    std::advance(it, prefix.empty() ? static_cast<long>(prng_.below(tasks_.size())) : 0);
     const auto [id, agent] = *it;
     tasks_.erase(it);
     const Update update{now_, id, agent, state, "u", "by the world", ""};
@@ -391,6 +426,12 @@ class World {
     durable_.hear(effect);
     if (const auto* store = std::get_if<Store>(&effect)) {
       records_[store->record.app.name] = store->record;
+      for (const Instance& instance : store->record.instances) {
+        if (store->record.app.completes && instance.phase == Phase::finished &&
+            instance.version == store->record.app.version) {
+          completed_.insert(store->record.app.configured_ms);
+        }
+      }
       in_blocks_[store->record.app.name] = store->in_blocks;
       step(Stored{now_, store->serial});
     } else if (const auto* erase = std::get_if<Erase>(&effect)) {
@@ -436,6 +477,8 @@ class World {
           if (machines_fail_ && !task.name.starts_with("job.") && prng_.chance(1, 12)) {
             fail_to_begin(task.task_id, accept->agent_id);
           } else {
+            EXPECT_FALSE(app.app.completes && completed_.contains(app.app.configured_ms))
+                << task.task_id << " runs a version that has completed";
             launch(task, app.app.version, accept->agent_id);
           }
         }
@@ -474,6 +517,11 @@ class World {
       EXPECT_FALSE(id.starts_with(name) && versions_[id] == version && !called_lost_.contains(id) &&
                    !is_overtaken)
           << task.task_id << " is a second one of " << id;
+      EXPECT_FALSE(id.starts_with(name) && name.starts_with("quorum."))
+          << task.task_id << " has the identity of " << id;
+      EXPECT_FALSE(id.starts_with("each.") && name.starts_with("each.") && where == agent &&
+                   !called_lost_.contains(id))
+          << task.task_id << " runs beside " << id;
       // Whatever anybody believes to be lost: two never write to one volume.
       EXPECT_FALSE(id.starts_with(name) && name.starts_with("store.") && where == agent)
           << task.task_id << " has the volumes of " << id;
@@ -529,9 +577,11 @@ class World {
   std::set<std::string> called_lost_;              // tasks
   std::map<std::string, std::string> homes_;       // who has the volumes of an instance
   std::map<std::string, Update> unacknowledged_;   // ends, by task
-  bool machines_fail_ = true;                      // some starts
-  bool job_ended_ = false;                         // the single run has been
-  bool job_lost_ = false;                          // somebody said that it was lost
+  std::set<std::int64_t> completed_;               // versions of the run, as recorded
+  bool has_all_kinds_ = false;
+  bool machines_fail_ = true;  // some starts
+  bool job_ended_ = false;     // the single run has been
+  bool job_lost_ = false;      // somebody said that it was lost
   std::uint64_t offers_ = 0;
   std::uint64_t leaders_ = 0;
 };
@@ -552,6 +602,17 @@ TEST(ServicesCore, any_history_ends_well_however_little_is_done_at_once) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     World(seed, budgets[seed % 4]).run();
+    if (HasFailure()) {
+      return;
+    }
+  }
+}
+
+TEST(ServicesCore, any_history_keeps_the_promises_of_each_kind_of_app) {
+  constexpr std::int64_t budgets[] = {without_limit, 100, 1000, without_limit};
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    World(seed, budgets[seed % 4]).run_with_all_kinds();
     if (HasFailure()) {
       return;
     }

@@ -19,8 +19,13 @@ std::tuple<bool, int, std::int64_t, std::uint32_t> expendable(const App& app,
                                                               const Instance* instance,
                                                               std::uint32_t place,
                                                               const std::set<std::string>& chosen) {
+  if (app.stable_identity) {  // the highest numbers go, so that the others stay 1 to N
+    return {instance != nullptr && chosen.contains(instance->task_id), 0, 0, place};
+  }
   if (instance == nullptr || instance->task_id.empty()) {
-    return {false, 4, 0, place};
+    const bool is_done =
+        app.keeps_result && instance != nullptr && instance->phase == Phase::finished;
+    return {false, is_done && app.completes ? -1 : 4, 0, place};
   }
   const int rank = instance->phase == Phase::running     ? 0
                    : instance->phase == Phase::launching ? 1
@@ -55,6 +60,11 @@ void Core::step(const Event& event, Effects& effects) {
   work_left_ = continues_ && !(has_wish && !taking_) ? 0 : work_max_;
   take_wishes(time_of(event), effects);
   work_left_ = continues_ ? 0 : work_left_;
+  if (!is_taking()) {
+    for (const std::string& name : std::exchange(deferred_, {})) {
+      unsettled_.insert({name, 0});
+    }
+  }
   look_at_all();
   ask_about_all(time_of(event), effects);
   carry_on(time_of(event), effects);
@@ -113,6 +123,16 @@ void Core::take_in(const Record& record, Instant now) {
   entry.canary_step = record.canary_step;
   entry.canary_passed = record.canary_passed;
   entry.places = record.places;
+  entry.nodes = record.nodes;
+  for (const auto& [place, node] : entry.nodes) {
+    entry.place_on[node.agent_id] = place;
+  }
+  if (entry.app.global && !entry.removed) {
+    globals_.insert(entry.app.name);
+    entry.discovers_until = Instant::max();  // from the subscription on
+    choose_places(entry, {});
+  }
+  has_reserved_roles_ = has_reserved_roles_ || !reserved_role(entry.app).empty();
   entry.is_unseen = true;
   entry.revision = ++revisions_;
   service_ports_.take(entry.app);
@@ -122,40 +142,48 @@ void Core::take_in(const Record& record, Instant now) {
   newest_ms_ = std::max(newest_ms_, entry.app.changed_ms);
   std::set<std::uint32_t> unsaved;
   for (const Instance& stored : record.instances) {
-    Instance& instance = entry.instances[stored.index];
-    instance = stored;
-    if (planted_ == PlantedTaskBug::new_leader_launches_again) {
-      instance.task_id.clear();
-    }
-    // Whether a task ran there, only the leader before knew.
-    instance.home_is_new = stored.home_is_new && stored.task_id.empty();
-    if (instance.home.empty() && entry.app.keeps == Keeps::volumes &&
-        (stored.generation == 0 || !stored.task_id.empty())) {
-      instance.home = stored.agent_id;  // of a task that runs, or of an earlier release
-      instance.home_name = stored.agent_name;
-      unsaved.insert(sizes_.block_of(stored.index));
-    }
-    if (stored.has_wiped_volumes) {
-      wiping_.insert({entry.app.name, stored.index});
-    }
-    if (!stored.lost_task.empty()) {
-      lost_[stored.lost_task] = {entry.app.name, stored.index};
-    }
-    if (!instance.task_id.empty()) {
-      // It was launched, or its launch was cut short: only the master can tell.
-      take_task(entry, instance);
-      untold_.insert(instance.task_id);
-      entry.tracking.is_unconfirmed = true;
-      set_phase(entry, instance, Phase::launching, now);
-    } else {
-      const bool stays =
-          is_over(stored.phase) || (stored.phase == Phase::resting && !record.removed);
-      set_phase(entry, instance, stays ? stored.phase : Phase::waiting, now);
-    }
+    take_in(entry, stored, now, &unsaved);
   }
   entry.in_blocks = record.in_blocks;
   if (entry.in_blocks) {
     entry.unsaved = std::move(unsaved);
+  }
+}
+
+void Core::take_in(Entry& entry, const Instance& stored, Instant now,
+                   std::set<std::uint32_t>* unsaved) {
+  Instance& instance = entry.instances[stored.index];
+  instance = stored;
+  if (planted_ == PlantedTaskBug::new_leader_launches_again) {
+    instance.task_id.clear();
+  }
+  // Whether a task ran there, only the leader before knew.
+  instance.home_is_new = stored.home_is_new && stored.task_id.empty();
+  if (instance.home.empty() && entry.app.keeps == Keeps::volumes &&
+      (stored.generation == 0 || !stored.task_id.empty())) {
+    instance.home = stored.agent_id;  // of a task that runs, or of an earlier release
+    instance.home_name = stored.agent_name;
+    unsaved->insert(sizes_.block_of(stored.index));
+  }
+  if (stored.has_wiped_volumes) {
+    wiping_.insert({entry.app.name, stored.index});
+  }
+  if (!stored.lost_task.empty()) {
+    lost_[stored.lost_task] = {entry.app.name, stored.index};
+  }
+  if (!instance.task_id.empty()) {
+    // It was launched, or its launch was cut short: only the master can tell.
+    take_task(entry, instance);
+    untold_.insert(instance.task_id);
+    entry.tracking.is_unconfirmed = true;
+    set_phase(entry, instance, Phase::launching, now);
+  } else if (is_in_doubt(entry.app, instance) && entry.app.stops_after != Duration()) {
+    set_phase(entry, instance, Phase::restarting, now);
+    instance.until = now + self_stop_time(entry.app);
+    watch(entry, instance);
+  } else {
+    const bool stays = is_over(stored.phase) || (stored.phase == Phase::resting && !entry.removed);
+    set_phase(entry, instance, stays ? stored.phase : Phase::waiting, now);
   }
 }
 
@@ -184,6 +212,13 @@ bool Core::knows_what_runs(Instant now, const std::string& app) const {
 }
 
 void Core::choose_places(Entry& entry, const std::set<std::string>& chosen) {
+  if (entry.app.global) {
+    entry.places.clear();
+    for (const auto& [place, node] : entry.nodes) {
+      entry.places.insert(entry.places.end(), place);
+    }
+    return;
+  }
   const std::size_t wanted = entry.removed         ? 0
                              : entry.after.empty() ? entry.app.instances
                                                    : entry.held;
@@ -219,14 +254,19 @@ void Core::on(const Retry& event, Effects& effects) {
     effects.push_back(Reply{event.request, unknown_app(event.name)});
     return;
   }
-  retry(it->second, event.now);
+  retry(it->second, event.now, true);
   // Or the next leader would find it over still.
   answer_with(store(it->second), event.request);
 }
 
 void Core::retry(Entry& entry, Instant now, bool also_finished) {
-  (void)also_finished;
   for (auto& [index, instance] : entry.instances) {
+    // A new version runs once its dependencies allow it (settle).
+    const bool keeps_result =
+        instance.phase == Phase::finished && entry.app.keeps_result && !also_finished;
+    if (keeps_result || is_in_doubt(entry.app, instance)) {
+      continue;
+    }
     if (is_over(instance.phase) || instance.phase == Phase::restarting) {
       instance.failures = 0;
       instance.losses = 0;
@@ -242,7 +282,7 @@ void Core::on(const EndTask& event, Effects& effects) {
     effects.push_back(Kill{event.task_id, "", Duration::seconds(3)});
   } else if (instance->phase == Phase::launching || instance->phase == Phase::running ||
              instance->phase == Phase::leaving) {
-    instance->ends_for_good = entry->app.restart == RestartPolicy::never;
+    instance->ends_for_good = entry->app.restart == RestartPolicy::never && !is_service(entry->app);
     end(*entry, *instance, event.now, effects);
   } else if (instance->phase == Phase::storing) {
     effects.push_back(Reply{event.request, event.task_id + " is not launched yet; try again"});
@@ -302,6 +342,7 @@ Store Core::next_store(Entry& entry) {
   record.removed = entry.removed;
   record.after = entry.after;
   record.held = entry.held;
+  record.nodes = entry.nodes;
   record.canary_step = entry.canary_step;
   record.canary_passed = entry.canary_passed;
   if (!entry.places.empty() && *entry.places.rbegin() != entry.places.size()) {
@@ -414,8 +455,16 @@ void Core::on(const Tick& event, Effects& effects) {
 
 void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects) {
   switch (instance.phase) {
-    case Phase::restarting: set_phase(entry, instance, Phase::waiting, now); return;
+    case Phase::restarting:
+      if (is_in_doubt(entry.app, instance) && entry.app.stops_after != Duration()) {
+        end_doubt(entry, instance);  // its task has stopped by itself
+      }
+      set_phase(entry, instance, Phase::waiting, now);
+      return;
     case Phase::waiting:
+      if (entry.app.global) {
+        wait_for_node(entry, instance, now);
+      }
       unsettled_.insert({entry.app.name, instance.index});
       hopeful_ = hopeful_ || !machines_.avoided(entry.app.name, now).empty();
       return;

@@ -19,6 +19,8 @@
 //                agent until there is an answer, and every few minutes.
 //             I8 a change is taken whole or not at all, also if its leader falls: one of several
 //                apps is stored as an intent first, and the next leader does what it finds undone.
+//             I9 an instance with a stable identity gets no task while one that was lost with its
+//                agent may still run, and a global app has at most one place on an agent.
 // Cost        An event touches what it is about: the index of what waits, of what runs on an agent,
 //             of what is due. Only a change of an app, and the writing of its record, walk all of
 //             its instances; of the records of one app one is written at a time. What is long is
@@ -239,6 +241,7 @@ class Core {
   void on(const Learn& event, Effects& effects);
   void on(const Lead& event, Effects& effects);
   void take_in(const Record& record, Instant now);
+  void take_in(Entry& entry, const Instance& stored, Instant now, std::set<std::uint32_t>* unsaved);
   void look_at_all();
   void on(const Retry& event, Effects& effects);
   void on(const EndTask& event, Effects& effects);
@@ -294,7 +297,8 @@ class Core {
   void take_up_groups();
   std::string check_catalog() const;
   void wait_for(Entry& entry, const std::string& other);
-  void wait_for_conditions(Entry& entry, const Plan& plan, bool was_waiting);
+  void wait_for_conditions(Entry& entry, bool was_waiting);
+  void release_dependants(const std::string& app);
   void check_dependencies(Entry& entry);
   void notify_dependants(const std::string& app);
   void remember(const std::string& app, const App* before, std::int64_t at_ms, const App* now,
@@ -327,7 +331,7 @@ class Core {
   Quotas counted() const;
   // The folder whose guarantee it may use; "" if there is none.
   std::string guarantee_for(const Entry& entry) const;
-  std::set<std::string> guarantees_wanted() const;  // by those who wait
+  std::set<std::string> guarantees_wanted() const;  // by those who wait; reserved roles too
   std::string excess_in_words(const Quotas::Excess& excess) const;
 
   // instances.cc: their phases and ends

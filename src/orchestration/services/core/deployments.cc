@@ -16,6 +16,49 @@ constexpr std::size_t gone_kept_max = 100;
 
 bool is_single_run(const App& app) { return app.restart != RestartPolicy::always; }
 
+bool has_reached(const Core::Entry& entry, std::uint32_t index, Condition condition) {
+  const auto found = entry.instances.find(index);
+  if (found == entry.instances.end() || found->second.version != entry.app.version) {
+    return false;
+  }
+  const Instance& instance = found->second;
+  const bool is_healthy =
+      Core::is_good(entry, instance) && (instance.proven || entry.app.min_healthy == Duration());
+  return instance.phase == Phase::finished ||
+         (condition == Condition::started && instance.phase == Phase::running) ||
+         (condition == Condition::healthy && is_healthy);
+}
+
+// By the current version in each place. Old instances may still be on their way out.
+bool has_reached(const Core::Entry& entry, Condition condition) {
+  const bool is_settled = !entry.is_unseen && entry.after.empty() &&
+                          (!entry.discovers_until || !is_deploying(entry.status));
+  return is_settled && std::ranges::all_of(entry.places, [&](std::uint32_t place) {
+           return has_reached(entry, place, condition) ||
+                  has_reached(entry, place + next_place, condition);
+         });
+}
+
+// Why a dependency does not get there unless somebody acts; "": it may.
+std::string why_hopeless(const Core::Entry& other, std::optional<Condition> condition) {
+  const std::string start = "its dependency " + other.app.name;
+  if (condition == Condition::completed && !is_single_run(other.app)) {
+    return start + " never completes: its restart policy is always";
+  }
+  if (!other.failed_dependency.empty()) {
+    return start + " cannot start, because " + other.failed_dependency;
+  }
+  if (!condition && !other.app.keeps_result) {
+    return "";  // as in Marathon, it is waited for
+  }
+  for (const auto& [index, instance] : other.instances) {
+    if (instance.phase == Phase::failed && instance.version == other.app.version) {
+      return start + " failed: " + instance.last;
+    }
+  }
+  return other.status.is_stalled ? start + " exceeded its progress deadline" : "";
+}
+
 }  // namespace
 
 std::pair<const Core::Entry*, const Instance*> Core::look_up(const std::string& task_id) const {
@@ -90,6 +133,11 @@ void Core::remove(const std::string& name, const Deploy& event, Effects& effects
   const bool was_removed = std::exchange(entry.removed, true);
   begin_deployment(entry, was_removed ? nullptr : &entry.app, event);
   entry.after.clear();
+  globals_.erase(name);
+  entry.nodes.clear();
+  entry.place_on.clear();
+  entry.beyond_quota.clear();
+  entry.discovers_until.reset();
   answer_with(store(entry), event.request);
   join(entry, event.id);
   wait_anew(entry);
@@ -128,6 +176,12 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   }
   entry.removed = false;
   entry.home = event.home;
+  entry.failed_dependency.clear();
+  has_reserved_roles_ = has_reserved_roles_ || !reserved_role(app).empty();
+  if (app.global && entry.app.version != before.version) {
+    globals_.insert(app.name);
+    discover_nodes(entry, now);
+  }
   begin_deployment(entry, is_new ? nullptr : &before, event);
   if (!event.passing && (is_new || !(entry.app == before))) {
     remember(app.name, is_new ? nullptr : &before, event.at_ms, &entry.app, event.request, effects);
@@ -135,7 +189,9 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   retry(entry, now);
   answer_with(store(entry), event.request);
   const std::uint32_t wanted = entry.app.instances;
-  const std::string text = wanted == 0 ? "stopped" : std::to_string(wanted) + " desired";
+  const std::string text = app.global    ? "one instance desired on each matching node"
+                           : wanted == 0 ? "stopped"
+                                         : std::to_string(wanted) + " desired";
   effects.push_back(Note{entry.app.name, 0, "wanted", text, "", ""});
   join(entry, event.id);
   wait_anew(entry, event.chosen);
@@ -173,15 +229,127 @@ void Core::join(Entry& entry, const std::string& id) {
   const Plan& plan = found->second;
   entry.deployment = id;
   entry.on_hold = plan.on_hold;
-  entry.after.clear();
-  for (const std::string& need :
-       entry.removed ? std::set<std::string>() : catalog_.all_needs(entry.app.name)) {
+  const bool was_waiting = !std::exchange(entry.after, {}).empty();
+  if (entry.removed) {
+    return;
+  }
+  std::set<std::string> needs;
+  if (entry.app.conditions.empty()) {
+    needs = catalog_.all_needs(entry.app.name);
+  } else {
+    // What a dependency with a condition depends on in turn is its own affair.
+    for (const std::string& need : catalog_.needs(entry.app.name)) {
+      needs.insert(need);
+      if (!entry.app.conditions.contains(need)) {
+        needs.merge(catalog_.all_needs(need));
+      }
+    }
+    wait_for_conditions(entry, was_waiting);
+  }
+  for (const std::string& need : needs) {
     if (plan.left.contains(need)) {
       wait_for(entry, need);
     }
     const auto end = end_below(plan.left, need);
     for (auto other = begin_below(plan.left, need); other != end; ++other) {
       wait_for(entry, *other);
+    }
+  }
+}
+
+// A version that has not run yet waits also for apps that are not in its deployment. Whether they
+// are there already is seen once the whole change is done (check_dependencies).
+void Core::wait_for_conditions(Entry& entry, bool was_waiting) {
+  const bool starts = entry.former || entry.held == 0 || was_waiting;
+  if (!starts || (entry.app.instances == 0 && !entry.app.global)) {
+    return;
+  }
+  for (const auto& [need, condition] : entry.app.conditions) {
+    wait_for(entry, need);
+    const auto end = end_below(apps_, need);
+    for (auto other = begin_below(apps_, need); other != end; ++other) {
+      wait_for(entry, other->first);
+    }
+  }
+}
+
+std::optional<Condition> Core::condition_on(const App& app, const std::string& other) {
+  std::optional<Condition> found;
+  for (const auto& [name, condition] : app.conditions) {
+    found = is_within(other, name) ? condition : found;  // the app itself comes after its groups
+  }
+  return found;
+}
+
+void Core::check_dependencies(Entry& entry) {
+  if (!entry.after.empty() && is_taking()) {
+    deferred_.insert(entry.app.name);
+    return;
+  }
+  entry.failed_dependency.clear();
+  const auto is_over_for = [&](const std::string& name) {
+    const auto other = apps_.find(name);
+    const auto condition = condition_on(entry.app, name);
+    if (!condition && entry.deployment.empty()) {
+      return true;  // the condition was removed
+    }
+    if (other == apps_.end() || other->second.removed) {
+      return condition.has_value();
+    }
+    if (condition && has_reached(other->second, *condition)) {
+      return true;
+    }
+    if (entry.failed_dependency.empty()) {
+      entry.failed_dependency = why_hopeless(other->second, condition);
+    }
+    return false;
+  };
+  if (std::erase_if(entry.after, is_over_for) != 0 && entry.after.empty()) {
+    store(entry);
+    wait_anew(entry);
+    hopeful_ = true;
+  }
+}
+
+void Core::notify_dependants(const std::string& app) {
+  const auto awaited = awaited_.find(app);
+  if (awaited == awaited_.end()) {
+    return;
+  }
+  const Entry& entry = apps_.at(app);
+  const bool may_fail = entry.app.keeps_result || !entry.failed_dependency.empty();
+  std::erase_if(awaited->second, [&](const std::string& name) {
+    const auto other = apps_.find(name);
+    if (other == apps_.end() || !other->second.after.contains(app)) {
+      return true;
+    }
+    if (may_fail || !other->second.failed_dependency.empty() ||
+        condition_on(other->second.app, app)) {
+      unsettled_.insert({name, 0});
+    }
+    return false;
+  });
+  if (awaited->second.empty()) {
+    awaited_.erase(awaited);
+  }
+}
+
+// Those that name a condition go by that instead.
+void Core::release_dependants(const std::string& app) {
+  const auto awaited = awaited_.extract(app);
+  for (const std::string& name : awaited.empty() ? std::set<std::string>() : awaited.mapped()) {
+    const auto other = apps_.find(name);
+    if (other == apps_.end() || !other->second.after.contains(app)) {
+      continue;
+    }
+    Entry& entry = other->second;
+    if (condition_on(entry.app, app)) {
+      awaited_[app].insert(name);
+      unsettled_.insert({name, 0});
+    } else if (entry.after.erase(app); entry.after.empty()) {
+      store(entry);
+      wait_anew(entry);
+      hopeful_ = hopeful_ || !entry.waiting.empty();
     }
   }
 }
@@ -276,8 +444,9 @@ void Core::take_up(const Lead& event, Effects& effects) {
   }
   take_up_intents(intents);
   for (auto& [name, entry] : apps_) {
-    std::erase_if(entry.after, [&, id = entry.deployment](const std::string& other) {
-      return id.empty() || !plans_.at(id).left.contains(other);
+    std::erase_if(entry.after, [this, &own = entry](const std::string& other) {
+      return !condition_on(own.app, other) &&
+             (own.deployment.empty() || !plans_.at(own.deployment).left.contains(other));
     });
     for (const std::string& other : entry.after) {
       awaited_[other].insert(name);
@@ -326,11 +495,15 @@ bool Core::is_there(Entry& entry) {
   const auto resting = entry.app.keeps != Keeps::volumes
                            ? 0
                            : std::count_if(entry.instances.begin(), entry.instances.end(), rests);
-  if (entry.removed || !entry.after.empty() || entry.former ||
+  if (entry.removed || !entry.after.empty() || entry.former || entry.discovers_until ||
       entry.instances.size() != entry.places.size() + static_cast<std::size_t>(resting)) {
     return false;
   }
   const auto is_done = [&entry](const Instance& instance) {
+    if (entry.app.keeps_result && (entry.app.completes || is_over(instance.phase))) {
+      return instance.phase == Phase::resting ||
+             (instance.phase == Phase::finished && instance.version == entry.app.version);
+    }
     return (is_good(entry, instance) && (instance.proven || entry.app.min_healthy == Duration())) ||
            instance.phase == Phase::resting ||
            (is_single_run(entry.app) && is_over(instance.phase));
@@ -372,15 +545,7 @@ void Core::there(const std::string& app, const std::string& id, Effects& effects
   Plan& plan = it->second;
   const std::size_t before = go_on(&plan);
   plan.left.erase(app);
-  const auto awaited = awaited_.extract(app);
-  for (const std::string& name : awaited.empty() ? std::set<std::string>() : awaited.mapped()) {
-    const auto other = apps_.find(name);
-    if (other != apps_.end() && other->second.after.erase(app) != 0 &&
-        other->second.after.empty()) {
-      store(other->second);
-      wait_anew(other->second);
-    }
-  }
+  release_dependants(app);
   if (plan.left.empty()) {
     effects.push_back(Progress{Progress::Kind::done, plan});
     effects.push_back(ErasePlan{next_document(), id});
@@ -399,17 +564,19 @@ void Core::give_up(const std::string& id, std::uint64_t request, Effects& effect
   plans_.erase(it);
   for (const std::string& name : plan.left) {
     Entry& entry = apps_.at(name);
-    awaited_.erase(name);
     entry.revision = ++revisions_;
     entry.deployment.clear();
     entry.on_hold = false;
     if (std::exchange(entry.canary_passed, false)) {
       store(entry);  // nobody has said that it goes on: the next deployment holds it again
     }
-    if (!entry.after.empty()) {
-      entry.after.clear();
+    const auto has_no_condition = [&entry](const std::string& other) {
+      return !condition_on(entry.app, other);
+    };
+    if (std::erase_if(entry.after, has_no_condition) != 0) {
       store(entry);
       wait_anew(entry);
+      hopeful_ = hopeful_ || !entry.waiting.empty();
     }
   }
   effects.push_back(ErasePlan{next_document(), id});

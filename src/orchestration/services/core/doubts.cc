@@ -36,7 +36,11 @@ void Core::on(const Subscribed& event, Effects& effects) {
   offered_ = false;
   refused_ = false;
   revived_.clear();
-  hopeful_ = hopeful_ || !guaranteed_.empty();  // a subscription has no roles of folders
+  hopeful_ =
+      hopeful_ || !guaranteed_.empty() || has_reserved_roles_;  // a subscription has no other roles
+  for (const std::string& name : globals_) {
+    discover_nodes(apps_.at(name), event.now);
+  }
   asked_ = "";
   swept_.clear();
   sweep_at_ = event.now + sweep_first;
@@ -75,6 +79,7 @@ void Core::on(const Disconnected& event, Effects& effects) {
 // A new master knows that the agent is lost, and not what ran there: it tells of no task.
 void Core::on(const AgentLost& event, Effects& effects) {
   machines_.lost(event.agent_id);
+  lose_node(event.agent_id);
   const auto agent = agents_.find(event.agent_id);
   if (agent != agents_.end()) {
     ask({agent->second.begin(), agent->second.end()}, event.now, effects);
@@ -158,6 +163,10 @@ void Core::surely_ended(const Update& event) {
   if (event.state == TaskState::lost && instance.home.empty()) {
     return;  // it may come back, and go on
   }
+  if (is_in_doubt(entry.app, instance)) {
+    end_doubt(entry, instance);
+    return;
+  }
   instance.lost_task.clear();
   mark(entry, instance.index);
   lost_.erase(lost);
@@ -215,12 +224,15 @@ bool Core::takes_back(const Update& event, Effects& effects) {
   // An older one is taken back where it may write to volumes: the next must not begin before it has
   // ended, which is seen to once it is known.
   const bool is_current =
-      instance.version == entry.app.version || ran(entry, instance).keeps == Keeps::volumes;
+      instance.version == entry.app.version || is_bound_to_home(ran(entry, instance));
   if (!instance.task_id.empty() || is_over(instance.phase) || entry.removed || !is_current ||
       instance.agent_id != event.agent_id) {
     return false;
   }
   instance.task_id = event.task_id;
+  if (instance.started_ms == 0 && event.state == TaskState::running) {
+    instance.started_ms = instance.staged_ms;  // records do not have it
+  }
   take_task(entry, instance);
   mark(entry, instance.index);
   set_phase(entry, instance, event.state == TaskState::running ? Phase::running : Phase::launching,

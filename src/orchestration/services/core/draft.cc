@@ -106,17 +106,24 @@ bool Draft::stays_in_its_deployment(const std::string& name) const {
 }
 
 void Draft::judge_app(std::size_t index) {
-  const App& app = change_.apps[index];
+  App& app = change_.apps[index];
+  const auto now = core_.apps_.find(app.name);
+  const bool exists = now != core_.apps_.end() && !now->second.removed;
+  if (app.global) {
+    app.instances = exists ? now->second.app.instances : 0;
+  }
   if (const auto wrong = validate(app)) {
     refuse(*wrong);
+  } else if (exists && app.global != now->second.app.global) {
+    refuse("the mode of /" + app.name + " cannot be changed: delete the app first");
   } else if (core_.unreadable_.contains(app.name)) {
     refuse("a newer release of Synod stored the app /" + app.name);
   } else if (const std::string why = core_.why_not_these_volumes(app); !why.empty()) {
     refuse(why);
   }
-  const auto now = core_.apps_.find(app.name);
   look_for_lock(app.name, now != core_.apps_.end() && runs_the_same(app, now->second.app) &&
-                              app.dependencies == now->second.app.dependencies);
+                              app.dependencies == now->second.app.dependencies &&
+                              app.conditions == now->second.app.conditions);
 }
 
 void Draft::judge_removed(std::size_t index) {
@@ -257,7 +264,7 @@ void Draft::plan_app(std::size_t index) {
     add(Action::Kind::scale, app.name);
   } else if (!runs_the_same(app, it->second.app)) {
     add(app.instances == 0 ? Action::Kind::scale : Action::Kind::restart, app.name);
-  } else if (app.instances != it->second.app.instances) {
+  } else if (app.instances != it->second.app.instances && !app.global) {
     add(Action::Kind::scale, app.name);
   } else if (const auto under_way = core_.plans_.find(it->second.deployment);
              under_way != core_.plans_.end()) {

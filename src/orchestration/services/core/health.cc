@@ -118,6 +118,17 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
   if (auto failure = failure_of(entry, census)) {
     return *failure;
   }
+  if (!entry.after.empty() && !entry.failed_dependency.empty()) {
+    return {census.ready == 0 ? HealthState::failed : HealthState::degraded,
+            {reasons::dependency_failed, entry.failed_dependency}};
+  }
+  if (!entry.beyond_quota.empty()) {
+    return {HealthState::degraded, {reasons::unschedulable, entry.beyond_quota.begin()->second}};
+  }
+  const bool discovers = entry.discovers_until && is_deploying(entry.status);
+  if (discovers || (entry.app.completes && census.ready != 0 && census.unready == 0)) {
+    return {HealthState::progressing, waiting_for(entry, census)};
+  }
   // A deployment ends a moment after its instances are ready, if they have no checks.
   const bool has_converged = census.stopping == 0 &&
                              census.counted + census.finished == census.desired &&
@@ -125,7 +136,9 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
   const bool is_changing =
       (is_deploying(entry.status) && !has_converged) || entry.former || !entry.after.empty();
   if (!is_changing && census.unready == 0) {
-    return census.desired == 0
+    return census.desired == 0 && entry.app.global
+               ? Health{HealthState::stopped, {reasons::no_matching_nodes, "no node matches"}}
+           : census.desired == 0
                ? Health{HealthState::stopped, {reasons::scaled_to_zero, "scaled to 0 instances"}}
            : census.finished == census.desired
                ? Health{HealthState::stopped, {reasons::completed, "all instances have completed"}}
@@ -211,6 +224,23 @@ Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
     text += !found.at(i) ? "" : (text.empty() ? "" : ", ") + texts.at(i);
   }
   const std::string name = instance_name(entry, instance);
+  if (is_in_doubt(entry.app, instance)) {
+    return {reasons::unschedulable, name + " may still run on " + instance.home_name +
+                                        ", which was lost, and is not started a second time"};
+  }
+  const auto node = entry.nodes.find(instance.index);
+  const std::string& only =
+      node == entry.nodes.end() ? entry.tried.required_agent : node->second.name;
+  if (!only.empty()) {
+    const std::string where = only + (app.colocated ? ", where its group runs" : "");
+    return text.empty()
+               ? Cause{reasons::waiting_for_offer, name + " is waiting for capacity on " + where}
+               : Cause{reasons::unschedulable,
+                       name + " cannot be placed on " + where + ": " + text};
+  }
+  if (!uses_unreserved(app)) {
+    text += text.empty() ? "" : " reserved for the role " + reserved_role(app);
+  }
   return text.empty()
              ? Cause{reasons::waiting_for_offer, name + " is waiting for a node with capacity"}
              : Cause{reasons::unschedulable, name + " cannot be placed: " + text};
@@ -240,15 +270,28 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
   }
   if (!entry.after.empty()) {
     const std::size_t others = entry.after.size() - 1;
+    const auto condition = Core::condition_on(entry.app, *entry.after.begin());
+    const char* goal = others != 0                         ? " to be ready"
+                       : condition == Condition::completed ? " to complete"
+                       : condition == Condition::started   ? " to start"
+                                                           : " to be ready";
     return {reasons::waiting_for_dependency,
             "waiting for " + *entry.after.begin() +
-                (others == 0 ? "" : " and " + std::to_string(others) + " more") + " to be ready"};
+                (others == 0 ? "" : " and " + std::to_string(others) + " more") + goal};
   }
   if (auto cause = unready_cause(entry, census)) {
     return *cause;
   }
   if (share) {
     return canary_cause(entry, *share);
+  }
+  if (entry.app.completes && census.ready != 0 && !entry.former) {
+    return {reasons::running_to_completion,
+            std::to_string(census.finished) + " of " + std::to_string(census.desired) +
+                " instances completed, " + std::to_string(census.ready) + " running"};
+  }
+  if (entry.discovers_until && census.desired == 0) {
+    return {reasons::starting, "looking for matching nodes"};
   }
   const std::string progress = progress_text(entry, census);
   if (census.unready == 0 && census.counted < census.updated &&

@@ -36,8 +36,16 @@ bool has_task(Phase phase) {
 // An instance that is stopped returns to its named volumes. Only one that is stopped while it waits
 // for their agent gives them up.
 bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
+  const bool waits = !instance.lost_task.empty() || instance.phase == Phase::waiting;
   return entry.app.keeps == Keeps::volumes && !entry.removed && !instance.home.empty() &&
-         !is_next(instance.index) && instance.lost_task.empty() && instance.phase != Phase::waiting;
+         !is_next(instance.index) && (!waits || entry.app.global);
+}
+
+// Its result is that of an older version, and the current one may run now.
+bool has_outdated_result(const Core::Entry& entry, const Instance& instance) {
+  return is_over(instance.phase) && instance.version != entry.app.version && entry.after.empty() &&
+         entry.app.keeps_result && !is_next(instance.index) &&
+         !entry.instances.contains(instance.index + next_place) && !Core::canary_share(entry);
 }
 
 }  // namespace
@@ -83,6 +91,11 @@ void Core::watch(Entry& entry, Instance& instance) {
       instance.phase == Phase::leaving || instance.phase == Phase::stopping ||
       (instance.phase == Phase::resting && entry.removed)) {
     instance.alarm = instance.until;
+  } else if (instance.phase == Phase::waiting && entry.app.global) {
+    const auto node = entry.nodes.find(instance.index);
+    if (node != entry.nodes.end()) {
+      instance.alarm = std::max(instance.since, node->second.offered_at) + node_patience;
+    }
   } else if (instance.phase == Phase::waiting && is_next(instance.index) &&
              demands_ports(entry.app)) {
     instance.alarm = instance.since + port_patience;
@@ -92,7 +105,7 @@ void Core::watch(Entry& entry, Instance& instance) {
     instance.alarm = instance.since + elsewhere_patience;
   } else if (instance.phase == Phase::running) {
     instance.alarm = proof_due(entry, instance).value_or(Instant::max());
-    if (instance.failures > 0) {
+    if (instance.failures > 0 && !entry.app.completes) {
       instance.alarm =
           std::min(instance.alarm, instance.since + recovers_after(entry.app, instance.failures));
     }
@@ -120,7 +133,7 @@ void Core::ran_until(Entry& entry, Instance& instance, Instant now) {
   if (const auto due = proof_due(entry, instance); due && *due <= now) {
     instance.proven = true;
   }
-  if (instance.failures > 0 &&
+  if (instance.failures > 0 && !entry.app.completes &&
       now - instance.since >= recovers_after(entry.app, instance.failures)) {
     instance.failures = 0;
     machines_.recovered(instance.agent_id, entry.app.name);
@@ -143,12 +156,29 @@ void Core::take_task(Entry& entry, Instance& instance) {
   tasks_[instance.task_id] = {entry.app.name, instance.index};
   agents_[instance.agent_id].insert(instance.task_id);
   ++entry.tasks_on[instance.agent_id];
+  if (is_in_doubt(entry.app, instance)) {
+    instance.home.clear();  // its task is back
+  }
   lost_.erase(instance.lost_task);
   instance.lost_task.clear();
+  const App& app = ran(entry, instance);
+  for (const Port& port : app.ports) {
+    if (holds_published(port, app)) {
+      Port& held = published_[instance.host][instance.task_id].emplace_back(port);
+      held.outside = demanded_port(app, port);
+    }
+  }
 }
 
 // Where it was stays known, for people and for one that comes back.
 void Core::drop_task(Entry& entry, Instance& instance) {
+  if (const auto host = published_.find(instance.host);
+      host != published_.end() && host->second.erase(instance.task_id) != 0) {
+    hopeful_ = true;  // another one may wait for its ports
+    if (host->second.empty()) {
+      published_.erase(host);
+    }
+  }
   tasks_.erase(instance.task_id);
   untold_.erase(instance.task_id);
   unanswered_.erase(instance.task_id);
@@ -208,6 +238,10 @@ bool Core::settle(Entry& entry, Instant now, Effects& effects) {
   if (std::exchange(entry.is_unseen, false)) {
     wait_anew(entry);
   }
+  if (entry.discovers_until && *entry.discovers_until <= now) {
+    entry.discovers_until = subscribed_ ? std::nullopt : std::optional(Instant::max());
+  }
+  check_dependencies(entry);
   while (!unsettled_.empty() && unsettled_.begin()->first == name) {
     if (work_left_ <= 0) {
       return false;
@@ -229,6 +263,7 @@ bool Core::settle(Entry& entry, Instant now, Effects& effects) {
   }
   look_at_progress(name, effects);
   update_status(entry, now, effects);
+  notify_dependants(name);
   entry.revision = ++revisions_;
   return true;
 }
@@ -286,6 +321,9 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
     } else {
       erase(entry, instance.index);
     }
+  } else if (has_outdated_result(entry, instance)) {
+    instance.failures = instance.losses = 0;
+    set_phase(entry, instance, Phase::waiting, now);
   } else if (is_next(instance.index) && outdated && instance.task_id.empty()) {
     // How another version has fared says nothing of this one.
     instance.failures = 0;
@@ -375,7 +413,7 @@ bool Core::waits_for_record(const Update& event) {
 void Core::on(const Update& event, Effects& effects) {
   unanswered_.erase(event.task_id);
   const bool ran_before = untold_.erase(event.task_id) != 0 && event.uuid.empty();
-  const auto [entry, instance] = find_task(event.task_id);
+  auto [entry, instance] = find_task(event.task_id);
   if (instance == nullptr && waits_for_record(event)) {
     return;
   }
@@ -398,10 +436,12 @@ void Core::on(const Update& event, Effects& effects) {
     instance->home_is_new = false;  // also if it is to end by now: it may have written
     machines_.began(instance->agent_id, entry->app.name);
     // A single run that was late has been, after all.
-    instance->ends_for_good |= instance->is_late && entry->app.restart == RestartPolicy::never;
+    instance->ends_for_good |=
+        instance->is_late && entry->app.restart == RestartPolicy::never && !is_service(entry->app);
   }
   if (instance == nullptr) {
     found_stray(event, effects);
+    std::tie(entry, instance) = find_task(event.task_id);  // if it was taken back
   } else if (event.state == TaskState::running && instance->phase == Phase::launching) {
     instance->losses = 0;
     // Whoever answers for one of the leader before does not say since when it runs.
@@ -493,8 +533,9 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   const bool is_timed = asked && instance.started_ms != 0 && event.at_ms > instance.started_ms;
   const Duration lived =
       is_timed ? Duration::millis(event.at_ms - instance.started_ms) : event.now - instance.since;
-  const bool recovered =
-      instance.phase == Phase::running && lived >= recovers_after(entry.app, instance.failures);
+  // Each attempt to complete counts, however long it took.
+  const bool recovered = instance.phase == Phase::running && !entry.app.completes &&
+                         lived >= recovers_after(entry.app, instance.failures);
   // Whoever ends a machine ends what runs there: that is no failure of the app. Its own checks end
   // it in the same way, and that is one.
   const bool by_others = event.state == TaskState::killed && instance.healthy != false;
@@ -527,7 +568,13 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
     set_phase(entry, instance, Phase::failed, event.now);
     return;
   }
-  const bool moves = event.drained && entry.app.restart == RestartPolicy::always;
+  const bool succeeded = event.state == TaskState::finished && entry.app.completes;
+  if (entry.app.global && (event.agent_gone || event.drained) && !succeeded) {
+    drop_node(entry, instance.index);
+  }
+  const bool by_machine =
+      event.drained || (event.agent_restarted && entry.app.restart == RestartPolicy::never);
+  const bool moves = by_machine && is_service(entry.app);
   const bool elsewhere = event.never_began && instance.losses <= elsewhere_tries_max &&
                          instance.home.empty() && machines_.has_other(entry.app.name, event.now);
   if (asked && !event.agent_gone && !entry.places.contains(instance.index) &&
@@ -540,13 +587,21 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
     begin_anew(entry, instance, event, asked, moves);
     return;
   }
+  ended_by_itself(entry, instance, event, recovered, by_others, effects);
+}
+
+// The restart policy decides.
+void Core::ended_by_itself(Entry& entry, Instance& instance, const Update& event, bool recovered,
+                           bool by_others, Effects& effects) {
   if (recovered) {
     instance.failures = 0;
   }
   const bool success = event.state == TaskState::finished;
   if (entry.app.restart == RestartPolicy::never ||
       (success && entry.app.restart == RestartPolicy::on_failure)) {
-    set_phase(entry, instance, success ? Phase::finished : Phase::failed, event.now);
+    // One that exits beside the instance that it was to replace has not replaced it.
+    const bool is_done = success && !(entry.app.keeps_result && is_next(instance.index));
+    set_phase(entry, instance, is_done ? Phase::finished : Phase::failed, event.now);
     return;
   }
   instance.failures += by_others && entry.app.restarts_max > 0 ? 0 : 1;
@@ -570,6 +625,11 @@ void Core::blame(const Entry& entry, const Instance& instance, const Update& eve
 void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, bool asked,
                       bool moves) {
   set_phase(entry, instance, Phase::waiting, event.now);
+  if (entry.app.stable_identity && event.agent_gone && instance.home.empty()) {
+    instance.home = instance.agent_id;  // until it is sure that its task has ended (end_doubt)
+    instance.home_name = instance.agent_name;
+    store(entry);
+  }
   // Also of one that was asked to end, if it has volumes: it may not have heard that.
   const bool writes_on = !instance.home.empty() && event.agent_gone;
   // One with volumes that nobody has seen run has written nothing: whatever comes back is ended.
@@ -582,8 +642,9 @@ void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, boo
   // A task that stops by itself is never replaced sooner, whoever asked for it.
   const Duration stopped_after = std::max(
       self_stop_time(entry.app), entry.former ? self_stop_time(*entry.former) : Duration());
-  const Duration replaced_after =
-      std::max(stopped_after, asked || moves ? Duration() : entry.app.replaced_after);
+  const bool waits_at_home = is_in_doubt(entry.app, instance) && entry.app.replaced_after == never;
+  const Duration replaced_after = std::max(
+      stopped_after, asked || moves || waits_at_home ? Duration() : entry.app.replaced_after);
   if ((asked || moves) && (!event.agent_gone || replaced_after == Duration())) {
     return;
   }
@@ -599,6 +660,16 @@ void Core::begin_anew(Entry& entry, Instance& instance, const Update& event, boo
     instance.until = event.now + pause_after(entry.app, instance.losses - 1);
     watch(entry, instance);
   }
+}
+
+// The task that was lost with its agent runs no more: the instance may start anywhere.
+void Core::end_doubt(Entry& entry, Instance& instance) {
+  lost_.erase(std::exchange(instance.lost_task, ""));
+  instance.home.clear();
+  mark(entry, instance.index);
+  store(entry);
+  unsettled_.insert({entry.app.name, instance.index});
+  hopeful_ = true;
 }
 
 Duration Core::patience_with(const App& app, const Instance& instance) {
@@ -659,6 +730,10 @@ std::string Core::check() const {
   for (const auto& [name, entry] : apps_) {
     if (entry.waiting.empty() == hungry_.contains(name)) {
       return "index of hungry apps: " + name;
+    }
+    if (entry.nodes.size() != entry.place_on.size() ||
+        (entry.app.global && !entry.removed && entry.app.instances != entry.nodes.size())) {
+      return "I9 the places of " + name + " are not its agents";
     }
     for (const auto& [index, instance] : entry.instances) {
       const std::string who = display_name(entry.app, instance);

@@ -65,6 +65,20 @@ void count_all(const Core::Entry& entry, const App& app, InLine* in_line) {
   }
 }
 
+// It stays without a task while it waits for its dependencies.
+bool is_held_back(const Core::Entry& entry) {
+  return !entry.after.empty() && (entry.app.completes || (entry.app.global && !entry.former));
+}
+
+// Named volumes belong to an agent: two instances there would share them.
+bool has_others_volumes(const Core::Entry& entry, const Instance& instance, const Offer& offer) {
+  const bool has_named = entry.app.keeps == Keeps::volumes && entry.app.volumes.empty();
+  return entry.app.stable_identity && has_named && instance.home.empty() &&
+         (entry.tasks_on.contains(offer.agent_id) ||
+          std::ranges::any_of(entry.instances,
+                              [&](const auto& one) { return one.second.home == offer.agent_id; }));
+}
+
 // What came since the last round began is one with it: so the load is spread over more machines.
 Round& next_round(const std::string& folder, std::deque<Round>* rounds) {
   for (auto it = rounds->rbegin(); it != rounds->rend() && !it->is_open; ++it) {
@@ -84,6 +98,7 @@ void Core::on(const Offers& event, Effects& effects) {
   refused_ = true;
   for (const Offer& offer : event.offers) {
     machines_.offered(offer);
+    follow_nodes(offer, event.now);
     Round& round = next_round(offer.folder, &rounds_);
     round.at_ms = event.at_ms;
     round.waits_max = queued_;
@@ -200,8 +215,8 @@ void Core::join(Round* round, Instant now, Reconcile* asked) {
   InLine in_line;
   in_line.app = round->joined;
   in_line.looked_at = next_waiting(entry, 0, *round);
-  const bool is_for_others = !round->folder.empty() && guarantee_for(entry) != round->folder;
-  if (in_line.looked_at == 0 || is_for_others || !waits_for_quota(entry).empty()) {
+  if (in_line.looked_at == 0 || !takes_offers_of(entry, round->folder) || is_held_back(entry) ||
+      !waits_for_quota(entry).empty()) {
     return;
   }
   in_line.takes_any =
@@ -210,10 +225,78 @@ void Core::join(Round* round, Instant now, Reconcile* asked) {
         return now - entry.instances.at(index).since >= elsewhere_patience;
       });
   entry.in_line = true;
-  if (entry.app.keeps == Keeps::volumes) {
+  if (is_bound_to_home(entry.app)) {
     ask_at_home(entry, *round, asked);
   }
   take_turn(round, std::move(in_line), now);
+}
+
+// `role`: of the offers; "": the scheduler's own.
+bool Core::takes_offers_of(const Entry& entry, const std::string& role) const {
+  const auto takes = [&](const App& app) {
+    return (!role.empty() && role == reserved_role(app)) ||
+           (uses_unreserved(app) && (role.empty() || role == guarantee_for(entry)));
+  };
+  return takes(entry.app) || (entry.former && takes(*entry.former));
+}
+
+// Of colocated apps the agent that has volumes of theirs; else one on which they run and may stay.
+Node Core::required_agent(const Entry& entry, const Instance& instance) const {
+  if (entry.app.global) {
+    const auto node = entry.nodes.find(instance.index);
+    return node == entry.nodes.end() ? Node{"-", "-"} : node->second;  // it is about to be erased
+  }
+  Node found;
+  if (!definition(entry, instance.index).colocated || !instance.home.empty()) {
+    return found;
+  }
+  const std::string group = group_of(entry.app.name);
+  for (auto it = begin_below(apps_, group), last = end_below(apps_, group); it != last; ++it) {
+    const Entry& other = it->second;
+    if (!other.app.colocated || other.removed || group_of(it->first) != group) {
+      continue;
+    }
+    for (const auto& [index, one] : other.instances) {
+      if (!one.home.empty() && other.app.keeps == Keeps::volumes) {
+        return {one.home, one.home_name};
+      }
+      // An old version whose constraints were others says nothing about the group's new agent.
+      const App& runs = ran(other, one);
+      const bool stays =
+          !one.must_move && runs.colocated && runs.constraints == other.app.constraints;
+      if (found.agent_id.empty() && !one.task_id.empty() && stays) {
+        found = {one.agent_id, one.agent_name};
+      }
+    }
+  }
+  return found;
+}
+
+// Offers do not say who holds a port that is none of their resources, so our own tasks are asked.
+bool Core::has_published_ports_free(const App& app, const Offer& offer) const {
+  static const std::map<std::string, std::vector<Port>> nobody;
+  const auto host = published_.find(offer.host);
+  const auto& holders = host == published_.end() ? nobody : host->second;
+  const auto agent = agents_.find(offer.agent_id);
+  for (Port wanted : app.ports) {
+    if (!holds_published(wanted, app)) {
+      continue;
+    }
+    wanted.outside = demanded_port(app, wanted);
+    const auto holds_it = [&](const auto& holder) {
+      return std::ranges::any_of(holder.second,
+                                 [&](const Port& port) { return collide(port, wanted); });
+    };
+    const auto was_offered_it = [&](const std::string& task) {
+      return !holders.contains(task) &&
+             std::ranges::count(look_up(task).second->ports, wanted.outside) != 0;
+    };
+    if (std::ranges::any_of(holders, holds_it) ||
+        (agent != agents_.end() && std::ranges::any_of(agent->second, was_offered_it))) {
+      return false;
+    }
+  }
+  return true;
 }
 
 // An agent that was given up offers room again, and may still run what writes to the volumes there:
@@ -239,6 +322,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
   if (in_line.looked_at != 0) {
     const App& app = definition(entry, in_line.looked_at);
     count_all(entry, app, &in_line);
+    in_line.required = required_agent(entry, entry.instances.at(in_line.looked_at));
     const std::size_t best = best_room(entry, in_line, round, now);
     if (best != round->rooms.size()) {
       Instance& instance = entry.instances.at(in_line.looked_at);
@@ -251,7 +335,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     }
     // Where one fits nowhere the others do not either, but for those that have their volumes
     // elsewhere.
-    bool goes_on = best != round->rooms.size() || app.keeps == Keeps::volumes;
+    bool goes_on = best != round->rooms.size() || is_bound_to_home(app) || app.global;
     if (best != round->rooms.size() && ++in_line.begun == begun_max) {
       goes_on = false;
       hopeful_ = true;  // the others have the next round
@@ -269,6 +353,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
   in_line.looked_at = next_waiting(entry, 0, *round);
   if (in_line.looked_at != 0) {
     count_all(entry, definition(entry, in_line.looked_at), &in_line);
+    in_line.required = required_agent(entry, entry.instances.at(in_line.looked_at));
     note_misfits(entry, in_line, round);
   }
 }
@@ -278,7 +363,13 @@ std::optional<Misfit> Core::misfit(const Entry& entry, const InLine& in_line, co
   const Instance& instance = entry.instances.at(in_line.looked_at);
   const App& app = definition(entry, in_line.looked_at);
   const bool is_home = instance.home.empty() || instance.home == offer.agent_id;
-  if (app.keeps == Keeps::volumes && (!is_home || !instance.lost_task.empty())) {
+  const bool is_required =
+      in_line.required.agent_id.empty() || in_line.required.agent_id == offer.agent_id;
+  // Without a home a lost task is one that its agent has reported as ended.
+  const bool may_run =
+      !instance.lost_task.empty() && (app.keeps == Keeps::volumes || !instance.home.empty());
+  if (!is_required || (is_bound_to_home(app) && (!is_home || may_run)) ||
+      has_others_volumes(entry, instance, offer)) {
     return Misfit::constraint;
   }
   const Kept own = kept_for(offer, app, instance);
@@ -294,7 +385,10 @@ std::optional<Misfit> Core::misfit(const Entry& entry, const InLine& in_line, co
       return Misfit::constraint;
     }
   }
-  return space.misses(app, own, matches_);
+  const auto missing = space.misses(app, own, matches_);
+  return missing || !demands_ports(app) || has_published_ports_free(app, offer)
+             ? missing
+             : std::optional(Misfit::ports);
 }
 
 // An agent on which it has not just failed; of these the one with the fewest tasks of the app, then
@@ -305,6 +399,14 @@ std::size_t Core::best_room(const Entry& entry, const InLine& in_line, Round* ro
   if (need && std::any_of(round->hopeless.begin(), round->hopeless.end(),
                           [&](const Need& other) { return need->is_at_least(other); })) {
     return rooms.size();
+  }
+  if (!in_line.required.agent_id.empty()) {
+    const auto [first, last] = round->by_agent.equal_range(in_line.required.agent_id);
+    const auto fits = std::find_if(first, last, [&](const auto& one) {
+      return round->order.contains(round->rank(one.second)) &&
+             !misfit(entry, in_line, *rooms[one.second].offer, rooms[one.second].left);
+    });
+    return fits == last ? rooms.size() : fits->second;
   }
   const bool stays = !entry.instances.at(in_line.looked_at).home.empty();
   std::size_t found = rooms.size();
@@ -346,7 +448,13 @@ void Core::note_misfits(Entry& entry, const InLine& in_line, Round* round) {
   if (!need || !round->told || round->told->need != *need || round->told->before != tried.agents) {
     Told told{need.value_or(Need()), tried.agents, {}};
     Tried::Agents agents = tried.last();
+    const std::string& required = in_line.required.agent_id;
+    std::erase_if(agents,
+                  [&](const auto& one) { return !required.empty() && one.first != required; });
     for (const Room& room : round->rooms) {
+      if (!required.empty() && room.offer->agent_id != required) {
+        continue;
+      }
       const auto why = misfit(entry, in_line, *room.offer, room.whole);
       --work_left_;
       ++told.tried.processed;
@@ -371,6 +479,7 @@ void Core::note_misfits(Entry& entry, const InLine& in_line, Round* round) {
     tried.why[i] += told.why[i];
   }
   tried.agents = told.agents;
+  tried.required_agent = in_line.required.name;
   if (!need) {
     round->told.reset();
   }
@@ -485,9 +594,11 @@ void Core::launch(const Pending& pending, Instant now, Effects& effects) {
       group = accept.apps.insert(group, AppLaunch{app, {}});
     }
     const auto own = pending.kept.find(task);
-    group->tasks.push_back(
-        TaskLaunch{task, app.name + "." + std::to_string(place), place, instance->ports,
-                   own == pending.kept.end() ? Kept() : own->second, instance->generation});
+    group->tasks.push_back(TaskLaunch{
+        task, app.name + "." + std::to_string(place), place, instance->ports,
+        own == pending.kept.end() ? Kept() : own->second, instance->generation,
+        instance->allotment.unoffered, instance->allotment.reserved, instance->allotment.disks});
+    instance->allotment = {};
   }
   if (accept.apps.empty()) {
     effects.push_back(Decline{pending.offer_id, Duration()});
@@ -566,7 +677,7 @@ void Core::want_offers(Effects& effects) {
   if (!subscribed_ || !rounds_.empty()) {
     return;
   }
-  if (hungry_.empty() && releasing_.empty() && wiping_.empty()) {
+  if (hungry_.empty() && releasing_.empty() && wiping_.empty() && globals_.empty()) {
     hopeful_ = false;
     if (!suppressed_ && offered_) {
       effects.push_back(Suppress{});

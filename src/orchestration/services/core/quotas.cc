@@ -159,6 +159,14 @@ std::set<std::string> Core::guarantees_wanted() const {
       folders.insert(std::move(folder));
     }
   }
+  if (has_reserved_roles_) {
+    for (const auto* names : {&hungry_, &globals_}) {
+      for (const std::string& name : *names) {
+        folders.insert(reserved_role(apps_.at(name).app));
+      }
+    }
+    folders.erase("");
+  }
   return folders;
 }
 

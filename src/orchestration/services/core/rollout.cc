@@ -4,6 +4,8 @@
 // old one is ended, and it takes the place. How many may run more, and how many may serve less, the
 // app says; where nothing more may run, places are changed in turn.
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 #include "orchestration/services/core/core.h"
@@ -36,6 +38,9 @@ bool waits_for_port(const Core::Entry& entry, const Instance& next, const Instan
 
 // One of the new version counts once it has proven itself.
 bool serves(const Core::Entry& entry, const Instance& instance) {
+  if (instance.phase == Phase::finished && entry.app.keeps_result) {
+    return instance.version == entry.app.version;  // or it would hold up the other places for good
+  }
   return instance.version == entry.app.version ? instance.phase == Phase::running && instance.proven
                                                : Core::is_good(entry, instance);
 }
@@ -61,6 +66,9 @@ Serving count_serving(const Core::Entry& entry) {
 }  // namespace
 
 bool runs_the_same(App a, const App& b) {
+  if (reserved_role(a) != reserved_role(b) || uses_unreserved(a) != uses_unreserved(b)) {
+    return false;
+  }
   a.version = b.version;
   a.changed_ms = b.changed_ms;
   a.configured_ms = b.configured_ms;
@@ -69,6 +77,10 @@ bool runs_the_same(App a, const App& b) {
   a.keeps_all_output = b.keeps_all_output;
   a.instances = b.instances;
   a.dependencies = b.dependencies;
+  a.conditions = b.conditions;
+  a.keeps_result = b.keeps_result;
+  a.completes = b.completes;
+  a.stops_first = b.stops_first;
   a.role = b.role;
   a.accepted_roles = b.accepted_roles;
   a.serving_min_milli = b.serving_min_milli;
@@ -123,6 +135,9 @@ bool Core::is_good(const Entry& entry, const Instance& instance) {
 void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   const App before = std::exchange(entry.app, app);
   const bool is_new = before.version == 0 || entry.removed;
+  if (app.global) {
+    entry.app.instances = static_cast<std::uint32_t>(entry.nodes.size());
+  }
   entry.app.version = before.version;
   entry.app.changed_ms = before.changed_ms;
   entry.app.configured_ms = before.configured_ms;
@@ -134,7 +149,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   }
   entry.app.changed_ms = event.at_ms;
   entry.app.changed_by = event.by;
-  if (is_new || app.instances != before.instances) {
+  if (is_new || entry.app.instances != before.instances) {
     entry.app.scaled_ms = event.at_ms;
   }
   if (!is_new && runs_the_same(app, before)) {
@@ -157,9 +172,9 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   }
 }
 
-// What has its volumes there ends with the drain, and waits.
+// What has its volumes there ends with the drain, and waits. A global app serves until then.
 bool Core::leaves(const Entry& entry, const std::string& agent_id) {
-  return !entry.removed && entry.app.restart == RestartPolicy::always &&
+  return !entry.removed && is_service(entry.app) && !entry.app.global &&
          entry.app.keeps != Keeps::volumes && entry.tasks_on.contains(agent_id);
 }
 
@@ -268,9 +283,10 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
   const auto wanted = static_cast<std::uint32_t>(entry.places.size());
   auto [serving, twice] = count_serving(entry);
   const std::uint32_t one_less = wanted == 0 ? 0 : wanted - 1;
-  const bool in_turn = entry.app.keeps != Keeps::nothing || entry.former->keeps != Keeps::nothing;
+  const bool in_turn = replaces_in_turn(entry.app) || entry.former->keeps != Keeps::nothing ||
+                       entry.former->stable_identity;
   std::uint32_t serving_min = part_of(wanted, entry.app.serving_min_milli, true);
-  serving_min = in_turn ? std::min(serving_min, one_less) : serving_min;
+  serving_min = entry.app.completes ? 0 : in_turn ? std::min(serving_min, one_less) : serving_min;
   std::uint32_t most = wanted + part_of(wanted, entry.app.surplus_max_milli, false);
   if (most == serving_min) {
     ++most;  // else nothing could ever change
@@ -322,6 +338,102 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
     store(entry);
     effects.push_back(Note{entry.app.name, 0, "changed", "the rolling update is complete", "", ""});
   }
+}
+
+// --- a change that comes while another one is rolled out
+//
+// Three versions and more may then run. Whichever serves in a place is the one to be replaced
+// there, also if it came as the next one and the place is not yet its own (I6).
+
+// Of what the leader before has left nobody knows until a master tells.
+bool Core::may_serve(const Entry& entry, const Instance& instance) const {
+  return is_good(entry, instance) || untold_.contains(instance.task_id);
+}
+
+// In how many places each version that is not wanted serves.
+std::map<std::uint64_t, std::uint32_t> Core::places_served(const Entry& entry) const {
+  std::map<std::uint64_t, std::uint32_t> served;
+  for (const auto& [index, instance] : entry.instances) {
+    const auto own = entry.instances.find(place_of(index));
+    const bool is_spare =
+        is_next(index) && own != entry.instances.end() && is_good(entry, own->second);
+    if (instance.version != entry.app.version && !is_spare && may_serve(entry, instance)) {
+      ++served[instance.version];
+    }
+  }
+  return served;
+}
+
+// `before` was being rolled out, and the app has a newer version now. The former one, which starts
+// again in a place that waits and which a trial goes back to, is the one that serves most.
+void Core::overtake(Entry& entry, const App& before) const {
+  entry.overtaken.emplace(before.version, before);
+  std::map<std::uint64_t, std::uint32_t> served = places_served(entry);
+  for (auto& [version, app] : entry.overtaken) {
+    if (served[version] > served[entry.former->version]) {
+      entry.overtaken.emplace(entry.former->version, *entry.former);
+      entry.former = app;
+    }
+  }
+  std::set<std::uint64_t> running;
+  for (const auto& [index, instance] : entry.instances) {
+    running.insert(instance.version);
+  }
+  running.erase(entry.former->version);
+  std::erase_if(entry.overtaken, [&](const auto& one) { return !running.contains(one.first); });
+}
+
+// If the app is again what it was, what still runs of that stays. Where another version has taken
+// over, the way back is a change like any other, but needs no trial.
+void Core::go_back(Entry& entry, const App& before) const {
+  entry.overtaken.emplace(before.version, before);
+  bool is_back = runs_the_same(entry.app, *entry.former);
+  std::set<std::uint64_t> same;  // compared once each: an app may be large, and its instances many
+  if (is_back) {
+    same.insert(entry.former->version);
+  }
+  for (const auto& [version, app] : entry.overtaken) {
+    if (runs_the_same(entry.app, app)) {
+      same.insert(version);
+    }
+  }
+  for (auto& [index, instance] : entry.instances) {
+    if (same.contains(instance.version) && !instance.must_move) {
+      instance.proven = is_good(entry, instance);
+      instance.version = entry.app.version;
+      mark(entry, index);
+      is_back = is_back || (instance.proven && !is_next(index));
+    }
+  }
+  if (is_back && places_served(entry).empty()) {
+    entry.former.reset();
+    entry.overtaken.clear();
+    return;
+  }
+  entry.canary_step = is_back ? without_canary : entry.canary_step;
+  overtake(entry, before);
+}
+
+// Whether a next instance that is not wanted any more has to stay, since its place has nothing else
+// that serves. It is then the place's own, and the one that was so ends beside it.
+bool Core::stands_in(Entry& entry, Instance& next) {
+  const std::uint32_t place = place_of(next.index);
+  const auto own = entry.instances.find(place);
+  if (!is_next(next.index) || !entry.former || !entry.places.contains(place) ||
+      own == entry.instances.end() || is_good(entry, own->second) || !may_serve(entry, next)) {
+    return false;
+  }
+  if (untold_.contains(next.task_id) || untold_.contains(own->second.task_id)) {
+    return true;  // it is looked at again when a master has told
+  }
+  if (own->second.task_id.empty()) {
+    take_place(entry, place);
+    return true;
+  }
+  auto ending = take_out(entry, place);
+  put_in(entry, take_out(entry, next.index), place);
+  put_in(entry, std::move(ending), place + next_place);
+  return true;
 }
 
 }  // namespace synod::services::core

@@ -110,11 +110,19 @@ void supersede(Core::Entry& entry, const App& before, const Deploy& event) {
   }
 }
 
+Cause success_of(const Core::Entry& entry, const Census& census) {
+  const std::string of_all = " of " + std::to_string(census.desired) + " instances ";
+  return entry.app.keeps_result && census.finished != 0 && census.updated == 0
+             ? Cause{reasons::completed, std::to_string(census.finished) + of_all + "completed"}
+             : Cause{reasons::ready, std::to_string(census.updated) + of_all + "ready"};
+}
+
 // Whether the deployment is responsible for the time that passes.
 bool counts_towards_deadline(const Core::Entry& entry, const Census& census) {
   const bool in_canary_step = Core::canary_share(entry) && entry.canary_since;
   const bool only_stops = census.stopping != 0 && census.unready == 0;
-  return !entry.removed && !entry.on_hold && entry.after.empty() && !in_canary_step &&
+  const bool works = entry.app.completes && census.unready == 0;
+  return !entry.removed && !entry.on_hold && entry.after.empty() && !in_canary_step && !works &&
          census.pulling == nullptr && !only_stops;
 }
 
@@ -316,16 +324,26 @@ std::optional<Instant> Core::assess_deployment(Entry& entry, const Census& censu
   if (census.gave_up != nullptr && census.gave_up->version == entry.app.version) {
     return fail_deployment(entry, health_of(entry, census).cause, now, effects);
   }
+  if (!entry.after.empty() && !entry.failed_dependency.empty() &&
+      !deferred_.contains(entry.app.name)) {
+    // Its own version has not run: it is neither marked nor rolled back.
+    effects.push_back(Note{entry.app.name, 0, "deployment_failed",
+                           "deployment failed: " + entry.failed_dependency, "", ""});
+    end_deployments(entry, DeploymentState::failed,
+                    {reasons::dependency_failed, shortened(entry.failed_dependency)}, wall_ms(now));
+    return std::nullopt;
+  }
   const bool loops = census.sound < census.ready && entry.status.deployments.back().failure;
   if (!loops && is_there(entry)) {
     const Instant settled = census.last_start + unchecked_start_time;
     if (census.updated != 0 && !has_checks(entry.app) && now < settled) {
       return settled;
     }
-    end_deployments(entry, DeploymentState::succeeded,
-                    {reasons::ready, std::to_string(census.updated) + " of " +
-                                         std::to_string(census.desired) + " instances ready"},
-                    wall_ms(now));
+    if (!entry.beyond_quota.empty()) {
+      end_deployments(entry, DeploymentState::failed, health_of(entry, census).cause, wall_ms(now));
+      return std::nullopt;
+    }
+    end_deployments(entry, DeploymentState::succeeded, success_of(entry, census), wall_ms(now));
     if (census.updated != 0 && census.sound == census.ready) {
       mark_stable(entry, wall_ms(now));
     }

@@ -39,6 +39,18 @@ bool demands_ports(const App& app) {
                      [&app](const Port& port) { return demanded_port(app, port) != 0; });
 }
 
+bool collide(const Port& a, const Port& b) {
+  const auto both = [&](const char* protocol) {
+    return a.protocol.find(protocol) != std::string::npos &&
+           b.protocol.find(protocol) != std::string::npos;
+  };
+  const auto is_any = [](const Port& port) {
+    return port.host_ip.empty() || port.host_ip == "0.0.0.0";
+  };
+  return a.outside != 0 && a.outside == b.outside && (both("tcp") || both("udp")) &&
+         (is_any(a) || is_any(b) || a.host_ip == b.host_ip);
+}
+
 const char* to_string(Condition condition) {
   return condition == Condition::started   ? "started"
          : condition == Condition::healthy ? "healthy"

@@ -191,6 +191,9 @@ inline bool holds_published(const Port& port, const App& app) {
   return port.published && demanded_port(app, port) != 0;
 }
 
+// Whether both cannot listen on one machine, by their `outside`, protocols and addresses.
+bool collide(const Port& a, const Port& b);
+
 // The role whose statically reserved resources it may use; "": none.
 std::string reserved_role(const App& app);
 bool uses_unreserved(const App& app);
@@ -344,6 +347,12 @@ struct Instance {
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };
+
+// Its task was lost with its agent and may still run. It has a home only to wait for that agent.
+inline bool is_in_doubt(const App& app, const Instance& instance) {
+  return app.keeps != Keeps::volumes && app.stable_identity && !instance.home.empty() &&
+         !instance.lost_task.empty();
+}
 
 // It runs, after failures that are not forgotten yet.
 bool is_recovering(const Instance& instance);

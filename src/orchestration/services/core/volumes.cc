@@ -105,7 +105,8 @@ void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
   const std::uint32_t index = event.instances.front();
   const auto known = entry.instances.find(index);
   const bool has_task = known != entry.instances.end() && !known->second.task_id.empty();
-  if (entry.removed || entry.app.keeps != Keeps::volumes || has_task) {
+  if (entry.removed || !is_bound_to_home(entry.app) || has_task ||
+      (entry.app.keeps != Keeps::volumes && !event.home->first.empty())) {
     effects.push_back(
         Reply{event.request,
               event.app + (has_task ? " still has a task: stop it first" : " has no volumes")});
