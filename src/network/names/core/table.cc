@@ -28,6 +28,11 @@ std::vector<const Row*> Table::called(std::string_view name) const {
   if (name.ends_with(".i")) {
     rows.push_back(find_instance(name.substr(0, name.size() - 2)).first);
   }
+  // "2.db.shop" is an instance of "db.shop".
+  if (const std::size_t dot = name.find_first_not_of("0123456789");
+      dot != 0 && dot != name.npos && name[dot] == '.') {
+    rows.push_back(find_dotted(name.substr(dot + 1)));
+  }
   std::erase(rows, nullptr);
   return rows;
 }

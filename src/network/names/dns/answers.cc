@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <tuple>
 
 namespace synod::names::dns {
 namespace {
@@ -77,6 +78,41 @@ void add_addresses(const View& view, const Question& question, const Row& row, A
                 answer->records.begin() + static_cast<std::ptrdiff_t>(first),
                 answer->records.end());
   }
+}
+
+// "2.db.shop" is the instance with that number, healthy or not: peers need each other to become
+// so. False: there is no such app.
+bool answer_numbered(const View& view, const Question& question, std::string_view name,
+                     Answer* answer) {
+  const std::size_t dot = name.find_first_not_of("0123456789");
+  const bool is_numbered = dot != 0 && dot != name.npos && name[dot] == '.';
+  const Row* row = is_numbered ? view.table.find_dotted(name.substr(dot + 1)) : nullptr;
+  if (row == nullptr) {
+    return false;
+  }
+  const std::string number = "." + std::string(name.substr(0, dot));
+  const auto rank = [](const Instance& one) {
+    return std::tuple(one.state == State::healthy, one.state != State::draining, one.since_ms);
+  };
+  const Instance* found = nullptr;
+  for (const auto& [id, instance] : row->instances) {
+    // Before it runs, nobody knows whether it gets an address of its own.
+    const bool has_started = instance.since_ms != 0 || instance.state != State::starting;
+    if (has_started && std::string_view(id).substr(0, id.rfind('.')).ends_with(number) &&
+        (found == nullptr || rank(instance) > rank(*found))) {
+      found = &instance;
+    }
+  }
+  if (found == nullptr) {
+    answer->code = Code::no_name;
+    return true;
+  }
+  const bool is_direct = view.reaches_container && view.reaches_container(*found);
+  const std::string address = is_direct ? found->container_address.value_or("") : found->address;
+  if (has_type(address, question.type)) {
+    answer->records.push_back({question.name, type_of(address), address});
+  }
+  return true;
 }
 
 void add_ports(const Question& question, const Row& row, std::size_t port, Answer* answer) {
@@ -370,6 +406,9 @@ Answer answer(const View& view, const Question& question) {
                question.type == Type::any) {
       add_addresses(view, question, *row, &made);
     }
+    return made;
+  }
+  if (answer_numbered(view, question, name, &made)) {
     return made;
   }
   if (cut_end(&name, ".i")) {

@@ -4,6 +4,7 @@
 //                                     the containers or machines of its healthy instances
 //   _http._tcp.web.shop.synod  SRV    each healthy instance with its port of that name
 //   web.shop.synod          SRV       the same of its first port; so does _web._tcp.shop.synod
+//   2.web.shop.synod        A, AAAA   the container or machine of instance 2, healthy or not
 //   5f3a1c22-7.i.synod      A, AAAA   the machine of one instance, also while it drains
 //
 //   leader.master.synod, leader.services.synod, coordinators.synod, NAME.agent.synod,

@@ -124,6 +124,27 @@ TEST_F(Dns, AnAppWithoutPortsResolvesToItsContainersWhereTheyAreReachable) {
   EXPECT_EQ(texts("cache.synod", Type::a), (Texts{"10.0.0.2", "10.87.5.1"}));
 }
 
+TEST_F(Dns, AnInstanceIsFoundByItsNumberHealthyOrNot) {
+  Instances members = table_.find("shop/web")->instances;
+  EXPECT_EQ(texts("2.web.shop.synod", Type::a), Texts{"10.0.0.2"});
+  EXPECT_EQ(texts("3.web.shop.synod", Type::a), Texts{"10.0.0.3"});
+  EXPECT_EQ(ask("4.web.shop.synod", Type::a).code, Code::no_name) << "it does not run yet";
+  members.at("shop_web.4.a-4").since_ms = 1;
+  members.at("shop_web.4.a-4").container_address = "10.87.0.4";
+  members["shop_web.3.a-9"] = instance("shop_web.3.a-9", "10.0.0.9", State::unhealthy, {});
+  members["shop_web.12.a-8"] = instance("shop_web.12.a-8", "10.0.0.8", State::healthy, {});
+  table_.put(app("shop/web", {}), members);
+  view_.reaches_container = [](const Instance& one) { return one.container_address.has_value(); };
+  EXPECT_EQ(texts("2.web.shop.synod", Type::a), Texts{"10.0.0.2"});
+  EXPECT_EQ(texts("3.web.shop.synod", Type::a), Texts{"10.0.0.9"});
+  EXPECT_EQ(texts("4.web.shop.synod", Type::a), Texts{"10.87.0.4"});
+  EXPECT_EQ(texts("4.web.shop.synod", Type::aaaa), Texts());
+  for (const char* name : {"5.web.shop.synod", "1.none.synod", "1x.web.shop.synod", "1.synod"}) {
+    EXPECT_EQ(ask(name, Type::a).code, Code::no_name) << name;
+  }
+  EXPECT_EQ(table_.called("2.web.shop").size(), 1U) << "for agents that follow only used names";
+}
+
 TEST(ResolvConf, IsReadAsPeopleSaveIt) {
   using Servers = std::vector<std::string>;
   const std::string text =
