@@ -51,8 +51,9 @@ std::optional<std::string> volume_error(const Resource& resource) {
   if (resource.shared) {
     return name + " is shared: shared volumes are not supported";
   }
-  if (disk.source && disk.source->type != DiskSource::Type::path) {
-    return name + " lies on a disk of another type than PATH: this is not supported";
+  if (disk.source && disk.source->type != DiskSource::Type::path &&
+      disk.source->type != DiskSource::Type::mount) {
+    return name + " lies on a disk of another type than PATH or MOUNT: this is not supported";
   }
   return std::nullopt;
 }
