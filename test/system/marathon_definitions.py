@@ -92,8 +92,8 @@ class Definitions:
         app = self.create('apps', {'id': '/shop/role', 'cmd': 'true', 'instances': 0, 'role': 'shop',
                                    'acceptedResourceRoles': ['*', 'shop']})
         expect('roles', (app['role'], app['acceptedResourceRoles']), ('shop', ['*', 'shop']))
-        self.rejected('/role', role='pay')
-        self.rejected('/acceptedResourceRoles', acceptedResourceRoles=['slave_public'])
+        self.rejected('/role', role='synod')
+        self.rejected('/acceptedResourceRoles', acceptedResourceRoles=['slave_public', 'pay'])
 
     def apps_with_volumes_get_longer_to_shut_down(self):
         app = {'cmd': 'true', 'instances': 0,

@@ -177,6 +177,20 @@ class Walls(Company):
         self.olga.run('rights', 'limit', '/shop/who', 'root=yes', code=2)
         self.olga.run('rights', 'limit', '/shop', 'colour=red', code=2)
 
+    def published_ports_and_roles_are_limited(self) -> None:
+        app = {'cmd': 'true', 'instances': 0}
+        for fields, limit in (({'portDefinitions': [{'port': 80, 'publish': True}]}, 'ports=80'),
+                              ({'role': 'slave_public'}, 'roles=slave_public')):
+            path = '/v2/apps/shop/' + limit.split('=')[0]
+            status, body, _ = self.ask('services', 'PUT', path, self.as_bearer('ann'), {**app, **fields})
+            demand(status == 422 and f'synod acl limit /shop {limit}' in body, f'{fields}: {status} {body}')
+            self.olga.run('rights', 'limit', '/shop', limit)
+
+            def accepted(path: str = path, fields: Any = fields) -> bool:
+                return bool(self.ask('services', 'PUT', path, self.as_bearer('ann'), {**app, **fields})[0] == 201)
+            wait_for(f'{limit} to count', accepted, interval=0.1)
+        self.olga.run('rights', 'limit', '/shop', 'ports=http', code=2)
+
     def an_image_makes_nobody_root(self) -> None:
         """Its user is root, and its volume a name that both teams know."""
         if not all(shutil.which(program) for program in ('runc', 'skopeo', 'umoci')):
@@ -265,7 +279,7 @@ def main() -> int:
                          story.a_session_ends_with_its_right, story.each_team_has_a_user,
                          story.tasks_cannot_read_each_other, story.an_executor_speaks_for_itself,
                          story.nobody_is_root_by_saying_so, story.who_owns_the_folder_above_sets_limits,
-                         story.an_image_makes_nobody_root,
+                         story.published_ports_and_roles_are_limited, story.an_image_makes_nobody_root,
                          story.a_framework_is_held_to_its_role, story.what_belongs_to_everybody_is_not_hers):
                 step()
                 print(f' {step.__name__.replace("_", " ")}', flush=True)

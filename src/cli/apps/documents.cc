@@ -85,6 +85,24 @@ Status count_in_mebibytes(const Spec& spec, const std::vector<std::string>& fiel
   return {};
 }
 
+// An item of `dependencies` is a name, or an object with a name and a condition.
+std::string_view dependency_id(const Json& item) {
+  return item.is_object() ? item["id"].as_string() : item.as_string();
+}
+
+// With an absolute name, as the scheduler reads it: up from the app itself, or from the group that
+// it is written in.
+Json absolute_dependency(Json item, const std::string& app, const std::string& group) {
+  const bool goes_up = group.empty() && dependency_id(item).starts_with("..");
+  const std::string id =
+      "/" + services::core::absolute_name(dependency_id(item),
+                                          goes_up ? app : services::core::group_of(app));
+  if (!item.is_object()) {
+    return id;
+  }
+  return dependency_id(item).empty() ? item : item.set("id", id);
+}
+
 class Gatherer {
  public:
   explicit Gatherer(std::shared_ptr<const SpecFile> file) { at_.file = std::move(file); }
@@ -103,7 +121,7 @@ class Gatherer {
     while (!left.empty()) {
       const auto waits = [&left](const Spec& app) {
         for (const Json& name : app.json["dependencies"].items()) {
-          const std::string other = std::string(name.as_string()).substr(1);
+          const std::string other = services::core::absolute_name(dependency_id(name), "");
           for (const Spec& candidate : left) {
             if (&candidate != &app && services::core::is_within(candidate.name(), other)) {
               return true;
@@ -194,10 +212,7 @@ class Gatherer {
     if (json.find("dependencies") != nullptr || !waits_for_.empty()) {
       Json all = Json::array();
       for (const Json& other : json["dependencies"].items()) {
-        // As the scheduler reads them: up from the app itself, or from the group it is written in.
-        const bool goes_up = group.empty() && other.as_string().starts_with("..");
-        all.push("/" + services::core::absolute_name(
-                           other.as_string(), goes_up ? name : services::core::group_of(name)));
+        all.push(absolute_dependency(other, name, group));
       }
       for (const std::string& other : waits_for_) {
         all.push(other);

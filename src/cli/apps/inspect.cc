@@ -52,7 +52,14 @@ Json pruned(Json value, const std::function<bool(const Json&)>& is_same) {
 }
 
 // The parser itself says what a default is. An app that it rejects, from a newer scheduler, stays.
-Json without_defaults(const Json& app) {
+Json without_defaults(const Json& stored) {
+  // The number of a global app's instances is no part of its definition.
+  Json app = Json::object();
+  for (const auto& [name, value] : stored.members()) {
+    if (name != "instances" || stored["mode"].as_string() != "global") {
+      app.append_member(name, value);
+    }
+  }
   const auto meaning = [](const Json& json) {
     const auto parsed = services::app_from_json(json);
     return parsed.ok() ? services::app_to_json(*parsed) : Json();
@@ -64,7 +71,9 @@ Json without_defaults(const Json& app) {
   const Json needed = pruned(app, [&](const Json& less) { return meaning(less) == whole; });
   Json shown = Json::object();
   for (const char* always : {"id", "instances", "cpus", "mem"}) {
-    shown.set(always, app[always]);
+    if (app.find(always) != nullptr) {
+      shown.set(always, app[always]);
+    }
   }
   for (const auto& [name, value] : needed.members()) {
     shown.set(name, value);

@@ -108,9 +108,11 @@ std::string task_table(const Json& apps, const ClusterView& view) {
     }
     if (app["instances"].as_int() == 0 && app["tasks"].items().empty()) {
       const std::string name(app["name"].as_string());
+      const bool is_global = app["global"].as_bool();
       rows.push_back({name, "stopped", "-", "-", "-", "-", "-", "-",
                       std::to_string(app["version"].as_int()), "-",
-                      as_typed("synod start " + name)});
+                      is_global ? std::string(app["status"]["message"].as_string())
+                                : as_typed("synod start " + name)});
     }
   }
   add_others(view, listed, rows);

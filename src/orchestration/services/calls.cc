@@ -26,6 +26,75 @@ bool free_for_all(const v1::Resource& resource) {
          !(resource.has_disk() && resource.disk().has_persistence());
 }
 
+// By the agent's flags, for this role.
+bool is_static_reservation(const v1::Resource& resource, const std::string& role) {
+  return role != "*" && resource.has_role() && resource.role() == role &&
+         !resource.has_reservation() && !resource.has_revocable() && !resource.has_disk();
+}
+
+void add_to_pool(const v1::Resource& resource, core::Pool* pool) {
+  const std::int64_t amount = translate::milli_from_double(resource.scalar().value()).value_or(0);
+  if (resource.name() == "cpus") {
+    pool->cpus_milli += amount;
+  } else if (resource.name() == "mem") {
+    pool->mem_milli += amount;
+  } else if (resource.name() == "disk") {
+    pool->disk_milli += amount;
+  } else if (resource.name() == "ports") {
+    for (const v1::Value::Range& range : resource.ranges().range()) {
+      if (range.begin() <= range.end() && range.end() <= 65535) {
+        pool->ports.push_back(
+            {static_cast<std::uint32_t>(range.begin()), static_cast<std::uint32_t>(range.end())});
+      }
+    }
+  }
+}
+
+void add_disk(const v1::Resource& resource, std::vector<core::Disk>* disks) {
+  using Source = v1::Resource::DiskInfo::Source;
+  const Source& source = resource.disk().source();
+  const std::int64_t size = translate::milli_from_double(resource.scalar().value()).value_or(0);
+  if (source.type() == Source::PATH) {
+    disks->push_back({core::DiskType::path, source.path().root(), size});
+  } else if (source.type() == Source::MOUNT) {
+    disks->push_back({core::DiskType::mount, source.mount().root(), size});
+  }
+}
+
+// Turns as much of the unreserved `resources` into reserved ones as `share` still has.
+void draw_reserved(core::ReservedShare* share,
+                   google::protobuf::RepeatedPtrField<v1::Resource>* resources) {
+  google::protobuf::RepeatedPtrField<v1::Resource> drawn;
+  for (const v1::Resource& whole : *resources) {
+    v1::Resource reserved = whole;
+    v1::Resource rest = whole;
+    reserved.set_role(share->role);
+    if (whole.has_ranges()) {
+      reserved.mutable_ranges()->clear_range();
+      rest.mutable_ranges()->clear_range();
+      for (const v1::Value::Range& range : whole.ranges().range()) {  // each is one port
+        const bool is_reserved = share->ports.contains(static_cast<std::uint32_t>(range.begin()));
+        *(is_reserved ? reserved : rest).mutable_ranges()->add_range() = range;
+      }
+    } else {
+      std::int64_t& left = whole.name() == "cpus"  ? share->cpus_milli
+                           : whole.name() == "mem" ? share->mem_milli
+                                                   : share->disk_milli;
+      const std::int64_t amount = translate::milli_from_double(whole.scalar().value()).value_or(0);
+      const std::int64_t part = std::min(left, amount);
+      left -= part;
+      reserved.mutable_scalar()->set_value(translate::milli_to_double(part));
+      rest.mutable_scalar()->set_value(translate::milli_to_double(amount - part));
+    }
+    for (v1::Resource* part : {&reserved, &rest}) {
+      if (part->scalar().value() > 0 || part->ranges().range_size() > 0) {
+        *drawn.Add() = std::move(*part);
+      }
+    }
+  }
+  *resources = std::move(drawn);
+}
+
 // What is told to partition-aware frameworks alone means to this one that the task is lost.
 core::TaskState state_from(v1::TaskState message) {
   const core::TaskState state = translate::task_state_from(message);
@@ -86,8 +155,11 @@ struct Fill {
         if (is_pod(launch.app)) {
           add_group(e, launch.app, task);
         } else {
-          fill_task(launch.app, task, e.agent_id, host,
-                    operation->mutable_launch()->add_task_infos());
+          v1::TaskInfo* info = operation->mutable_launch()->add_task_infos();
+          fill_task(launch.app, task, e.agent_id, host, info);
+          if (core::ReservedShare share = task.reserved; !share.role.empty()) {
+            draw_reserved(&share, info->mutable_resources());
+          }
         }
       }
     }
@@ -99,6 +171,13 @@ struct Fill {
     v1::Offer::Operation* operation = call.mutable_accept()->add_operations();
     operation->set_type(v1::Offer::Operation::LAUNCH_GROUP);
     fill_group(pod, task, {framework_id, e.agent_id, host}, operation->mutable_launch_group());
+    if (core::ReservedShare share = task.reserved; !share.role.empty()) {
+      auto* group = operation->mutable_launch_group();
+      draw_reserved(&share, group->mutable_executor()->mutable_resources());
+      for (v1::TaskInfo& info : *group->mutable_task_group()->mutable_tasks()) {
+        draw_reserved(&share, info.mutable_resources());
+      }
+    }
   }
   bool operator()(const core::Decline& e) const {
     call.set_type(Call::DECLINE);
@@ -168,27 +247,20 @@ core::Offer offer_from(const v1::Offer& message) {
     offer.traits[attribute.name()] = text_of(attribute);
   }
   offer.kept = kept_in(message);
+  core::Pool unreserved;
   for (const v1::Resource& resource : message.resources()) {
-    if (!free_for_all(resource)) {
-      continue;
-    }
-    const auto milli = translate::milli_from_double(resource.scalar().value());
-    const std::int64_t amount = milli.ok() ? *milli : 0;
-    if (resource.name() == "cpus") {
-      offer.cpus_milli += amount;
-    } else if (resource.name() == "mem") {
-      offer.mem_milli += amount;
-    } else if (resource.name() == "disk") {
-      offer.disk_milli += amount;
-    } else if (resource.name() == "ports") {
-      for (const v1::Value::Range& range : resource.ranges().range()) {
-        if (range.begin() <= range.end() && range.end() <= 65535) {
-          offer.ports.push_back(
-              {static_cast<std::uint32_t>(range.begin()), static_cast<std::uint32_t>(range.end())});
-        }
-      }
+    if (is_static_reservation(resource, message.allocation_info().role())) {
+      add_to_pool(resource, &offer.reserved);
+    } else if (free_for_all(resource) && resource.disk().has_source()) {
+      add_disk(resource, &offer.disks);
+    } else if (free_for_all(resource)) {
+      add_to_pool(resource, &unreserved);
     }
   }
+  offer.cpus_milli = unreserved.cpus_milli;
+  offer.mem_milli = unreserved.mem_milli;
+  offer.disk_milli = unreserved.disk_milli;
+  offer.ports = std::move(unreserved.ports);
   return offer;
 }
 

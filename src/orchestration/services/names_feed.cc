@@ -85,6 +85,14 @@ names::core::App table_app(const core::App& app) {
     told.ports.push_back({port.name, port.number, port.protocol});
   }
   told.labels = app.labels;
+  // Only the field opens a port on every machine: access control limits that, and not labels.
+  told.labels.erase("discovery.published");
+  for (std::size_t i = 0; i < app.ports.size(); ++i) {
+    if (app.ports[i].published && !core::holds_published(app.ports[i], app)) {
+      std::string& indexes = told.labels["discovery.published"];
+      indexes += (indexes.empty() ? "" : ",") + std::to_string(i);
+    }
+  }
   return told;
 }
 

@@ -53,11 +53,38 @@ std::string label_of(const core::TaskLaunch& launch) {
   return core::reservation_name(launch.name, launch.generation);
 }
 
+void set_source(const core::Disk& disk, v1::Resource* resource) {
+  using Source = v1::Resource::DiskInfo::Source;
+  if (disk.type == core::DiskType::path) {
+    resource->mutable_disk()->mutable_source()->set_type(Source::PATH);
+    if (!disk.path.empty()) {
+      resource->mutable_disk()->mutable_source()->mutable_path()->set_root(disk.path);
+    }
+  } else if (disk.type == core::DiskType::mount) {
+    resource->mutable_disk()->mutable_source()->set_type(Source::MOUNT);
+    resource->mutable_disk()->mutable_source()->mutable_mount()->set_root(disk.path);
+  }
+}
+
+// The space that it lies on.
+void clear_volume(v1::Resource* resource) {
+  if (resource->disk().has_source()) {
+    resource->mutable_disk()->clear_persistence();
+    resource->mutable_disk()->clear_volume();
+  } else {
+    resource->clear_disk();
+  }
+}
+
 // Of an instance that has none yet.
 std::vector<v1::Resource> new_volumes(const core::App& app, const core::TaskLaunch& launch) {
   std::vector<v1::Resource> volumes;
   for (const core::Volume& wish : app.volumes) {
-    v1::Resource volume = reserved(scalar("disk", wish.size_milli), label_of(launch));
+    const core::Disk place = volumes.size() < launch.disks.size()
+                                 ? launch.disks[volumes.size()]
+                                 : core::Disk{core::DiskType::root, "", wish.size_milli};
+    v1::Resource volume = reserved(scalar("disk", place.size_milli), label_of(launch));
+    set_source(place, &volume);
     v1::Resource::DiskInfo& disk = *volume.mutable_disk();
     // A task's id is never used again, and neither is this one.
     disk.mutable_persistence()->set_id(launch.task_id + "." + wish.path);
@@ -96,7 +123,7 @@ void release(const core::Kept& kept, v1::scheduler::Call::Accept* accept) {
     *plain = resource;
     if (resource.disk().has_persistence()) {
       *destroy.mutable_destroy()->add_volumes() = resource;
-      plain->clear_disk();
+      clear_volume(plain);
     }
   }
   if (destroy.destroy().volumes_size() > 0) {
@@ -119,7 +146,7 @@ std::map<std::string, core::Kept> kept_in(const v1::Offer& offer) {
     const std::int64_t amount = amount_of(resource);
     kept.cpus_milli += resource.name() == "cpus" ? amount : 0;
     kept.mem_milli += resource.name() == "mem" ? amount : 0;
-    kept.disk_milli += resource.name() == "disk" && !resource.disk().has_persistence() ? amount : 0;
+    kept.disk_milli += resource.name() == "disk" && !resource.has_disk() ? amount : 0;
     v1::Resource* held = bags[instance].add_resources();
     *held = resource;
     held->clear_allocation_info();  // as with all else that is asked for: the offer says it
@@ -203,7 +230,7 @@ void add_operations(const core::Accept& effect, v1::scheduler::Call::Accept* acc
         *create.mutable_create()->add_volumes() = volume;
         v1::Resource* disk = reserve.mutable_reserve()->add_resources();
         *disk = volume;
-        disk->clear_disk();
+        clear_volume(disk);
       }
     }
   }

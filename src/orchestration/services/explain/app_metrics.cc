@@ -29,7 +29,8 @@ core::DeploymentState exported_deployment_state(const core::Core::Entry& entry) 
 
 AppMetrics::AppMetrics() {
   using http::MetricFamily;
-  MetricFamily(desired_, desired_metric).declare("gauge", "Instances that the app should have.");
+  MetricFamily(desired_, desired_metric)
+      .declare("gauge", "Instances that should run: those that have completed are left out.");
   MetricFamily(ready_, ready_metric).declare("gauge", "Instances that run and pass their checks.");
   MetricFamily(restarts_, restarts_metric)
       .declare("counter", "Instances that crashed, were killed or were lost.");
@@ -46,7 +47,8 @@ void AppMetrics::add(const core::Core::Entry& entry) {
   const std::string& app = entry.app.name;
   const core::Census census = core::census_of(entry);
   const core::Health health = core::health_of(entry, census);
-  MetricFamily(desired_, desired_metric).add({{"app", app}}, census.desired);
+  MetricFamily(desired_, desired_metric)
+      .add({{"app", app}}, census.desired - std::min(census.finished, census.desired));
   if (!entry.tracking.is_unconfirmed) {  // else a failover would look like an outage
     MetricFamily(ready_, ready_metric).add({{"app", app}}, census.ready);
   }

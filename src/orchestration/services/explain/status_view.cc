@@ -19,7 +19,7 @@ core::Health health_with_capacity(const core::Core::Entry& entry, const core::Ce
   core::Health health = core::health_of(entry, census);
   const bool waits = health.cause.reason == core::reasons::unschedulable ||
                      health.cause.reason == core::reasons::waiting_for_offer;
-  if (waits && census.waiting != nullptr) {
+  if (waits && census.waiting != nullptr && entry.beyond_quota.empty()) {
     if (const auto why = why_of(entry, *census.waiting, around); why && why->kind == "no_room") {
       health.cause = {core::reasons::unschedulable,
                       name_of(entry, *census.waiting) + " cannot be placed: " + why->text};
@@ -52,7 +52,9 @@ core::Cause cause_of(const DeploymentPart& part, const core::Census& census,
 std::tuple<int, std::int64_t> precedence(const DeploymentPart& part) {
   switch (part.state()) {
     case DeploymentState::failed:
-    case DeploymentState::rolled_back: return {0, part.deployment->ended_ms};
+    case DeploymentState::rolled_back:
+      return {part.deployment->cause.reason == core::reasons::dependency_failed ? 0 : -1,
+              part.deployment->ended_ms};
     case DeploymentState::paused: return {1, part.entry->canary_passed ? 0 : 1};
     case DeploymentState::running: return {2, part.entry->after.empty() ? 0 : 1};
     case DeploymentState::succeeded: break;
@@ -79,6 +81,11 @@ Json part_view(const DeploymentPart& part, const Surroundings& around) {
   // A canary is rolled back whatever `autoRevert` says.
   const bool reverts = part.entry != nullptr && !deployment.is_revert &&
                        (part.entry->app.auto_revert || core::Core::canary_share(*part.entry));
+  const core::App* app = part.entry == nullptr ? nullptr : &part.entry->app;
+  const bool completes = app != nullptr && app->completes;
+  // Its restart policy decides when a failure is final.
+  const bool retries = completes || (app != nullptr && app->keeps_result &&
+                                     app->restarts_max != core::restarts_without_end);
   return Json::object({{"name", *part.app},
                        {"version", deployment.version},
                        {"state", core::to_string(part.state())},
@@ -90,6 +97,8 @@ Json part_view(const DeploymentPart& part, const Surroundings& around) {
                        {"old", census.ready - census.updated},
                        {"deadline_at_ms", deadline_ms},
                        {"auto_revert", reverts},
+                       {"retries", retries},
+                       {"runs_to_completion", completes},
                        {"next", deployment.next},
                        {"failure", std::move(failure)}});
 }
@@ -143,6 +152,7 @@ Json app_status_view(const core::Core::Entry& entry, const Surroundings& around)
                        {"desired", census.desired},
                        {"ready", census.ready},
                        {"updated", census.updated},
+                       {"completed", census.finished},
                        {"restarts", entry.status.restarts}});
 }
 

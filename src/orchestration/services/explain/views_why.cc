@@ -85,6 +85,10 @@ std::optional<Why> excluded(const Entry& entry, const core::App& app,
   }
   why.kind = "excluded";
   why.next = "starts once a suitable agent is available, or the app's requirements change";
+  if (by_wish.contains("the ports that it requires") &&
+      std::ranges::none_of(app.ports, &core::Port::published)) {
+    why.next += "; a port outside the agents' range needs `publish: true`";
+  }
   why.links.resize(std::min<std::size_t>(why.links.size(), 3));
   return why;
 }
@@ -146,6 +150,20 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   const core::App& app = core::Core::definition(entry, instance.index);
   if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
     return why_waiting_at_home(entry, app, instance);
+  }
+  if (core::is_in_doubt(entry.app, instance)) {
+    return {"excluded", true, core::placement_cause(entry, instance).message,
+            "starts once that node is back; if it is surely off: synod volume rm " +
+                name_of(entry, instance) + " --yes"};
+  }
+  // What is free on other nodes, or to other roles, is of no use to these.
+  const bool has_other_disks = std::ranges::any_of(
+      app.volumes, [](const core::Volume& volume) { return volume.type != core::DiskType::root; });
+  if (app.global || !entry.tried.required_agent.empty() || !core::reserved_role(app).empty() ||
+      has_other_disks) {
+    const core::Cause cause = core::placement_cause(entry, instance);
+    const bool is_bad = cause.reason == core::reasons::unschedulable;
+    return {is_bad ? "excluded" : "no_offer", is_bad, cause.message, ""};
   }
   const auto room = around.rooms.find(need_of(app));
   if (room != around.rooms.end() && !room->second.is_somewhere) {
@@ -285,6 +303,11 @@ std::optional<Why> why_at_present(const Entry& entry, const Surroundings& around
       waits.links.push_back({"app", other, other});
     }
     waits.text = "it is waiting for " + names_in_words(others);
+    if (!entry.failed_dependency.empty()) {
+      waits.is_bad = true;
+      waits.text = entry.failed_dependency;
+      return waits;
+    }
     return why && why->is_bad ? why : waits;
   }
   if (!entry.former) {
@@ -424,6 +447,9 @@ std::optional<Why> why_of(const Entry& entry, const Surroundings& around) {
   }
   if (reason == core::reasons::progress_deadline_exceeded) {
     return Why{"stalled", true, text, "is retried until you roll back or apply a fix"};
+  }
+  if (!entry.beyond_quota.empty()) {
+    return Why{"quota", true, text, "starts there once usage drops or the quota is raised"};
   }
   if (!why && health.state == core::HealthState::progressing) {
     return Why{"starting", false, text, ""};

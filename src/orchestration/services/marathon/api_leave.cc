@@ -48,7 +48,7 @@ json::Value volumes_row(const core::Core::Entry& entry) {
 void Api::list_volumes(const http::Request& request, http::Responder responder) {
   json::Value apps = json::Value::array();
   for (const auto& [name, entry] : core_.apps()) {
-    if (entry.app.keeps == core::Keeps::volumes && !entry.removed &&
+    if (core::is_bound_to_home(entry.app) && !entry.removed &&
         !name.starts_with(core::run_prefix) &&
         request.pass.may(access::Right::read, place_of(entry))) {
       apps.push(volumes_row(entry));

@@ -4,10 +4,10 @@
 #include <set>
 #include <utility>
 
+#include "orchestration/services/explain/differences.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/records/record_json.h"
-#include "orchestration/services/spec/differences.h"
 #include "orchestration/services/spec/pods.h"
 #include "platform/http/long_answer.h"
 
@@ -20,7 +20,8 @@ using Json = json::Value;
 std::set<std::uint32_t> fixed_ports_of(const core::App& app) {
   std::set<std::uint32_t> ports;
   for (const core::Port& port : app.ports) {
-    if (const std::uint32_t demanded = core::demanded_port(app, port); demanded != 0) {
+    if (const std::uint32_t demanded = core::demanded_port(app, port);
+        demanded != 0 && !port.published) {
       ports.insert(demanded);
     }
   }
@@ -58,6 +59,7 @@ Json planned(const core::Core::Entry* there, const core::App& app) {
   // An old instance ends before the next one begins where both would write to the same folders.
   const bool ends_first = replaced != 0 && (app.keeps != core::Keeps::nothing ||
                                             there->app.keeps != core::Keeps::nothing);
+  const bool stops_first = replaced != 0 && !ends_first && core::replaces_in_turn(app);
   const std::set<std::uint32_t> held =
       there == nullptr ? std::set<std::uint32_t>() : fixed_ports_of(there->app);
   const std::set<std::uint32_t> wanted = fixed_ports_of(app);
@@ -74,7 +76,9 @@ Json planned(const core::Core::Entry* there, const core::App& app) {
        {"fields", fields},
        {"instances", Json::object({{"before", before}, {"after", app.instances}})},
        {"replaced", replaced},
-       {"ends_first", ends_first},
+       {"ends_first", ends_first || stops_first},
+       {"stops_first", stops_first},
+       {"global", app.global},
        {"canary", replaced == 0 || app.canary.empty() ? 0U : app.canary.front()},
        {"holds_ports", holds_ports},
        {"started", replaced + (app.instances > before ? app.instances - before : 0)},

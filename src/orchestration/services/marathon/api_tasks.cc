@@ -284,6 +284,10 @@ void Api::end(const http::Request& request, const Chosen& chosen, http::Responde
     change.chosen = {chosen.tasks.begin(), chosen.tasks.end()};
     for (const auto& [name, ended] : count) {
       if (const Entry* entry = find(name)) {
+        if (entry->app.global) {
+          responder.respond(refusal(422, "/" + name + " is a global app, which cannot be scaled"));
+          return;
+        }
         change.apps.push_back(entry->app);
         change.apps.back().instances -= std::min(ended, entry->app.instances);
       }

@@ -172,6 +172,14 @@ core::Instance instance_from_json(const Json& json) {
   return instance;
 }
 
+Json nodes_to_json(const std::map<std::uint32_t, core::Node>& nodes) {
+  Json all = Json::array();
+  for (const auto& [place, node] : nodes) {
+    all.push(Json::object({{"place", place}, {"agent_id", node.agent_id}, {"name", node.name}}));
+  }
+  return all;
+}
+
 // The app with all that lies beside it, as members of `json`.
 void write_version(const core::App& app, Json* json) {
   json->set("app", stored_app(app));
@@ -213,15 +221,14 @@ Json stored_app(const core::App& app) {
     }
     core::App pod = app;  // without what release 0.4.0 would reject there
     pod.progress_deadline = pod.min_healthy = Duration();
-    pod.auto_revert = false;
+    pod.auto_revert = pod.stops_first = false;
     pod.canary_latency_milli = 0;
     return Json::object(
         {{"id", "/" + app.name}, {"pod", pod_to_json(pod).set("servicePorts", numbers)}});
   }
   Json json = app_without_canary(app);  // earlier releases refuse one there
-  json.set("restartPolicy", to_string(app.restart));
-  if (app.restarts_max != core::restarts_without_end) {
-    json.set("restartsMax", app.restarts_max);
+  if (!app.keeps_result) {
+    json.set("restartPolicy", to_string(app.restart));
   }
   return json;
 }
@@ -278,6 +285,9 @@ std::string record_to_json(const core::Record& record, const std::vector<std::st
   }
   if (!record.places.empty() && *record.places.rbegin() != record.places.size()) {
     json.set("places", list(record.places));
+  }
+  if (!record.nodes.empty()) {
+    json.set("nodes", nodes_to_json(record.nodes));
   }
   if (!blocks.empty()) {
     json.set("blocks", list(blocks));
@@ -351,6 +361,10 @@ Result<core::Record> record_from_json(const std::string& text, std::vector<std::
   record.held = static_cast<std::uint32_t>(json["held"].as_int());
   for (const Json& place : json["places"].items()) {
     record.places.insert(static_cast<std::uint32_t>(place.as_int()));
+  }
+  for (const Json& node : json["nodes"].items()) {
+    record.nodes[static_cast<std::uint32_t>(node["place"].as_int())] = {
+        std::string(node["agent_id"].as_string()), std::string(node["name"].as_string())};
   }
   for (const Json& instance : json["instances"].items()) {
     record.instances.push_back(instance_from_json(instance));

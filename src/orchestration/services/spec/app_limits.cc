@@ -36,6 +36,18 @@ void check_patterns(const core::App& app, Faults* faults) {
            std::string(core::to_string(constraint.op)) + " needs a regular expression: " + *wrong});
     }
   }
+  for (const core::Volume& volume : app.volumes) {
+    keep_to(limits::app_constraints, volume.constraints.size(), "/container/volumes", faults);
+    for (std::size_t i = 0; i < volume.constraints.size() && faults->empty(); ++i) {
+      const core::Constraint& constraint = volume.constraints[i];
+      if (const auto wrong = constraint.op == Operator::is
+                                 ? std::nullopt
+                                 : Patterns::wrong_with(constraint.value)) {
+        faults->push_back(
+            {"/container/volumes", "have a constraint that needs a regular expression: " + *wrong});
+      }
+    }
+  }
 }
 
 }  // namespace

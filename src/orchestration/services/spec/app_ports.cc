@@ -6,6 +6,7 @@
 
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 namespace {
@@ -14,6 +15,17 @@ using Json = json::Value;
 
 constexpr std::string_view bridge_mode = "container/bridge";
 constexpr std::string_view named_mode = "container";
+
+// Four numbers to 255, without leading zeros.
+bool is_dotted_quad(std::string_view address) {
+  const auto parts = text::fields(address, ".");
+  return parts.size() == 4 && std::ranges::count(address, '.') == 3 &&
+         std::ranges::all_of(parts, [](std::string_view part) {
+           return !part.empty() && part.find_first_not_of("0123456789") == part.npos &&
+                  (part.size() == 1 || part.front() != '0') &&
+                  (part.size() < 3 || (part.size() == 3 && part <= "255"));
+         });
+}
 
 class PortReader {
  public:
@@ -120,7 +132,11 @@ class PortReader {
         form(path + "/protocol", "error.unknown.enum.literal");
       }
     }
-    std::vector<std::string> known = {"name", "labels", "protocol"};
+    port.published = json["publish"].as_bool();
+    if (json.find("publish") != nullptr && json["publish"].kind() != Json::Kind::boolean) {
+      form(path + "/publish", "error.expected.jsboolean");
+    }
+    std::vector<std::string> known = {"name", "labels", "protocol", "publish"};
     known.insert(known.end(), others.begin(), others.end());
     reject_unknown_fields(json, path, known, &faults_);
     return port;
@@ -139,6 +155,9 @@ class PortReader {
         const std::string path = "/portDefinitions(" + std::to_string(i) + ")";
         core::Port port = named(json, path, {"port"});
         port.number = number(json["port"], path + "/port");
+        if (port.published && port.number == 0) {
+          rule(path + "/publish", "needs a port other than 0");
+        }
         app_.ports.push_back(std::move(port));
       }
     } else if (fields_.numbers != nullptr) {
@@ -179,20 +198,31 @@ class PortReader {
     }
   }
   void read_mapping(const Json& json, const std::string& path) {
-    core::Port port = named(json, path, {"containerPort", "hostPort", "servicePort"});
+    core::Port port = named(json, path, {"containerPort", "hostPort", "servicePort", "hostIp"});
     port.number = number(json["servicePort"], path + "/servicePort");
     port.outside = number(json["hostPort"], path + "/hostPort");
     port.inside = number(json["containerPort"], path + "/containerPort");
-    if (port.protocol != "tcp") {
-      rule(path + "/protocol", "only tcp can be mapped into a container");
+    port.host_ip = std::string(json["hostIp"].as_string());
+    if (!says_nothing(json["hostIp"]) && !is_dotted_quad(port.host_ip)) {
+      rule(path + "/hostIp", "must be an IPv4 address, such as 127.0.0.1");
+    } else if (!port.host_ip.empty() && (!port.published || port.outside == 0)) {
+      rule(path + "/hostIp", "needs publish and a hostPort");
+    }
+    if (port.published && port.outside == 0 && port.number == 0) {
+      rule(path + "/publish", "needs a hostPort or a servicePort other than 0");
     }
     app_.ports.push_back(std::move(port));
   }
 
   void check_unique() {
     const auto same = [](const core::Port& a, const core::Port& b) {
-      return (a.number != 0 && a.number == b.number) || (!a.name.empty() && a.name == b.name) ||
-             (a.outside != 0 && a.outside == b.outside);
+      // A published number may stand once for TCP and once for UDP.
+      const bool may_share = a.published && b.published;
+      const bool is_tcp_and_udp =
+          a.protocol.size() == 3 && b.protocol.size() == 3 && a.protocol != b.protocol;
+      return (a.number != 0 && a.number == b.number && !(may_share && is_tcp_and_udp)) ||
+             (!a.name.empty() && a.name == b.name) ||
+             (may_share ? core::collide(a, b) : a.outside != 0 && a.outside == b.outside);
     };
     for (std::size_t i = 0; i < app_.ports.size(); ++i) {
       for (std::size_t j = 0; j < i; ++j) {
@@ -253,6 +283,12 @@ void write_ports(const core::App& app, Json* json) {
                                            {"servicePort", port.number}})
                            : Json::object({{"port", port.number}});
     one.set("protocol", port.protocol);
+    if (port.published) {
+      one.set("publish", true);
+    }
+    if (!port.host_ip.empty()) {
+      one.set("hostIp", port.host_ip);
+    }
     if (!port.name.empty()) {
       one.set("name", port.name);
     }

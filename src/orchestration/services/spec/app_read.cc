@@ -9,6 +9,7 @@
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"
+#include "orchestration/services/spec/app_setup.h"
 #include "orchestration/services/spec/canary.h"
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/field_types.h"
@@ -19,6 +20,7 @@
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
+#include "orchestration/services/spec/workload.h"
 #include "orchestration/translate/output.h"
 #include "platform/base/text/strings.h"
 
@@ -53,6 +55,11 @@ class AppReader {
       app_.user = std::string(user->as_string());
     }
     read_restarts();
+    read_setup({given("files"), given("initSteps"), given("stopSignal"), given("check")}, &app_,
+               &faults_);
+    read_workload({given("mode"), given("restart"), given("stableIdentity"), given("colocate"),
+                   json_.find("restartPolicy") != nullptr, json_.find("restartsMax") != nullptr},
+                  &app_, &faults_);
     refuse_others();
     read_kept_data();
     app_.lingers = lingers_of(app_).value_or(Duration());
@@ -232,13 +239,7 @@ class AppReader {
     }
     read_roles(given("role"), given("acceptedResourceRoles"), &app_, &faults_);
     if (const Json* dependencies = given("dependencies")) {
-      app_.dependencies.clear();
-      for (const Json& name : dependencies->items()) {
-        // Up from the app itself, or from the group that it is written in; others are neighbours.
-        const bool goes_up = group_.empty() && name.as_string().starts_with("..");
-        app_.dependencies.push_back(
-            core::absolute_name(name.as_string(), goes_up ? app_.name : core::group_of(app_.name)));
-      }
+      read_dependencies(*dependencies, group_, &app_, &faults_);
     }
   }
   void read_constraint(const Json& json, const std::string& field) {
@@ -289,7 +290,7 @@ class AppReader {
       }
       reject_unknown_fields(*strategy, "/upgradeStrategy",
                             {"minimumHealthCapacity", "maximumOverCapacity", "canary",
-                             "progressDeadlineSeconds", "minHealthySeconds", "autoRevert"},
+                             "progressDeadlineSeconds", "minHealthySeconds", "autoRevert", "order"},
                             &faults_);
     }
     if (const Json* selection = given("killSelection")) {
@@ -433,10 +434,11 @@ core::App changed_by(core::App app, const Json& json, const std::string& group, 
   const std::size_t before = faults->size();
   count_app(json, faults);
   if (faults->size() == before) {
-    AppReader(json, &app, faults).read(group);
+    AppReader(with_current_fields(json), &app, faults).read(group);
   }
   if (faults->size() == before) {
     check_app_types(json, faults);
+    check_instances(json, app, faults);
   }
   return app;
 }
@@ -471,10 +473,12 @@ void check_rules(const core::App& app, Faults* faults) {
     faults->push_back({"/networks(0)", mode + " needs a container with an image"});
   }
   check_role(app, faults);
+  check_workload(app, faults);
   check_readiness(app, faults);
   check_canary(app, faults);
   check_upgrade_policy(app, faults);
   check_secrets(app, faults);
+  check_setup(app, faults);
   for (const auto& [name, most, least] : {std::tuple("cpus", app.cpus_max_milli, app.cpus_milli),
                                           {"mem", app.mem_max_milli, app.mem_milli}}) {
     if (most != 0 && most < least) {

@@ -3,10 +3,12 @@
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"
+#include "orchestration/services/spec/app_setup.h"
 #include "orchestration/services/spec/canary.h"
 #include "orchestration/services/spec/roles.h"
 #include "orchestration/services/spec/upgrade_policy.h"
 #include "orchestration/services/spec/volumes.h"
+#include "orchestration/services/spec/workload.h"
 
 namespace synod::services {
 namespace {
@@ -63,16 +65,6 @@ Json unreachable_of(const core::App& app) {
   return strategy;
 }
 
-// Marathon has neither, so that only what is unusual is told.
-void write_restarts(const core::App& app, Json* json) {
-  if (app.restart != core::RestartPolicy::always) {
-    json->set("restartPolicy", app.restart == core::RestartPolicy::never ? "never" : "on_failure");
-  }
-  if (app.restarts_max != core::restarts_without_end) {
-    json->set("restartsMax", app.restarts_max);
-  }
-}
-
 }  // namespace
 
 Json app_to_json(const core::App& app) {
@@ -121,11 +113,7 @@ Json app_without_canary(const core::App& app) {
       .set("upgradeStrategy",
            Json::object({{"minimumHealthCapacity", from_milli(app.serving_min_milli)},
                          {"maximumOverCapacity", from_milli(app.surplus_max_milli)}}));
-  Json dependencies = Json::array();
-  for (const std::string& name : app.dependencies) {
-    dependencies.push("/" + name);
-  }
-  json.set("dependencies", dependencies);
+  write_workload(app, &json);
   write_roles(app, &json);
   if (!app.user.empty()) {
     json.set("user", app.user);
@@ -139,6 +127,7 @@ Json app_without_canary(const core::App& app) {
   write_volumes(app, &json);
   write_ports(app, &json);
   write_secrets(app, &json);
+  write_setup(app, &json);
   if (!app.readiness.empty()) {
     json.set("readinessChecks", list_of(app.readiness));
   }
@@ -152,7 +141,6 @@ Json app_without_canary(const core::App& app) {
     }
     json.set("resourceLimits", limits);
   }
-  write_restarts(app, &json);
   return json;
 }
 

@@ -1,8 +1,13 @@
 #include "orchestration/services/spec/roles.h"
 
-#include <algorithm>
+#include "orchestration/resources/role.h"
 
 namespace synod::services {
+namespace {
+
+constexpr std::string_view own_role = "synod";  // for which volumes are reserved
+
+}  // namespace
 
 void read_roles(const json::Value* role, const json::Value* accepted, core::App* app,
                 Faults* faults) {
@@ -19,17 +24,26 @@ void read_roles(const json::Value* role, const json::Value* accepted, core::App*
   for (const json::Value& one : accepted->items()) {
     app->accepted_roles.emplace_back(one.as_string());
   }
-  if (!app->accepted_roles.empty() && std::ranges::count(app->accepted_roles, "*") == 0) {
-    faults->push_back(
-        {"/acceptedResourceRoles", "must include *: apps cannot use resources reserved for " +
-                                       app->accepted_roles.front() +
-                                       "; select nodes by an attribute and a constraint"});
-  }
 }
 
 void check_role(const core::App& app, Faults* faults) {
-  if (!app.role.empty() && !app.name.starts_with(app.role + "/")) {
-    faults->push_back({"/role", "must be * or the app's top-level namespace, not " + app.role});
+  const std::string role = core::reserved_role(app);
+  if (!core::uses_unreserved(app) &&
+      (app.accepted_roles.size() > 1 || (!app.role.empty() && app.role != role))) {
+    faults->push_back({"/acceptedResourceRoles", "may name only * and the app's role"});
+    return;
+  }
+  const char* field = !role.empty() && role == app.role ? "/role" : "/acceptedResourceRoles";
+  if (role.empty() && core::uses_unreserved(app)) {
+    return;
+  }
+  if (const auto wrong = resources::role_error(role)) {
+    faults->push_back({field, "is not valid: " + *wrong});
+  } else if (role == own_role) {
+    faults->push_back({field, "must not be " + role + ": that is the scheduler's own role"});
+  } else if (!app.volumes.empty()) {
+    faults->push_back(
+        {field, "cannot be combined with persistent volumes, which use unreserved resources"});
   }
 }
 

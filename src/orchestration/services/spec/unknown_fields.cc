@@ -48,7 +48,8 @@ constexpr ForeignField foreign_fields[] = {
     {"minReadySeconds", "minHealthySeconds"},
     {"terminationGracePeriodSeconds", "taskKillGracePeriodSeconds"},
     {"depends_on", "dependencies"},
-    {"restart", "restartPolicy"},
+    {"max_attempts", "maxAttempts"},
+    {"host_ip", "hostIp"},
     {"cron", "schedules"},
 };
 

@@ -28,6 +28,11 @@ void read_upgrade_policy(const json::Value& strategy, core::App* app, Faults* fa
         faults->push_back({"/upgradeStrategy/autoRevert", "must be true or false"});
       }
       app->auto_revert = value.as_bool();
+    } else if (name == "order") {
+      app->stops_first = value.as_string() == "stop-first";
+      if (!value.is_null() && !app->stops_first && value.as_string() != "start-first") {
+        faults->push_back({"/upgradeStrategy/order", "must be start-first or stop-first"});
+      }
     }
   }
 }
@@ -50,6 +55,9 @@ json::Value upgrade_policy_to_json(const core::App& app) {
   }
   if (app.auto_revert) {
     policy.set("autoRevert", true);
+  }
+  if (app.stops_first) {
+    policy.set("order", "stop-first");
   }
   return policy;
 }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <set>
 
+#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/unknown_fields.h"
@@ -16,6 +17,61 @@ using Json = json::Value;
 constexpr double size_most = 1e9;  // MiB
 
 bool is_persistent(const Json& volume) { return !says_nothing(volume["persistent"]); }
+
+void read_disk(const Json& persistent, const std::string& where, core::Volume* volume,
+               Faults* faults) {
+  const std::string_view type = persistent["type"].as_string();
+  volume->type = type == "mount"  ? core::DiskType::mount
+                 : type == "path" ? core::DiskType::path
+                                  : core::DiskType::root;
+  if (volume->type == core::DiskType::root && !type.empty() && type != "root") {
+    faults->push_back({where + "/type", "must be root, path or mount"});
+  }
+  if (!says_nothing(persistent["maxSize"])) {
+    const double most = plain_quantity("size", persistent["maxSize"]).as_double(-1);
+    if (volume->type != core::DiskType::mount) {
+      faults->push_back({where + "/maxSize", "needs the type mount"});
+    } else if (!(most * 1000 >= static_cast<double>(volume->size_milli) && most <= size_most)) {
+      faults->push_back({where + "/maxSize", "must be at least the size"});
+    } else {
+      volume->size_max_milli = std::llround(most * 1000);
+    }
+  }
+  const Json& constraints = persistent["constraints"];
+  if (!says_nothing(constraints) &&
+      (!constraints.is_array() || volume->type == core::DiskType::root)) {
+    faults->push_back({where + "/constraints", "must be a list, and need the type path or mount"});
+  }
+  for (const Json& constraint : constraints.items()) {
+    using Operator = core::Constraint::Operator;
+    const auto& parts = constraint.items();
+    const auto op = parts.size() == 3 ? core::operator_from(parts[1].as_string()) : std::nullopt;
+    const bool selects =
+        op && (*op == Operator::like || *op == Operator::unlike || *op == Operator::is);
+    if (!selects || parts[0].as_string() != "path" || parts[2].as_string().empty()) {
+      faults->push_back({where + "/constraints",
+                         R"(must be like ["path", "LIKE", "/mnt/ssd.*"], or with UNLIKE or IS)"});
+      return;
+    }
+    volume->constraints.push_back({"path", *op, std::string(parts[2].as_string())});
+  }
+}
+
+Json persistent_to_json(const core::Volume& volume) {
+  const char* type = volume.type == core::DiskType::mount  ? "mount"
+                     : volume.type == core::DiskType::path ? "path"
+                                                           : "root";
+  Json json =
+      Json::object({{"type", type}, {"size", static_cast<double>(volume.size_milli) / 1000}});
+  if (volume.size_max_milli != 0) {
+    json.set("maxSize", static_cast<double>(volume.size_max_milli) / 1000);
+  }
+  Json constraints = Json::array();
+  for (const core::Constraint& one : volume.constraints) {
+    constraints.push(Json::array().push(one.field).push(core::to_string(one.op)).push(one.value));
+  }
+  return volume.constraints.empty() ? json : json.set("constraints", std::move(constraints));
+}
 
 }  // namespace
 
@@ -31,18 +87,16 @@ core::Volume volume_from(const Json& json, const std::string& where, Faults* fau
   if (const std::string_view mode = json["mode"].as_string(); !mode.empty() && mode != "RW") {
     faults->push_back({where + "/mode", "of a persistent volume must be RW"});
   }
-  if (const std::string_view type = persistent["type"].as_string();
-      !type.empty() && type != "root") {
-    faults->push_back({where + "/persistent/type", "must be root: other disks are not supported"});
-  }
   const double size = plain_quantity("size", persistent["size"]).as_double(-1);
   if (!(size >= 1 && size <= size_most)) {
     faults->push_back({where + "/persistent/size", "must be at least 1 MiB", true});
   } else {
     volume.size_milli = std::llround(size * 1000);
   }
+  read_disk(persistent, where + "/persistent", &volume, faults);
   reject_unknown_fields(json, where, {"containerPath", "mode", "persistent"}, faults);
-  reject_unknown_fields(persistent, where + "/persistent", {"type", "size"}, faults);
+  reject_unknown_fields(persistent, where + "/persistent",
+                        {"type", "size", "maxSize", "constraints"}, faults);
   return volume;
 }
 
@@ -108,10 +162,9 @@ void write_volumes(const core::App& app, Json* json) {
     volumes.push(other);
   }
   for (const core::Volume& volume : app.volumes) {
-    const double size = static_cast<double>(volume.size_milli) / 1000;
     volumes.push(Json::object({{"containerPath", volume.path},
                                {"mode", "RW"},
-                               {"persistent", Json::object({{"type", "root"}, {"size", size}})}}));
+                               {"persistent", persistent_to_json(volume)}}));
   }
   container.set("volumes", std::move(volumes));
   json->set("container", std::move(container));

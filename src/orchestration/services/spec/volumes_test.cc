@@ -47,8 +47,8 @@ TEST(Volumes, what_is_not_supported_is_named) {
   EXPECT_EQ(why(R"({"containerPath": "a/b", "persistent": {"size": 1}})"),
             "container.volumes(0).containerPath of a persistent volume must be a single directory "
             "name in the sandbox");
-  EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"size": 1, "type": "mount"}})"),
-            "container.volumes(0).persistent.type must be root: other disks are not supported");
+  EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"size": 1, "type": "tape"}})"),
+            "container.volumes(0).persistent.type must be root, path or mount");
   EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"type": "root"}})"),
             "container.volumes(0).persistent.size must be at least 1 MiB");
   EXPECT_EQ(why(R"({"containerPath": "a", "persistent": {"size": 1}})",

@@ -1,4 +1,4 @@
-#include "orchestration/services/spec/differences.h"
+#include "orchestration/services/explain/differences.h"
 
 #include <algorithm>
 
