@@ -12,6 +12,7 @@
 
 #include "platform/base/input_limits.h"
 #include "platform/base/text/strings.h"
+#include "platform/yaml/tree.h"
 
 namespace synod::cli {
 namespace {
@@ -419,6 +420,91 @@ class Unfolder {
   std::size_t bytes_left_;
 };
 
+// --- into a tree as it is written
+
+class TreeUnfolder {
+ public:
+  TreeUnfolder(std::size_t text_size, std::string name)
+      : bytes_left_(alias_bytes_max + text_size * (value_bytes + 1)), name_(std::move(name)) {}
+
+  Result<YamlNode> unfold(const Node& node) {
+    SYNOD_TRY(count(node));
+    YamlNode tree;
+    tree.where = where(node);
+    tree.tag = node.tag.starts_with(standard_tags) || node.tag == "!" ? "" : node.tag;
+    if (node.kind == Node::Kind::scalar) {
+      tree.is_plain = node.plain && node.tag != "!" && !node.tag.ends_with(":str");
+      if (!tree.is_plain || !is_null_word(node.text)) {
+        tree.kind = YamlNode::Kind::scalar;
+        tree.text = node.text;
+      }
+      return tree;
+    }
+    tree.kind = node.kind == Node::Kind::list ? YamlNode::Kind::list : YamlNode::Kind::map;
+    for (const NodePtr& item : node.items) {
+      SYNOD_TRY_ASSIGN(YamlNode child, unfold(*item));
+      tree.children.push_back(std::move(child));
+    }
+    SYNOD_TRY(add_members(node, &tree));
+    return tree;
+  }
+
+ private:
+  std::string where(const Node& node) const {
+    return name_ + ":" + std::to_string(node.mark.line + 1);
+  }
+
+  Status count(const Node& node) {
+    const std::size_t bytes = value_bytes + node.text.size();
+    if (bytes > bytes_left_) {
+      return wrong_at(node.mark, "its aliases expand to too much data (limit document_aliases)");
+    }
+    bytes_left_ -= bytes;
+    return ++values_ > limits::document_values.value
+               ? Status(wrong_at(node.mark, limits::past(limits::document_values)))
+               : Status();
+  }
+
+  Status add_members(const Node& node, YamlNode* tree) {
+    std::set<std::string> names;
+    std::vector<NodePtr> merged;
+    for (const auto& [key, value] : node.members) {
+      if (key->kind != Node::Kind::scalar) {
+        return wrong_at(key->mark, "a name must be text");
+      }
+      if (key->plain && key->text == "<<") {
+        const auto maps = value->kind == Node::Kind::list ? value->items : std::vector{value};
+        merged.insert(merged.end(), maps.begin(), maps.end());
+        continue;
+      }
+      if (!names.insert(key->text).second) {
+        return wrong_at(key->mark, key->text + " is defined twice");
+      }
+      SYNOD_TRY(count(*key));
+      SYNOD_TRY_ASSIGN(YamlNode child, unfold(*value));
+      child.key = key->text;
+      child.where = where(*key);
+      tree->children.push_back(std::move(child));
+    }
+    for (const NodePtr& map : merged) {
+      if (map->kind != Node::Kind::map) {
+        return wrong_at(map->mark, "<< can only merge maps");
+      }
+      SYNOD_TRY_ASSIGN(YamlNode others, unfold(*map));
+      for (YamlNode& child : others.children) {
+        if (names.insert(child.key).second) {
+          tree->children.push_back(std::move(child));
+        }
+      }
+    }
+    return {};
+  }
+
+  std::size_t bytes_left_;
+  std::size_t values_ = 0;
+  std::string name_;
+};
+
 // --- lines
 
 struct Child {
@@ -470,6 +556,22 @@ Result<std::vector<Json>> parse_yaml(std::string_view text) {
     }
   }
   return values;
+}
+
+Result<std::vector<YamlNode>> parse_yaml_tree(std::string_view text, const std::string& name) {
+  if (text.size() > limits::document_size.value) {
+    return Error{ErrorCode::too_large, limits::past(limits::document_size)};
+  }
+  SYNOD_TRY_ASSIGN(const std::vector<NodePtr> documents, Composer(text).documents());
+  std::vector<YamlNode> trees;
+  TreeUnfolder unfolder(text.size(), name);
+  for (const NodePtr& document : documents) {
+    SYNOD_TRY_ASSIGN(YamlNode tree, unfolder.unfold(*document));
+    if (!tree.is_null()) {
+      trees.push_back(std::move(tree));
+    }
+  }
+  return trees;
 }
 
 std::size_t yaml_line_of(std::string_view text, std::size_t document,
