@@ -1,6 +1,8 @@
 # Fuzz targets: one file each. All of them together in fuzz_test, which every build replays; each of
 # them alone with libFuzzer in the fuzz preset (target `fuzzers`).
 file(GLOB targets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc")
+set(links_backup_files synod_cli_data)
+set(links_compose_file synod_compose)
 set(links_dns_question synod_names_dns)
 set(links_etcd_wire synod_etcdwire)
 set(links_http2_fields synod_proxy)
@@ -10,6 +12,7 @@ set(links_log_directory synod_storage synod_sim)
 set(links_log_record synod_coordinator synod_storage synod_paxos)
 set(links_peer_frame synod_coordinator synod_paxos)
 set(links_snapshot_file synod_storage synod_sim)
+set(links_task_setup synod_translate synod_mesos)
 set(links_v1_json synod_mesos)
 set(links_zk_frame synod_zkwire)
 set(links_zookeeper_data synod_zkdata)

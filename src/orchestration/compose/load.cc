@@ -1,0 +1,332 @@
+#include "orchestration/compose/load.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "orchestration/compose/checks.h"
+#include "orchestration/compose/defaults.h"
+#include "orchestration/compose/merge.h"
+#include "orchestration/compose/normalize.h"
+#include "orchestration/compose/scalars.h"
+#include "orchestration/compose/sources.h"
+#include "platform/base/input_limits.h"
+#include "platform/base/saved_text.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::compose {
+namespace {
+
+constexpr std::array<const char*, 4> file_stems = {"compose%.yaml", "compose%.yml",
+                                                   "docker-compose%.yaml", "docker-compose%.yml"};
+
+bool is_word_character(char c) {
+  const char small = text::to_lower(c);
+  return (small >= 'a' && small <= 'z') || (c >= '0' && c <= '9');
+}
+
+// "" if there is none. `kind` is "" or ".override".
+std::string usual_file(const Files& files, const std::string& directory, const std::string& kind) {
+  for (std::string name : file_stems) {
+    const std::string path = absolute_in(directory, name.replace(name.find('%'), 1, kind));
+    if (files.exists(path)) {
+      return path;
+    }
+  }
+  return "";
+}
+
+std::string project_name_of(const std::string& text) {
+  std::string name = text::to_lower(text);
+  std::erase_if(name, [](char c) { return !is_word_character(c) && c != '_' && c != '-'; });
+  return name.erase(0, name.find_first_not_of("_-"));
+}
+
+std::size_t count_nodes(const Node& node) {
+  std::size_t count = 1 + node.text.size() / 64;
+  for (const Node& child : node.children) {
+    count += count_nodes(child);
+  }
+  return count;
+}
+
+// A project, or one that it includes.
+struct Scope {
+  std::string directory;
+  Variables variables;
+};
+
+class Loader {
+ public:
+  Loader(const Files& files, const LoadOptions& options)
+      : files_(files), options_(options), sources_(files, options.working_directory) {}
+
+  Result<Project> load() {
+    SYNOD_TRY(find_files());
+    std::vector<std::string> env_files;
+    env_files.reserve(options_.env_files.size());
+    for (const std::string& path : options_.env_files) {
+      env_files.push_back(absolute_in(options_.working_directory, path));
+    }
+    SYNOD_TRY_ASSIGN(Scope scope, scope_of(project_.directory, options_.environment, env_files));
+    SYNOD_TRY_ASSIGN(project_.name, find_name(scope));
+    scope.variables["COMPOSE_PROJECT_NAME"] = project_.name;
+    SYNOD_TRY_ASSIGN(project_.model, load_files(project_.files, scope));
+    project_.variables = scope.variables;
+    std::vector<std::string> profiles = options_.profiles;
+    if (profiles.empty()) {
+      profiles = text::to_strings(text::fields(scope.variables["COMPOSE_PROFILES"], ", "));
+    }
+    const std::set<std::string> disabled = remove_disabled(&project_.model, profiles);
+    SYNOD_TRY(add_defaults(&project_, &sources_));
+    SYNOD_TRY(check_model(&project_.model, disabled));
+    for (const std::string& name : sources_.interpolator().unset()) {
+      project_.warnings.push_back("the variable " + name + " is not set; an empty text is used");
+    }
+    project_.inserted = sources_.interpolator().used();
+    project_.inserted.erase("COMPOSE_PROJECT_NAME");
+    return std::move(project_);
+  }
+
+ private:
+  Status find_files() {
+    for (const std::string& named : options_.files) {
+      const std::string path = absolute_in(options_.working_directory, named);
+      if (!files_.is_directory(path)) {
+        project_.files.push_back(path);
+        continue;
+      }
+      project_.files.push_back(usual_file(files_, path, ""));
+      if (project_.files.back().empty()) {
+        return Error{ErrorCode::invalid_argument, named + " is a directory without a compose.yaml"};
+      }
+      if (const std::string more = usual_file(files_, path, ".override"); !more.empty()) {
+        project_.files.push_back(more);
+      }
+    }
+    if (project_.files.empty()) {
+      return Error{ErrorCode::invalid_argument, "no Compose file is named"};
+    }
+    project_.directory = directory_of(project_.files[0]);
+    const std::string beside = usual_file(files_, project_.directory, ".override");
+    if (project_.files == std::vector{usual_file(files_, project_.directory, "")} &&
+        !beside.empty()) {
+      project_.warnings.push_back(sources_.shown(beside) +
+                                  " is not read: name it too, or name the directory");
+    }
+    return {};
+  }
+
+  Result<Scope> scope_of(const std::string& directory, const Variables& outer,
+                         std::vector<std::string> env_files) {
+    const std::string usual = absolute_in(directory, ".env");
+    if (env_files.empty() && files_.exists(usual) && !files_.is_directory(usual)) {
+      env_files.push_back(usual);
+    }
+    Scope scope{directory, outer};
+    for (const std::string& path : env_files) {
+      SYNOD_TRY_ASSIGN(const Variables read, sources_.variables(path, lookup_in(scope.variables)));
+      for (const auto& [name, value] : read) {
+        if (!outer.contains(name)) {
+          scope.variables[name] = value;
+        }
+      }
+    }
+    return scope;
+  }
+
+  Result<std::string> find_name(const Scope& scope) {
+    const std::string given = !options_.name.empty()
+                                  ? options_.name
+                                  : lookup_in(scope.variables)("COMPOSE_PROJECT_NAME").value_or("");
+    if (!given.empty()) {
+      if (given != project_name_of(given)) {
+        return Error{
+            ErrorCode::invalid_argument,
+            "a project's name has only a-z, 0-9, - and _, and begins with a letter or digit"};
+      }
+      return given;
+    }
+    Node written;
+    for (const std::string& path : project_.files) {
+      SYNOD_TRY_ASSIGN(const std::vector<Node> documents, sources_.documents(path));
+      for (const Node& document : documents) {
+        written = document["name"].is_scalar() ? document["name"] : written;
+      }
+    }
+    SYNOD_TRY(Interpolator().expand_tree(&written, lookup_in(scope.variables), "name"));
+    std::string name = project_name_of(written.text);
+    if (name.empty()) {
+      name = project_name_of(project_.directory.substr(project_.directory.rfind('/') + 1));
+    }
+    if (name.empty()) {
+      return Error{ErrorCode::invalid_argument, "the project needs a name: give --project-name"};
+    }
+    return name;
+  }
+
+  // Files and services can name each other so that a few lines stand for gigabytes.
+  Status charge(const Node& node) {
+    nodes_ += count_nodes(node);
+    return nodes_ > limits::document_values.value
+               ? Status(fault(node, "", limits::past(limits::document_values)))
+               : Status();
+  }
+
+  Status enter(const std::string& what, const Node& from) {
+    if (std::ranges::count(entered_, what) != 0) {
+      return fault(from, from.key, "leads back to itself");
+    }
+    entered_.push_back(what);
+    return entered_.size() > limits::document_depth.value
+               ? Status(fault(from, from.key, limits::past(limits::document_depth)))
+               : Status();
+  }
+
+  Result<std::vector<Node>> normalized(const std::string& path, const std::string& directory,
+                                       const Scope& scope) {
+    SYNOD_TRY_ASSIGN(std::vector<Node> documents, sources_.documents(path));
+    const Lookup lookup = lookup_in(scope.variables);
+    for (Node& document : documents) {
+      SYNOD_TRY(charge(document));
+      SYNOD_TRY(sources_.interpolator().expand_tree(&document, lookup));
+      SYNOD_TRY(normalize(&document, {directory, lookup("HOME").value_or("")}, &project_.warnings));
+    }
+    return documents;
+  }
+
+  // The service with all that it extends. `path` is the file of `document`.
+  Result<Node> extended(const Node& service, const Node& document, const std::string& path,
+                        const Scope& scope) {
+    const Node& extends = service["extends"];
+    if (extends.is_null()) {
+      return service;
+    }
+    SYNOD_TRY(enter(path + " " + service.key, extends));
+    const std::string other = extends["file"].is_null() ? path : extends["file"].text;
+    if (other != path && !bases_.contains(other)) {
+      SYNOD_TRY_ASSIGN(std::vector<Node> documents, normalized(other, directory_of(other), scope));
+      bases_[other] = std::move(documents[0]);
+    }
+    const Node& holder = other == path ? document : bases_[other];
+    const Node* base = holder["services"].find(extends["service"].text);
+    if (base == nullptr) {
+      return fault(extends, "services." + service.key + ".extends",
+                   sources_.shown(other) + " has no such service");
+    }
+    SYNOD_TRY_ASSIGN(Node result, extended(*base, holder, other, scope));
+    SYNOD_TRY(charge(result));
+    merge(&result, service, "services.*");
+    result.erase("extends");
+    result.key = service.key;
+    result.where = service.where;
+    entered_.pop_back();
+    return result;
+  }
+
+  Status include(const Node& entry, const Scope& outer, Node* document) {
+    const std::vector<std::string> paths = texts_of(entry["path"]);
+    if (paths.empty() || std::ranges::any_of(paths, is_remote_context)) {
+      return fault(entry, "include", "needs the path of a local file");
+    }
+    SYNOD_TRY(enter(paths[0], entry));
+    const Node& directory = entry["project_directory"];
+    SYNOD_TRY_ASSIGN(const Scope scope,
+                     scope_of(directory.is_null() ? directory_of(paths[0]) : directory.text,
+                              outer.variables, texts_of(entry["env_file"])));
+    SYNOD_TRY_ASSIGN(const Node included, load_files(paths, scope));
+    entered_.pop_back();
+    for (const char* kind : {"services", "networks", "volumes", "secrets", "configs"}) {
+      for (const Node& resource : included[kind].children) {
+        Node merged = resource;
+        if (const Node* own = (*document)[kind].find(resource.key)) {
+          merge(&merged, *own, std::string(kind) + ".*");
+        }
+        document->member(kind).set(resource.key, std::move(merged));
+      }
+    }
+    return {};
+  }
+
+  Status resolve(Node* document, const std::string& path, const Scope& scope) {
+    const Node includes = (*document)["include"];
+    document->erase("include");
+    for (const Node& entry : includes.children) {
+      SYNOD_TRY(include(entry, scope, document));
+    }
+    bases_.clear();
+    std::vector<Node> services;
+    for (const Node& service : (*document)["services"].children) {
+      SYNOD_TRY_ASSIGN(Node whole, extended(service, *document, path, scope));
+      services.push_back(std::move(whole));
+    }
+    if (!services.empty()) {
+      document->member("services").children = std::move(services);
+    }
+    return {};
+  }
+
+  Result<Node> load_files(const std::vector<std::string>& paths, const Scope& scope) {
+    Node model;
+    for (const std::string& path : paths) {
+      SYNOD_TRY_ASSIGN(std::vector<Node> documents, normalized(path, scope.directory, scope));
+      for (Node& document : documents) {
+        SYNOD_TRY(resolve(&document, path, scope));
+        merge(&model, document);
+      }
+    }
+    settle(&model);
+    add_scoped_defaults(&model, scope.directory, scope.variables);
+    return model;
+  }
+
+  const Files& files_;
+  const LoadOptions& options_;
+  Sources sources_;
+  Project project_;
+  std::map<std::string, Node> bases_;  // the files that `extends` has named
+  std::vector<std::string> entered_;   // the files and services that are being resolved
+  std::size_t nodes_ = 0;
+};
+
+}  // namespace
+
+Result<Project> load(const Files& files, const LoadOptions& options) {
+  return Loader(files, options).load();
+}
+
+bool is_compose_text(const std::string& saved) {
+  const std::string content = to_utf8(saved);
+  const auto documents = cli::parse_yaml_tree(content, "");
+  if (documents.ok()) {
+    return std::ranges::any_of(*documents, [](const Node& document) {
+      return document.find("id") == nullptr &&
+             (document.find("services") != nullptr || document.find("include") != nullptr);
+    });
+  }
+  return ("\n" + content).find("\nservices:") != std::string::npos;
+}
+
+std::string without_values(const Project& project, std::string text) {
+  std::vector<std::pair<std::string, std::string>> all(project.inserted.begin(),
+                                                       project.inserted.end());
+  std::ranges::stable_sort(all, std::greater(), [](const auto& one) { return one.second.size(); });
+  for (const auto& [name, value] : all) {
+    // Shorter ones would hide line numbers and counts, and are no secrets.
+    constexpr std::size_t hidden_size_min = 4;
+    const std::string reference = "${" + name + "}";
+    std::size_t at = value.size() < hidden_size_min ? std::string::npos : text.find(value);
+    while (at != std::string::npos) {
+      const std::size_t end = at + value.size();
+      const bool is_word = (at == 0 || !is_word_character(text[at - 1])) &&
+                           (end == text.size() || !is_word_character(text[end]));
+      if (is_word) {
+        text.replace(at, value.size(), reference);
+      }
+      at = text.find(value, at + (is_word ? reference.size() : 1));
+    }
+  }
+  return text;
+}
+
+}  // namespace synod::compose

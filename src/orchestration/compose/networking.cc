@@ -1,0 +1,208 @@
+// A service's network, its names inside the project, and its published ports.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/compose/draft.h"
+#include "orchestration/compose/service.h"
+#include "orchestration/compose/short_forms.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::compose {
+namespace {
+
+bool has_replicas(const Node& service) { return replicas_of(service) > 1 || is_global(service); }
+
+// As Compose calls its containers, without the number.
+std::string container_stem(const Draft& draft) {
+  return draft.project.name + "-" + draft.service.key;
+}
+
+// The names that the service has on each of its networks.
+std::set<std::string> names_everywhere(const Draft& draft) {
+  const Node& service = draft.service;
+  const std::string& hostname = service["hostname"].text;
+  std::set<std::string> names = {service.key, service["container_name"].text,
+                                 container_stem(draft) + "-#"};
+  if (draft.site.is_stack) {
+    names.insert(draft.project.name + "_" + service.key);
+  }
+  if (hostname.empty() && has_replicas(service)) {
+    names.insert(id_of(service.key) + "-#");
+  } else if (hostname.find("{{") == std::string::npos) {
+    const std::string own = hostname.empty() ? id_of(service.key) : hostname;
+    names.insert(own);
+    if (!service["domainname"].text.empty()) {
+      names.insert(own + "." + service["domainname"].text);
+    }
+  }
+  for (const Node& other : draft.project.model["services"].children) {
+    for (const Node& link : other["links"].children) {
+      if (link.text.starts_with(service.key + ":")) {
+        names.insert(link.text.substr(service.key.size() + 1));
+      }
+    }
+  }
+  names.erase("");
+  return names;
+}
+
+void add_names(Draft* draft) {
+  const Node& service = draft->service;
+  const std::set<std::string> everywhere = names_everywhere(*draft);
+  std::vector<std::string> entries;
+  for (const Node& network : service["networks"].children) {
+    std::set<std::string> names = everywhere;
+    for (const Node& alias : network["aliases"].children) {
+      names.insert(alias.text);
+    }
+    names.erase(service.key);
+    // The first name is the one that a container's address resolves to.
+    entries.push_back(text::to_lower(network.key + ":" + service.key));
+    for (const std::string& name : names) {
+      if (name.empty() || name.find_first_of(",: ") != std::string::npos) {
+        draft->reject(network, "networks", "an alias or host name is not a DNS name");
+      }
+      entries.push_back(text::to_lower(network.key + ":" + name));
+    }
+  }
+  if (!entries.empty()) {
+    draft->labels.set("discovery.names", fmt::format("{}", fmt::join(entries, ",")));
+  }
+  const Node& mode = service["deploy"]["endpoint_mode"];
+  if (!mode.is_null() && mode.text != "vip" && mode.text != "dnsrr") {
+    draft->reject(mode, "deploy.endpoint_mode", "must be vip or dnsrr");
+  }
+  // Where containers move between machines, callers need an address that stays.
+  if (mode.text != "dnsrr" && (draft->site.is_stack || draft->site.placement.spans)) {
+    draft->labels.set("discovery.names.vip", "true");
+  }
+}
+
+void add_hostname(Draft* draft) {
+  const Node& written = draft->service["hostname"];
+  std::string hostname = written.text;
+  const std::vector<std::pair<std::string, std::string>> templates = {
+      {"{{.Task.Slot}}", "{{ instance }}"},
+      {"{{.Node.Hostname}}", "{{ node.hostname }}"},
+      {"{{.Service.Name}}", id_of(container_stem(*draft))}};
+  for (const auto& [swarm, ours] : templates) {
+    if (const std::size_t at = hostname.find(swarm); at != std::string::npos) {
+      hostname.replace(at, swarm.size(), ours);
+    }
+  }
+  if (hostname.find("{{.") != std::string::npos) {
+    draft->reject(written, "hostname",
+                  "only the templates .Task.Slot, .Node.Hostname and .Service.Name are expanded");
+  }
+  constexpr std::size_t stem_size_max = 56;  // a host name has 63 characters
+  if (hostname.empty()) {
+    hostname = id_of(draft->service.key.substr(0, stem_size_max)) +
+               (has_replicas(draft->service) ? "-{{ instance }}" : "");
+  }
+  draft->parameter("hostname", hostname);
+}
+
+void add_resolver(Draft* draft, bool is_bridged) {
+  const Node& service = draft->service;
+  for (const Node& host : service["extra_hosts"].children) {
+    draft->parameter("add-host", host.text);
+  }
+  for (const Node& server : service["dns"].children) {
+    is_bridged ? draft->ignore("dns") : draft->parameter("dns", server.text);
+  }
+  for (const Node& domain : service["dns_search"].children) {
+    draft->parameter("dns-search", domain.text);
+  }
+  if (is_bridged) {
+    // As Docker does: a service's name is tried before the node's search domains.
+    draft->parameter("dns-option", "ndots:0");
+  }
+  for (const Node& option : service["dns_opt"].children) {
+    draft->parameter("dns-option", option.text);
+  }
+}
+
+void publish(const Node& port, const PublishedPort& published, Draft* draft) {
+  const bool is_one_machine = !draft->site.placement.spans;
+  for (const PublishedPort& other : draft->translation.ports) {
+    if (other.port == published.port && other.protocol == published.protocol &&
+        (other.address == published.address || other.address.empty() ||
+         published.address.empty()) &&
+        (is_one_machine || other.is_on_all_nodes || published.is_on_all_nodes)) {
+      draft->reject(port, "ports", "the service " + other.service + " publishes the same port");
+    }
+  }
+  if (is_one_machine && !published.is_on_all_nodes && replicas_of(draft->service) > 1) {
+    draft->reject(port, "ports", "several replicas on one machine cannot have the same host port");
+  }
+  draft->translation.ports.push_back(published);
+  draft->translation.privileges.ports.insert(std::to_string(published.port));
+}
+
+Json mapping_of(const Node& port, Draft* draft) {
+  const Node& service = draft->service;
+  PublishedPort published{service.key, port["host_ip"].text,
+                          read_port_range(port["published"].text).value_or({}).first,
+                          port["protocol"].text};
+  if (published.address == "0.0.0.0") {
+    published.address.clear();
+  }
+  if (published.protocol != "tcp" && published.protocol != "udp") {
+    draft->reject(port, "ports.protocol", "must be tcp or udp");
+  }
+  const std::string& mode = port["mode"].text;
+  if (!mode.empty() && mode != "host" && mode != "ingress") {
+    draft->reject(port, "ports.mode", "must be host or ingress");
+  }
+  published.is_on_all_nodes = mode != "host" && published.address.empty() &&
+                              (draft->site.placement.spans || has_replicas(service));
+  Json mapping = Json::object({{"containerPort", number_or(port["target"], 0)},
+                               {"hostPort", 0},
+                               {"protocol", published.protocol}});
+  if (!published.address.empty()) {
+    mapping.set("hostIp", published.address);
+  }
+  if (published.port != 0) {
+    mapping.set(published.is_on_all_nodes ? "servicePort" : "hostPort", published.port);
+    mapping.set("publish", true);
+    publish(port, published, draft);
+  }
+  return mapping;
+}
+
+}  // namespace
+
+void add_networking(Draft* draft) {
+  const Node& service = draft->service;
+  const std::string mode = network_mode_of(draft->project, service);
+  add_resolver(draft, mode == "bridge");
+  if (mode != "host" || !service["hostname"].is_null()) {
+    add_hostname(draft);
+  }
+  if (mode != "bridge") {
+    if (mode == "none") {
+      draft->parameter("network", "none");
+    } else if (mode != "host") {
+      draft->reject(service["network_mode"], "network_mode", "must be bridge, host or none");
+    }
+    if (!service["ports"].children.empty()) {
+      draft->ignore("ports (without a bridge network)");
+    }
+    draft->app.set("portDefinitions", Json::array());
+    return;
+  }
+  draft->app.set("networks", Json::array().push(Json::object({{"mode", "container/bridge"}})));
+  add_names(draft);
+  Json mappings = Json::array();
+  for (const Node& port : service["ports"].children) {
+    if (port["host_ip"].text.find(':') != std::string::npos) {
+      draft->ignore("ports at IPv6 addresses");
+    } else {
+      mappings.push(mapping_of(port, draft));
+    }
+  }
+  draft->container.set("portMappings", mappings);
+}
+
+}  // namespace synod::compose

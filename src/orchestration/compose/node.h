@@ -1,0 +1,57 @@
+// The tree of a Compose file, and errors that point into it.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "platform/base/result.h"
+#include "platform/yaml/tree.h"
+
+namespace synod::compose {
+
+using Node = cli::YamlNode;
+using Variables = std::map<std::string, std::string>;
+
+// "compose.yaml:12: services.web.ports: WHAT". No message quotes a value, which may be a password.
+inline Error fault(const Node& node, const std::string& path, const std::string& what) {
+  return Error{ErrorCode::invalid_argument,
+               node.where + ": " + (path.empty() ? "" : path + ": ") + what};
+}
+
+// An empty node of that kind, with the key, tag and place of `origin`.
+inline Node node_at(const Node& origin, Node::Kind kind) {
+  Node made;
+  made.kind = kind;
+  made.key = origin.key;
+  made.tag = origin.tag;
+  made.where = origin.where;
+  return made;
+}
+
+// Adds a scalar to a list; null becomes a list first.
+inline void append(Node* list, std::string text) {
+  list->kind = Node::Kind::list;
+  Node& item = list->children.emplace_back();
+  item.kind = Node::Kind::scalar;
+  item.text = std::move(text);
+  item.where = list->where;
+}
+
+inline std::vector<std::string> texts_of(const Node& list) {
+  std::vector<std::string> texts;
+  texts.reserve(list.children.size());
+  for (const Node& item : list.children) {
+    texts.push_back(item.text);
+  }
+  return texts;
+}
+
+// Of a normalized boolean.
+inline bool is_true(const Node& node) { return node.text == "true"; }
+
+inline std::string join_path(const std::string& path, const std::string& key) {
+  return path.empty() ? key : path + "." + key;
+}
+
+}  // namespace synod::compose

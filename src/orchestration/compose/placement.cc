@@ -1,0 +1,174 @@
+#include "orchestration/compose/placement.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
+
+namespace synod::compose {
+namespace {
+
+class Placer {
+ public:
+  Placer(const Project& project, bool is_stack, const ClusterFacts& facts)
+      : services_(project.model["services"].children), is_stack_(is_stack), facts_(facts) {
+    for (const Node& service : services_) {
+      if (is_built(service, is_stack)) {
+        local_[service.key] = "a build";
+      }
+      for (const Node& mount : mounts_of(project, service)) {
+        const std::string& source = mount["source"].text;
+        // In a stack, other paths are those of whichever node runs the service.
+        if (mount["type"].text == "bind" && (!is_stack || is_within(project.directory, source))) {
+          local_.emplace(service.key, "a bind mount");
+        } else if (mount["type"].text == "volume" && !source.empty()) {
+          users_[source].insert(service.key);
+        }
+      }
+    }
+    std::set<std::string> machines;
+    for (const Agent& agent : facts.agents) {
+      machines.insert(agent.machine);
+    }
+    machines_ = machines.size();
+  }
+
+  Result<Placement> place() const {
+    if (std::ranges::none_of(facts_.agents, &Agent::is_active)) {
+      return Error{ErrorCode::not_found, "the cluster has no active agent"};
+    }
+    const bool is_connected = std::ranges::all_of(
+        facts_.agents, [](const Agent& agent) { return agent.has_overlay || !agent.is_active; });
+    return machines_ > 1 && is_connected && (is_stack_ || local_.empty()) ? spread()
+                                                                          : on_one_machine();
+  }
+
+ private:
+  std::string local_reason() const {
+    return local_.begin()->first + " has " + local_.begin()->second;
+  }
+
+  // The agents that hold volumes of the service; "": of any service.
+  std::vector<const Agent*> holders(const std::string& service) const {
+    std::vector<const Agent*> found;
+    for (const Agent& agent : facts_.agents) {
+      if (std::ranges::any_of(users_, [&](const auto& volume) {
+            return agent.volumes.contains(volume.first) &&
+                   (service.empty() || volume.second.contains(service));
+          })) {
+        found.push_back(&agent);
+      }
+    }
+    return found;
+  }
+
+  // Where the project is, or its data, or else the same agent every time.
+  Result<Pin> choose(const std::string& service, bool must_be_local) const {
+    const auto fits = [must_be_local](const Agent& one) { return one.is_local || !must_be_local; };
+    const std::vector<const Agent*> holding = holders(service);
+    for (const auto& [name, pin] : facts_.deployed) {
+      const auto agent = std::ranges::find(facts_.agents, pin.value_or(Pin()), &Agent::pin);
+      if ((service.empty() || name == service) && agent != facts_.agents.end() && fits(*agent) &&
+          (holding.empty() || std::ranges::count(holding, &*agent) != 0)) {
+        return agent->pin;
+      }
+    }
+    if (holding.size() > 1 || (holding.size() == 1 && !fits(*holding[0]))) {
+      return Error{ErrorCode::invalid_argument,
+                   fmt::format("the project needs its volumes on one agent{}, but {} has some; see "
+                               "`synod volume ls`",
+                               must_be_local ? " of this machine" : "", holding.back()->pin.value)};
+    }
+    const Agent* chosen = holding.empty() ? nullptr : holding[0];
+    for (const Agent& agent : facts_.agents) {
+      if (holding.empty() && agent.is_active && fits(agent) &&
+          (chosen == nullptr || agent.pin.value < chosen->pin.value)) {
+        chosen = &agent;
+      }
+    }
+    if (chosen == nullptr) {
+      return Error{ErrorCode::invalid_argument,
+                   local_reason() +
+                       ", which needs files of this machine, but no agent of the "
+                       "cluster runs here; run this command on a node"};
+    }
+    return chosen->pin;
+  }
+
+  Result<Placement> on_one_machine() const {
+    Placement placement;
+    const bool needs_pin = !local_.empty() || !users_.empty() || machines_ == 1;
+    SYNOD_TRY_ASSIGN(const Pin pin, choose("", !local_.empty()));
+    for (const Node& service : services_) {
+      if (is_global(service) && machines_ > 1 && !local_.contains(service.key)) {
+        continue;
+      }
+      if (needs_pin) {
+        placement.pins[service.key] = pin;
+      } else {
+        placement.colocated.insert(service.key);
+      }
+    }
+    const bool is_by_files = !local_.empty() && !is_stack_;
+    placement.explanation =
+        fmt::format("stays on one machine{}: {}", needs_pin ? " (agent " + pin.value + ")" : "",
+                    is_by_files      ? local_reason()
+                    : machines_ == 1 ? "the cluster has no other"
+                                     : "to span machines, all agents need --container_overlay");
+    return placement;
+  }
+
+  bool shares_a_volume(const Node& service) const {
+    return std::ranges::any_of(users_, [&](const auto& volume) {
+      return volume.second.contains(service.key) &&
+             (volume.second.size() > 1 || (!is_stack_ && replicas_of(service) > 1));
+    });
+  }
+
+  Result<Placement> spread() const {
+    Placement placement{.spans = true};
+    std::vector<std::string> tied;
+    for (const Node& service : services_) {
+      const std::string& name = service.key;
+      const bool has_volumes = std::ranges::any_of(
+          users_, [&name](const auto& volume) { return volume.second.contains(name); });
+      const auto deployed = facts_.deployed.find(name);
+      const std::vector<const Agent*> holding = holders(name);
+      if (local_.contains(name)) {
+        SYNOD_TRY_ASSIGN(placement.pins[name], choose(name, true));
+      } else if (!has_volumes || is_global(service)) {
+        continue;
+      } else if (holding.size() == 1 && (deployed == facts_.deployed.end() || deployed->second)) {
+        // An app remembers the agent of its volumes, but a new one must be told.
+        placement.pins[name] = holding[0]->pin;
+      } else if (deployed != facts_.deployed.end() && deployed->second) {
+        placement.pins[name] = *deployed->second;
+      } else if (shares_a_volume(service)) {
+        placement.colocated.insert(name);
+      }
+      tied.push_back(name + (local_.contains(name) ? " (" + local_.at(name) + ")" : " (a volume)"));
+    }
+    placement.explanation = fmt::format("spans {} machines", machines_);
+    if (!tied.empty()) {
+      placement.explanation += fmt::format("; tied to one of them: {}", fmt::join(tied, ", "));
+    }
+    return placement;
+  }
+
+  const std::vector<Node>& services_;
+  const bool is_stack_;
+  const ClusterFacts& facts_;
+  std::map<std::string, std::string> local_;            // services that need this machine, and why
+  std::map<std::string, std::set<std::string>> users_;  // services, by named volume
+  std::size_t machines_ = 0;
+};
+
+}  // namespace
+
+Result<Placement> place(const Project& project, bool is_stack, const ClusterFacts& facts) {
+  return Placer(project, is_stack, facts).place();
+}
+
+}  // namespace synod::compose

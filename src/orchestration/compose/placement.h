@@ -1,0 +1,49 @@
+// Whether a project spans machines, and which of its services are tied to an agent.
+//
+// Bind mounts and built images are files of the machine where the command runs. Named volumes
+// belong to an agent. Containers on different machines reach each other only over the overlay.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "orchestration/compose/load.h"
+
+namespace synod::compose {
+
+// The constraint [field, "IS", value].
+struct Pin {
+  std::string field;
+  std::string value;
+
+  friend bool operator==(const Pin&, const Pin&) = default;
+};
+
+struct Agent {
+  Pin pin;
+  std::string machine;  // its address
+  bool is_active = true;
+  bool is_local = false;
+  bool has_overlay = false;
+  std::set<std::string> volumes = {};  // the named ones that it holds
+};
+
+struct ClusterFacts {
+  std::vector<Agent> agents;
+  // The services that have an app already, with the pin of that.
+  std::map<std::string, std::optional<Pin>> deployed = {};
+};
+
+struct Placement {
+  bool spans = false;
+  std::map<std::string, Pin> pins = {};  // by service
+  std::set<std::string> colocated = {};  // services that share an agent of the scheduler's choice
+  std::string explanation = {};          // follows the project's name
+};
+
+Result<Placement> place(const Project& project, bool is_stack, const ClusterFacts& facts);
+
+}  // namespace synod::compose

@@ -1,0 +1,190 @@
+// What runs in a service's container, and with which privileges.
+#include <algorithm>
+#include <array>
+
+#include "orchestration/compose/draft.h"
+#include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::compose {
+namespace {
+
+// The service whose build makes this one's image; nullptr if it comes from a registry.
+const Node* builder_of(const Draft& draft) {
+  if (is_built(draft.service, draft.site.is_stack)) {
+    return &draft.service;
+  }
+  for (const Node& other : draft.project.model["services"].children) {
+    if (is_built(other, draft.site.is_stack) &&
+        other["image"].text == draft.service["image"].text) {
+      return &other;
+    }
+  }
+  return nullptr;
+}
+
+void check_build(const Draft& draft) {
+  const Node& build = draft.service["build"];
+  for (const Node& context : build["additional_contexts"].children) {
+    if (context.text.starts_with("service:")) {
+      draft.reject(context, "build.additional_contexts", "another service cannot be a context");
+    }
+  }
+  for (const Node& secret : build["secrets"].children) {
+    if (draft.project.model["secrets"][secret["source"].text]["file"].is_null()) {
+      draft.reject(secret, "build.secrets", "a secret of a build must be a file");
+    }
+  }
+}
+
+void add_image(Draft* draft) {
+  const Node& service = draft->service;
+  const Node* builder = builder_of(*draft);
+  std::string image = service["image"].text;
+  if (builder != nullptr) {
+    const auto built = draft->site.built_images.find(builder->key);
+    image = built != draft->site.built_images.end() ? built->second : "/not-built-yet.tar";
+  }
+  if (builder == &service) {
+    check_build(*draft);
+  } else if (!service["build"].is_null()) {
+    draft->ignore("build");
+  }
+  draft->docker.set("image", image);
+  const std::string& policy = service["pull_policy"].text;
+  if (policy == "always" && builder == nullptr) {
+    draft->docker.set("forcePullImage", true);
+  } else if (builder == nullptr && !policy.empty() && policy != "missing" &&
+             policy != "if_not_present") {
+    draft->ignore("pull_policy");
+  }
+}
+
+// Each has a few values that change nothing here.
+void check_engine_settings(const Draft& draft) {
+  const auto check = [&draft](const Node& node, const std::string& key, bool is_harmless,
+                              const std::string& why) {
+    if (!node.text.empty()) {
+      is_harmless ? draft.ignore(key) : draft.reject(node, key, why);
+    }
+  };
+  const Node& platform = draft.service["platform"];
+  check(platform, "platform", platform.text.starts_with("linux"), "agents run Linux images only");
+  const Node& runtime = draft.service["runtime"];
+  check(runtime, "runtime", runtime.text == "runc" || runtime.text == "crun",
+        "only runc and crun are supported");
+  const Node& driver = draft.service["logging"]["driver"];
+  check(driver, "logging.driver",
+        driver.text == "json-file" || driver.text == "local" || driver.text == "none",
+        "there are no log drivers; output is kept in files, for `synod logs`");
+}
+
+void add_command(Draft* draft) {
+  const Node& entrypoint = draft->service["entrypoint"];
+  const Node& command = draft->service["command"];
+  Json args = Json::array();
+  if (entrypoint.is_list()) {
+    draft->parameter("entrypoint", entrypoint.children.empty() ? "" : entrypoint.children[0].text);
+    for (std::size_t i = 1; i < entrypoint.children.size(); ++i) {
+      args.push(entrypoint.children[i].text);
+    }
+  }
+  for (const Node& word : command.children) {
+    args.push(word.text);
+  }
+  if (!args.items().empty()) {
+    draft->app.set("args", args);
+  } else if (command.is_list() && !entrypoint.is_list()) {
+    draft->docker.set("ignoreImageCmd", true);
+  }
+}
+
+void add_environment(Draft* draft) {
+  Json env = Json::object();
+  for (const Node& variable : draft->service["environment"].children) {
+    const auto has = [&variable](const char* part) {
+      return variable.text.find(part) != std::string::npos;
+    };
+    if (draft->site.is_stack && (has("{{.Task.") || has("{{.Node.") || has("{{.Service."))) {
+      draft->reject(variable, "environment." + variable.key,
+                    "Swarm's templates are not expanded here; $SYNOD_INSTANCE is the slot");
+    } else if (!is_utf8(variable.text)) {
+      draft->reject(variable, "environment." + variable.key, "is not UTF-8 text");
+    } else if (variable.is_scalar()) {
+      env.append_member(variable.key, variable.text);
+    }
+  }
+  draft->app.set("env", env);
+}
+
+void add_plain_parameters(Draft* draft) {
+  using Names = std::pair<const char*, const char*>;  // the key, and its parameter
+  constexpr std::array<Names, 11> plain = {{{"user", "user"},
+                                            {"working_dir", "workdir"},
+                                            {"group_add", "group-add"},
+                                            {"cap_add", "cap-add"},
+                                            {"cap_drop", "cap-drop"},
+                                            {"security_opt", "security-opt"},
+                                            {"shm_size", "shm-size"},
+                                            {"read_only", "read-only"},
+                                            {"init", "init"},
+                                            {"privileged", "privileged"},
+                                            {"tmpfs", "tmpfs"}}};
+  const Node& service = draft->service;
+  for (const auto& [key, name] : plain) {
+    const Node& node = service[key];
+    for (const std::string& value : node.is_list() ? texts_of(node) : std::vector{node.text}) {
+      if (!value.empty() && value != "false") {
+        draft->parameter(name, value);
+      }
+    }
+  }
+  for (const Node& setting : service["sysctls"].children) {
+    draft->parameter("sysctl", setting.key + "=" + setting.text);
+  }
+  for (const Node& limit : service["ulimits"].children) {
+    draft->parameter("ulimit", limit.key + "=" + limit["soft"].text + ":" + limit["hard"].text);
+  }
+  for (const Node& device : service["devices"].children) {
+    const std::string& access = device["permissions"].text;
+    draft->parameter("device", device["source"].text + ":" +
+                                   either(device["target"], device["source"]).text + ":" +
+                                   (access.empty() ? "rwm" : access));
+  }
+}
+
+void add_privileges(Draft* draft) {
+  const Node& service = draft->service;
+  Privileges& privileges = draft->translation.privileges;
+  for (const std::string key : {"pid", "ipc"}) {
+    const std::string& mode = service[key].text;
+    if (mode == "host") {
+      draft->parameter(key, mode);
+      privileges.is_privileged = true;
+    } else if (!mode.empty() && mode != "private" && mode != "shareable") {
+      draft->reject(service[key], key, "only the host's namespace can be shared");
+    }
+  }
+  for (const Node& capability : service["cap_add"].children) {
+    const std::string name = text::to_upper(capability.text);
+    privileges.capabilities.insert(name.substr(name.starts_with("CAP_") ? 4 : 0));
+  }
+  const auto is_opt_out = [](const Node& option) { return option.text.ends_with("unconfined"); };
+  privileges.is_privileged = privileges.is_privileged || is_true(service["privileged"]) ||
+                             !service["devices"].children.empty() ||
+                             std::ranges::any_of(service["security_opt"].children, is_opt_out);
+}
+
+}  // namespace
+
+void add_process(Draft* draft) {
+  add_image(draft);
+  check_engine_settings(*draft);
+  add_command(draft);
+  add_environment(draft);
+  add_plain_parameters(draft);
+  add_privileges(draft);
+}
+
+}  // namespace synod::compose

@@ -1,0 +1,119 @@
+#include "orchestration/compose/service.h"
+
+#include <algorithm>
+#include <set>
+
+#include "orchestration/compose/scalars.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::compose {
+namespace {
+
+Node with_full_source(const Project& project, Node mount) {
+  if (mount["type"].text != "volume" || mount["source"].text.empty()) {
+    return mount;
+  }
+  const Node& volume = project.model["volumes"][mount["source"].text];
+  const Node& options = volume["driver_opts"];
+  if (options["o"].text == "bind" && !options["device"].text.empty()) {
+    mount.set("type", "bind");
+    mount.set("source", options["device"].text);
+  } else {
+    mount.set("source", volume["name"].text);
+  }
+  return mount;
+}
+
+void add_mounts(const Project& project, const Node& service, bool is_read_only,
+                std::set<std::string>* visited, std::vector<Node>* mounts) {
+  if (!visited->insert(service.key).second) {
+    return;
+  }
+  for (const Node& mount : service["volumes"].children) {
+    const auto has_target = [&](const Node& one) {
+      return one["target"].text == mount["target"].text;
+    };
+    if (std::ranges::none_of(*mounts, has_target)) {
+      mounts->push_back(with_full_source(project, mount));
+      if (is_read_only) {
+        mounts->back().set("read_only", "true");
+      }
+    }
+  }
+  for (const std::string& entry : texts_of(service["volumes_from"])) {
+    add_mounts(project, project.model["services"][entry.substr(0, entry.find(':'))],
+               is_read_only || entry.ends_with(":ro"), visited, mounts);
+  }
+}
+
+}  // namespace
+
+std::int64_t number_or(const Node& node, std::int64_t otherwise) {
+  return read_integer(node.text).value_or(otherwise);
+}
+
+const Node& either(const Node& first, const Node& second) {
+  return *(first.is_null() ? &second : &first);
+}
+
+std::int64_t replicas_of(const Node& service) {
+  return number_or(either(service["deploy"]["replicas"], service["scale"]), 1);
+}
+
+bool is_global(const Node& service) { return service["deploy"]["mode"].text.starts_with("global"); }
+
+std::string network_mode_of(const Project& project, const Node& service) {
+  for (const Node& joined : service["networks"].children) {
+    const Node& network = project.model["networks"][joined.key];
+    if (network["name"].text == "host" || network["driver"].text == "host") {
+      return "host";
+    }
+  }
+  const std::string& mode = service["network_mode"].text;
+  return mode.empty() || mode == "default" ? "bridge" : mode;
+}
+
+bool is_built(const Node& service, bool is_stack) {
+  return service["build"].is_map() && (!is_stack || service["image"].text.empty());
+}
+
+std::vector<Node> mounts_of(const Project& project, const Node& service) {
+  std::set<std::string> visited;
+  std::vector<Node> mounts;
+  add_mounts(project, service, false, &visited, &mounts);
+  return mounts;
+}
+
+std::string id_of(const std::string& name) {
+  std::string id = text::to_lower(name);
+  std::ranges::replace_if(
+      id, [](char c) { return !(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9'); }, '-');
+  id = std::string(text::trim(id, "-"));
+  // The API has routes of these names below an app.
+  const bool is_reserved = id == "restart" || id == "tasks" || id == "versions";
+  return id.empty() ? "service" : is_reserved ? id + "-service" : id;
+}
+
+std::string sign_of_stack(const Project& project) {
+  for (const Node& service : project.model["services"].children) {
+    const Node& deploy = service["deploy"];
+    for (const char* key : {"placement", "update_config", "rollback_config", "endpoint_mode"}) {
+      if (!deploy[key].is_null()) {
+        return std::string("deploy.") + key;
+      }
+    }
+    if (!deploy["mode"].is_null() && deploy["mode"].text != "replicated") {
+      return "deploy.mode";
+    }
+    const auto is_fixed = [](const Node& port) { return number_or(port["published"], 0) != 0; };
+    if (number_or(deploy["replicas"], 1) > 1 &&
+        std::ranges::any_of(service["ports"].children, is_fixed)) {
+      return "replicas that share a published port";
+    }
+  }
+  const auto is_overlay = [](const Node& network) { return network["driver"].text == "overlay"; };
+  return std::ranges::any_of(project.model["networks"].children, is_overlay) ? "an overlay network"
+                                                                             : "";
+}
+
+}  // namespace synod::compose

@@ -1,0 +1,156 @@
+// A service's mounts, secrets and configs.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/compose/draft.h"
+#include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
+#include "platform/base/text/base64.h"
+
+namespace synod::compose {
+namespace {
+
+void add_bind(const Node& mount, Draft* draft, Json* volumes) {
+  const std::string& source = mount["source"].text;
+  const bool is_read_only = is_true(mount["read_only"]);
+  const std::string& propagation = mount["bind"]["propagation"].text;
+  if (source.ends_with("/docker.sock")) {
+    draft->reject(mount, "volumes", "mounts the Docker socket, but there is no Docker daemon");
+  }
+  if (propagation.ends_with("shared")) {
+    draft->reject(mount, "volumes.bind.propagation", "mounts cannot propagate to the node");
+  } else if (propagation.ends_with("slave")) {
+    draft->ignore("volumes.bind.propagation");
+  }
+  const bool is_here = !draft->site.is_stack || is_within(draft->project.directory, source);
+  if (is_here && !is_true(mount["bind"]["create_host_path"]) && !draft->files.exists(source)) {
+    draft->reject(mount, "volumes", "the source of the bind mount does not exist");
+  }
+  draft->translation.privileges.host_paths.insert(is_within(draft->project.directory, source)
+                                                      ? draft->project.directory
+                                                      : source + (is_read_only ? ":ro" : ""));
+  volumes->push(Json::object({{"containerPath", mount["target"].text},
+                              {"hostPath", source},
+                              {"mode", is_read_only ? "RO" : "RW"}}));
+}
+
+void add_volume(const Node& mount, Draft* draft) {
+  const std::string& source = mount["source"].text;
+  if (source.find("{{") != std::string::npos) {
+    draft->reject(mount, "volumes", "Swarm's templates are not expanded in a volume's name");
+  }
+  const bool is_read_only = is_true(mount["read_only"]);
+  const bool stays_empty = is_true(mount["volume"]["nocopy"]);
+  if (source.empty()) {
+    draft->parameter("mount", "type=volume,target=" + mount["target"].text +
+                                  (is_read_only ? ",readonly" : "") +
+                                  (stays_empty ? ",volume-nocopy" : ""));
+  } else {
+    draft->parameter("volume", source + ":" + mount["target"].text +
+                                   (is_read_only ? ":ro" : ":rw") + (stays_empty ? ",nocopy" : ""));
+  }
+}
+
+void add_tmpfs(const Node& mount, Draft* draft) {
+  const Node& options = mount["tmpfs"];
+  std::string value = mount["target"].text + (is_true(mount["read_only"]) ? ":ro" : ":rw");
+  if (!options["size"].is_null()) {
+    value += ",size=" + options["size"].text;
+  }
+  if (!options["mode"].is_null()) {
+    value += fmt::format(",mode={:o}", number_or(options["mode"], 0));
+  }
+  draft->parameter("tmpfs", value);
+}
+
+void add_mounts(Draft* draft) {
+  const Node& from = draft->service["volumes_from"];
+  for (const Node& entry : from.children) {
+    const Node& other =
+        draft->project.model["services"][entry.text.substr(0, entry.text.find(':'))];
+    const auto is_anonymous = [](const Node& mount) { return mount["source"].text.empty(); };
+    if (other["volumes"].children.empty() ||
+        std::ranges::any_of(other["volumes"].children, is_anonymous)) {
+      draft->reject(entry, "volumes_from",
+                    "only a service's bind mounts and named volumes can be shared");
+    }
+  }
+  Json volumes = Json::array();
+  for (const Node& mount : mounts_of(draft->project, draft->service)) {
+    const std::string& type = mount["type"].text;
+    if (!mount["target"].text.starts_with('/')) {
+      draft->reject(mount, "volumes", "the path in the container must be absolute");
+    } else if (type == "bind") {
+      add_bind(mount, draft, &volumes);
+    } else if (type == "volume") {
+      add_volume(mount, draft);
+    } else if (type == "tmpfs") {
+      add_tmpfs(mount, draft);
+    } else {
+      draft->reject(mount, "volumes.type", "must be bind, volume or tmpfs");
+    }
+  }
+  draft->container.set("volumes", volumes);
+}
+
+std::string content_of(const Node& resource, const std::string& kind, const Draft& draft) {
+  const std::string path = kind + "." + resource.key;
+  if (resource["file"].is_null()) {
+    if (resource["content"].is_null() && !resource["environment"].is_null()) {
+      draft.verdicts.reject(resource, path,
+                            "the variable " + resource["environment"].text + " is not set");
+    }
+    return resource["content"].text;
+  }
+  auto content = draft.files.read(resource["file"].text);
+  if (!content.ok()) {
+    draft.verdicts.reject(resource["file"], path + ".file", content.error().message);
+  }
+  return std::move(content).value_or("");
+}
+
+// `use` is an item of the service's list `kind`.
+Json file_of(const Node& use, const std::string& kind, Draft* draft, Json* secrets) {
+  const Node& resource = draft->project.model[kind][use["source"].text];
+  Json file = Json::object();
+  file.set("path", absolute_in(kind == "secrets" ? "/run/secrets" : "/",
+                               either(use["target"], use["source"]).text));
+  file.set("mode", fmt::format("{:04o}", number_or(use["mode"], 0444)));
+  if (!use["uid"].is_null() || !use["gid"].is_null()) {
+    file.set("owner", fmt::format("{}:{}", use["uid"].is_null() ? "0" : use["uid"].text,
+                                  use["gid"].is_null() ? "0" : use["gid"].text));
+  }
+  const bool is_external = is_true(resource["external"]);
+  if (kind == "configs" && !is_external) {
+    const std::string content = content_of(resource, kind, *draft);
+    return is_utf8(content) && content.find('\0') == std::string::npos
+               ? file.set("content", content)
+               : file.set("contentBase64", text::to_base64(content));
+  }
+  const std::string path = secret_path(draft->site.group, resource);
+  if (!is_external && !draft->translation.secrets.contains(path)) {
+    draft->translation.secrets[path] = content_of(resource, kind, *draft);
+  }
+  const std::string name = path.substr(path.rfind('/') + 1);
+  secrets->set(name, Json::object({{"source", path.substr(1)}}));
+  return file.set("secret", name);
+}
+
+}  // namespace
+
+void add_storage(Draft* draft) {
+  add_mounts(draft);
+  Json files = Json::array();
+  Json secrets = Json::object();
+  for (const std::string kind : {"secrets", "configs"}) {
+    for (const Node& use : draft->service[kind].children) {
+      files.push(file_of(use, kind, draft, &secrets));
+    }
+  }
+  if (!files.items().empty()) {
+    draft->app.set("files", files).set("secrets", secrets);
+  }
+}
+
+}  // namespace synod::compose

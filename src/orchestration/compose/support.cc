@@ -1,0 +1,76 @@
+#include "orchestration/compose/support.h"
+
+#include "orchestration/compose/keys.h"
+#include "orchestration/compose/scalars.h"
+
+namespace synod::compose {
+namespace {
+
+bool says_nothing(const Node& node) {
+  return node.children.empty() && (node.text.empty() || read_boolean(node.text) == false);
+}
+
+void judge_below(const Node& node, Form form, const std::string& pattern, const std::string& path,
+                 Verdicts* verdicts) {
+  for (const Node& child : node.children) {
+    const Key* key = find_key(join_path(pattern, form == Form::section ? child.key : "*"));
+    if (key == nullptr || says_nothing(child)) {
+      continue;
+    }
+    const std::string below = node.is_map() ? join_path(path, child.key) : path;
+    if (key->support == Support::ignored) {
+      verdicts->ignored.insert(short_key(key->path));
+    } else if (key->support == Support::rejected) {
+      verdicts->reject(child, below, "is not supported. " + std::string(key->note));
+    } else {
+      judge_below(child, key->form, std::string(key->path), below, verdicts);
+    }
+  }
+}
+
+void judge_resources(const Node& model, Verdicts* verdicts) {
+  for (const Node& network : model["networks"].children) {
+    const std::string& driver = network["driver"].text;
+    if (!driver.empty() && driver != "bridge" && driver != "overlay" && driver != "host") {
+      verdicts->reject(network["driver"], "networks." + network.key + ".driver",
+                       "must be bridge, overlay or host");
+    }
+    const Node* encrypted = network["driver_opts"].find("encrypted");
+    if (encrypted != nullptr && encrypted->text != "false") {
+      verdicts->reject(*encrypted, "networks." + network.key + ".driver_opts.encrypted",
+                       "traffic between containers is not encrypted");
+    }
+  }
+  for (const Node& volume : model["volumes"].children) {
+    if (!volume["driver"].text.empty() && volume["driver"].text != "local") {
+      verdicts->reject(volume["driver"], "volumes." + volume.key + ".driver", "must be local");
+    }
+    const Node& options = volume["driver_opts"];
+    if (!options.children.empty() &&
+        (options["o"].text != "bind" || options["device"].text.empty())) {
+      verdicts->reject(options, "volumes." + volume.key + ".driver_opts",
+                       "only `o: bind` with a device is supported; mount other file systems on "
+                       "the node, and bind them");
+    }
+  }
+}
+
+}  // namespace
+
+std::string short_key(std::string_view pattern) {
+  constexpr std::string_view of_service = "services.*.";
+  std::string name(pattern.substr(pattern.starts_with(of_service) ? of_service.size() : 0));
+  for (std::size_t at = name.find(".*"); at != std::string::npos; at = name.find(".*")) {
+    name.erase(at, 2);
+  }
+  return name;
+}
+
+Verdicts judge_keys(const Node& model) {
+  Verdicts verdicts;
+  judge_below(model, Form::section, "", "", &verdicts);
+  judge_resources(model, &verdicts);
+  return verdicts;
+}
+
+}  // namespace synod::compose

@@ -1,0 +1,63 @@
+// A project as Synod's apps: one for each service, in the JSON of docs/app-spec.md.
+//
+// Errors  invalid_argument, with a line for everything that Synod cannot do as it is written.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "orchestration/compose/load.h"
+#include "orchestration/compose/placement.h"
+#include "platform/json/value.h"
+
+namespace synod::compose {
+
+// Labels of each app.
+inline constexpr char project_label[] = "compose.project";
+inline constexpr char service_label[] = "compose.service";
+inline constexpr char pin_label[] = "compose.agent";  // "FIELD=VALUE", if the app is pinned
+
+struct Site {
+  std::string group;  // of the apps: "/shop"
+  bool is_stack = false;
+  Placement placement = {};
+  std::map<std::string, std::string> built_images = {};  // by service
+};
+
+struct ServiceApp {
+  std::string service;
+  json::Value app;
+};
+
+struct PublishedPort {
+  std::string service;
+  std::string address;  // "": all of the node's
+  int port = 0;
+  std::string protocol;
+  bool is_on_all_nodes = false;
+};
+
+// What access control must allow, in the words of `synod acl limit`.
+struct Privileges {
+  std::set<std::string> host_paths;
+  std::set<std::string> capabilities;
+  std::set<std::string> ports;
+  bool is_privileged = false;
+};
+
+struct Translation {
+  std::vector<ServiceApp> apps;                // each after those that it depends on
+  std::map<std::string, std::string> secrets;  // to be stored, by path
+  std::vector<PublishedPort> ports;
+  Privileges privileges;
+  std::set<std::string> ignored;  // keys
+};
+
+Result<Translation> translate(const Project& project, const Files& files, const Site& site);
+
+// "/shop/db-password" of a secret or external config of the model.
+std::string secret_path(const std::string& group, const Node& resource);
+
+}  // namespace synod::compose

@@ -1,0 +1,139 @@
+#include "orchestration/compose/translate.h"
+
+#include <gmock/gmock.h>
+
+#include "orchestration/compose/project_for_tests.h"
+#include "orchestration/compose/service.h"
+
+namespace synod::compose {
+namespace {
+
+struct Row {
+  std::string keys;   // of the service `a`
+  std::string field;  // of its app; "": the error
+  std::string wanted;
+};
+
+void expect_rows(const Site& site, const std::vector<Row>& rows) {
+  for (const Row& row : rows) {
+    TestProject test(
+        "services:\n  b: {image: x, ports: ['9:9'], volumes: ['v:/v']}\n  a: {image: x, " +
+        row.keys +
+        "}\nvolumes: {v: }\nsecrets: {My_Key: {file: key}, e: {external: true, name: Old}}\n"
+        "configs: {c: {content: ''}, raw: {file: key}}");
+    test.files.contents["/p/key"] = "\xff\n";
+    const auto translation = test.translate(site);
+    std::string got = translation.ok() ? "no error" : translation.error().message;
+    if (translation.ok() && !row.field.empty()) {
+      const json::Value* value = translation->apps.back().app.at_path(row.field);
+      got = value == nullptr ? "absent" : json::to_string(*value);
+      std::erase(got, '"');
+    }
+    EXPECT_THAT(got, testing::HasSubstr(row.wanted)) << row.keys;
+  }
+}
+
+TEST(ComposeTranslate, a_project_has_the_defaults_of_compose) {
+  const std::string parameters = "container.docker.parameters";
+  expect_rows(
+      {"/p"},
+      {{"", "restart", "{policy:never,runToCompletion:false}"},
+       {"", "resourceLimits", "{cpus:unlimited,mem:unlimited}"},
+       {"", "taskKillGracePeriodSeconds", "10"},
+       {"", "healthChecks.0", "{protocol:IMAGE,delaySeconds:1,maxConsecutiveFailures:0}"},
+       {"restart: 'on-failure:3'", "restart.maxAttempts", "4"},
+       {"entrypoint: [e, f], command: g h", "args", "[f,g,h]"},
+       {"command: []", "container.docker.ignoreImageCmd", "true"},
+       {"mem_limit: 10m", "mem", "10"},
+       {"hostname: h, domainname: d", "labels", "default:a,default:h,default:h.d,default:p-a-#"},
+       {"ports: ['127.0.0.1:5:6']", "container.portMappings.0",
+        "hostPort:5,protocol:tcp,hostIp:127.0.0.1"},
+       {"volumes_from: ['b:ro']", parameters, "p_v:/v:ro"},
+       {"volumes: [{type: tmpfs, target: /t, tmpfs: {size: 1k, mode: 01777}}]", parameters,
+        "/t:rw,size=1024,mode=1777"},
+       {"secrets: [My_Key, e]", "secrets", "{my-key:{source:p/my-key},old:{source:p/old}}"},
+       {"configs: [{source: c, uid: '5', mode: 0440}]", "files",
+        "{path:/c,mode:0440,owner:5:0,content:}"},
+       {"configs: [raw]", "files.0.contentBase64", "/wo="},
+       {"ports: ['9:1']", "", "publishes the same port"},
+       {"scale: 2, ports: ['127.0.0.1:5:6']", "", "several replicas on one machine"},
+       {"volumes: ['/var/run/docker.sock:/s']", "",
+        "compose.yaml:3: services.a.volumes: mounts the Docker socket"},
+       {"volumes: ['/a:/a:rshared']", "", "cannot propagate"},
+       {"volumes: [{type: bind, source: none, target: /t}]", "", "does not exist"},
+       {"network_mode: 'service:b'", "", "must be bridge, host or none"},
+       {"gpus: all, cpuset: '1'", "",
+        "GPUs are not supported\ncompose.yaml:3: services.a.cpuset"}});
+}
+
+TEST(ComposeTranslate, a_stack_has_the_defaults_of_swarm) {
+  expect_rows(
+      {"/p", true, {.spans = true}},
+      {{"", "restart.policy", "always"},
+       {"", "upgradeStrategy", "{order:stop-first,minimumHealthCapacity:1}"},
+       {"healthcheck: {test: [CMD, up]}", "healthChecks.0", "maxConsecutiveFailures:3"},
+       {"ports: ['5:6']", "container.portMappings.0", "hostPort:0,protocol:tcp,servicePort:5"},
+       {"deploy: {mode: global}", "instances", "absent"},
+       {"deploy: {mode: replicated-job}", "restart", "{policy:on-failure,runToCompletion:true}"},
+       {"deploy: {placement: {constraints: [node.labels.a != b.c, node.role==manager]}}",
+        "constraints", "[[a,UNLIKE,b\\\\.c]]"},
+       {"deploy: {replicas: 4, update_config: {parallelism: 2, order: start-first}}",
+        "upgradeStrategy.maximumOverCapacity", "0.5"},
+       {"environment: ['A={{.Task.Slot}}']", "", "templates are not expanded"}});
+}
+
+TEST(ComposeTranslate, two_names_cannot_share_an_id) {
+  EXPECT_THAT(
+      TestProject("services: {a_b: {image: x}, A-b: {image: x}}").translate().error().message,
+      testing::HasSubstr("would get the same id as services.a_b"));
+}
+
+class ComposePlacement : public testing::Test {
+ protected:
+  // The explanation, and each pin.
+  std::string placed(const std::string& keys) const {
+    const auto project =
+        TestProject("services: {a: {image: x, " + keys + "}, b: {image: x}}\nvolumes: {v: }")
+            .load();
+    const auto placement = place(*project, !sign_of_stack(*project).empty(), facts);
+    std::string text = placement.ok() ? placement->explanation : placement.error().message;
+    for (const auto& [service, pin] :
+         placement.ok() ? placement->pins : std::map<std::string, Pin>()) {
+      text += " " + service + "@" + pin.value;
+    }
+    return text;
+  }
+
+  ClusterFacts facts{{{{"name", "h1"}, "10.0.0.1", true, false, true},
+                      {{"name", "h2"}, "10.0.0.2", true, true, true},
+                      {{"name", "h3"}, "10.0.0.3", true, false, true}}};
+};
+
+TEST_F(ComposePlacement, local_files_keep_a_project_here_and_of_a_stack_one_service) {
+  EXPECT_EQ(placed(""), "spans 3 machines");
+  EXPECT_EQ(placed("build: ."), "stays on one machine (agent h2): a has a build a@h2 b@h2");
+  EXPECT_EQ(placed("volumes: ['.:/x'], deploy: {mode: global}"),
+            "spans 3 machines; tied to one of them: a (a bind mount) a@h2");
+  EXPECT_EQ(placed("volumes: ['/proc:/x'], deploy: {mode: global}"), "spans 3 machines");
+  facts.agents[1].is_local = false;
+  EXPECT_THAT(placed("volumes: ['.:/x']"), testing::HasSubstr("run this command on a node"));
+}
+
+TEST_F(ComposePlacement, volumes_are_found_again_and_a_deployed_app_is_left_as_it_is) {
+  facts.agents[2].volumes = {"p_v"};
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume) a@h3"));
+  EXPECT_THAT(placed("volumes: ['v:/v', '.:/x']"), testing::HasSubstr("but h3 has some"));
+  facts.deployed["a"] = std::nullopt;
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume)"));
+}
+
+TEST_F(ComposePlacement, without_an_overlay_a_project_stays_together) {
+  facts.agents[0].has_overlay = false;
+  EXPECT_EQ(placed(""),
+            "stays on one machine: to span machines, all agents need --container_overlay");
+  facts.agents[2].volumes = {"p_v"};
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith(" a@h3 b@h3"));
+}
+
+}  // namespace
+}  // namespace synod::compose
