@@ -50,9 +50,11 @@ void Dataplane::start_virtual_ips(const DataplanePorts& ports, names::Directory&
     steering_ = std::make_unique<Steering>(lane_, network_, ports.listening_datagrams,
                                            ports.processes, *options_.steering, handler);
   }
+  VirtualIpOptions options = *options_.virtual_ips;
+  options.machine = options_.address;
   virtual_ips_ =
       std::make_unique<VirtualIps>(lane_, network_, ports.listening_datagrams, directory,
-                                   steering_.get(), *options_.virtual_ips, gateway_.handler());
+                                   steering_.get(), std::move(options), gateway_.handler());
 }
 
 void Dataplane::start_dns(const DataplanePorts& ports, names::Directory& directory) {
@@ -85,6 +87,18 @@ void Dataplane::start_dns(const DataplanePorts& ports, names::Directory& directo
   dns.reaches_container = [this](const names::core::Instance& instance) {
     return gateway_.hosts_container(instance) ||
            (overlay_ != nullptr && overlay_->reaches(instance));
+  };
+  group_names_ = std::make_unique<GroupNames>(
+      directory, steering_.get(),
+      GroupNames::Machine{
+          [this](const std::string& address) { return gateway_.is_machine(address); },
+          dns.reaches_container});
+  if (overlay_ != nullptr) {
+    overlay_->on_peers_changed([this] { group_names_->on_replaced(); });
+  }
+  dns.local_answer = [this](const ports::Address& from, const names::dns::Question& question) {
+    return gateway_.is_container(from.host) ? group_names_->answer(from.host, question)
+                                            : std::nullopt;
   };
   if (steering_ != nullptr) {
     dns.virtual_ips = steering_->range();

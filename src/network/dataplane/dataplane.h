@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "network/dataplane/gateway.h"
+#include "network/dataplane/group_names.h"
 #include "network/dataplane/overlay.h"
 #include "network/dataplane/virtual_ips.h"
 #include "network/names/dns_server.h"
@@ -82,6 +83,7 @@ class Dataplane {
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<VirtualIps> virtual_ips_;
   std::unique_ptr<Overlay> overlay_;
+  std::unique_ptr<GroupNames> group_names_;
   std::unique_ptr<names::DnsServer> dns_;
   ports::TimerId timer_;
 };

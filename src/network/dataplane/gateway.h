@@ -36,6 +36,7 @@ class Gateway final : public names::DirectoryListener {
 
   VirtualIps::Handler handler();
   void set_machine_addresses(std::set<std::string> addresses) { machine_ = std::move(addresses); }
+  bool is_machine(const std::string& address) const { return machine_.contains(address); }
   bool is_container(const std::string& address) const;
   // Whether it is a container of this machine, with a network of its own.
   bool hosts_container(const names::core::Instance& instance) const;

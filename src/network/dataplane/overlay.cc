@@ -162,7 +162,9 @@ void Overlay::apply_later(Duration delay) {
 
 void Overlay::apply() {
   OverlayPeers peers = overlay_peers(directory_.table(), range_, machine_, peers_);
-  peers_ = std::move(peers.machines);
+  if (std::exchange(peers_, peers.machines) != peers.machines && peers_changed_) {
+    peers_changed_();
+  }
   report(peers.conflict, &conflict_);
   command_ = std::make_unique<Command>(
       lane_, processes_, std::vector<std::string>{"/bin/sh"},

@@ -42,6 +42,8 @@ class Overlay final : public names::DirectoryListener {
   ~Overlay() override;
 
   bool reaches(const names::core::Instance& instance) const;
+  // Called when reaches() gives other answers, because a machine has come or gone.
+  void on_peers_changed(std::function<void()> call) { peers_changed_ = std::move(call); }
   // Leaves the device to a successor.
   void freeze();
   // Removes it, unless frozen. `done` is called on a later turn.
@@ -61,6 +63,7 @@ class Overlay final : public names::DirectoryListener {
   const names::core::IpRange range_;
   const std::string machine_;
   std::set<std::string> peers_;
+  std::function<void()> peers_changed_;
   std::string conflict_;
   std::string failure_;
   bool is_stale_ = false;

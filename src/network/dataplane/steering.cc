@@ -83,6 +83,23 @@ void Steering::set(const std::string& app, const Translations& translations) {
   }
 }
 
+void Steering::set_group(const std::string& group, const GroupRules& rules) {
+  const bool is_empty = rules.callers.empty() || rules.targets.empty();
+  const auto known = groups_.find(group);
+  if ((known == groups_.end() ? is_empty : known->second == rules) || !is_available_ ||
+      is_frozen_ || slot(0) == 0) {
+    return;
+  }
+  if (is_empty) {
+    groups_.erase(group);
+  } else {
+    groups_[group] = rules;
+  }
+  groups_changed_ = true;
+  pending_.insert(group);
+  apply_later(Duration());
+}
+
 void Steering::apply_later(Duration delay) {
   if (command_ == nullptr && apply_timer_ == ports::TimerId()) {
     apply_timer_ = lane_.after(delay, [this] { apply(); });
@@ -107,16 +124,18 @@ void Steering::apply() {
   applying_.merge(pending_);
   pending_.clear();
   const auto done = [this](const Status& status) { on_applied(status); };
+  const bool has_groups = std::exchange(groups_changed_, false) || needs_whole_table_;
+  const std::string groups = has_groups ? groups_update(id(), groups_) : "";
   if (std::exchange(needs_whole_table_, false)) {
     installed_[probe_endpoint()] = slots_.front().tcp->address();
     command_ = std::make_unique<Command>(
         lane_, processes_,
         std::vector<std::string>{"/bin/sh", "-c", install_script(options_.range, id())},
-        whole_table(options_.range, id(), installed_), done);
+        whole_table(options_.range, id(), installed_) + groups, done);
   } else {
     command_ =
         std::make_unique<Command>(lane_, processes_, std::vector<std::string>{"nft", "-f", "-"},
-                                  table_update(id(), removed, added), done);
+                                  table_update(id(), removed, added) + groups, done);
   }
 }
 
@@ -152,7 +171,7 @@ void Steering::on_applied(const Status& status) {
   trouble_.clear();
   backoff_.reset();
   applying_.clear();
-  if (!changed_.empty() || needs_whole_table_) {
+  if (!changed_.empty() || groups_changed_ || needs_whole_table_) {
     apply_later(Duration());
   }
   handler_.applied();

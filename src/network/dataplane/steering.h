@@ -52,6 +52,8 @@ class Steering {
   std::uint16_t slot(std::size_t index);
   // In place of the app's earlier ones. An endpoint that two apps claim leads to neither.
   void set(const std::string& app, const Translations& translations);
+  // In place of the group's earlier ones. is_pending() takes its name too.
+  void set_group(const std::string& group, const GroupRules& rules);
   bool is_pending(const std::string& app) const {
     return pending_.contains(app) || applying_.contains(app);
   }
@@ -88,6 +90,8 @@ class Steering {
   std::map<std::string, Translations> by_app_;
   std::map<Endpoint, std::map<std::string, ports::Address>> claims_;
   std::set<Endpoint> changed_;
+  std::map<std::string, GroupRules> groups_;
+  bool groups_changed_ = false;
   Translations installed_;
   std::set<std::string> pending_;
   std::set<std::string> applying_;

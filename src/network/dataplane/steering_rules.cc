@@ -58,10 +58,13 @@ table ip synod_vip_{0} {{
     type nat hook output priority -101
     meta l4proto {{ tcp, udp }} dnat ip to ip daddr . meta l4proto . th dport map @ports
   }}
+  chain groups {{
+  }}
   chain from_containers {{
     type nat hook prerouting priority -101
     iifname "synodvx" return
     iifname != "synod*" return
+    ip daddr {1} jump groups
     meta l4proto {{ tcp, udp }} dnat ip to ip daddr . meta l4proto . th dport map @ports
   }}
   chain untranslated {{
@@ -86,6 +89,23 @@ std::string table_update(std::uint16_t id, const Translations& removed, const Tr
   if (!added.empty()) {
     text +=
         fmt::format("add element ip synod_vip_{} ports {{ {} }}\n", id, element_list(added, true));
+  }
+  return text;
+}
+
+std::string groups_update(std::uint16_t id, const std::map<std::string, GroupRules>& groups) {
+  std::string text = fmt::format("flush chain ip synod_vip_{} groups\n", id);
+  for (const auto& [group, rules] : groups) {
+    for (const auto& [virtual_ip, containers] : rules.targets) {
+      std::vector<std::string> choices;
+      for (const std::string& container : containers) {
+        choices.push_back(fmt::format("{} : {}", choices.size(), container));
+      }
+      text += fmt::format(
+          "add rule ip synod_vip_{} groups ip daddr {} ip saddr {{ {} }} "
+          "dnat ip to numgen random mod {} map {{ {} }}\n",
+          id, virtual_ip, fmt::join(rules.callers, ", "), choices.size(), fmt::join(choices, ", "));
+    }
   }
   return text;
 }

@@ -11,6 +11,7 @@
 #include <compare>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "network/names/core/ip_range.h"
@@ -32,6 +33,18 @@ struct Endpoint {
 
 // From what callers dial to where the listener is.
 using Translations = std::map<Endpoint, ports::Address>;
+
+// For the containers of one group of apps, virtual IPs lead straight to other containers, at every
+// port.
+struct GroupRules {
+  std::set<std::string> callers;
+  std::map<std::string, std::set<std::string>> targets;  // by virtual IP
+
+  friend bool operator==(const GroupRules&, const GroupRules&) = default;
+};
+
+// For `nft -f`: replaces the rules of all groups.
+std::string groups_update(std::uint16_t id, const std::map<std::string, GroupRules>& groups);
 
 // A shell script that adds the route, and replaces the table by what it reads from standard input.
 std::string install_script(const names::core::IpRange& range, std::uint16_t id);

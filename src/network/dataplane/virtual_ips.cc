@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "network/names/core/turns.h"
+#include "platform/base/text/strings.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::dataplane {
@@ -15,6 +16,13 @@ constexpr int virtual_ip_backlog = 4096;
 
 bool carries(const names::core::Port& port, Protocol protocol) {
   return port.number != 0 && port.protocol.find(to_string(protocol)) != std::string::npos;
+}
+
+// The scheduler lists the indexes of these ports in a label that users cannot set.
+bool is_published(const names::core::App& app, std::size_t port) {
+  const auto label = app.labels.find("discovery.published");
+  return label != app.labels.end() &&
+         std::ranges::count(text::split(label->second, ','), std::to_string(port)) != 0;
 }
 
 }  // namespace
@@ -89,6 +97,11 @@ VirtualIps::Layout VirtualIps::layout_of(const names::core::Row& row) {
         steer(row, target, protocol, &layout);
       } else if (carries(port, protocol)) {
         layout.listeners[{target.dialed, protocol}] = target;
+      }
+      for (const std::string& host : {std::string(localhost), options_.machine}) {
+        if (carries(port, protocol) && !host.empty() && is_published(row.app, i)) {
+          layout.listeners[{{host, number}, protocol}] = {target.destination, {host, number}};
+        }
       }
     }
     if (options_.at_localhost && carries(port, Protocol::tcp) && !options_.is_of_tasks(number)) {

@@ -3,6 +3,7 @@
 //   with Steering      240.96.x.y:PORT, for the machine and its containers; binds no service port
 //   without            127.96.x.y:PORT, bound as it is, so it can conflict with other programs
 //   on request         127.0.0.1:PORT too, TCP only, while nobody else on the machine has it
+//   published          127.0.0.1:PORT and the machine's address too, for callers from outside
 //
 // An address that would keep one of Synod's own servers from listening stays closed. So does the
 // port of an app without a ready instance, so that callers fail at once, unless it has the label
@@ -44,6 +45,7 @@ struct VirtualIpOptions {
   // Whether a port is given to tasks of this machine, which need it themselves.
   std::function<bool(std::uint32_t)> is_of_tasks = {};
   ServerAddresses reserved = {};
+  std::string machine = {};  // its address, where published ports are open
 };
 
 class VirtualIps final : public names::DirectoryListener {

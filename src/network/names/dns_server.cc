@@ -181,6 +181,16 @@ bool DnsServer::is_pending(const dns::Question& question) const {
   });
 }
 
+bool DnsServer::is_ready(Asked* asked, bool* is_known) const {
+  const dns::Question& question = asked->question;
+  if (options_.local_answer && !asked->message.empty() && question.fault == dns::Code::ok &&
+      !dns::is_cluster_name(question)) {
+    asked->local = options_.local_answer(asked->from, question);
+  }
+  *is_known = asked->local ? asked->local->code != dns::Code::failed : can_answer(question);
+  return *is_known && !is_pending(question);
+}
+
 bool DnsServer::hear(const Place& place, const ports::Address& from, ByteView message, bool by_tcp,
                      Reply reply) {
   auto question = dns::read_question(message);
@@ -189,9 +199,10 @@ bool DnsServer::hear(const Place& place, const ports::Address& from, ByteView me
   }
   const bool may_forward = place.place.forwards_for && place.place.forwards_for(from);
   Asked asked{&place, *std::move(question), Bytes(may_forward ? message : ByteView()),
-              by_tcp, std::move(reply),     lane_.now()};
-  const bool is_known = can_answer(asked.question);
-  if ((is_known && !is_pending(asked.question)) || waiting_.size() >= waiting_questions_max) {
+              by_tcp, std::move(reply),     lane_.now(),
+              from};
+  bool is_known = false;
+  if (is_ready(&asked, &is_known) || waiting_.size() >= waiting_questions_max) {
     answer(std::move(asked), is_known);
     return true;
   }
@@ -204,8 +215,8 @@ bool DnsServer::hear(const Place& place, const ports::Address& from, ByteView me
 
 void DnsServer::answer_waiting() {
   for (auto it = waiting_.begin(); it != waiting_.end();) {
-    const bool is_known = can_answer(it->question);
-    if ((is_known && !is_pending(it->question)) || lane_.now() - it->since >= question_waits_max) {
+    bool is_known = false;
+    if (is_ready(&*it, &is_known) || lane_.now() - it->since >= question_waits_max) {
       answer(std::move(*it), is_known);
       it = waiting_.erase(it);
     } else {
@@ -225,6 +236,8 @@ void DnsServer::answer(Asked asked, bool is_known) {
   dns::Answer told;
   if (!is_known) {
     told.code = dns::Code::failed;  // never "there is none"
+  } else if (asked.local) {
+    told = *asked.local;
   } else if (question.fault == dns::Code::ok) {
     told = dns::answer(
         {directory_.table(), place.own_address, directory_.covers(all_names),

@@ -48,6 +48,10 @@ struct DnsOptions {
   // As in dns::View.
   std::function<bool(const core::Instance&)> reaches_container = {};
   std::optional<core::IpRange> virtual_ips = {};
+  // Names that depend on who asks, where a place forwards; nullopt: it is none. With Code::failed
+  // the query waits, as for a name that is not followed yet.
+  std::function<std::optional<dns::Answer>(const ports::Address& from, const dns::Question&)>
+      local_answer = {};
 };
 
 // Each address by itself, for whoever listens at "0.0.0.0": answers come from where was asked.
@@ -64,7 +68,7 @@ class DnsServer final : public DirectoryListener {
 
   void answer_waiting();
 
-  void on_change(const core::Change& /*change*/) override {}
+  void on_change(const core::Change& /*change*/) override { answer_waiting(); }
   void on_replaced() override;
 
  private:
@@ -83,6 +87,8 @@ class DnsServer final : public DirectoryListener {
     bool by_tcp = false;
     Reply reply;
     Instant since;
+    ports::Address from;
+    std::optional<dns::Answer> local = {};  // as of the last is_ready()
   };
 
   void listen();
@@ -91,6 +97,7 @@ class DnsServer final : public DirectoryListener {
             Reply reply);
   bool can_answer(const dns::Question& question) const;
   bool is_pending(const dns::Question& question) const;
+  bool is_ready(Asked* asked, bool* is_known) const;
   void answer(Asked asked, bool is_known);
   void accept(const Place& place, std::unique_ptr<ports::Stream> stream);
 

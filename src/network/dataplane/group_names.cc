@@ -1,0 +1,134 @@
+#include "network/dataplane/group_names.h"
+
+#include <set>
+
+#include "network/names/dns/local_names.h"
+
+namespace synod::dataplane {
+
+GroupNames::GroupNames(names::Directory& directory, Steering* steering, Machine machine)
+    : directory_(directory), steering_(steering), machine_(std::move(machine)) {
+  directory_.add(*this);
+  on_replaced();
+}
+
+void GroupNames::on_replaced() {
+  std::set<std::string> groups;
+  for (const auto& [group, containers] : containers_) {
+    groups.insert(group);
+  }
+  for (const auto& [name, row] : directory_.table().rows()) {
+    if (names::dns::has_local_names(row.app)) {
+      groups.emplace(names::dns::group_of(name));
+    }
+  }
+  for (const std::string& group : groups) {
+    update(group);
+  }
+}
+
+void GroupNames::on_change(const names::core::Change& change) {
+  std::set<std::string> groups;
+  for (const names::core::AppChange& one : change.apps) {
+    const std::string group(names::dns::group_of(one.name));
+    const names::core::Row* row = directory_.table().find(one.name);
+    if (containers_.contains(group) || (row != nullptr && names::dns::has_local_names(row->app))) {
+      groups.insert(group);
+    }
+  }
+  for (const std::string& group : groups) {
+    update(group);
+  }
+}
+
+std::string GroupNames::virtual_ip_of(const names::core::Row& row) const {
+  return steering_ != nullptr && steering_->is_available() && row.app.place != 0 &&
+                 row.app.place <= names::core::places_max
+             ? steering_->range().at(row.app.place)
+             : "";
+}
+
+void GroupNames::update(const std::string& group) {
+  std::vector<Container> here;
+  GroupRules rules;
+  for (const names::core::Row* row : names::dns::members_of(directory_.table(), group)) {
+    std::map<names::core::State, std::set<std::string>> by_state;
+    for (const auto& [id, instance] : row->instances) {
+      const std::string address = instance.container_address.value_or("");
+      // Its machine may not be known yet.
+      if (instance.address.empty() || machine_.has_address(instance.address)) {
+        here.push_back({row->app.name, instance.address.empty() ? "" : address, instance.since_ms});
+        if (machine_.reaches_container(instance)) {
+          rules.callers.insert(address);
+        }
+      }
+      if (machine_.reaches_container(instance)) {
+        by_state[instance.state].insert(address);
+      }
+    }
+    const std::string vip = virtual_ip_of(*row);
+    if (!by_state.empty() && !vip.empty() && names::dns::wants_local_vip(row->app)) {
+      const auto healthy = by_state.find(names::core::State::healthy);
+      rules.targets[vip] = (healthy != by_state.end() ? healthy : by_state.begin())->second;
+    }
+  }
+  if (steering_ != nullptr) {
+    steering_->set_group(group, rules);
+  }
+  if (here.empty()) {
+    containers_.erase(group);
+  } else {
+    containers_[group] = std::move(here);
+  }
+}
+
+std::optional<names::dns::Answer> GroupNames::answer_as(
+    const std::string& app, const names::dns::Question& question) const {
+  const names::core::Row* asker = directory_.table().find(app);
+  if (asker == nullptr) {
+    return std::nullopt;
+  }
+  bool is_pending = false;
+  const auto virtual_ip = [&](const names::core::Row& row) {
+    is_pending = steering_ != nullptr && steering_->trouble().empty() &&
+                 steering_->is_pending(std::string(names::dns::group_of(app)));
+    return virtual_ip_of(row);
+  };
+  const auto made = names::dns::answer_locally(
+      {directory_.table(), *asker, machine_.reaches_container, virtual_ip}, question);
+  return is_pending ? names::dns::Answer{.code = names::dns::Code::failed} : made;
+}
+
+std::optional<names::dns::Answer> GroupNames::answer(const std::string& source,
+                                                     const names::dns::Question& question) const {
+  const names::dns::Answer not_yet{.code = names::dns::Code::failed};
+  const bool is_short =
+      question.name.find('.') == std::string::npos || question.name.starts_with("tasks.");
+  if (is_short && directory_.is_known() && !directory_.covers(names::all_names) &&
+      !directory_.need(names::all_names)) {
+    return not_yet;
+  }
+  // The table may still list the container that had the address before.
+  const Container* asker = nullptr;
+  for (const auto& [group, containers] : containers_) {
+    for (const Container& one : containers) {
+      if (one.address == source && (asker == nullptr || one.since_ms > asker->since_ms)) {
+        asker = &one;
+      }
+    }
+  }
+  if (asker != nullptr) {
+    return answer_as(asker->app, question);
+  }
+  // A container that has just started asks before the table has its address.
+  for (const auto& [group, containers] : containers_) {
+    for (const Container& one : containers) {
+      if (one.address.empty() && answer_as(one.app, question)) {
+        return not_yet;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace synod::dataplane
