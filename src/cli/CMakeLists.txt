@@ -16,12 +16,13 @@ add_subdirectory(auth)
 add_subdirectory(zk)
 add_subdirectory(data)
 add_subdirectory(cluster)
+add_subdirectory(compose)
 
 add_library(synod_cli STATIC ${sources})
 target_include_directories(synod_cli PUBLIC "${PROJECT_SOURCE_DIR}/src")
 target_link_libraries(synod_cli PUBLIC synod_options synod_base synod_ports
   synod_cli_config synod_cli_client synod_cli_apps synod_cli_server synod_cli_tasks synod_cli_auth synod_cli_zk
-  synod_cli_data synod_cli_cluster synod_cli_dataplane)
+  synod_cli_data synod_cli_cluster synod_cli_dataplane synod_cli_compose)
 foreach(folder machine http coordinator zkdata mirror election zkclient master agent services executor names ingress)
   if(TARGET synod_${folder})
     target_link_libraries(synod_cli PUBLIC synod_${folder})

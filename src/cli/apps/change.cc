@@ -7,6 +7,7 @@
 
 #include "cli/apps/documents.h"
 #include "cli/apps/ensembles.h"
+#include "cli/apps/file_commands.h"
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
@@ -243,7 +244,7 @@ int change_app(Session& session, const Target& target, const ChangeOptions& opti
                            {{name}, "PUT", forced_path(name), fields, rejection});
 }
 
-int apply_main(const std::vector<std::string>& arguments) {
+int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   TargetOptions options;
   ChangeOptions change{"apply", {}, options};
   std::string canary;
@@ -260,7 +261,9 @@ int apply_main(const std::vector<std::string>& arguments) {
   flags.toggle("atomic", &atomic,
                "submit all apps as one deployment: if one is invalid, none is changed");
   flags.list("go-on=APP", &promoted, "the same as `synod promote APP`");
-  flags.rest("FILE", &files, "JSON or YAML with one or more apps; - is standard input");
+  other.add_flags(flags);
+  flags.rest("FILE", &files,
+             "JSON or YAML with one or more apps, or a Compose file; - is standard input");
   flags.footer(
       "Without --atomic, apps are deployed one after another: dependencies first, then in the\n"
       "order of the file. The first failure stops the command.\n"
@@ -275,6 +278,9 @@ int apply_main(const std::vector<std::string>& arguments) {
   if (files.empty()) {
     return fail("apply", Error{ErrorCode::invalid_argument, "missing argument FILE"},
                 "synod apply web.yaml");
+  }
+  if (const auto exit = other.run(files, flags, change)) {
+    return *exit;
   }
   auto apps = read_apps(files);
   if (!apps.ok()) {

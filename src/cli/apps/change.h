@@ -15,6 +15,8 @@ struct ChangeOptions {
   std::string command;  // for messages: "apply"
   Duration limit;       // zero: wait for as long as it takes
   const TargetOptions& target;
+  // For how long instances may fail and restart before the command gives up.
+  Duration failures_tolerated = {};
 
   bool as_json() const { return target.output == "json"; }
 };

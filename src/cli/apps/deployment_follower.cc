@@ -72,7 +72,8 @@ class DeploymentFollower {
       show_progress(app);
       // The scheduler keeps trying until the deadline. Only a rollback is worth waiting for.
       if (state != "succeeded" && app["state"].as_string() != "succeeded" &&
-          app.find("failure") != nullptr && !app["auto_revert"].as_bool()) {
+          app.find("failure") != nullptr && !app["auto_revert"].as_bool() &&
+          !app["retries"].as_bool() && !is_tolerated(app)) {
         show_failure(app);
         show_advice(app);
         return exit_failed;
@@ -88,6 +89,19 @@ class DeploymentFollower {
     }
     show_wait(name, deployment["reason"].as_string(), std::string(message));
     return std::nullopt;
+  }
+
+  // Shows an app's first failure.
+  bool is_tolerated(const Json& app) {
+    if (options_.failures_tolerated == Duration()) {
+      return false;
+    }
+    const auto [first, is_new] =
+        failed_at_.emplace(std::string(app["name"].as_string()), waiting_.elapsed());
+    if (is_new) {
+      show_failure(app);
+    }
+    return waiting_.elapsed() - first->second < options_.failures_tolerated;
   }
 
   int show_succeeded(const Json& deployment) {
@@ -156,7 +170,8 @@ class DeploymentFollower {
     const std::string name(app["name"].as_string());
     const std::int64_t updated = app["updated"].as_int();
     const auto [shown, is_first] = updated_.try_emplace(name, updated);
-    if (app["desired"].as_int() == 0 || (!is_first && shown->second == updated)) {
+    if (app["desired"].as_int() == 0 || app["runs_to_completion"].as_bool() ||
+        (!is_first && shown->second == updated)) {
       return;
     }
     shown->second = updated;
@@ -200,6 +215,7 @@ class DeploymentFollower {
   const ChangeOptions& options_;
   Waiting waiting_;
   std::map<std::string, std::int64_t> updated_;  // by app, as last printed
+  std::map<std::string, Duration> failed_at_;    // by app, first
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 
 #include "cli/apps/documents.h"
 #include "cli/apps/ensembles.h"
+#include "cli/apps/file_commands.h"
 #include "cli/apps/redact.h"
 #include "cli/apps/validate.h"
 #include "cli/client/cluster_view.h"
@@ -28,25 +29,6 @@ using Json = json::Value;
 constexpr int exit_unchanged = 0;
 constexpr int exit_error = 1;
 constexpr int exit_changes = 2;
-
-Result<Json> ask_for_plan(Session& session, const Target& target, const std::vector<Spec>& apps) {
-  Json list = Json::array();
-  for (const Spec& app : apps) {
-    list.push(app.json);
-  }
-  http::Request request;
-  request.method = "POST";
-  request.target = "/synod/v1/plan";
-  request.headers.set("content-type", "application/json");
-  request.body = json::to_string(list);
-  SYNOD_TRY_ASSIGN(const http::Response response,
-                   call_services(session, target, std::move(request)));
-  if (response.status != 200) {
-    return Error{response.status / 100 == 4 ? ErrorCode::invalid_argument : ErrorCode::internal,
-                 rejection_of_list(response, apps)};
-  }
-  return json::parse(response.body);
-}
 
 using Ranges = std::vector<std::pair<std::int64_t, std::int64_t>>;  // both ends inclusive
 
@@ -191,7 +173,8 @@ std::string change_in_words(const Json& app) {
     return fmt::format("{} instance{}", n, n == 1 ? "" : "s");
   };
   if (action == "create") {
-    return "is new, " + count(after);
+    return "is new, " +
+           (app["global"].as_bool() ? "one instance on each matching node" : count(after));
   }
   if (action == "scale") {
     return fmt::format("{}, {} now", count(after), before);
@@ -208,6 +191,7 @@ std::string change_in_words(const Json& app) {
   const std::string how =
       share > 0
           ? fmt::format("by a rolling update, after a canary with {} % of the requests", share)
+      : app["stops_first"].as_bool()  ? "in turn: each old one stops before the new one starts"
       : !ends_first                   ? "by a rolling update"
       : app["replaced"].as_int() == 1 ? "with a short downtime: it writes to a volume, so the old "
                                         "one stops before the new one starts"
@@ -282,13 +266,11 @@ int plan(const TargetOptions& options, const std::vector<std::string>& files) {
     return fail_to_plan(target.error());
   }
   Json apps = Json::array();
-  std::size_t changes = 0;
   std::vector<Spec> plain;
   for (const Spec& spec : *wanted) {
     if (!is_ensemble(spec)) {
       plain.push_back(spec);
     } else if (const auto ensemble = plan_ensemble(session, *target, spec); ensemble.ok()) {
-      changes += (*ensemble)["action"].as_string() == "none" ? 0 : 1;
       apps.push(*ensemble);
     } else {
       return fail_to_plan(ensemble.error());
@@ -299,20 +281,50 @@ int plan(const TargetOptions& options, const std::vector<std::string>& files) {
   if (!planned.ok()) {
     return fail_to_plan(planned.error());
   }
-  const auto view = read_cluster_view(session, *target);
-  for (Json app : (*planned)["apps"].items()) {
+  return show_plan(session, *target, *planned, std::move(apps), files, options.output == "json");
+}
+
+}  // namespace
+
+Result<Json> ask_for_plan(Session& session, const Target& target, const std::vector<Spec>& apps,
+                          bool are_whole) {
+  Json list = Json::array();
+  for (const Spec& app : apps) {
+    list.push(app.json);
+  }
+  http::Request request;
+  request.method = "POST";
+  request.target = are_whole ? "/synod/v1/plan?partialUpdate=false" : "/synod/v1/plan";
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(list);
+  SYNOD_TRY_ASSIGN(const http::Response response,
+                   call_services(session, target, std::move(request)));
+  if (response.status != 200) {
+    return Error{response.status / 100 == 4 ? ErrorCode::invalid_argument : ErrorCode::internal,
+                 rejection_of_list(response, apps)};
+  }
+  return json::parse(response.body);
+}
+
+int show_plan(Session& session, const Target& target, const Json& planned, Json apps,
+              const std::vector<std::string>& files, bool as_json) {
+  auto changes = std::ranges::count_if(
+      apps.items(), [](const Json& one) { return one["action"].as_string() != "none"; });
+  const auto view = read_cluster_view(session, target);
+  for (Json app : planned["apps"].items()) {
     changes += app["action"].as_string() == "none" ? 0 : 1;
     app.set("fields", for_others(app["fields"]));
     if (app["started"].as_int() > 0 && view.ok()) {
-      app.set("where", where(session, *target, app, *view));
+      app.set("where", where(session, target, app, *view));
     }
     apps.push(std::move(app));
   }
-  if (options.output == "json") {
-    std::printf("%s\n", json::to_pretty_string(Json::object({{"changes", changes != 0},
-                                                             {"steps", (*planned)["steps"]},
-                                                             {"apps", apps}}))
-                            .c_str());
+  if (as_json) {
+    std::printf(
+        "%s\n",
+        json::to_pretty_string(
+            Json::object({{"changes", changes != 0}, {"steps", planned["steps"]}, {"apps", apps}}))
+            .c_str());
   } else {
     for (const Json& app : apps.items()) {
       print(app);
@@ -328,16 +340,16 @@ int plan(const TargetOptions& options, const std::vector<std::string>& files) {
   return changes == 0 ? exit_unchanged : exit_changes;
 }
 
-}  // namespace
-
-int plan_main(const std::vector<std::string>& arguments) {
+int plan_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   TargetOptions options;
   std::vector<std::string> files;
   std::vector<std::string> named;  // by -f
   Flags flags("plan");
   add_target_flags(flags, &options);
   flags.list("file,-f=FILE", &named, "the same as FILE");
-  flags.rest("FILE", &files, "JSON or YAML with one or more apps; - is standard input");
+  other.add_flags(flags);
+  flags.rest("FILE", &files,
+             "JSON or YAML with one or more apps, or a Compose file; - is standard input");
   flags.footer("Exit code: 0 nothing would change, 2 something would, 1 an error.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit == exit_success ? exit_success : exit_error;
@@ -346,6 +358,9 @@ int plan_main(const std::vector<std::string>& arguments) {
   if (files.empty()) {
     return fail_to_plan(Error{ErrorCode::invalid_argument, "missing argument FILE"},
                         "synod plan web.yaml");
+  }
+  if (const auto exit = other.run(files, flags, {"plan", {}, options})) {
+    return *exit;
   }
   return plan(options, files);
 }

@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "cli/apps/ensembles.h"
+#include "cli/apps/file_commands.h"
 #include "cli/client/refusal.h"
 #include "cli/client/services_client.h"
 #include "cli/config/commands.h"
@@ -138,14 +139,24 @@ Error rejection_of_job(const Spec& job, const Error& error) {
              : Error{error.code, fmt::format("{}", fmt::join(lines, "\n"))};
 }
 
-int validate_main(const std::vector<std::string>& arguments) {
+std::vector<std::string> problems_of_app(const Spec& app) {
+  std::vector<std::string> lines;
+  for (const SpecProblem& problem : services::validate_spec(SpecKind::app, app.json)) {
+    lines.push_back(problem_line(app, problem));
+  }
+  return lines;
+}
+
+int validate_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   std::vector<std::string> files;
   std::vector<std::string> named;  // by -f
   std::string output = "text";
   Flags flags("validate");
   flags.list("file,-f=FILE", &named, "the same as FILE");
   flags.text("output=text|json", &output, "the output format");
-  flags.rest("FILE", &files, "JSON or YAML with complete apps or jobs; - is standard input");
+  other.add_flags(flags);
+  flags.rest("FILE", &files,
+             "JSON or YAML with complete apps or jobs, or a Compose file; - is standard input");
   flags.footer(
       "Exit code: 0 valid, 1 invalid. Permissions, quotas, secrets and capacity need a cluster:\n"
       "see `synod plan`.");
@@ -158,6 +169,11 @@ int validate_main(const std::vector<std::string>& arguments) {
                 Error{ErrorCode::invalid_argument,
                       files.empty() ? "missing argument FILE" : "--output is text or json"},
                 "synod validate web.yaml");
+  }
+  TargetOptions options;
+  options.output = output;
+  if (const auto exit = other.run(files, flags, {"validate", {}, options})) {
+    return *exit;
   }
   bool valid = true;
   Json reports = Json::array();

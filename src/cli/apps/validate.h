@@ -3,11 +3,15 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "cli/apps/documents.h"
 #include "platform/http/message.h"
 
 namespace synod::cli {
+
+// What the scheduler would reject, a line for each error.
+std::vector<std::string> problems_of_app(const Spec& app);
 
 // The scheduler's answer to one app, a line for each error:
 // `web.yaml:4: web: replicas is not a known field; did you mean "instances"?`

@@ -20,8 +20,22 @@ namespace {
 
 using Json = json::Value;
 
+// An app from a Compose file may have values of its .env in any of these.
+bool holds_variables(const Json& app, std::string_view field) {
+  const std::string_view top = field.substr(0, field.find_first_of(".["));
+  return app["labels"].find("compose.project") != nullptr &&
+         (top == "args" || top == "command" || top == "container" || top == "files" ||
+          top == "healthChecks" || top == "labels");
+}
+
 // Passwords are kept in variables, and histories are shown to others.
-Json without_values(Json app) {
+Json without_values(const Json& whole) {
+  Json app = Json::object();
+  for (const auto& [name, value] : whole.members()) {
+    app.append_member(name, holds_variables(whole, name)
+                                ? Json::object({{"hidden", "synod history --env shows it"}})
+                                : value);
+  }
   Json env = Json::object();
   for (const auto& [name, value] : app["env"].members()) {
     env.append_member(name, Json::object({{"hidden", "synod history --env shows it"}}));
@@ -37,13 +51,14 @@ std::string shortened(std::string text) {
 }
 
 // "instances 2 -> 3, env.TOKEN is another"
-std::string changes_in_words(const Json& version, bool with_values) {
+std::string changes_in_words(const Json& version, const Json& app, bool with_values) {
   std::string text;
   for (const Json& change : version["changes"].items()) {
     const std::string field(change["field"].as_string());
     const std::string from(change["from"].as_string());
     const std::string to(change["to"].as_string());
-    const bool hidden = !with_values && (field == "env" || field.starts_with("env."));
+    const bool hidden = !with_values && (field == "env" || field.starts_with("env.") ||
+                                         holds_variables(app, field));
     text += (text.empty() ? "" : ", ") + field;
     if (from.empty() || to.empty()) {
       text += to.empty() ? " removed" : hidden ? " added" : " " + shortened(to);
@@ -162,12 +177,17 @@ int history_main(const std::vector<std::string>& arguments) {
   if (as_json) {
     return print_whole_versions(session, *target, named->app, versions, with_values);
   }
+  const Json newest = versions.items().empty()
+                          ? Json()
+                          : read_app_version(session, *target, named->app,
+                                             versions.items()[0]["version"].as_string())
+                                .value_or({});
   std::vector<std::vector<std::string>> rows = {
       {"VERSION", "NUMBER", "STATUS", "WHAT CHANGED", "BY"}};
   for (const Json& version : versions.items()) {
     rows.push_back({std::string(version["version"].as_string()),
                     std::to_string(version["number"].as_int()), mark_in_words(version),
-                    changes_in_words(version, with_values),
+                    changes_in_words(version, newest, with_values),
                     std::string(version["by"].as_string())});
   }
   std::printf("%s", table(rows).c_str());

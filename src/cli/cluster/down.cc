@@ -9,7 +9,6 @@
 #include <functional>
 
 #include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
 #include "orchestration/containerizer/network.h"
@@ -190,19 +189,6 @@ int take_down(Session& session, const std::string& directory) {
       static_cast<long long>(tasks), static_cast<long long>(servers),
       short_path(directory).c_str());
   return exit_success;
-}
-
-int down_main(const std::vector<std::string>& arguments) {
-  TargetOptions options;
-  Flags flags("down");
-  flags.text("dir=DIR", &options.directory,
-             "the cluster's directory (default: SYNOD_DIR, then ./.synod)");
-  if (const auto exit = flags.parse(arguments)) {
-    return *exit;
-  }
-  Session session;
-  return take_down(
-      session, absolute_path(options.directory.empty() ? default_directory() : options.directory));
 }
 
 }  // namespace synod::cli

@@ -4,6 +4,8 @@
 // up           checks, starts `synod supervise` as a session of its own, waits until the cluster is
 //              ready, prints what it got; without --detach it stays and takes all down on Ctrl-C.
 // supervise    the supervisor: not for people, takes up's flags.
+#include "cli/cluster/up.h"
+
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
@@ -38,6 +40,7 @@ struct UpFlags {
   UpOptions options;
   bool detach = false;
   bool no_restart = false;
+  UpWorkload* workload = nullptr;
 };
 
 void add_flags(Flags& flags, UpFlags* up) {
@@ -469,6 +472,10 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
     print_ready(session, *view, *target, millis);
   }
   std::fflush(stdout);
+  if (const int exit = up.workload->deploy(session, *target); exit != exit_success) {
+    return session.interrupted() && !up.detach && !found ? take_down(session, up.options.directory)
+                                                         : exit;
+  }
   if (up.detach || found) {
     return exit_success;
   }
@@ -480,11 +487,13 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
 
 }  // namespace
 
-int up_main(const std::vector<std::string>& arguments) {
+int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workload) {
   UpFlags up;
+  up.workload = &workload;
   up.options.directory = default_directory();
   Flags flags("up");
   add_flags(flags, &up);
+  workload.add_flags(flags);
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -504,6 +513,10 @@ int up_main(const std::vector<std::string>& arguments) {
   }
   if (earlier.ok() && up.options.base_port == 0) {
     up.options.base_port = base_port_of(*earlier);
+  }
+  if (const Status prepared = workload.prepare(session, flags, !earlier.ok(), &up.options);
+      !prepared.ok()) {
+    return fail("up", prepared.error());
   }
   up.options.own_addresses = has_own_addresses(earlier, up.options.base_port);
   up.options.outgoing = outgoing_ports();

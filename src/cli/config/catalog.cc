@@ -40,11 +40,13 @@ constexpr CommandInfo app_commands[] = {
      "synod run --name cache --image redis:7 --port 6379\n"
      "synod run --foreground -- curl -s web.synod:8000"},
     {"init", "[NAME]", "write a commented app file to start from", "synod init web"},
-    {"validate", "FILE...", "check app files without a cluster", "synod validate web.yaml"},
+    {"validate", "FILE...", "check app or Compose files without a cluster",
+     "synod validate web.yaml"},
     {"plan", "FILE...", "show what `apply` would change, without changing anything",
      "synod plan web.yaml"},
-    {"apply", "FILE...", "create or update apps from files, with a rolling update",
-     "synod apply web.yaml\nsynod apply web.yaml --canary 20\nsynod apply --atomic shop.yaml"},
+    {"apply", "FILE...", "create or update apps from app or Compose files",
+     "synod apply web.yaml\nsynod apply web.yaml --canary 20\nsynod apply --atomic "
+     "shop.yaml\nsynod apply compose.yaml"},
     {"promote", "APP...", "resume a paused deployment, or promote a canary to its next step",
      "synod promote web"},
     {"rollback", "APP [VERSION]", "roll an app back to its last stable version, or to a given one",
@@ -91,8 +93,10 @@ constexpr VerbInfo verbs_of_cluster[] = {
 };
 
 constexpr CommandInfo cluster_commands[] = {
-    {"up", "", "start a highly available cluster on this machine", "synod up --detach"},
-    {"down", "", "stop the cluster that `synod up` started; its state is kept", "synod down"},
+    {"up", "", "start a highly available cluster on this machine",
+     "synod up --detach\nsynod up -f compose.yaml"},
+    {"down", "", "stop the cluster that `synod up` started; its state is kept",
+     "synod down\nsynod down -f compose.yaml --volumes"},
     {"status", "", "summarize the health of the cluster",
      "synod status\nsynod status -q leader.master.address"},
     {"nodes", "", "list the agents with their status and capacity", "synod nodes", verbs_of_nodes,
@@ -116,8 +120,10 @@ constexpr VerbInfo verbs_of_rights[] = {
     {"who", "PERMISSION PATH", "list who has a permission on a path", "synod acl who change /shop"},
     {"may", "WHO PERMISSION PATH", "check whether a user has a permission",
      "synod acl may ann change /shop/web"},
-    {"limit", "PATH [NAME=VALUE...]", "limit the users and host paths that tasks below a path use",
-     "synod acl limit /shop run_as=shop host_paths=/srv/shop:ro"},
+    {"limit", "PATH [NAME=VALUE...]",
+     "limit the users, host paths, published ports and roles that tasks below a path use",
+     "synod acl limit /shop run_as=shop host_paths=/srv/shop:ro\nsynod acl limit /shop "
+     "ports=80,9000-9100 roles=shop"},
     {"on", "", "turn access control on", "synod acl on --admin ann"},
     {"open", "", "turn access control off", "synod acl open"},
     {"rehearse", "", "turn audit mode on: record what would be denied, deny nothing",
@@ -230,6 +236,10 @@ constexpr VerbInfo verbs_of_ensemble[] = {
     {"scale", "NAME N", "change the number of members", "synod ensemble scale shop/zk 5"},
     {"restart", "NAME", "restart its members one at a time, with the installed release",
      "synod ensemble restart shop/zk"},
+    {"adopt", "NAME", "move the cluster's own state onto a new or empty ensemble",
+     "synod ensemble adopt core"},
+    {"release", "NAME", "move it back to the coordinators, and delete the ensemble",
+     "synod ensemble release core"},
     {"delete rm remove", "NAME", "delete an ensemble", "synod ensemble delete --wipe shop/zk"},
 };
 

@@ -273,6 +273,7 @@ Json Views::agent(const Fence& fence, const std::optional<access::AtTask>& only)
   out.set("runtime", node_.options_.runtime);
   out.set("images", node_.images_->in_words());
   out.set("networks", node_.networks_->in_words());
+  out.set("overlay", !node_.options_.overlay_prefix.empty());
   out.set("accepts_tasks", !core.pressure().any());
   out.set("why_not", core.pressure().reason);
   Json tasks = Json::array();

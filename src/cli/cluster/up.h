@@ -1,0 +1,25 @@
+// `synod up`, and what it runs in the cluster.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/client/session.h"
+#include "cli/cluster/up_plan.h"
+#include "cli/config/flags.h"
+
+namespace synod::cli {
+
+class UpWorkload {
+ public:
+  virtual ~UpWorkload() = default;
+  virtual void add_flags(Flags& flags) = 0;
+  // Before anything starts. `is_new`: the directory holds no cluster yet.
+  virtual Status prepare(Session& session, const Flags& flags, bool is_new, UpOptions* options) = 0;
+  // Once the cluster is ready. The exit code.
+  virtual int deploy(Session& session, const Target& target) = 0;
+};
+
+int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workload);
+
+}  // namespace synod::cli

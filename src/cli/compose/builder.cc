@@ -1,0 +1,167 @@
+#include "cli/compose/builder.h"
+
+#include <cstdio>
+#include <filesystem>
+
+#include "orchestration/compose/build.h"
+#include "orchestration/compose/normalize.h"
+#include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::cli {
+namespace {
+
+Status run_buildah(Session& session, std::vector<std::string> arguments, bool is_quiet) {
+  ports::ProcessSpec spec;
+  spec.argv = std::move(arguments);
+  spec.argv.insert(spec.argv.begin(), "buildah");
+  spec.env = own_environment();
+  spec.env.erase("SYNOD_TOKEN");
+  spec.descriptors = {{2, ports::Descriptor::Kind::inherit, ""}};
+  if (!is_quiet) {
+    spec.descriptors.push_back({1, ports::Descriptor::Kind::inherit, ""});
+  }
+  std::fflush(stdout);
+  ports::Processes& processes = session.machine().processes();
+  const auto child = processes.spawn(session.lane(), spec);
+  if (!child.ok()) {
+    return child.error().code == ErrorCode::not_found
+               ? Error{ErrorCode::not_found, "building needs buildah: apt install buildah"}
+               : child.error();
+  }
+  std::optional<ports::ExitStatus> ended;
+  const auto watch = processes.watch(session.lane(), (*child)->id(), [&](ports::ExitStatus status) {
+    ended = status;
+    session.machine().stop();
+  });
+  while (!ended) {
+    if (!session.turn()) {
+      static_cast<void>(processes.signal((*child)->id(), ports::signal_terminate));
+      return Error{ErrorCode::closed, "interrupted"};
+    }
+  }
+  return ended->code == 0 ? Status()
+                          : Error{ErrorCode::internal, "buildah failed: " + to_string(*ended)};
+}
+
+// The content of the first that can be read; "" if none can.
+std::string first_readable(const std::vector<std::string>& paths) {
+  for (const std::string& path : paths) {
+    if (auto content = DiskFiles().read(path); content.ok()) {
+      return std::move(*content);
+    }
+  }
+  return "";
+}
+
+// buildah's own settings, where `FROM debian` means Docker Hub unless they say otherwise.
+std::string registries_conf() {
+  auto environment = own_environment();
+  const std::string own =
+      first_readable({environment["CONTAINERS_REGISTRIES_CONF"],
+                      environment["HOME"] + "/.config/containers/registries.conf",
+                      "/etc/containers/registries.conf"});
+  for (const std::string_view line : text::split_trimmed(own, '\n')) {
+    if (line.starts_with("unqualified-search-registries") || line.starts_with("[registries.")) {
+      return own;
+    }
+  }
+  return "unqualified-search-registries = [\"docker.io\"]\n" + own;
+}
+
+// `synod up` keeps its keys and data in the working directory, which is often the context.
+std::string ignore_file(const std::string& context, const std::string& dockerfile,
+                        const Target& target) {
+  std::string patterns = first_readable(
+      {dockerfile + ".dockerignore", context + "/.containerignore", context + "/.dockerignore"});
+  patterns += "\n.synod\n";
+  if (target.directory != context && compose::is_within(context, target.directory)) {
+    patterns += target.directory.substr(context.size() + 1) + "\n";
+  }
+  return patterns;
+}
+
+Result<std::string> build_in(const std::string& scratch, Session& session, const Target& target,
+                             const OpenProject& open, const compose::Node& service, bool is_quiet) {
+  const compose::Node& build = service["build"];
+  const std::string& context = build["context"].text;
+  std::vector<std::string> arguments = compose::build_flags(open.project, build);
+  arguments.insert(arguments.begin(), "build");
+  const auto add_file = [&](const std::string& flag, const std::string& content) {
+    arguments.push_back("--" + flag + "=" + scratch + "/" + flag);
+    return ports::write_file_atomically(session.machine().disk(), scratch + "/" + flag, content);
+  };
+  SYNOD_TRY(add_file("registries-conf", registries_conf()));
+  std::string dockerfile = build["dockerfile"].is_null() ? "Dockerfile" : build["dockerfile"].text;
+  if (!compose::is_remote_context(context)) {
+    dockerfile = compose::absolute_in(context, dockerfile);
+    SYNOD_TRY(add_file("ignorefile", ignore_file(context, dockerfile, target)));
+  }
+  if (build["dockerfile_inline"].is_null()) {
+    arguments.push_back("--file=" + dockerfile);
+  } else {
+    SYNOD_TRY(add_file("file", build["dockerfile_inline"].text));
+  }
+  // The tag keeps the layers from being pruned, and is how people find the image.
+  const std::string name = compose::id_of(service.key);
+  arguments.push_back("--tag=localhost/" + compose::id_of(open.project.name) + "-" + name);
+  arguments.push_back("--iidfile=" + scratch + "/id");
+  arguments.push_back(context);
+  SYNOD_TRY(run_buildah(session, std::move(arguments), is_quiet));
+  SYNOD_TRY_ASSIGN(const std::string written, DiskFiles().read(scratch + "/id"));
+  const std::string id(text::trim(std::string_view(written).substr(written.find(':') + 1)));
+  const std::string archive =
+      image_directory(target, open) + "/" + name + "-" + id.substr(0, 16) + ".tar";
+  if (DiskFiles().exists(archive)) {
+    return archive;
+  }
+  SYNOD_TRY(
+      run_buildah(session, {"push", "--quiet", id, "docker-archive:" + scratch + "/image"}, true));
+  std::error_code error;
+  std::filesystem::rename(scratch + "/image", archive, error);
+  return error ? Result<std::string>(Error{ErrorCode::io, archive + ": " + error.message()})
+               : archive;
+}
+
+}  // namespace
+
+std::string image_directory(const Target& target, const OpenProject& open) {
+  auto environment = own_environment();
+  const std::string data = environment["XDG_DATA_HOME"].empty()
+                               ? environment["HOME"] + "/.local/share"
+                               : environment["XDG_DATA_HOME"];
+  return (target.directory.empty() ? data + "/synod" : target.directory) + "/images" + open.group;
+}
+
+Result<std::string> build_image(Session& session, const Target& target, const OpenProject& open,
+                                const compose::Node& service, bool is_quiet) {
+  const std::string scratch = image_directory(target, open) + "/.new-" +
+                              std::to_string(session.machine().processes().self().pid);
+  std::error_code error;
+  std::filesystem::remove_all(scratch, error);
+  std::filesystem::create_directories(scratch, error);
+  if (error) {
+    return Error{ErrorCode::io, scratch + ": " + error.message()};
+  }
+  auto archive = build_in(scratch, session, target, open, service, is_quiet);
+  std::filesystem::remove_all(scratch, error);
+  if (!archive.ok()) {
+    return with_context(service["build"].where + ": services." + service.key + ".build",
+                        archive.error());
+  }
+  return archive;
+}
+
+void remove_images_except(const Target& target, const OpenProject& open,
+                          const std::set<std::string>& kept) {
+  std::error_code error;
+  for (const auto& entry :
+       std::filesystem::directory_iterator(image_directory(target, open), error)) {
+    if (entry.path().extension() == ".tar" && !kept.contains(entry.path().string())) {
+      std::filesystem::remove(entry.path(), error);
+    }
+  }
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,23 @@
+// The images of services with `build`: made by buildah, and kept as archives that the agent of this
+// machine reads. An archive is named by its image's id, so a new image changes the app.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "cli/client/session.h"
+#include "cli/compose/project.h"
+
+namespace synod::cli {
+
+// Where the project's archives are.
+std::string image_directory(const Target& target, const OpenProject& open);
+
+// The path of the archive. buildah's output goes to the terminal, unless `is_quiet`.
+Result<std::string> build_image(Session& session, const Target& target, const OpenProject& open,
+                                const compose::Node& service, bool is_quiet);
+
+void remove_images_except(const Target& target, const OpenProject& open,
+                          const std::set<std::string>& kept);
+
+}  // namespace synod::cli

@@ -1,0 +1,345 @@
+#include "cli/compose/deploy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/apps/file_commands.h"
+#include "cli/apps/validate.h"
+#include "cli/client/cluster_view.h"
+#include "cli/client/rights_client.h"
+#include "cli/client/services_client.h"
+#include "cli/compose/builder.h"
+#include "cli/compose/preflight.h"
+#include "cli/compose/remove.h"
+#include "cli/config/typed.h"
+#include "orchestration/compose/service.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+constexpr char secrets_route[] = "/synod/v1/secrets";
+// Many services exit until their database answers, and count on being restarted.
+constexpr Duration restarts_tolerated = Duration::seconds(60);
+
+// The app without the secrets that do not exist yet, which the scheduler would reject.
+Json without_secrets_at(const std::set<std::string>& paths, Json app) {
+  Json secrets = Json::object();
+  for (const auto& [name, secret] : app["secrets"].members()) {
+    if (!paths.contains("/" + std::string(secret["source"].as_string()))) {
+      secrets.set(name, secret);
+    }
+  }
+  Json files = Json::array();
+  for (const Json& file : app["files"].items()) {
+    if (file.find("secret") == nullptr || secrets.find(file["secret"].as_string()) != nullptr) {
+      files.push(file);
+    }
+  }
+  return app.find("files") == nullptr ? app : app.set("secrets", secrets).set("files", files);
+}
+
+// Values of .env may stand in most fields, and those of an earlier .env cannot be recognized.
+Json with_hidden_values(const OpenProject& open, Json planned) {
+  const std::set<std::string> hidden = {"env",          "args",   "files",
+                                        "healthChecks", "labels", "container"};
+  Json apps = Json::array();
+  for (Json app : planned["apps"].items()) {
+    Json fields = Json::array();
+    for (Json field : app["fields"].items()) {
+      const std::string path(field["path"].as_string());
+      for (const char* when : {"before", "after"}) {
+        if (path == "container.docker.image" && field[when].is_string()) {
+          field.set(when,
+                    compose::without_values(open.project, std::string(field[when].as_string())));
+        } else if (!field[when].is_null() &&
+                   hidden.contains(path.substr(0, path.find_first_of(".[")))) {
+          field.set(when, "(not shown)");
+        }
+      }
+      fields.push(std::move(field));
+    }
+    apps.push(app.set("fields", fields));
+  }
+  return planned.set("apps", apps);
+}
+
+class Deployer {
+ public:
+  Deployer(Session& session, const Target& target, const OpenProject& open, bool as_json)
+      : session_(session), target_(target), open_(open), as_json_(as_json), site_(open.site()) {}
+
+  // Changes nothing. Returns the scheduler's plan.
+  Result<Json> check() {
+    SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, open_));
+    SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
+    for (const Json& app : survey_.apps) {
+      if (is_of_project(app, open_)) {
+        images_before_[std::string(app["labels"][compose::service_label].as_string())] =
+            app["container"]["docker"]["image"].as_string();
+      }
+    }
+    const std::string directory = image_directory(target_, open_);
+    for (const compose::Node* service : built_services()) {
+      const std::string& before = images_before_[service->key];
+      site_.built_images[service->key] =
+          before.starts_with(directory) ? before : directory + "/to-be-built.tar";
+    }
+    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    if (!site_.built_images.empty()) {
+      translation_.privileges.host_paths.insert(directory + ":ro");
+    }
+    SYNOD_TRY(check_ownership(open_, survey_, translation_));
+    SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
+    auto planned = ask_for_plan(session_, target_, specs_for_plan(), true);
+    const std::string advice =
+        as_typed(limits_advice(session_, target_, open_, translation_, !planned.ok()));
+    if (!planned.ok()) {
+      return open_.for_others(
+          {planned.error().code,
+           planned.error().message +
+               (advice.empty() ? ""
+                               : "\n an administrator can allow what it asks for: " + advice)});
+    }
+    announce(advice);
+    return planned;
+  }
+
+  std::vector<const compose::Node*> built_services() const {
+    std::vector<const compose::Node*> built;
+    for (const compose::Node& service : open_.project.model["services"].children) {
+      if (compose::is_built(service, site_.is_stack)) {
+        built.push_back(&service);
+      }
+    }
+    return built;
+  }
+
+  // The id of the deployment.
+  Result<std::string> submit(Duration limit) {
+    for (const compose::Node* service : built_services()) {
+      say("building " + service->key);
+      SYNOD_TRY_ASSIGN(site_.built_images[service->key],
+                       build_image(session_, target_, open_, *service, as_json_));
+    }
+    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    SYNOD_TRY(store_secrets());
+    if (open_.flags.removes_orphans) {
+      SYNOD_TRY(delete_apps(session_, target_, orphans(), limit, as_json_));
+    }
+    Json apps = Json::array();
+    for (const compose::ServiceApp& one : translation_.apps) {
+      apps.push(one.app);
+    }
+    http::Request request;
+    request.method = "PUT";
+    request.target = "/v2/apps?force=true&partialUpdate=false";
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(apps);
+    SYNOD_TRY_ASSIGN(const http::Response response,
+                     call_services(session_, target_, std::move(request)));
+    if (response.status / 100 != 2) {
+      return open_.for_others(
+          {response.status / 100 == 4 ? ErrorCode::invalid_argument : ErrorCode::internal,
+           rejection_of_list(response, specs_of(open_, translation_))});
+    }
+    return std::string(response.headers.get("marathon-deployment-id"));
+  }
+
+  void finish() const {
+    std::set<std::string> kept;  // the former images too, for a rollback
+    for (const auto* images : {&site_.built_images, &images_before_}) {
+      for (const auto& [service, image] : *images) {
+        kept.insert(image);
+      }
+    }
+    remove_images_except(target_, open_, kept);
+    for (const compose::PublishedPort& port : translation_.ports) {
+      say(fmt::format(
+          "{} is published at {}:{}{}{}", port.service, address_of(port), port.port,
+          port.protocol == "udp" ? "/udp" : "",
+          port.is_on_all_nodes && site_.placement.spans ? ", and on every other node" : ""));
+    }
+  }
+
+  void say(const std::string& line) const {
+    fmt::print(as_json_ ? stderr : stdout, " {}\n", line);
+    std::fflush(stdout);
+  }
+
+  const std::set<std::string>& new_secrets() const { return new_secrets_; }
+
+ private:
+  std::vector<Spec> specs_for_plan() {
+    for (const auto& [path, value] : translation_.secrets) {
+      new_secrets_.insert(path);
+    }
+    if (!new_secrets_.empty()) {
+      const Json listed = ask_rights(session_, target_, "GET", secrets_route).value_or({});
+      for (const Json& secret : listed["secrets"].items()) {
+        new_secrets_.erase(std::string(secret["secret"].as_string()));
+      }
+    }
+    std::vector<Spec> specs = specs_of(open_, translation_);
+    for (Spec& spec : specs) {
+      spec.json = without_secrets_at(new_secrets_, std::move(spec.json));
+    }
+    return specs;
+  }
+
+  Json::Array orphans() const {
+    Json::Array found;
+    for (const Json& app : survey_.apps) {
+      const auto has_its_id = [&app](const compose::ServiceApp& one) {
+        return one.app["id"] == app["id"];
+      };
+      if (is_of_project(app, open_) && std::ranges::none_of(translation_.apps, has_its_id)) {
+        found.push_back(app);
+      }
+    }
+    return found;
+  }
+
+  void announce(const std::string& advice) const {
+    std::vector<std::string> warnings = warnings_of(open_, translation_);
+    warnings.insert(warnings.end(), survey_.warnings.begin(), survey_.warnings.end());
+    for (const Json& app : open_.flags.removes_orphans ? Json::Array() : orphans()) {
+      warnings.push_back(
+          fmt::format("{} has no enabled service in the file; --remove-orphans deletes it",
+                      app["id"].as_string()));
+    }
+    if (!advice.empty()) {
+      warnings.push_back(
+          "with access control, images do not start as root, which many need; an "
+          "administrator can allow it: " +
+          advice);
+    }
+    for (const std::string& warning : warnings) {
+      fmt::print(stderr, " warning: {}\n", warning);
+    }
+    say(fmt::format("{} {} {}", site_.is_stack ? "the stack" : "the project", open_.project.name,
+                    site_.placement.explanation));
+    if (site_.is_stack && !open_.flags.is_stack) {
+      say("it has " + open_.why_a_stack + ", so the defaults of `docker stack deploy` apply");
+    }
+  }
+
+  Status store_secrets() {
+    for (const auto& [path, value] : translation_.secrets) {
+      http::Request request;
+      request.method = "PUT";
+      request.target = secrets_route + path;
+      request.headers.set("Content-Type", "application/octet-stream");
+      request.body = value;
+      SYNOD_TRY_ASSIGN(const http::Response answer, call_master(session_, target_, request));
+      if (answer.status != 200) {
+        return Error{ErrorCode::refused, "secret " + path + ": " + sentence_of(answer)};
+      }
+    }
+    return {};
+  }
+
+  std::string address_of(const compose::PublishedPort& port) const {
+    const auto pin = site_.placement.pins.find(port.service);
+    for (const compose::Agent& agent : survey_.facts.agents) {
+      if (port.is_on_all_nodes ? agent.is_active
+                               : pin != site_.placement.pins.end() && pin->second == agent.pin) {
+        return port.address.empty() ? agent.machine : port.address;
+      }
+    }
+    return port.address.empty() ? "ITS-NODE" : port.address;
+  }
+
+  Session& session_;
+  const Target& target_;
+  const OpenProject& open_;
+  const bool as_json_;
+  compose::Site site_;
+  Survey survey_;
+  compose::Translation translation_;
+  std::map<std::string, std::string> images_before_;  // by service
+  std::set<std::string> new_secrets_;
+};
+
+}  // namespace
+
+int deploy_project(Session& session, const Target& target, const OpenProject& open,
+                   ChangeOptions options) {
+  Deployer deployer(session, target, open, options.as_json());
+  if (const auto checked = deployer.check(); !checked.ok()) {
+    return fail(options.command, checked.error());
+  }
+  const auto id = deployer.submit(options.limit);
+  if (!id.ok()) {
+    return fail(options.command, id.error());
+  }
+  options.failures_tolerated = restarts_tolerated;
+  const std::optional<int> exit = follow_deployment(session, target, options, *id);
+  if (!exit) {
+    return fail(options.command,
+                Error{ErrorCode::not_found, "the scheduler does not know the deployment"},
+                "synod ps");
+  }
+  if (*exit == exit_success) {
+    deployer.finish();
+  }
+  return *exit;
+}
+
+int plan_project(Session& session, const Target& target, const OpenProject& open, bool as_json) {
+  Deployer deployer(session, target, open, as_json);
+  const auto planned = deployer.check();
+  if (!planned.ok()) {
+    static_cast<void>(fail("plan", planned.error()));
+    return exit_failed;
+  }
+  for (const compose::Node* service : deployer.built_services()) {
+    deployer.say(service->key + " would be built, and replaced if its image changes");
+  }
+  for (const std::string& path : deployer.new_secrets()) {
+    deployer.say("the secret " + path + " would be created");
+  }
+  std::vector<std::string> words = project_words(open.flags);
+  for (const auto& [flag, is_given] :
+       {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads)}) {
+    if (is_given) {
+      words.emplace_back(flag);
+    }
+  }
+  return show_plan(session, target, with_hidden_values(open, *planned), Json::array(), words,
+                   as_json);
+}
+
+int validate_project(const ProjectFlags& flags, bool as_json) {
+  const auto open = open_project(flags);
+  const auto translation = open.ok() ? translate_for_any_cluster(*open) : open.error();
+  const std::vector<std::string> warnings =
+      translation.ok() ? warnings_of(*open, *translation) : std::vector<std::string>();
+  if (as_json) {
+    Json errors = Json::array();
+    if (!translation.ok()) {
+      errors.push(Json::object({{"message", translation.error().message}}));
+    }
+    print_json(Json::array().push(
+        Json::object({{"file", flags.files.front()},
+                      {"valid", translation.ok()},
+                      {"errors", errors},
+                      {"warnings", Json::Array(warnings.begin(), warnings.end())}})));
+  } else if (!translation.ok()) {
+    fmt::print(stderr, "{}\n", translation.error().message);
+  } else {
+    for (const std::string& warning : warnings) {
+      fmt::print(stderr, " warning: {}\n", warning);
+    }
+    std::vector<std::string> names;
+    for (const Spec& spec : specs_of(*open, *translation)) {
+      names.push_back(spec.name());
+    }
+    fmt::print(" {} is valid: {}\n", flags.files.front(), fmt::join(names, ", "));
+  }
+  return translation.ok() ? exit_success : exit_failed;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,128 @@
+#include "cli/compose/preflight.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/client/rights_client.h"
+#include "orchestration/compose/scalars.h"
+#include "platform/machine/datagrams.h"
+
+namespace synod::cli {
+namespace {
+
+// Of the app's mappings, the one that publishes this port; nullptr if there is none.
+const json::Value* mapping_with(const json::Value& app, const compose::PublishedPort& port) {
+  for (const json::Value& mapping : app["container"]["portMappings"].items()) {
+    const std::int64_t number =
+        mapping[mapping["hostPort"].as_int() != 0 ? "hostPort" : "servicePort"].as_int();
+    if (mapping["publish"].as_bool() && number == port.port &&
+        mapping["protocol"].as_string().find(port.protocol) != std::string_view::npos) {
+      return &mapping;
+    }
+  }
+  return nullptr;
+}
+
+bool is_bound(Session& session, const ports::Address& at, const std::string& protocol) {
+  if (protocol == "udp") {
+    const auto network = machine::make_datagram_network();
+    const auto socket = network->open(session.lane(), at, [](const ports::Address&, ByteView) {});
+    return !socket.ok() && socket.error().code == ErrorCode::already_exists;
+  }
+  const auto listener = session.machine().network().listen(session.lane(), at, {},
+                                                           [](std::unique_ptr<ports::Stream>) {});
+  return !listener.ok() && listener.error().code == ErrorCode::already_exists;
+}
+
+// Who has the port; "" if nobody is known to.
+std::string holder_of(Session& session, const OpenProject& open, const Survey& survey,
+                      const compose::Site& site, const compose::PublishedPort& port) {
+  std::string other = "another program of this machine";
+  for (const json::Value& app : survey.apps) {
+    const json::Value* mapping = mapping_with(app, port);
+    if (mapping != nullptr && is_of_project(app, open)) {
+      return "";
+    }
+    if (mapping != nullptr) {
+      other = "the app " + std::string(app["id"].as_string());
+      if (port.is_on_all_nodes || (*mapping)["hostPort"].as_int() == 0) {
+        return other;
+      }
+    }
+  }
+  const auto pin = site.placement.pins.find(port.service);
+  for (const compose::Agent& agent : survey.facts.agents) {
+    const bool runs_there =
+        port.is_on_all_nodes || (pin != site.placement.pins.end() && pin->second == agent.pin);
+    for (const std::string& host : port.address.empty()
+                                       ? std::vector<std::string>{"127.0.0.1", agent.machine}
+                                       : std::vector{port.address}) {
+      if (agent.is_local && runs_there &&
+          is_bound(session, {host, static_cast<std::uint16_t>(port.port)}, port.protocol)) {
+        return other;
+      }
+    }
+  }
+  return "";
+}
+
+}  // namespace
+
+Status check_ownership(const OpenProject& open, const Survey& survey,
+                       const compose::Translation& translation) {
+  for (const json::Value& app : survey.apps) {
+    const auto has_its_id = [&app](const compose::ServiceApp& one) {
+      return one.app["id"] == app["id"];
+    };
+    if (!is_of_project(app, open) && std::ranges::any_of(translation.apps, has_its_id)) {
+      return Error{ErrorCode::already_exists,
+                   fmt::format("the app {} is not of this project; delete it, or give another "
+                               "--project-name or --group",
+                               app["id"].as_string())};
+    }
+  }
+  return {};
+}
+
+Status check_published_ports(Session& session, const OpenProject& open, const Survey& survey,
+                             const compose::Site& site, const compose::Translation& translation) {
+  for (const compose::PublishedPort& port : translation.ports) {
+    if (const std::string holder = holder_of(session, open, survey, site, port); !holder.empty()) {
+      return Error{ErrorCode::already_exists,
+                   fmt::format("{}: services.{}.ports: port {}/{} is in use by {}",
+                               open.project.model["services"][port.service]["ports"].where,
+                               port.service, port.port, port.protocol, holder)};
+    }
+  }
+  return {};
+}
+
+std::string limits_advice(Session& session, const Target& target, const OpenProject& open,
+                          const compose::Translation& translation, bool is_rejected) {
+  const auto rights = ask_rights(session, target, "GET", "/synod/v1/rights");
+  if (!rights.ok() || (*rights)["state"].as_string() != "on") {
+    return "";
+  }
+  const bool allows_root = std::ranges::any_of((*rights)["limits"].items(), [&](const auto& one) {
+    return compose::is_within(std::string(one["place"].as_string()), open.group) &&
+           one["root"].as_bool();
+  });
+  if (allows_root && !is_rejected) {
+    return "";
+  }
+  const compose::Privileges& needed = translation.privileges;
+  // A path cannot have more than its namespace.
+  std::string command =
+      "synod acl limit " + open.group.substr(0, open.group.find('/', 1)) + " root=yes";
+  for (const auto& [name, values] :
+       {std::pair("host_paths", &needed.host_paths), std::pair("ports", &needed.ports),
+        std::pair("capabilities", &needed.capabilities)}) {
+    if (!values->empty()) {
+      command += fmt::format(" {}={}", name, fmt::join(*values, ","));
+    }
+  }
+  return command + (needed.is_privileged ? " privileged=yes" : "");
+}
+
+}  // namespace synod::cli

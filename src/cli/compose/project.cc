@@ -1,0 +1,170 @@
+#include "cli/compose/project.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "cli/apps/validate.h"
+#include "cli/client/session.h"
+#include "cli/config/content.h"
+#include "orchestration/compose/scalars.h"
+#include "orchestration/compose/service.h"
+#include "platform/base/input_limits.h"
+
+namespace synod::cli {
+
+void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* project) {
+  if (command == "up" || command == "down") {
+    flags.list("file,-f=FILE", &project->files,
+               std::string(command == "up" ? "run" : "keep the cluster, and remove") +
+                   " the project of this Compose file, or of this directory; may be repeated");
+  }
+  flags.text("project-name,-p=NAME", &project->name,
+             "the Compose project's name (default: from the file, or its directory)");
+  flags.text("group=PATH", &project->group, "the group of the project's apps (default: /PROJECT)");
+  flags.list("profile=NAME", &project->profiles, "enable the Compose services of this profile");
+  flags.list("env-file=FILE", &project->env_files, "read variables from this file instead of .env");
+  if (command == "down") {
+    return;
+  }
+  flags.toggle("stack", &project->is_stack, "use the defaults of `docker stack deploy`");
+  if (command == "apply" || command == "plan") {
+    flags.toggle("spread", &project->spreads,
+                 "assume that all agents have a container overlay, without asking them");
+  }
+  if (command == "apply" || command == "up") {
+    flags.toggle("remove-orphans", &project->removes_orphans,
+                 "delete the project's apps that have no service in the Compose file");
+  }
+}
+
+Status reject_project_flags(const Flags& flags) {
+  for (const std::string name : {"project-name", "group", "profile", "env-file", "stack", "spread",
+                                 "remove-orphans", "volumes"}) {
+    if (flags.given().contains(name)) {
+      return Error{ErrorCode::invalid_argument, "--" + name + " needs a Compose file"};
+    }
+  }
+  return {};
+}
+
+std::vector<std::string> project_words(const ProjectFlags& flags) {
+  std::vector<std::string> words;
+  const auto add = [&words](const std::string& flag, const std::vector<std::string>& values) {
+    for (const std::string& value : values) {
+      if (!value.empty()) {
+        words.push_back(flag + " " + value);
+      }
+    }
+  };
+  add("-f", flags.files);
+  add("-p", {flags.name});
+  add("--group", {flags.group});
+  add("--profile", flags.profiles);
+  add("--env-file", flags.env_files);
+  return words;
+}
+
+Result<std::string> DiskFiles::read(const std::string& path) const {
+  std::error_code error;
+  // Not /dev/zero, nor a database that was named by mistake.
+  if (std::filesystem::is_character_file(path, error) && path != "/dev/null") {
+    return Error{ErrorCode::invalid_argument, "is a device, not a file"};
+  }
+  if (const auto size = std::filesystem::file_size(path, error);
+      !error && size > limits::document_size.value) {
+    return Error{ErrorCode::too_large, limits::past(limits::document_size)};
+  }
+  auto content = read_content(path);
+  if (!content.ok()) {
+    return Error{content.error().code, content.error().message.substr(path.size() + 1)};
+  }
+  return content;
+}
+
+bool DiskFiles::exists(const std::string& path) const {
+  std::error_code error;
+  return std::filesystem::exists(path, error);
+}
+
+bool DiskFiles::is_directory(const std::string& path) const {
+  std::error_code error;
+  return std::filesystem::is_directory(path, error);
+}
+
+bool names_compose_files(const std::vector<std::string>& files) {
+  std::error_code error;
+  // A pipe can be read only once.
+  return std::filesystem::is_directory(files.front(), error) ||
+         (std::filesystem::is_regular_file(files.front(), error) &&
+          compose::is_compose_text(DiskFiles().read(files.front()).value_or("")));
+}
+
+Error OpenProject::for_others(Error error) const {
+  error.message = compose::without_values(project, std::move(error.message));
+  return error;
+}
+
+Result<OpenProject> open_project(const ProjectFlags& flags) {
+  OpenProject open;
+  open.flags = flags;
+  const compose::LoadOptions options{
+      flags.files,       compose::absolute_in("/", absolute_path(".")),
+      own_environment(), flags.env_files,
+      flags.name,        flags.profiles};
+  SYNOD_TRY_ASSIGN(open.project, compose::load(DiskFiles(), options));
+  open.group = compose::absolute_in(
+      "/", flags.group.empty() ? compose::id_of(open.project.name) : flags.group);
+  if (open.group == "/") {
+    return Error{ErrorCode::invalid_argument, "--group must be below /, such as /shop"};
+  }
+  open.why_a_stack = flags.is_stack ? "--stack" : compose::sign_of_stack(open.project);
+  return open;
+}
+
+std::vector<Spec> specs_of(const OpenProject& open, const compose::Translation& translation) {
+  std::vector<Spec> specs;
+  specs.reserve(translation.apps.size());
+  for (const compose::ServiceApp& one : translation.apps) {
+    const std::string& where = open.project.model["services"][one.service].where;
+    specs.push_back({one.app, std::make_shared<const SpecFile>(SpecFile{where, "", {}}), 0, {}});
+  }
+  return specs;
+}
+
+Result<compose::Translation> translate_project(const OpenProject& open, const compose::Site& site) {
+  auto translation = compose::translate(open.project, DiskFiles(), site);
+  if (!translation.ok()) {
+    return translation;
+  }
+  std::vector<std::string> problems;
+  for (const Spec& spec : specs_of(open, *translation)) {
+    const std::vector<std::string> lines = problems_of_app(spec);
+    problems.insert(problems.end(), lines.begin(), lines.end());
+  }
+  if (!problems.empty()) {
+    return open.for_others(
+        {ErrorCode::invalid_argument, fmt::format("{}", fmt::join(problems, "\n"))});
+  }
+  return translation;
+}
+
+Result<compose::Translation> translate_for_any_cluster(const OpenProject& open) {
+  compose::Site site = open.site();
+  site.placement.spans = site.is_stack;
+  return translate_project(open, site);
+}
+
+std::vector<std::string> warnings_of(const OpenProject& open,
+                                     const compose::Translation& translation) {
+  std::vector<std::string> warnings = open.project.warnings;
+  if (!translation.ignored.empty()) {
+    warnings.push_back(fmt::format("ignored keys: {}", fmt::join(translation.ignored, ", ")));
+  }
+  if (open.project.model["networks"].children.size() > 1) {
+    warnings.emplace_back("networks separate the names of services, but not their traffic");
+  }
+  return warnings;
+}
+
+}  // namespace synod::cli

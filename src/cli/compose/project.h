@@ -1,0 +1,64 @@
+// A Compose project as the command line names it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/apps/documents.h"
+#include "cli/config/flags.h"
+#include "orchestration/compose/translate.h"
+
+namespace synod::cli {
+
+struct ProjectFlags {
+  std::vector<std::string> files;
+  std::string name;
+  std::string group;
+  std::vector<std::string> profiles;
+  std::vector<std::string> env_files;
+  bool is_stack = false;
+  bool spreads = false;
+  bool removes_orphans = false;
+};
+
+// Those that `command` has.
+void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* project);
+// An error if one of them was given.
+Status reject_project_flags(const Flags& flags);
+// The files and flags, to be typed again.
+std::vector<std::string> project_words(const ProjectFlags& flags);
+
+// Whether the first of them is a Compose file, or a directory.
+bool names_compose_files(const std::vector<std::string>& files);
+
+class DiskFiles final : public compose::Files {
+ public:
+  Result<std::string> read(const std::string& path) const override;
+  bool exists(const std::string& path) const override;
+  bool is_directory(const std::string& path) const override;
+};
+
+struct OpenProject {
+  ProjectFlags flags;
+  compose::Project project;
+  std::string group;        // "/shop"
+  std::string why_a_stack;  // "": it is none
+
+  compose::Site site() const { return {group, !why_a_stack.empty()}; }
+  // Without the values of variables.
+  Error for_others(Error error) const;
+};
+
+Result<OpenProject> open_project(const ProjectFlags& flags);
+
+// Translated, and checked as the scheduler would check the apps.
+Result<compose::Translation> translate_project(const OpenProject& open, const compose::Site& site);
+// Where any cluster might do: for what can be said without one.
+Result<compose::Translation> translate_for_any_cluster(const OpenProject& open);
+
+std::vector<Spec> specs_of(const OpenProject& open, const compose::Translation& translation);
+// The loader's warnings, and one line for all keys that are ignored.
+std::vector<std::string> warnings_of(const OpenProject& open,
+                                     const compose::Translation& translation);
+
+}  // namespace synod::cli

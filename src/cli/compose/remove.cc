@@ -1,0 +1,143 @@
+#include "cli/compose/remove.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "cli/client/rights_client.h"
+#include "cli/client/services_client.h"
+#include "cli/client/waiting.h"
+#include "cli/compose/builder.h"
+#include "cli/compose/survey.h"
+#include "cli/data/volume_client.h"
+
+namespace synod::cli {
+namespace {
+
+// Removes those that no other depends on from `apps`, and returns their names.
+std::vector<std::string> take_unneeded(json::Value::Array* apps) {
+  std::set<std::string> needed;
+  for (const json::Value& app : *apps) {
+    for (const json::Value& other : app["dependencies"].items()) {
+      needed.emplace((other.is_string() ? other : other["id"]).as_string());
+    }
+  }
+  const auto is_needed = [&needed](const json::Value& app) {
+    return needed.contains(std::string(app["id"].as_string()));
+  };
+  if (std::ranges::all_of(*apps, is_needed)) {
+    needed.clear();
+  }
+  std::vector<std::string> names;
+  for (const json::Value& app : *apps) {
+    if (!is_needed(app)) {
+      names.emplace_back(app["id"].as_string().substr(1));
+    }
+  }
+  std::erase_if(*apps, std::not_fn(is_needed));
+  return names;
+}
+
+Status wait_until_gone(Session& session, const Target& target, const std::string& name,
+                       Waiting* waiting) {
+  do {
+    const auto app = find_app(session, target, name);
+    if (!app.ok() && app.error().code == ErrorCode::not_found) {
+      return {};
+    }
+    waiting->tell(name, "stopping", app.ok() ? "its containers are stopping" : app.error().message);
+  } while (waiting->goes_on());
+  return Error{session.interrupted() ? ErrorCode::closed : ErrorCode::timed_out,
+               name + " is still stopping: " + waiting->how_it_ended()};
+}
+
+Status remove_secrets(Session& session, const Target& target, const OpenProject& open) {
+  for (const compose::Node& secret : open.project.model["secrets"].children) {
+    if (compose::is_true(secret["external"])) {
+      continue;
+    }
+    http::Request request;
+    request.method = "DELETE";
+    request.target = "/synod/v1/secrets" + compose::secret_path(open.group, secret);
+    SYNOD_TRY_ASSIGN(const http::Response answer, call_master(session, target, request));
+    if (answer.status != 200 && answer.status != 404) {
+      return Error{ErrorCode::refused, "secret " + secret.key + ": " + sentence_of(answer)};
+    }
+  }
+  return {};
+}
+
+Status remove_volumes(Session& session, const Target& target, const OpenProject& open) {
+  SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
+  VolumeClient client(session, target, std::move(view));
+  std::vector<std::string> unreachable;
+  for (const json::Value& agent : client.agents()) {
+    const std::string id(agent["id"].as_string());
+    if (client.reachable_agent(id).is_null()) {
+      unreachable.emplace_back(agent["name"].as_string());
+      continue;
+    }
+    for (const compose::Node& volume : open.project.model["volumes"].children) {
+      const std::string path = "volumes/" + volume["name"].text;
+      SYNOD_TRY_ASSIGN(const auto stored, client.find(id, path));
+      if (stored && !compose::is_true(volume["external"])) {
+        SYNOD_TRY(client.remove(id, path));
+        fmt::print(" the volume {} was removed from {}\n", volume["name"].text,
+                   agent["name"].as_string());
+      }
+    }
+  }
+  return unreachable.empty()
+             ? Status()
+             : Error{ErrorCode::unreachable,
+                     fmt::format("volumes may be left on {}, which cannot be reached",
+                                 fmt::join(unreachable, ", "))};
+}
+
+}  // namespace
+
+Status delete_apps(Session& session, const Target& target, json::Value::Array apps, Duration limit,
+                   bool is_quiet) {
+  Waiting waiting(session, limit);
+  while (!apps.empty()) {
+    const std::vector<std::string> names = take_unneeded(&apps);
+    for (const std::string& name : names) {
+      const auto deleted = ask_scheduler(session, target, "DELETE",
+                                         "/v2/apps/" + http::percent_encode(name) + "?force=true");
+      if (!deleted.ok() && deleted.error().code != ErrorCode::not_found) {
+        return with_context(name, deleted.error());
+      }
+    }
+    for (const std::string& name : names) {
+      SYNOD_TRY(wait_until_gone(session, target, name, &waiting));
+      waiting.moved();
+      if (!is_quiet) {
+        fmt::print(" {} was deleted\n", name);
+        std::fflush(stdout);
+      }
+    }
+  }
+  return {};
+}
+
+Status remove_project(Session& session, const Target& target, const OpenProject& open,
+                      Duration limit, bool removes_volumes) {
+  SYNOD_TRY_ASSIGN(json::Value::Array apps, list_apps(session, target));
+  std::erase_if(apps, [&open](const json::Value& app) { return !is_of_project(app, open); });
+  if (apps.empty()) {
+    fmt::print(" the project {} has no apps in {}\n", open.project.name, open.group);
+  }
+  SYNOD_TRY(delete_apps(session, target, std::move(apps), limit, false));
+  SYNOD_TRY(remove_secrets(session, target, open));
+  remove_images_except(target, open, {});
+  if (open.project.model["volumes"].children.empty()) {
+    return {};
+  }
+  if (!removes_volumes) {
+    fmt::print(" its named volumes are kept; --volumes removes them\n");
+    return {};
+  }
+  return remove_volumes(session, target, open);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,17 @@
+// `synod down -f`.
+#pragma once
+
+#include "cli/client/session.h"
+#include "cli/compose/project.h"
+
+namespace synod::cli {
+
+// Each before those that it depends on; waits until all are gone. `limit` zero: however long.
+Status delete_apps(Session& session, const Target& target, json::Value::Array apps, Duration limit,
+                   bool is_quiet);
+
+// Its apps, its secrets and its built images.
+Status remove_project(Session& session, const Target& target, const OpenProject& open,
+                      Duration limit, bool removes_volumes);
+
+}  // namespace synod::cli

@@ -1,0 +1,118 @@
+#include "cli/compose/survey.h"
+
+#include <algorithm>
+#include <set>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/services_client.h"
+#include "cli/data/volume_client.h"
+#include "orchestration/compose/scalars.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+compose::Agent agent_of(const Json& view, Session& session) {
+  compose::Agent agent;
+  const std::string name(view["attributes"]["name"].as_string());
+  agent.pin = name.empty() ? compose::Pin{"hostname", std::string(view["hostname"].as_string())}
+                           : compose::Pin{"name", name};
+  agent.machine =
+      ports::parse_host_port(std::string(view["address"].as_string()), 0).value_or({}).host;
+  agent.is_active = view["state"].as_string() == "active";
+  agent.is_local = ports::is_loopback({agent.machine, 0}) ||
+                   std::ranges::count(session.machine().network().local_addresses(), agent.machine,
+                                      &ports::Address::host) != 0;
+  return agent;
+}
+
+// Asks each active agent through the master, which needs permissions on the whole cluster.
+void ask_agents(Session& session, const Target& target, const OpenProject& open,
+                const ClusterView& view, Survey* survey) {
+  std::set<std::string> machines;
+  for (const compose::Agent& agent : survey->facts.agents) {
+    machines.insert(agent.machine);
+  }
+  VolumeClient volumes(session, target, view);
+  std::set<std::string> warnings;
+  for (std::size_t i = 0; i < survey->facts.agents.size(); ++i) {
+    compose::Agent& agent = survey->facts.agents[i];
+    const std::string id(volumes.agents()[i]["id"].as_string());
+    agent.has_overlay = open.flags.spreads;
+    if (volumes.reachable_agent(id).is_null()) {
+      continue;
+    }
+    if (machines.size() > 1 && !agent.has_overlay) {
+      const auto about = ask_master(session, target, "/synod/v1/agents/" + id + "/synod/v1/agent");
+      agent.has_overlay = about.ok() && (*about)["overlay"].as_bool();
+      if (!about.ok()) {
+        warnings.insert("cannot ask the agents whether they have an overlay; if so, give --spread");
+      }
+    }
+    if (open.project.model["volumes"].children.empty()) {
+      continue;
+    }
+    const auto stored = volumes.stored_on(id);
+    for (const StoredVolume& volume : stored.ok() ? *stored : std::vector<StoredVolume>()) {
+      if (volume.path.starts_with("volumes/")) {
+        agent.volumes.insert(volume.path.substr(volume.path.find('/') + 1));
+      }
+    }
+    if (!stored.ok() && survey->facts.deployed.empty() && survey->facts.agents.size() > 1) {
+      warnings.insert(
+          "cannot list the agents' volumes, so data from before a `synod down -f` "
+          "may not be found");
+    }
+  }
+  survey->warnings.assign(warnings.begin(), warnings.end());
+}
+
+}  // namespace
+
+Result<Json> ask_scheduler(Session& session, const Target& target, const std::string& method,
+                           const std::string& path) {
+  http::Request request;
+  request.method = method;
+  request.target = path;
+  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
+  if (answer.status / 100 != 2) {
+    return Error{answer.status == 404 ? ErrorCode::not_found : ErrorCode::refused,
+                 message_of(answer)};
+  }
+  return json::parse(answer.body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX});
+}
+
+Result<Json::Array> list_apps(Session& session, const Target& target) {
+  SYNOD_TRY_ASSIGN(const Json listed, ask_scheduler(session, target, "GET", "/v2/apps"));
+  return listed["apps"].items();
+}
+
+bool is_of_project(const Json& app, const OpenProject& open) {
+  return compose::directory_of(std::string(app["id"].as_string())) == open.group &&
+         app["labels"][compose::project_label].as_string() == open.project.name;
+}
+
+Result<Survey> survey_cluster(Session& session, const Target& target, const OpenProject& open) {
+  Survey survey;
+  SYNOD_TRY_ASSIGN(survey.apps, list_apps(session, target));
+  for (const Json& app : survey.apps) {
+    if (!is_of_project(app, open)) {
+      continue;
+    }
+    const std::string pin(app["labels"][compose::pin_label].as_string());
+    auto& deployed =
+        survey.facts.deployed[std::string(app["labels"][compose::service_label].as_string())];
+    if (const std::size_t equals = pin.find('='); equals != std::string::npos) {
+      deployed = compose::Pin{pin.substr(0, equals), pin.substr(equals + 1)};
+    }
+  }
+  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, target));
+  for (const Json& agent : view.json["agents"].items()) {
+    survey.facts.agents.push_back(agent_of(agent, session));
+  }
+  ask_agents(session, target, open, view, &survey);
+  return survey;
+}
+
+}  // namespace synod::cli

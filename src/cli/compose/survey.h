@@ -1,0 +1,28 @@
+// What a cluster has of a Compose project, and what it offers to it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/client/session.h"
+#include "cli/compose/project.h"
+
+namespace synod::cli {
+
+// A request to the app scheduler that must succeed. not_found for 404.
+Result<json::Value> ask_scheduler(Session& session, const Target& target, const std::string& method,
+                                  const std::string& path);
+
+// All that the caller may see.
+Result<json::Value::Array> list_apps(Session& session, const Target& target);
+bool is_of_project(const json::Value& app, const OpenProject& open);
+
+struct Survey {
+  json::Value::Array apps;  // of the cluster
+  compose::ClusterFacts facts;
+  std::vector<std::string> warnings;
+};
+
+Result<Survey> survey_cluster(Session& session, const Target& target, const OpenProject& open);
+
+}  // namespace synod::cli
