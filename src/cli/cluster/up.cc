@@ -18,6 +18,7 @@
 #include "cli/client/cluster_view.h"
 #include "cli/client/local_users.h"
 #include "cli/client/session.h"
+#include "cli/cluster/adopt.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/secure.h"
 #include "cli/cluster/supervisor.h"
@@ -204,9 +205,10 @@ bool has_own_addresses(const Result<ClusterFile>& earlier, std::int64_t base_por
                                        "--service_ports=own") != agent->command.end();
 }
 
-Status write_files(Session& session, const UpPlan& plan) {
+Status write_files(Session& session, UpPlan plan) {
   ports::Disk& disk = session.machine().disk();
   SYNOD_TRY(make_closed_directories(disk, plan.directory, plan.processes));
+  SYNOD_TRY(add_super_user(session.lane().entropy(), &plan));
   for (const auto& [path, content] : plan.files) {
     SYNOD_TRY(ports::write_file_atomically(disk, path, content));
   }
@@ -219,7 +221,10 @@ Status write_files(Session& session, const UpPlan& plan) {
 
 // What is still missing, in words; empty when the cluster is ready.
 std::string missing(const ClusterView& view, const UpOptions& options) {
-  if (options.zk.empty() && view.coordinators_alive() < options.coordinators) {
+  // An adopted ensemble may have fewer voters than there are coordinators.
+  const std::int64_t voters =
+      std::min<std::int64_t>(options.coordinators, std::max<std::int64_t>(view.coordinators(), 3));
+  if (options.zk.empty() && view.coordinators_alive() < voters) {
     return fmt::format("{} of {} coordinators", view.coordinators_alive(), options.coordinators);
   }
   if (options.masters == 0) {
@@ -517,6 +522,9 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   if (const Status prepared = workload.prepare(session, flags, !earlier.ok(), &up.options);
       !prepared.ok()) {
     return fail("up", prepared.error());
+  }
+  if (const Status kept = keep_adopted_layout(disk, earlier, &up.options); !kept.ok()) {
+    return fail("up", kept.error());
   }
   up.options.own_addresses = has_own_addresses(earlier, up.options.base_port);
   up.options.outgoing = outgoing_ports();
