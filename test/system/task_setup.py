@@ -23,13 +23,20 @@ from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Failed, wait_for  # noqa: E402
+from guests import ask  # noqa: E402
 from image_registry import Image, Registry, shell_files  # noqa: E402
+from own_agent import OwnAgent  # noqa: E402
+from ports import free_base_port  # noqa: E402
 from rights import Company, demand  # noqa: E402
 
 NOBODY = 65534
 PASSWORD = 'correct-horse-7731'
 STAY = 'echo end; exec sleep 1000'
 BRIDGE = [{'mode': 'container/bridge'}]
+NO_UNAME = {'defaultAction': 'SCMP_ACT_ALLOW', 'archMap': [], 'syscalls': [
+    {'names': ['uname', 'no_such_call'], 'action': 'SCMP_ACT_ERRNO', 'includes': {'minKernel': '4.8'}},
+    {'name': 'write', 'action': 'SCMP_ACT_ERRNO', 'args': [{'index': 0, 'value': 999, 'op': 'SCMP_CMP_EQ'}]},
+    {'names': ['write'], 'action': 'SCMP_ACT_KILL', 'includes': {'caps': ['CAP_SYS_BOOT']}}]}
 # Perl without modules, so by numbers: answers each datagram and each connection at port 53.
 ECHO = '''$tcp = fork; socket(S, 2, $tcp ? 1 : 2, 0); bind(S, pack("Snx12", 2, 53)) or die;
 if ($tcp) { listen(S, 9); while (accept(C, S)) { syswrite(C, "tcp"); close C } }
@@ -322,12 +329,24 @@ class Containers(Apps):
         expect([(reply(host, port), greeting(host, port)) for host, port in
                 (('127.0.0.3', 853), ('127.0.0.2', 54), ('127.0.0.1', 54))],
                [(b're:hi', b'tcp'), (b're:hi', b'tcp'), (b'', b'')])
-        ask = ('socket(S, 2, 2, 0); until ($got) { $to = gethostbyname("dns.synod"); '
-               'send(S, "vip", 0, pack("Sna4x8", 2, 5353, $to)); vec($in, fileno(S), 1) = 1; '
-               'recv(S, $got, 99, 0) if select($in, undef, undef, 0.3) } print "$got\\nend\\n"')
+        client = ('socket(S, 2, 2, 0); until ($got) { $to = gethostbyname("dns.synod"); '
+                  'send(S, "vip", 0, pack("Sna4x8", 2, 5353, $to)); vec($in, fileno(S), 1) = 1; '
+                  'recv(S, $got, 99, 0) if select($in, undef, undef, 0.3) } print "$got\\nend\\n"')
         self.submit('asks', networks=BRIDGE, container=self.boxed('entrypoint=perl'),
-                    args=['-e', ask])
+                    args=['-e', client])
         expect(self.printed('asks'), ['re:vip'])
+
+    def check_a_network_without_an_image(self) -> None:
+        address = {'discovery': {'ports': [{'name': 'echo', 'number': 5300, 'protocol': 'udp'}]}, 'groups': ['x']}
+        app = self.file_of('netted', args=['perl', '-e', ECHO.replace('53', '5300')], ipAddress=address,
+                           healthChecks=[{'protocol': 'TCP', 'port': 5300}])
+        demand('ipAddress.groups is ignored' in self.olga.run('apply', app).stderr, 'no warning')
+        self.restart_agent()
+        port = self.tasks('netted')[0]['ports'][0]
+        expect((reply('127.0.0.1', port), reply('127.0.0.1', 5300)), (b're:hi', b''))
+        self.olga.run('kill', 'netted')
+        left = f'{self.work_dir}/provisioner/network/tasks'
+        wait_for('its network to go', lambda: not os.listdir('/run/netns') and not os.listdir(left))
 
     def check_a_team_reaches_nothing_of_the_machine(self) -> None:
         """Last: it turns access control on."""
@@ -387,6 +406,36 @@ def run_checks(kind: type[Apps], synod: str, only: str) -> int:
     return failed
 
 
+def seccomp_profiles(synod: str) -> None:
+    """With an agent of its own, for the flag."""
+    with tempfile.TemporaryDirectory() as folder:
+        os.mkdir(folder + '/seccomp')
+        with open(folder + '/seccomp/no-uname.json', 'w', encoding='utf-8-sig') as f:
+            json.dump(NO_UNAME, f)
+        Image({}, [shell_files('uname', 'sleep')]).write_layout(folder + '/image')
+        with OwnAgent(os.path.abspath(synod), folder, f'--seccomp_config_dir={folder}/seccomp') as own:
+            address = f'127.0.0.1:{free_base_port()}'
+            own.commands['services'] = [own.synod, 'services', f'--zk=zk://{own.coordinator.client}/mesos',
+                                        '--ip=127.0.0.1', f'--port={address.split(":")[1]}']
+            own.start('services')
+
+            def put(name: str, profile: str, **container: Any) -> bool:
+                app = {'cmd': f'uname || echo denied; {STAY}', 'cpus': 0.1, 'mem': 32, 'container': {
+                    'type': 'MESOS', 'linuxInfo': {'seccomp': {'profileName': profile}}, **container}}
+                with contextlib.suppress(OSError):
+                    return ask(address, 'PUT', f'/v2/apps/{name}', None, app)[0] in (200, 201)
+                return False
+            wait_for('the scheduler', lambda: put('plain', 'no-uname.json'), interval=0.1)
+            demand(put('boxed', 'no-uname.json', docker={'image': folder + '/image'}) and put('not', 'other.json'),
+                   'not accepted')
+            outputs = f'{own.work_dir}/slaves/*/frameworks/*/executors/*/runs/*/stdout'
+            wait_for('both to be denied',
+                     lambda: [text_of(path) for path in glob.glob(outputs)] == ['denied\nend\n'] * 2)
+            wait_for('the reason', lambda: 'no seccomp profile other.json' in ask(address, 'GET', '/v2/apps/not')[1],
+                     interval=0.1)
+    print(' seccomp profiles')
+
+
 def without_root(synod: str, only: str) -> int:
     with tempfile.TemporaryDirectory() as home:
         program = shutil.copy(synod, home)
@@ -419,6 +468,8 @@ def main() -> int:
         os.environ['OWN_NETWORK'] = 'yes'
         script = 'ip link set lo up && mkdir -p /run/netns && mount -t tmpfs netns /run/netns && exec "$@"'
         os.execvp('unshare', ['unshare', '--net', '--mount', 'sh', '-c', script, 'sh', sys.executable, '-B', *sys.argv])
+    if options.only in ('', 'seccomp_profiles'):
+        seccomp_profiles(options.synod)
     return without_root(options.synod, options.only) | run_checks(Containers, options.synod, options.only)
 
 

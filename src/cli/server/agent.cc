@@ -27,6 +27,7 @@
 #include "cli/server/guest_flags.h"
 #include "cli/server/node_upkeep.h"
 #include "cli/server/oversubscription.h"
+#include "cli/server/seccomp_filter.h"
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/paths.h"
 #include "platform/json/value.h"
@@ -49,6 +50,7 @@ struct AgentFlags {
   std::string executor_environment_variables;
   std::string docker_config;
   std::string docker_registry;
+  std::string seccomp_config_dir;
   std::string container_network = "10.87.0.0/16";
   std::string tls;
   AuditFlags audit;
@@ -130,6 +132,8 @@ void add_container_flags(Flags& flags, AgentFlags& given) {
              "config.json with credentials for registries: a path or the text itself");
   flags.text("docker_registry=HOST", &given.docker_registry,
              "registry for image names without a host");
+  flags.text("seccomp_config_dir=DIR", &given.seccomp_config_dir,
+             "seccomp profiles in Docker's format that tasks may name; read at startup");
   flags.text("container_network=CIDR", &given.container_network,
              "address range for containers with their own network");
   flags.duration("image_unused_max", &options.image_unused_max, "how long an unused image is kept");
@@ -296,6 +300,13 @@ std::string complete_images(AgentFlags& given) {
     if (!file.is_open() || options.docker_config.empty()) {
       return "--docker_config: cannot read " + given.docker_config;
     }
+  }
+  if (!given.seccomp_config_dir.empty()) {
+    auto profiles = read_seccomp_profiles(given.seccomp_config_dir);
+    if (!profiles.ok()) {
+      return "--seccomp_config_dir: " + profiles.error().message;
+    }
+    options.seccomp_profiles = std::move(*profiles);
   }
   const auto prefix = containerizer::network_prefix(given.container_network);
   if (!prefix.ok()) {

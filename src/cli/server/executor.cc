@@ -12,6 +12,7 @@
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/dataplane/task_resolver.h"
+#include "cli/server/seccomp_filter.h"
 #include "orchestration/executor/node.h"
 #include "orchestration/executor/shim.h"
 #include "platform/machine/datagrams.h"
@@ -82,6 +83,16 @@ Status join_group_network(const executor::Options& options) {
   return machine::spawn_in_network(options.network_file);
 }
 
+Status filter_system_calls(executor::Options& options) {
+  const auto profile = options.environment.extract("SYNOD_SECCOMP");
+  if (profile.empty()) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(Bytes program, compile_seccomp_filter(profile.mapped()));
+  machine::spawn_with_seccomp(std::move(program));
+  return {};
+}
+
 }  // namespace
 
 int executor_main(const std::vector<std::string>& arguments) {
@@ -101,6 +112,9 @@ int executor_main(const std::vector<std::string>& arguments) {
     std::fprintf(stderr, "synod executor: network setup failed: %s\n",
                  joined.error().message.c_str());
     return exit_failed;
+  }
+  if (const Status filtered = filter_system_calls(*options); !filtered.ok()) {
+    options->cannot_start = filtered.error().message;
   }
   const bool is_in_group_network = !options->network_file.empty() && options->image.bundle.empty();
   keep_task_resolv_conf(is_in_group_network ? options->network_directory + "/resolv.conf"

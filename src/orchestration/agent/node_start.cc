@@ -287,6 +287,7 @@ containerizer::Options Node::containerizer_options(const containerizer::Cgroups&
   made.container_resolver = options_.container_resolver;
   made.overlay_prefix = options_.overlay_prefix;
   made.mesh = {options_.xds_port, options_.region, options_.zone, identities_directory()};
+  made.seccomp_profiles = options_.seccomp_profiles;
   made.node_facts = {{"node.hostname", hostname_},
                      {"node.ip", advertised_.host},
                      {"node.region", options_.region},

@@ -303,6 +303,10 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   around.capabilities = options.capabilities;
   around.terminal = plan.terminal;
   around.hardening = options.hardening;
+  around.kernel = host.kernel;
+  if (!container.seccomp_profile.empty()) {
+    around.seccomp_profile = options.seccomp_profiles.at(container.seccomp_profile);
+  }
   SYNOD_TRY(choose_user(options, request, host, plan, around));
   const v1::CommandInfo& command =
       is_command ? request.tasks.front().command() : request.executor.command();

@@ -486,7 +486,11 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
     annotations.set(name, value);
   }
   Json kernel = linux_of(container, around);
-  if (has_seccomp(container, around)) {
+  if (!container.seccomp_profile.empty()) {
+    SYNOD_TRY_ASSIGN(Json named,
+                     named_seccomp_profile(around.seccomp_profile, capabilities, around.kernel));
+    kernel.set("seccomp", std::move(named));
+  } else if (has_seccomp(container, around)) {
     kernel.set("seccomp", seccomp_profile(capabilities));
   }
   Json made =

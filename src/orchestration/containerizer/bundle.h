@@ -51,6 +51,7 @@ struct Surroundings {
   std::optional<std::vector<std::string>> usable_capabilities;
   bool hardening = true;        // Options::hardening
   std::string seccomp_profile;  // the text of the one that the container names
+  std::string kernel;
 };
 
 // What containers have unless they say otherwise, as with docker: "CHOWN".

@@ -313,9 +313,6 @@ INSTANTIATE_TEST_SUITE_P(
                  "network NONE"},
         NotGiven{"unconfined_by_name", R"({"type":"DOCKER","docker":{"image":"a"},
                 "linux_info":{"seccomp":{"profile_name":"p","unconfined":true}}})",
-                 "seccomp"},
-        NotGiven{"seccomp", R"({"type":"DOCKER","docker":{"image":"a"},
-                "linux_info":{"seccomp":{"profile_name":"p"}}})",
                  "seccomp"}),
     [](const auto& named) { return named.param.name; });
 

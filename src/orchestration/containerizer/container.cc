@@ -213,8 +213,9 @@ std::vector<std::string> names_of(const v1::CapabilityInfo& info) {
 }
 
 Status read_linux(const v1::LinuxInfo& info, Container& container) {
-  if (info.seccomp().has_profile_name()) {
-    return refused("a seccomp profile by name (linux_info.seccomp.profile_name)");
+  container.seccomp_profile = info.seccomp().profile_name();
+  if (!container.seccomp_profile.empty() && info.seccomp().unconfined()) {
+    return Error{ErrorCode::invalid_argument, "seccomp cannot be unconfined and have a profile"};
   }
   if (info.seccomp().has_unconfined()) {
     container.seccomp =

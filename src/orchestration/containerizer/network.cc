@@ -226,6 +226,7 @@ std::string disconnect_script(const std::string& container_id) {
     script += "ip link del " + name + " 2>/dev/null\n[ ! -e " + pinned_networks + name +
               " ] || ip netns del " + name + "\n[ -e " + pinned_networks + name + " ] || rm -f " +
               record_of_group(container_id) + "\n";
+    script += "rm -rf " + quoted(task_networks_directory + ("/" + container_id)) + "\n";
   }
   return script + locked(R"sh(ip -o link show type veth | grep -q ': synod' && exit 0
 nft delete table ip synod 2>/dev/null && firewall -D no

@@ -49,6 +49,8 @@ std::string ports_text(const std::vector<PortMapping>& ports, const std::string&
 // Where the scripts of groups are run, a file in this directory is named after each group whose
 // network namespace this agent has made and not removed.
 inline constexpr char group_networks_directory[] = "groups";
+// There too: the directory of each task without an image that has such a network for itself.
+inline constexpr char task_networks_directory[] = "tasks";
 // Takes away what may be left of a container or group, and what is there for all when it was the
 // last. An empty id: the latter alone.
 std::string disconnect_script(const std::string& container_id);

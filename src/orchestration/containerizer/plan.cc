@@ -9,6 +9,7 @@
 #include "orchestration/containerizer/host_links.h"
 #include "orchestration/containerizer/ignored_fields.h"
 #include "orchestration/containerizer/kept_volumes.h"
+#include "orchestration/containerizer/seccomp.h"
 #include "orchestration/containerizer/walls.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/resources/resources.h"
@@ -35,14 +36,17 @@ bool is_shared_folder(const v1::Volume& volume) {
          volume.source().sandbox_path().type() == Source::SandboxPath::PARENT;
 }
 
+// Whose container it is.
+enum class Runner { command_executor, default_executor, own_executor };
+
 // Without an image there is no container: what would need one is refused.
 std::optional<std::string> unsupported_container(const v1::ContainerInfo& container,
-                                                 bool may_have_network = false) {
+                                                 Runner runner) {
   for (const v1::Volume& volume : container.volumes()) {
     if (is_shared_folder(volume)) {
       continue;
     }
-    if (is_host_link(volume) && !may_have_network) {
+    if (is_host_link(volume) && runner != Runner::default_executor) {
       if (const auto why = unsupported_host_link(volume)) {
         return "volumes " + *why;
       }
@@ -57,13 +61,18 @@ std::optional<std::string> unsupported_container(const v1::ContainerInfo& contai
     }
   }
   for (const auto& network : container.network_infos()) {
-    if (!may_have_network && (network.has_name() || network.port_mappings_size() > 0)) {
+    if (runner == Runner::own_executor &&
+        (network.has_name() || network.port_mappings_size() > 0)) {
       return "container networks and port mappings without an image are not supported by this "
              "agent";
     }
   }
   v1::LinuxInfo linux_info = container.linux_info();
   linux_info.clear_share_cgroups();
+  if (runner == Runner::command_executor && !linux_info.seccomp().unconfined() &&
+      !linux_info.seccomp().profile_name().empty()) {
+    linux_info.clear_seccomp();
+  }
   if (linux_info.ByteSizeLong() > 0 || container.has_rlimit_info()) {
     return "linux_info and rlimit_info without an image are not supported by this agent";
   }
@@ -401,7 +410,9 @@ std::optional<std::string> unsupported(const v1::TaskInfo& task) {
     return "host paths for a task of a framework's own executor are not supported by this agent";
   }
   if (task.has_container() && !has_image(task.container())) {
-    if (auto why = unsupported_container(task.container())) {
+    if (auto why = unsupported_container(task.container(), task.has_executor()
+                                                               ? Runner::own_executor
+                                                               : Runner::command_executor)) {
       return why;
     }
   }
@@ -421,7 +432,8 @@ std::optional<std::string> unsupported(const v1::ExecutorInfo& executor) {
       return "tty_info of the default executor is not supported by this agent: its tasks may have "
              "one each";
     }
-    if (auto why = unsupported_container(executor.container(), is_ours)) {
+    if (auto why = unsupported_container(
+            executor.container(), is_ours ? Runner::default_executor : Runner::own_executor)) {
       return why;
     }
   }
@@ -488,6 +500,71 @@ Result<Container, Refusal> container_of(const Options& options, const v1::TaskIn
   return std::move(*container);
 }
 
+void tell_network(const GroupNetwork& network, std::map<std::string, std::string>& env) {
+  env["SYNOD_NETWORK"] = "bridge";
+  env["SYNOD_NETWORK_FILE"] = network.file;
+  env["SYNOD_NETWORK_DIRECTORY"] = network.directory;
+}
+
+// A task without an image gets the network that it asks for as a group of one would.
+Status add_plain_network(const Options& options, const Request& request, Plan& plan) {
+  if (plan.container || request.kind != RunKind::command || request.tasks.empty()) {
+    return {};
+  }
+  const v1::TaskInfo& task = request.tasks.front();
+  const auto asks = [](const v1::NetworkInfo& network) {
+    return network.has_name() || network.port_mappings_size() > 0;
+  };
+  if (std::ranges::none_of(task.container().network_infos(), asks)) {
+    return {};
+  }
+  if (!request.key.parent.empty()) {
+    return Error{ErrorCode::unsupported,
+                 "a network of its own for a task of a group without an image is not supported by "
+                 "this agent"};
+  }
+  SYNOD_TRY_ASSIGN(Container own, network_from(task.container()));
+  apply_setup(plan.setup, own);
+  auto why = unoffered_port(own, task);
+  if (const auto walls = access::walls_from(request.walls); !why && walls.ok()) {
+    why = why_beyond(*walls, "", &own);
+  }
+  if (why) {
+    return Error{ErrorCode::invalid_argument, *why};
+  }
+  const std::string& id = request.key.container_id;
+  plan.network = group_network(
+      id,
+      provisioner_directory(options.work_dir) + "/network/" + task_networks_directory + "/" + id,
+      options.network_addresses(), own.hostname);
+  tell_network(*plan.network, plan.process.env);
+  plan.process.env["SYNOD_PORTS"] = ports_text(own.ports, options.agent_ip);
+  return {};
+}
+
+// With an image it goes into the bundle; without one the executor applies it.
+Status add_seccomp(const Options& options, const Request& request, Plan& plan) {
+  const bool is_command = request.kind == RunKind::command && !request.tasks.empty();
+  const std::string& name =
+      (is_command ? request.tasks.front().container() : request.executor.container())
+          .linux_info()
+          .seccomp()
+          .profile_name();
+  if (name.empty()) {
+    return {};
+  }
+  const auto profile = options.seccomp_profiles.find(name);
+  if (profile == options.seccomp_profiles.end()) {
+    return Error{ErrorCode::not_found,
+                 "this agent's --seccomp_config_dir has no seccomp profile " + name};
+  }
+  if (!plan.container) {
+    SYNOD_TRY_ASSIGN(const json::Value rules, named_seccomp_profile(profile->second, {}, ""));
+    plan.process.env["SYNOD_SECCOMP"] = json::to_string(rules);
+  }
+  return {};
+}
+
 // The network that the group's executor asks for, unless the task has one of its own. Each task
 // leads those ports into it that are among its resources; those of the executor any of them does.
 Status add_group_network(const Options& options, const Request& request, Plan& plan) {
@@ -514,9 +591,7 @@ Status add_group_network(const Options& options, const Request& request, Plan& p
     return ports;
   };
   auto& env = plan.process.env;
-  env["SYNOD_NETWORK"] = "bridge";
-  env["SYNOD_NETWORK_FILE"] = plan.network->file;
-  env["SYNOD_NETWORK_DIRECTORY"] = plan.network->directory;
+  tell_network(*plan.network, env);
   env["SYNOD_SHARED_PORTS"] = ports_text(ports_in(request.executor.resources()), options.agent_ip);
   for (const v1::TaskInfo& task : request.tasks) {
     env["SYNOD_PORTS"] = ports_text(ports_in(task.resources()), options.agent_ip);
@@ -680,8 +755,8 @@ Result<Plan, Refusal> plan(const Options& options, const Request& request) {
   made.cgroups = plan_cgroups(options.cgroups, cgroup_name(request.key), made.limits);
   made.process = process_of(options, request, made.sandbox, *user);
   made.process.cgroups = made.cgroups.directories;
-  for (const auto add :
-       {add_group_network, add_terminal, add_executor_socket, add_process_hiding, add_secrets}) {
+  for (const auto add : {add_plain_network, add_group_network, add_seccomp, add_terminal,
+                         add_executor_socket, add_process_hiding, add_secrets}) {
     if (const Status added = add(options, request, made); !added.ok()) {
       return Refusal{added.error().code == ErrorCode::invalid_argument, added.error().message};
     }

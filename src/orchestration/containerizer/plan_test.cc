@@ -315,7 +315,7 @@ INSTANTIATE_TEST_SUITE_P(
         Refused{"ports_without_an_image",
                 "{" REQUIRED R"(,"container":{"type":"MESOS","network_infos":[{"port_mappings":[
                 {"host_port":31000,"container_port":80}]}]}})",
-                "port mappings without an image", false},
+                "port 31000 is not among the task's resources", true},
         Refused{"image", "{" REQUIRED R"(,"container":{"type":"DOCKER","docker":{"image":"X y"}}})",
                 "is not a valid image reference", true},
         Refused{"volumes", "{" REQUIRED R"(,"container":{"type":"MESOS","volumes":[

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <string_view>
 
@@ -134,7 +135,75 @@ Json architectures() {
 #endif
 }
 
+// As Go and libseccomp name it.
+#if defined(__aarch64__)
+constexpr std::string_view own_architectures[] = {"arm64", "aarch64"};
+#else
+constexpr std::string_view own_architectures[] = {"amd64", "x86_64"};
+#endif
+
+std::pair<int, int> kernel_version(std::string_view release) {
+  std::pair<int, int> version;
+  const char* end = release.data() + release.size();
+  const char* dot = std::from_chars(release.data(), end, version.first).ptr;
+  std::from_chars(dot == end ? end : dot + 1, end, version.second);
+  return version;
+}
+
+// All of `includes` must hold, and nothing of `excludes`.
+bool entry_applies(const Json& entry, const std::vector<std::string>& capabilities,
+                   const std::string& kernel) {
+  const auto has = [&capabilities](const Json& name) {
+    return std::ranges::count(capabilities, name.as_string()) > 0;
+  };
+  const auto is_own = [](const Json& name) {
+    return std::ranges::count(own_architectures, name.as_string()) > 0;
+  };
+  const auto is_reached = [&kernel](const Json& least) {
+    return kernel.empty() || kernel_version(kernel) >= kernel_version(least.as_string());
+  };
+  const Json& in = entry["includes"];
+  const Json& out = entry["excludes"];
+  return std::ranges::all_of(in["caps"].items(), has) &&
+         (in["arches"].items().empty() || std::ranges::any_of(in["arches"].items(), is_own)) &&
+         is_reached(in["minKernel"]) && std::ranges::none_of(out["caps"].items(), has) &&
+         std::ranges::none_of(out["arches"].items(), is_own) &&
+         (out["minKernel"].is_null() || !is_reached(out["minKernel"]));
+}
+
 }  // namespace
+
+Result<Json> named_seccomp_profile(const std::string& profile,
+                                   const std::vector<std::string>& capabilities,
+                                   const std::string& kernel) {
+  SYNOD_TRY_ASSIGN(const Json given, json::parse(profile));
+  if (!given["defaultAction"].is_string()) {
+    return Error{ErrorCode::invalid_argument, "a seccomp profile needs a defaultAction"};
+  }
+  Json rules = Json::array();
+  for (const Json& entry : given["syscalls"].items()) {
+    const Json names =
+        entry["name"].is_string() ? Json::array().push(entry["name"]) : entry["names"];
+    if (names.items().empty() || !entry["action"].is_string()) {
+      return Error{ErrorCode::invalid_argument, "an entry of syscalls needs names and an action"};
+    }
+    Json rule = Json::object({{"names", names}, {"action", entry["action"]}});
+    for (const char* name : {"errnoRet", "args"}) {
+      if (const Json* value = entry.find(name)) {
+        rule.set(name, *value);
+      }
+    }
+    if (entry_applies(entry, capabilities, kernel)) {
+      rules.push(std::move(rule));
+    }
+  }
+  // Without a list, calls by the machine's 32-bit interface are fatal.
+  const bool has_list = given.find("archMap") != nullptr || given.find("architectures") != nullptr;
+  return Json::object({{"defaultAction", given["defaultAction"]},
+                       {"defaultErrnoRet", given["defaultErrnoRet"].as_int(errno_not_permitted)},
+                       {"architectures", has_list ? architectures() : Json::array()},
+                       {"syscalls", std::move(rules)}});
+}
 
 Json seccomp_profile(const std::vector<std::string>& capabilities) {
   const auto has = [&capabilities](std::string_view name) {

@@ -19,4 +19,10 @@ namespace synod::containerizer {
 // `linux.seccomp` of a config.json. `capabilities`: the container's bounding set, "CAP_CHOWN".
 json::Value seccomp_profile(const std::vector<std::string>& capabilities);
 
+// The same from a profile in Docker's format, whose entries may depend on capabilities, the
+// architecture and the kernel ("6.1.0-18-amd64"; empty: a recent one).
+Result<json::Value> named_seccomp_profile(const std::string& profile,
+                                          const std::vector<std::string>& capabilities,
+                                          const std::string& kernel);
+
 }  // namespace synod::containerizer

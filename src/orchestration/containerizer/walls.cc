@@ -78,6 +78,9 @@ std::optional<std::string> hardening_beyond(const Walls& walls, const Container&
   if (container.seccomp == Container::Seccomp::off) {
     return beyond_walls(walls, "may not run without the seccomp profile", "privileged=yes");
   }
+  if (!container.seccomp_profile.empty()) {
+    return beyond_walls(walls, "may not replace the seccomp profile", "privileged=yes");
+  }
   if (container.share_pid) {
     return beyond_walls(walls, "may not see the processes of the machine", "privileged=yes");
   }

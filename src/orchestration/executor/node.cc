@@ -160,6 +160,10 @@ void Node::launch(const v1::TaskInfo& task) {
   if (!lease_expired_.empty()) {
     return end(v1::TASK_FAILED, lease_expired_, ports::ExitStatus{});
   }
+  if (!options_.cannot_start.empty()) {
+    return end(v1::TASK_FAILED, "Failed to start the command: " + options_.cannot_start,
+               ports::ExitStatus{});
+  }
   if (!options_.image.bundle.empty()) {
     return launch_in_image();
   }
@@ -483,7 +487,7 @@ void Node::describe_container(v1::TaskStatus& status) const {
   for (const v1::NetworkInfo& wish : task_->container().network_infos()) {
     tell(wish.port_mappings());
   }
-  if (!options_.network_file.empty()) {
+  if (!options_.network_file.empty() && network.port_mappings_size() == 0) {
     tell_ports(options_, network);
   }
 }

@@ -67,6 +67,7 @@ struct Options {
   std::string network_directory;
   std::string files_script;  // puts the task's files in place, where there is no image
   std::string image_check;   // a serialized HealthCheck in place of the task's; empty: none
+  std::string cannot_start;  // the task fails with this reason; empty: nothing is wrong
   // What the command inherits.
   std::map<std::string, std::string> environment;
 };

@@ -2,11 +2,14 @@
 
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/filter.h>
 #include <linux/sched.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -39,6 +42,7 @@ enum class Stage : std::int32_t {
   descriptor,
   exec,
   terminal,
+  seccomp,
 };
 
 struct Report {
@@ -60,6 +64,7 @@ struct Plan {
   Descriptor birthplace;  // the directory of a cgroup v2
   Descriptor mounts;      // the namespace to enter
   int network = -1;       // the same
+  sock_fprog seccomp{};
 
   struct Slot {
     int target;
@@ -88,6 +93,11 @@ struct Plan {
 Descriptor& network_of_children() {
   static Descriptor network;
   return network;
+}
+
+std::vector<sock_filter>& seccomp_of_children() {
+  static std::vector<sock_filter> program;
+  return program;
 }
 
 // --- in the child: async-signal-safe calls only
@@ -234,6 +244,10 @@ void child_descriptor_limit(const Plan& plan) {
   child_descriptor_limit(plan);
   if (plan.barrier) {
     child_barrier(plan);
+  }
+  if (plan.seccomp.len > 0 && (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+                               ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &plan.seccomp) != 0)) {
+    child_fails(plan, Stage::seccomp);
   }
   int number = ENOENT;
   for (const char* program : plan.program_pointers) {
@@ -470,6 +484,8 @@ Status prepare(const ports::ProcessSpec& spec, Plan& plan, SpawnedProcess& proce
   }
   SYNOD_TRY(plan_descriptors(spec, plan, process));
   plan.network = network_of_children().get();
+  plan.seccomp = {static_cast<unsigned short>(seccomp_of_children().size()),
+                  seccomp_of_children().data()};
   // A descriptor would lead back out of other mounts; only a sandbox itself is entered there.
   if (spec.mounts_of == 0 && is_untrusted(spec.directory)) {
     SYNOD_TRY_ASSIGN(plan.pinned_directory, open_path(spec.directory, O_PATH | O_DIRECTORY));
@@ -490,6 +506,7 @@ const char* name_of(Stage stage) {
     case Stage::cgroup: return "enter cgroup";
     case Stage::mounts: return "enter the mounts of another process";
     case Stage::network: return "enter the network namespace";
+    case Stage::seccomp: return "apply the seccomp profile";
     case Stage::limit: return "resource limit";
     case Stage::user: return "switch user";
     case Stage::directory: return "working directory";
@@ -569,6 +586,12 @@ pid_t fork_child(Plan& plan, std::uint64_t namespaces, int& pidfd) {
 Status spawn_in_network(const std::string& file) {
   SYNOD_TRY_ASSIGN(network_of_children(), open_path(file, O_RDONLY));
   return {};
+}
+
+void spawn_with_seccomp(Bytes program) {
+  std::vector<sock_filter>& filter = seccomp_of_children();
+  filter.resize(program.size() / sizeof(sock_filter));
+  std::memcpy(filter.data(), program.data(), filter.size() * sizeof(sock_filter));
 }
 
 Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec) {

@@ -38,6 +38,9 @@ struct SpawnedProcess {
 // stays where it is. Before other threads start children.
 Status spawn_in_network(const std::string& file);
 
+// The same for a seccomp filter, a BPF program. Children then gain no privileges by exec.
+void spawn_with_seccomp(Bytes program);
+
 Result<SpawnedProcess> spawn_process(const ports::ProcessSpec& spec);
 // Lets a child with a barrier run; the outcome of its exec. Without one: success.
 Status release_process(SpawnedProcess& process);

@@ -428,6 +428,9 @@ void Launcher::failed(const core::ContainerId& id, core::Reason reason, const st
   line_.leave(id);
   ports_.lane.after(Duration(), scope_.wrap([this, id, reason, why] {
     if (const auto it = containers_.find(id); it != containers_.end()) {
+      if (it->second->may_have_network) {
+        networks_.release(to_string(id));
+      }
       forget(id);
     }
     images_.release(to_string(id));

@@ -153,8 +153,8 @@ TEST(RecordJson, what_a_container_cannot_have_is_named) {
   EXPECT_EQ(refusal(R"({"docker": {"image": "a", "pullConfig": {"secret": "s"}}})"),
             "container.docker.pullConfig needs the type MESOS");
   EXPECT_EQ(
-      refusal(R"({"docker": {"image": "a"}, "linuxInfo": {"seccomp": {"profileName": "p"}}})"),
-      "container.linuxInfo.seccomp.profileName is not supported");
+      refusal(R"({"docker": {"image": "a"}, "linuxInfo": {"seccomp": {"profileName": "../p"}}})"),
+      "container.linuxInfo.seccomp.profileName must be the name of a file");
   EXPECT_EQ(refusal(R"({"docker": {"image": "a"}, "volumes": [{"containerPath": "/c"}]})"),
             "container.volumes need containerPath and hostPath");
   EXPECT_EQ(refusal(R"({"type": "MESOS", "docker": {"image": "a", "privileged": true}})"),

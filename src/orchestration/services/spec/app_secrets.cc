@@ -144,7 +144,7 @@ Json without_secrets(const Json& container) {
     kept.append_member(name, std::move(volumes));
   }
   const bool is_bare = had_secrets && kept["docker"].is_null() && kept["linuxInfo"].is_null() &&
-                       kept["volumes"].items().empty();
+                       kept["portMappings"].is_null() && kept["volumes"].items().empty();
   return is_bare ? Json() : kept;
 }
 

@@ -5,6 +5,7 @@
 #include "orchestration/mesos/task_setup.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/container.h"
+#include "orchestration/services/spec/pods.h"
 #include "orchestration/services/task_info.h"
 
 namespace synod::services {
@@ -84,6 +85,17 @@ TEST(AppSetup, a_task_gets_only_the_secrets_that_its_files_name) {
   task.Clear();
   fill_task(app_with_setup(R"("mem": 1)").value(), {"t", "web.1", 1, {}}, "agent", "host", &task);
   EXPECT_EQ(task.command().uris_size(), 0) << "an earlier release's agent would refuse it";
+}
+
+TEST(AppSetup, a_pod_may_have_the_field_that_marathon_ignores) {
+  const auto pod = json::parse(R"({"id": "/p", "containers": [{"name": "a",
+      "resources": {"cpus": 1, "mem": 1}, "image": {"kind": "DOCKER", "id": "a", "force": true}}]})");
+  Faults faults;
+  pod_from_json(*pod, PodFrom::user, &faults);
+  EXPECT_EQ(in_words(faults), "");
+  std::vector<std::string> warnings;
+  with_current_fields(*pod, &warnings);
+  EXPECT_EQ(warnings.size(), 1U);
 }
 
 TEST(AppSetup, marathons_older_and_ignored_fields_are_accepted) {

@@ -68,7 +68,15 @@ Status check_volume(const Json& volume) {
 
 Status check_linux_info(const Json& info) {
   SYNOD_TRY(refuse_others(info, ".linuxInfo", {"seccomp", "ipcInfo"}));
-  SYNOD_TRY(refuse_others(info["seccomp"], ".linuxInfo.seccomp", {"unconfined"}));
+  SYNOD_TRY(refuse_others(info["seccomp"], ".linuxInfo.seccomp", {"unconfined", "profileName"}));
+  if (const Json& name = info["seccomp"]["profileName"]; !says_nothing(name)) {
+    if (!name.is_string() || name.as_string().find('/') != std::string_view::npos) {
+      return unfit(".linuxInfo.seccomp.profileName", "must be the name of a file");
+    }
+    if (info["seccomp"]["unconfined"].as_bool()) {
+      return unfit(".linuxInfo.seccomp", "cannot be unconfined and have a profileName");
+    }
+  }
   SYNOD_TRY(refuse_others(info["ipcInfo"], ".linuxInfo.ipcInfo", {"mode", "shmSize"}));
   const std::string_view mode = info["ipcInfo"]["mode"].as_string();
   if (!mode.empty() && mode != "PRIVATE" && mode != "SHARE_PARENT") {
@@ -79,7 +87,14 @@ Status check_linux_info(const Json& info) {
              : Status();
 }
 
+void fill_seccomp_profile(const Json& info, v1::ContainerInfo* target) {
+  if (const std::string name(info["seccomp"]["profileName"].as_string()); !name.empty()) {
+    target->mutable_linux_info()->mutable_seccomp()->set_profile_name(name);
+  }
+}
+
 void fill_linux_info(const Json& info, v1::ContainerInfo* target) {
+  fill_seccomp_profile(info, target);
   if (const Json* unconfined = info["seccomp"].find("unconfined")) {
     target->mutable_linux_info()->mutable_seccomp()->set_unconfined(unconfined->as_bool());
   }
@@ -123,6 +138,9 @@ void move_address_fields(Json* app, Json* container) {
     }
     if (!mappings.is_null()) {
       container->set("portMappings", std::move(mappings));
+      if (container->find("type") == nullptr && container->find("docker") == nullptr) {
+        container->set("type", "MESOS");
+      }
     }
     address.set("discovery", Json());
   }
@@ -150,6 +168,10 @@ Json with_current_fields(Json app, std::vector<std::string>* warnings) {
            "container.docker.forcePull is ignored, as in Marathon; did you mean forcePullImage?");
     container.set("docker", std::move(docker));
   }
+  for (const Json& of_pod : app["containers"].items()) {
+    Json image = of_pod["image"];
+    ignore(&image, "force", "image.force is ignored, as in Marathon; did you mean forcePull?");
+  }
   if (Json address = app["ipAddress"]; address.is_object() && !says_nothing(address)) {
     ignore(&address, "groups", "ipAddress.groups is ignored, as in Marathon");
     // It still asks for a container network when nothing else is left of it.
@@ -166,9 +188,12 @@ Result<std::string> plain_container_from_json(const Json& json) {
   SYNOD_TRY(refuse_others(json, "", {"type", "volumes", "linuxInfo"}));
   const Json& linux_info = json["linuxInfo"];
   SYNOD_TRY(check_linux_info(linux_info));
-  // A plain task has no seccomp filter, and the machine's IPC namespace.
-  if (!says_nothing(linux_info["ipcInfo"]) || !linux_info["seccomp"]["unconfined"].as_bool(true)) {
-    return unfit(".linuxInfo", "needs an image, except for seccomp.unconfined: true");
+  // A plain task has no default seccomp filter, and the machine's IPC namespace.
+  const Json& seccomp = linux_info["seccomp"];
+  if (!says_nothing(linux_info["ipcInfo"]) ||
+      (!seccomp["unconfined"].as_bool(true) && says_nothing(seccomp["profileName"]))) {
+    return unfit(".linuxInfo",
+                 "needs an image, except for seccomp.unconfined: true or a profileName");
   }
   for (const Json& volume : json["volumes"].items()) {
     SYNOD_TRY(check_volume(volume));
@@ -187,6 +212,7 @@ void fill_plain_container(const std::string& text, v1::ContainerInfo* target) {
   const auto read = json::parse(text);
   target->set_type(v1::ContainerInfo::MESOS);
   fill_host_paths(read.ok() ? (*read)["volumes"] : Json(), target);
+  fill_seccomp_profile(read.ok() ? (*read)["linuxInfo"] : Json(), target);
 }
 
 Result<std::string> container_from_json(const Json& json) {
@@ -311,10 +337,11 @@ void fill_bridge(const std::vector<PortPair>& ports, v1::ContainerInfo* target) 
       }
     }
   };
-  if (target->type() == v1::ContainerInfo::DOCKER) {
+  if (target->has_type() && target->type() == v1::ContainerInfo::DOCKER) {
     target->mutable_docker()->set_network(v1::ContainerInfo::DockerInfo::BRIDGE);
     return fill(target->mutable_docker());
   }
+  target->set_type(v1::ContainerInfo::MESOS);
   v1::NetworkInfo* network = target->add_network_infos();
   network->set_name("mesos-bridge");
   fill(network);

@@ -101,7 +101,9 @@ class ContainerReader {
     if (!text::equals_ignoring_case(image["kind"].as_string(), "DOCKER")) {
       fault("/image/kind", "must be DOCKER");
     }
-    reject_unknown_fields(image, "/image", {"kind", "id", "forcePull", "pullConfig"}, &faults_);
+    // "force" is in Marathon's own examples, and ignored there too.
+    reject_unknown_fields(without_member(image, "force"), "/image",
+                          {"kind", "id", "forcePull", "pullConfig"}, &faults_);
     Json docker = Json::object({{"image", image["id"].as_string()}});
     copy(image, "forcePull", "forcePullImage", &docker);
     copy(image, "pullConfig", "pullConfig", &docker);
