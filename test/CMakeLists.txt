@@ -323,6 +323,11 @@ set_tests_properties(system_first_lost_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_leaving 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/leaving.py"
   --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_leaving PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_workloads 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/workloads.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_stable_identity 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/stable_identity.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_stable_identity PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_advice 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/advice.py"
   --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>)
 set_tests_properties(system_advice PROPERTIES SKIP_RETURN_CODE 77)

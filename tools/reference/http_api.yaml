@@ -89,6 +89,8 @@ schemas:
     privileged: boolean
     capabilities: [string]
     host_paths: [string A path of the agents; `:ro` at its end allows only reading.]
+    ports: [string A host port or range that apps may publish.]
+    roles: [string A Mesos role whose reservations apps may use.]
   AccessControl:
     state!: open|rehearse|on
     local: string
@@ -333,7 +335,7 @@ groups:
       wipe: boolean `true` confirms that the ensemble's data is deleted.
       force: boolean For an ensemble that is being deleted, `true` stops waiting for its agents.
     routes:
-      GET /synod/v1/ensembles: {at: {scheduler: see}, does: List managed ensembles}
+      GET /synod/v1/ensembles: {at: {master: see, scheduler: see}, does: List managed ensembles}
       GET /synod/v1/ensembles/{id}: {at: {scheduler: see}, does: 'Get an ensemble''s state, addresses and members'}
       PUT /synod/v1/ensembles/{id}:
         at: {scheduler: change}
