@@ -188,7 +188,20 @@ synod_system_test(system_managed_ensembles 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/managed_ensembles.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_managed_ensembles_slow 400 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/managed_ensembles.py" --synod $<TARGET_FILE:synod>
-  --slow --only a_hanging_member_is_killed)
+  --slow --only a_hanging_member_is_killed,a_gone_machine_is_replaced_at_once)
+set(adopted "${CMAKE_CURRENT_SOURCE_DIR}/system/adopted.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_adopted 400 ${system} ${adopted})
+synod_system_test(system_adopted_secure 400 HUNT ${system} ${adopted} --secure)
+synod_system_test(system_ensemble_recovery 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/ensemble_recovery.py" --synod $<TARGET_FILE:synod>)
+set(adopted_machines "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_adopted.py"
+  --synod $<TARGET_FILE:synod> --roots "${PROJECT_BINARY_DIR}/roots")
+synod_system_test(system_three_machines_adopted 900 TIMED HUNT ${system} ${adopted_machines})
+synod_system_test(system_three_machines_adopted_secured 900 TIMED HUNT ${system} ${adopted_machines} --secured)
+set_tests_properties(system_three_machines_adopted system_three_machines_adopted_secured
+  PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_task_setup 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/task_setup.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_certificates 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/certificates.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_certificates PROPERTIES SKIP_RETURN_CODE 77)

@@ -331,7 +331,9 @@ groups:
     about: See [managed-ensembles.md](managed-ensembles.md) and [formats/volumes.md](formats/volumes.md).
     parameters:
       id: string The name of an ensemble or app, or a transfer's ID.
-      restart: boolean Must be `true`.
+      restart: boolean `true` restarts the members.
+      adopt: boolean `true` moves the cluster's state onto the ensemble, and creates that if need be.
+      release: boolean `true` moves the cluster's state back to the coordinators, and deletes the ensemble.
       wipe: boolean `true` confirms that the ensemble's data is deleted.
       force: boolean For an ensemble that is being deleted, `true` stops waiting for its agents.
     routes:
@@ -344,7 +346,11 @@ groups:
         body: json
         gives: {200: json, 201: json}
       PATCH /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Change some of its fields, body: json}
-      POST /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Restart its members, query: [restart!]}
+      POST /synod/v1/ensembles/{id}:
+        at: {scheduler: change}
+        does: Restart its members, adopt it or release it
+        query: [restart, adopt, release]
+        note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
       GET /synod/v1/volumes:
         {at: {scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
