@@ -181,12 +181,31 @@ void Table::take(Row row) {
   rows_[std::move(name)] = std::move(row);
 }
 
+// Without indexing the others again: while an app of n instances starts, that would take n * n.
+void Table::apply_instances(const AppChange& change, Version version) {
+  Row& row = rows_.at(change.name);
+  for (const std::string& id : change.gone) {
+    if (row.instances.erase(id) != 0) {
+      labels_.erase(as_label(id));
+    }
+  }
+  for (const Instance& instance : change.instances) {
+    row.instances[instance.id] = instance;
+    labels_[as_label(instance.id)] = {change.name, instance.id};
+  }
+  row.changed = version;
+}
+
 bool Table::apply(const Change& change) {
   if (change.to <= version_) {
     return false;
   }
   version_ = change.to;
   for (const AppChange& one : change.apps) {
+    if (!one.is_gone && !one.app && !is_other(one.name) && rows_.contains(one.name)) {
+      apply_instances(one, change.to);
+      continue;
+    }
     // It may have gone and come back between two changes: then it is told as a whole.
     const auto it = rows_.find(one.name);
     if (one.is_gone) {

@@ -107,6 +107,7 @@ class Table {
   std::uint32_t free_place(const std::string& name) const;
   void index(const Row& row);
   void forget(const Row& row);
+  void apply_instances(const AppChange& change, Version version);
   AppChange& change_of(const std::string& name);
 
   std::string cluster_;
