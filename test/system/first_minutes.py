@@ -85,7 +85,7 @@ class Session:
         expect('run bad', out,
                r'^ bad\.1 failed after \d+ ms: exit status 3 \(TASK_FAILED, from the executor\)   '
                r'last line of stderr: no such table$',
-               r'^ restarting in 1 s, then 2 s, 4 s \.\.\.   '
+               r'^ restarting at once, then 2 s, 4 s \.\.\.   '
                r'synod logs bad\.1 \| synod explain bad \| synod stop bad$')
         expect('explain bad', self.c.run('explain', 'bad').stdout, r'exit status 3')
         expect('kill bad', self.c.run('kill', 'bad').stdout, r'^ bad was deleted')

@@ -714,7 +714,7 @@ void Core::after_failure(Entry& entry, Instance& instance, Instant now, Effects&
     return;
   }
   set_phase(entry, instance, Phase::restarting, now);
-  instance.until = now + pause_after(entry.app, instance.failures);
+  instance.until = now + restart_pause(entry.app, instance.failures);
   watch(entry, instance);
   instance.restarts += 1;
   effects.push_back(Note{entry.app.name, place_of(instance.index), "restarting",

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "orchestration/services/core/names.h"
+
 namespace synod::services::core {
 
 std::string in_words(Duration span) {
@@ -46,6 +48,14 @@ Duration pause_after(const App& app, std::uint32_t failures) {
   return std::max(std::min(pause, app.backoff_max), pause_min);
 }
 
+Duration restart_pause(const App& app, std::uint32_t failures) {
+  // A service that keeps exiting with 0 never counts more failures than it may have restarts.
+  const bool stays_first = app.restart == RestartPolicy::always && app.restarts_max == 1;
+  const bool at_once = failures == 1 && app.backoff_first <= Duration::seconds(1) && !stays_first &&
+                       !app.name.starts_with(run_prefix);
+  return at_once ? Duration() : pause_after(app, failures);
+}
+
 Duration recovers_after(const App& app, std::uint32_t failures) {
   constexpr Duration least = Duration::seconds(60);
   return std::max(least, pause_after(app, failures));
@@ -54,13 +64,15 @@ Duration recovers_after(const App& app, std::uint32_t failures) {
 std::string restarts_in_words(const App& app, std::uint32_t failures) {
   constexpr std::uint32_t told_max = 2;
   const bool ends = app.restarts_max != restarts_without_end;
-  std::string text = "restarting in " + in_words(pause_after(app, failures));
+  const Duration pause = restart_pause(app, failures);
+  std::string text =
+      pause == Duration() ? "restarting at once" : "restarting in " + in_words(pause);
   if (ends && failures > 0) {
     text += " (" + std::to_string(failures) + " of " + std::to_string(app.restarts_max) + ")";
   }
   const std::uint32_t left = app.restarts_max - failures;
   for (std::uint32_t i = 1; i <= std::min(left, told_max); ++i) {
-    text += (i == 1 ? ", then " : ", ") + in_words(pause_after(app, failures + i));
+    text += (i == 1 ? ", then " : ", ") + in_words(restart_pause(app, failures + i));
   }
   return text + (left > told_max ? " ..." : "");
 }

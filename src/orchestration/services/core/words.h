@@ -21,6 +21,8 @@ std::string unknown_app(const std::string& name);
 
 // Before the restart that follows the n-th failure in a row, n from 1.
 Duration pause_after(const App& app, std::uint32_t failures);
+// The same, but none before the first restart of an app that asks for no longer pause than usual.
+Duration restart_pause(const App& app, std::uint32_t failures);
 // An instance that runs so long after its n-th failure in a row has recovered: they are forgotten.
 // Less than what it waited for says nothing, or one that fails every minute looks well in between.
 Duration recovers_after(const App& app, std::uint32_t failures);
