@@ -94,7 +94,8 @@ std::vector<std::string> compare_wanted(const std::vector<RunRecord>& runs,
                                         const std::vector<Wish>& wishes) {
   std::vector<std::string> findings;
   const auto newest = newest_of(wishes);
-  std::map<std::string, std::set<std::uint32_t>> there;  // indices that run, or ran once
+  std::map<std::string, std::set<std::uint32_t>> there;    // indices that run, or ran once
+  std::set<std::pair<std::string, std::string>> machines;  // of global apps
   for (const RunRecord& run : runs) {
     const auto wish = newest.find(run.app);
     if (run.app.empty() || wish == newest.end()) {
@@ -110,12 +111,36 @@ std::vector<std::string> compare_wanted(const std::vector<RunRecord>& runs,
       findings.push_back("runs and is not wanted: " + show(run));
     } else if (!wish->second->once && !there[run.app].insert(run.index).second) {
       findings.push_back("runs beside another one of its place: " + show(run));
+    } else if (wish->second->global && !machines.emplace(run.app, run.machine).second) {
+      findings.push_back("runs beside another one of its machine: " + show(run));
     }
   }
   for (const auto& [app, wish] : newest) {
     if (there[app].size() != wish->instances) {
       findings.push_back(fmt::format("{} of {} instances of {} {}", there[app].size(),
                                      wish->instances, app, wish->once ? "ran" : "run"));
+    }
+  }
+  return findings;
+}
+
+std::vector<std::string> judge_identities(const std::vector<RunRecord>& runs,
+                                          const std::vector<Wish>& wishes) {
+  std::vector<std::string> findings;
+  const auto newest = newest_of(wishes);
+  std::map<std::pair<std::string, std::uint32_t>, const RunRecord*> last;
+  for (const RunRecord& run : runs) {
+    const auto wish = newest.find(run.app);
+    if (wish == newest.end() || !wish->second->stable) {
+      continue;
+    }
+    // Whoever scales an instance away, or deletes its app, gives up what was lost of it.
+    const bool was_shrunk = std::any_of(wishes.begin(), wishes.end(), [&run](const Wish& one) {
+      return one.app == run.app && one.instances < run.index && one.asked <= run.began;
+    });
+    const RunRecord* before = std::exchange(last[{run.app, run.index}], &run);
+    if (before != nullptr && !was_shrunk && (!before->ended || *before->ended > run.began)) {
+      findings.push_back("has the identity of one that still runs: " + show(run));
     }
   }
   return findings;

@@ -31,4 +31,8 @@ std::vector<std::string> compare_apps(const std::vector<RunRecord>& runs,
 std::vector<std::string> judge_ends(const std::vector<RunRecord>& runs,
                                     const std::vector<Wish>& wishes);
 
+// Two instances with one stable identity never ran at once, whoever was given up.
+std::vector<std::string> judge_identities(const std::vector<RunRecord>& runs,
+                                          const std::vector<Wish>& wishes);
+
 }  // namespace synod::sim::resources

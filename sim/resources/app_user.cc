@@ -15,6 +15,7 @@ using Json = json::Value;
 
 constexpr Duration app_patience = Duration::seconds(8);
 constexpr Duration app_pause = Duration::millis(200);
+constexpr std::uint32_t global_instances = 2;  // in the end
 
 Json app_document(const Wish& wish) {
   // What follows `exit` lets whoever sees it run know which app it is, and what it takes.
@@ -24,9 +25,18 @@ Json app_document(const Wish& wish) {
                            {"cmd", Json(command)},
                            {"cpus", Json(0.1)},
                            {"mem", Json(32)},
-                           {"instances", Json(wish.instances)},
                            {"taskKillGracePeriodSeconds", Json(1)}});
-  if (wish.once) {
+  if (wish.global) {
+    // a9 is the machine that is lost for good, if it is there at all.
+    app.set("mode", "global");
+    app.set("constraints",
+            Json::array().push(Json::array().push("hostname").push("LIKE").push("a[129]")));
+  } else {
+    app.set("instances", wish.instances).set("stableIdentity", wish.stable);
+  }
+  if (wish.keeps_result) {
+    app.set("restart", Json::object({{"policy", "never"}}));
+  } else if (wish.once) {
     app.set("restartPolicy", Json("never"));
   }
   return app;
@@ -55,6 +65,10 @@ AppUser::AppUser(SimProcess& process, AppUserOptions options)
     wish.once = i > 1 && prng_.chance(1, 3);
     wish.app = fmt::format("{}-{}", wish.once ? "job" : "app", i);
     wish.instances = static_cast<std::uint32_t>(prng_.between(1, wish.once ? 2 : 4));
+    wish.keeps_result = wish.once && i == 3;
+    wish.global = !wish.once && i == 3;
+    wish.stable = !wish.once && i == 2 && options_.agents_return;
+    wish.instances = wish.global ? global_instances : wish.instances;
     wish.command = static_cast<int>(wishes_.size()) + 1;
     wish.asked = process_.world().here();
     open_.push_back(wishes_.size());
@@ -91,6 +105,7 @@ void AppUser::wish() {
   const bool was_there = wish.instances != 0;
   const bool removes = was_there && (draw < 2 || wish.once);
   wish.instances = removes ? 0 : static_cast<std::uint32_t>(prng_.between(1, 4));
+  wish.instances = wish.global && !removes ? global_instances : wish.instances;
   if (!was_there || (!removes && draw < 5)) {
     wish.command = static_cast<int>(wishes_.size()) + 1;
   }
@@ -114,7 +129,7 @@ void AppUser::finish() {
         doubtful = doubtful || wishes_[j].doubtful;
       }
     }
-    if (doubtful && !is_open(app)) {
+    if ((doubtful || wishes_[newest].keeps_result) && !is_open(app)) {
       open_.push_back(newest);
     }
   }
@@ -130,7 +145,7 @@ void AppUser::ask() {
   request.to = redirected_ ? *redirected_ : options_.schedulers[scheduler_];
   request.path = "/v2/apps/" + wish.app;
   request.method = wish.instances == 0 ? "DELETE" : "PUT";
-  if (wish.once && wish.instances != 0) {
+  if (wish.once && !wish.keeps_result && wish.instances != 0) {
     request.path = "/v2/apps";  // a PUT of what has run has it run again
     request.method = "POST";
   }

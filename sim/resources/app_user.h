@@ -28,11 +28,15 @@ struct Wish {
   Instant asked;                 // in the world's time
   std::optional<Instant> taken;  // when the scheduler said so
   bool doubtful = false;         // a request for it had no answer
+  bool keeps_result = false;     // `once`, also if it is asked for again
+  bool global = false;           // on each of the agents that are there from the start
+  bool stable = false;           // two of one number never run at once
 };
 
 struct AppUserOptions {
   std::vector<ports::Address> schedulers;
   int apps = 1;
+  bool agents_return = false;  // each under its id: a stable identity waits for that
 };
 
 class AppUser {

@@ -107,8 +107,9 @@ class Run {
     auditor_ = start<Auditor>("auditor", client, cluster_->master_addresses());
     strikes_ = std::make_unique<Strikes>(world_, parameters_, *cluster_, *meddler_);
     if (parameters_.apps > 0) {
-      user_ =
-          start<AppUser>("user", AppUserOptions{cluster_->scheduler_addresses(), parameters_.apps});
+      user_ = start<AppUser>(
+          "user", AppUserOptions{cluster_->scheduler_addresses(), parameters_.apps,
+                                 !parameters_.machine_is_lost && parameters_.deletions == 0});
     }
   }
 
@@ -201,6 +202,9 @@ class Run {
     std::vector<std::vector<std::string>> all = {judge(witness_, framework_->tasks()),
                                                  framework_->complaints(), wire_.complaints(),
                                                  auditor_->complaints()};
+    if (user_ != nullptr) {
+      all.push_back(judge_identities(witness_.runs(), user_->wishes()));
+    }
     // Whoever was given up, or forgotten with the registry, was replaced: one of both had to go.
     if (user_ != nullptr && !parameters_.agents_are_given_up() && !strikes_->emptied_at()) {
       all.push_back(judge_ends(witness_.runs(), user_->wishes()));
