@@ -6,7 +6,13 @@ namespace {
 
 using Json = json::Value;
 
-Json scheduling_of(const Json& app) {
+Json accepted_roles_of(const core::App& app) {
+  Json roles = core::uses_unreserved(app) ? Json::array().push("*") : Json::array();
+  const std::string role = core::reserved_role(app);
+  return role.empty() ? roles : roles.push(role);
+}
+
+Json scheduling_of(const Json& app, const Json& roles) {
   Json constraints = Json::array();
   for (const Json& said : app["constraints"].items()) {
     Json one = Json::object({{"fieldName", said.items()[0]}, {"operator", said.items()[1]}});
@@ -20,8 +26,8 @@ Json scheduling_of(const Json& app) {
                                  {"backoffFactor", app["backoffFactor"]},
                                  {"maxLaunchDelay", app["maxLaunchDelaySeconds"]}})},
        {"upgrade", app["upgradeStrategy"]},
-       {"placement", Json::object({{"constraints", constraints},
-                                   {"acceptedResourceRoles", Json::array().push("*")}})},
+       {"placement",
+        Json::object({{"constraints", constraints}, {"acceptedResourceRoles", roles}})},
        {"killSelection", app["killSelection"]},
        {"unreachableStrategy", app["unreachableStrategy"]}});
 }
@@ -42,7 +48,8 @@ Json pod_to_json(const core::App& app) {
   if (const Json* most = json["scaling"].find("maxInstances")) {
     scaling.set("maxInstances", *most);
   }
-  return json.set("scaling", std::move(scaling)).set("scheduling", scheduling_of(as_app));
+  return json.set("scaling", std::move(scaling))
+      .set("scheduling", scheduling_of(as_app, accepted_roles_of(app)));
 }
 
 }  // namespace synod::services

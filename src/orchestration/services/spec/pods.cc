@@ -183,10 +183,17 @@ core::App pod_from_json(const Json& json, PodFrom from, Faults* faults) {
     return {};
   }
   core::App app = app_from(pod_as_app(json, faults), from, faults);
-  app.command.clear();         // only containers have any
-  app.accepted_roles.clear();  // a pod always shows *
+  app.command.clear();  // only containers have any
   const Pod pod = read_pod(json, from, faults);
   sum_up(pod, &app);
+  // A pod always shows the roles that it uses, and `*` alone is the same as none.
+  const std::string role = core::reserved_role(app);
+  if (core::uses_unreserved(app)) {
+    app.accepted_roles = {"*", role};
+    app.accepted_roles.resize(!role.empty()                                              ? 2
+                              : app.role.empty() || app.name.starts_with(app.role + "/") ? 0
+                                                                                         : 1);
+  }
   if (from == PodFrom::user && faults->empty()) {
     check_pod_types(json, faults);
   }

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "orchestration/services/spec/pods.h"
+
 namespace synod::services {
 namespace {
 
@@ -89,6 +91,23 @@ TEST(Workload, only_roles_that_are_named_reach_reservations) {
   };
   for (const auto& [fields, role] : cases) {
     EXPECT_EQ(core::reserved_role(*workload_of(fields)), role) << fields;
+  }
+}
+
+TEST(Workload, a_pod_keeps_its_roles) {
+  for (const char* fields :
+       {R"("role": "public")",
+        R"("scheduling": {"placement": {"acceptedResourceRoles": ["public"]}})"}) {
+    Faults faults;
+    const std::string text =
+        R"({"id": "/p", "containers": [{"name": "c", "resources": {"cpus": 1, "mem": 32},
+        "exec": {"command": {"shell": "x"}}}], )" +
+        std::string(fields) + "}";
+    const core::App pod = pod_from_json(*json::parse(text), PodFrom::record, &faults);
+    const core::App again = pod_from_json(pod_to_json(pod), PodFrom::record, &faults);
+    EXPECT_EQ(in_words(faults), "");
+    EXPECT_EQ(core::reserved_role(again), "public") << fields;
+    EXPECT_EQ(core::uses_unreserved(again), core::uses_unreserved(pod)) << fields;
   }
 }
 
