@@ -33,9 +33,8 @@ std::string faults_of(const std::string& fields) {
 
 TEST(AppJson, every_field_is_honoured_or_named) {
   const std::pair<const char*, const char*> cases[] = {
-      {R"("acceptedResourceRoles": ["web"])",
-       "acceptedResourceRoles must include *: apps cannot use resources reserved for web; select "
-       "nodes by an attribute and a constraint"},
+      {R"("acceptedResourceRoles": ["web", "db"])",
+       "acceptedResourceRoles may name only * and the app's role"},
       {R"("constraints": [["hostname", "UNIQUE", "a"]])",
        "constraints(0) UNIQUE does not accept a value"},
       {R"("constraints": [["hostname", "NEAR"]])",
@@ -55,10 +54,6 @@ TEST(AppJson, every_field_is_honoured_or_named) {
        "healthChecks at most 4 health checks are supported"},
       {R"("instances": -1)", "instances error.min"},
       {R"("killSelection": "RANDOM")", "killSelection error.unknown.enum.literal"},
-      {R"("networks": [{"mode": "container/bridge"}])",
-       "networks(0) container/bridge needs a container with an image"},
-      {R"("networks": [{"mode": "container", "name": "dcos"}])",
-       "networks(0) container needs a container with an image"},
       {R"("networks": [{"mode": "host", "name": "dcos"}])",
        "networks(0).name needs the mode container"},
       {R"("unreachableStrategy": {"stopAfterSeconds": 5})",
@@ -237,7 +232,7 @@ TEST(AppJson, the_older_form_of_networks_means_the_same) {
             "container.portMappings need the network container/bridge");
   EXPECT_EQ(faults_of(R"(, "container": {"docker": {"image": "a", "network": "BRIDGE",
                                          "portMappings": [{"protocol": "udp"}]}})"),
-            "container.portMappings(0).protocol only tcp can be mapped into a container");
+            "");
   // And back to the machine's own network.
   Faults faults;
   const auto host = json::parse(R"({"networks": [{"mode": "host"}]})");

@@ -309,8 +309,11 @@ void write_ports(const core::App& app, Json* json) {
     return;
   }
   Json container = (*json)["container"];
-  // What it said before it was moved there.
-  container.set("docker", without_member(container["docker"], "network"));
+  if (app.container.empty()) {
+    container.set("type", "MESOS");
+  } else {  // without what it said before it was moved there
+    container.set("docker", without_member(container["docker"], "network"));
+  }
   json->set("container", container.set("portMappings", ports));
 }
 

@@ -468,10 +468,6 @@ void check_rules(const core::App& app, Faults* faults) {
   } else if (const auto problem = core::validate(app)) {
     faults->push_back({"/", *problem});
   }
-  if (app.bridged && app.container.empty() && !is_pod(app)) {
-    const std::string mode = app.named_network.empty() ? "container/bridge" : "container";
-    faults->push_back({"/networks(0)", mode + " needs a container with an image"});
-  }
   check_role(app, faults);
   check_workload(app, faults);
   check_readiness(app, faults);
