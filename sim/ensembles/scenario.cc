@@ -11,6 +11,7 @@
 #include "sim/ensembles/judge.h"
 #include "sim/ensembles/room.h"
 #include "sim/network.h"
+#include "sim/program/parts.h"
 
 namespace synod::sim::ensembles {
 namespace {
@@ -107,8 +108,9 @@ class EnsembleRun {
     }
     operator_->send(
         "POST", std::string(ensemble_route) + "?adopt=true",
-        fmt::format(R"({{"login":"s:p","super_digest":"{}","coordinators":[{}],"definition":{}}})",
-                    coordinator::digest_identity("s:p"), coordinators, ensemble_definition));
+        fmt::format(R"({{"login":"{}","super_digest":"{}","coordinators":[{}],"definition":{}}})",
+                    coordinators_super, coordinator::digest_identity(coordinators_super),
+                    coordinators, ensemble_definition));
   }
 
   void change() {

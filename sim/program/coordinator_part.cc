@@ -7,6 +7,7 @@
 
 #include "coordination/coordinator/engine/engine.h"
 #include "coordination/coordinator/node.h"
+#include "coordination/coordinator/zookeeper/authentication.h"
 #include "sim/program/parts.h"
 
 namespace synod::sim {
@@ -20,6 +21,8 @@ std::string zoo_cfg(const coordination::ServerPlan& plan, std::uint64_t snapshot
       plan.tick_ms, plan.client_port, plan.peers[static_cast<std::size_t>(plan.id - 1)].host,
       snapshot_count);
   text += plan.reconfig ? "reconfigEnabled=true\nstandaloneEnabled=false\nskipACL=yes\n" : "";
+  text += "DigestAuthenticationProvider.superDigest=" +
+          coordinator::digest_identity(coordinators_super) + "\n";
   text += plan.linearizable_reads ? "synod.linearizableReads=true\n" : "";
   text += plan.lease_ms != 0 ? fmt::format("synod.leaseMs={}\n", plan.lease_ms) : "";
   for (std::size_t i = 0; i < plan.peers.size(); ++i) {

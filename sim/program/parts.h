@@ -10,6 +10,8 @@
 
 namespace synod::sim {
 
+inline constexpr char coordinators_super[] = "super:sim";
+
 // A coordinator, its configuration read from the text of a zoo.cfg.
 Program start_coordinator(SimProcess& process, const coordination::ServerPlan& plan);
 

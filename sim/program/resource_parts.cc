@@ -18,13 +18,23 @@ namespace {
 
 constexpr char program_path[] = "/bin/synod";
 
+// No simulated task maps a UDP port.
+struct NoDatagrams : ports::DatagramNetwork {
+  Result<std::unique_ptr<ports::Datagrams>> open(ports::Lane& /*lane*/,
+                                                 const ports::Address& /*at*/,
+                                                 Received /*received*/) override {
+    return Error{ErrorCode::unsupported, "the simulator has no UDP"};
+  }
+};
+
 // Made and begun; the Node may end itself in between, so it is owned from the start.
 struct ExecutorProgram {
   ExecutorProgram(SimProcess& process, const executor::Options& options)
-      : node(options, process.main_lane(), process.network(), process.disk(), process.processes(),
-             [&process](int code) { process.exit(code); }) {
+      : node(options, process.main_lane(), process.network(), datagrams, process.disk(),
+             process.processes(), [&process](int code) { process.exit(code); }) {
     node.start();
   }
+  NoDatagrams datagrams;
   executor::Node node;
 };
 
