@@ -39,6 +39,12 @@ std::string client_part(const ensembles::Ensemble& ensemble, const ports::HostPo
   return (ensemble.adoption && ensemble.adoption->tls ? ";;" : ";") + ports::to_string(at);
 }
 
+// Curator replaces the address that it was given by those of the server lines, and in a container
+// the machine's loopback addresses lead nowhere.
+bool lists_client_port(const ensembles::Ensemble& ensemble, const ensembles::Site& site) {
+  return ensemble.adoption || !ports::is_loopback({site.address, 0});
+}
+
 // The port for elections is not used, but the line must have one.
 std::string line_of_member(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
                            bool votes) {
@@ -46,7 +52,9 @@ std::string line_of_member(const ensembles::Ensemble& ensemble, const ensembles:
   return fmt::format("server.{}={}:{}:{}{}", member.id,
                      ports::to_string(ports::HostPort{site.address, site.peer_port}),
                      site.http_port, votes ? "participant" : "observer",
-                     client_part(ensemble, {site.address, site.client_port}));
+                     lists_client_port(ensemble, site)
+                         ? client_part(ensemble, {site.address, site.client_port})
+                         : "");
 }
 
 std::string line_of_coordinator(const ensembles::Ensemble& ensemble,
@@ -160,6 +168,10 @@ mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensemble
                     "4lw.commands.whitelist=ruok,srvr,stat,mntr,isro,conf,envi",
                     "metricsProvider.httpHost=" + member.site.address,
                     fmt::format("metricsProvider.httpPort={}", member.site.http_port)};
+  if (!lists_client_port(ensemble, member.site)) {
+    order.settings.push_back("clientPortAddress=" + member.site.address);
+    order.settings.push_back(fmt::format("clientPort={}", member.site.client_port));
+  }
   if (ensemble.adoption) {
     add_cluster_settings(ensemble, *ensemble.adoption, &order);
   } else {
