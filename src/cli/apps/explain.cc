@@ -307,7 +307,7 @@ int explain_app(Session& session, const Target& target, const Named& named, bool
     std::printf(" because %s\n", because.c_str());
   } else if (const std::string why = why_waiting(session, target, *app); !why.empty()) {
     std::printf(" waiting: %s\n", why.c_str());  // of a scheduler that gives no reasons yet
-  } else if (wanted == 0) {
+  } else if (wanted == 0 && !(*app)["global"].as_bool()) {
     const auto& versions = (*app)["versions"].items();
     const std::string by(versions.empty() ? "" : versions.front()["by"].as_string());
     std::printf(" stopped%s: %s\n", by.empty() ? "" : (" by " + by).c_str(),
