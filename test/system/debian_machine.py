@@ -83,6 +83,7 @@ class Machine:
         self.name, self.bundle = f'synod-machine{number}-{uuid.uuid4().hex[:8]}', os.path.join(directory, str(number))
         self.root, self.runc = f'{self.bundle}/root', ['runc', '--root', f'{directory}/runc']
         self.process: subprocess.Popen[bytes] | None = None
+        self.environment: list[str] = []  # NAME=VALUE, for commands
         for folder in ('root', 'changes', 'work'):
             os.makedirs(f'{self.bundle}/{folder}')
         told('mount', '-t', 'overlay', 'overlay', self.root,
@@ -165,8 +166,8 @@ class Machine:
 
     def run(self, *command: str, timeout: float = 120) -> subprocess.CompletedProcess[str]:
         """As root at a terminal of that machine; 124 if it takes longer, as of coreutils' timeout."""
-        return subprocess.run([*self.runc, 'exec', self.name, 'timeout', f'{timeout}', *command],
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        return subprocess.run([*self.runc, 'exec', self.name, 'timeout', f'{timeout}', 'env', *self.environment,
+                               *command], stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
     def processes(self) -> list[str]:
         """The command line of each process there, which ps would show."""

@@ -34,9 +34,9 @@ NAME = 'shop/zk'
 class Writer(threading.Thread):
     """One session, which finds the ensemble by its name in DNS."""
 
-    def __init__(self, address):
+    def __init__(self, address, timeout=6, **tls):
         super().__init__(daemon=True)
-        self.client = KazooClient(address, timeout=6,
+        self.client = KazooClient(address, timeout=timeout, **tls,
                                   connection_retry=KazooRetry(max_tries=-1, delay=0.05, max_delay=0.2))
         self.client.start(30)
         self.client.create('/writes')
@@ -86,6 +86,7 @@ class Ensembles:
     def __init__(self, cluster):
         self.c = cluster
         self.writer = None
+        self.has_lost_agent = False
         self.file = os.path.join(cluster.directory, 'zk.yaml')
 
     def show(self):
@@ -132,6 +133,10 @@ class Ensembles:
         peer = subprocess.run(['openssl', 's_client', '-connect', f'{host}:{members[0]["metrics_port"] - 1}'],
                               input='', capture_output=True, text=True, timeout=20, check=False)
         expect(f'TLS at the peer port beside {port}', 'Synod ensemble' in peer.stdout, True)
+        expect('status', f'ensemble {NAME}: Healthy, 3/3 voters' in self.c.run('status').stdout, True)
+        expect('explain', json.loads(self.c.run('explain', NAME, '-o', 'json').stdout)['name'], NAME)
+        out = self.c.run('ensemble', 'adopt', 'core', '--auth', 'digest:super:x', check=False)
+        expect(f'adopting one coordinator: {out.stderr}', (out.returncode, 'standalone' in out.stderr), (1, True))
         self.apply()
         expect('the plan of the same', self.c.run('plan', self.file, check=False).returncode, 0)
 
@@ -188,6 +193,9 @@ class Ensembles:
         out = self.c.run('drain', now[0]['agent'], '--timeout', '3s', check=False)
         expect(f'the second drain: {out.stdout}', (out.returncode, self.show()['state'], serves(now[0])),
                (4, 'Pending', True))
+        out = self.c.run('explain', NAME).stdout
+        expect(f'the reason in {out}', 'waits for an agent without a member: ' in out, True)
+        expect('the health of the cluster', self.c.status()['health']['ok'], False)
         self.c.run('drain', '--off', now[0]['agent'])
         self.healthy('the same members', lambda after: [one['id'] for one in after] == [one['id'] for one in now])
         self.c.run('drain', '--off', old['agent'])
@@ -229,7 +237,27 @@ class Ensembles:
             os.kill(pid, signal.SIGKILL)
         self.healthy('its vote', lambda now: self.pid(member) != pid and serves(member))
 
-    def a_taken_port_is_reported(self):
+    def a_damaged_disk_is_repaired(self):
+        member = self.healthy()[0]
+        pid = self.pid(member)
+        self.writer.progresses()
+        with frozen(pid):
+            with open(min(glob.glob(self.directory(member) + '/data/log/segment-*')), 'r+b') as log:
+                log.seek(log.read().index(b'/writes/w'))
+                log.write(b'damage')
+            expect('verify', self.c.run('data', 'verify', '--dir', self.directory(member) + '/data',
+                                        check=False).returncode, 1)
+            os.kill(pid, signal.SIGKILL)
+        self.healthy('its vote', lambda now: self.pid(member) != pid and serves(member))
+
+    def a_gone_machine_is_replaced_at_once(self):
+        old, self.has_lost_agent = self.healthy()[0], True
+        with frozen(self.pid(old), self.servers('agent')[old['agent']]):
+            self.c.run('drain', '--gone', old['agent'], timeout=120)
+            self.healthy('its replacement', lambda now: old['id'] not in [one['id'] for one in now])
+            self.writer.progresses()
+
+    def a_taken_port_is_reported_and_left(self):
         member = self.healthy()[2]
         host, port = member['address'].split(':')
         with socket.socket() as thief:
@@ -245,7 +273,9 @@ class Ensembles:
                 wait_for('its port', bound)
             wait_for('the cause', lambda: 'coordinator.log' in self.c.run('ensemble', 'show', NAME).stdout,
                      interval=0.2)
-        self.healthy()
+            self.apply(replace_after=5)
+            self.healthy('its replacement', lambda now: member['id'] not in [one['id'] for one in now])
+        self.apply()
 
     def a_silent_machine_is_replaced(self):
         self.apply(replace_after=5)
@@ -281,7 +311,7 @@ class Ensembles:
         self.writer.finish()
         expect('without --wipe', '--wipe' in self.c.run('ensemble', 'delete', NAME, check=False).stderr, True)
         members = self.show()['members']
-        self.c.run('ensemble', 'delete', '--wipe', NAME)
+        self.c.run('ensemble', 'delete', '--wipe', *['--force'] * self.has_lost_agent, NAME)
         expect('members that serve', [one for one in members if serves(one)], [])
         wait_for('its data and tasks to go', lambda: not glob.glob(f'{self.c.directory}/a?/members/*')
                  and 'member-' not in self.c.run('ps').stdout)
@@ -299,9 +329,10 @@ def main():
         all_of = Ensembles(cluster)
         steps = [all_of.a_restart_takes_one_member_at_a_time, all_of.it_shrinks_and_grows, all_of.it_obeys_the_quota,
                  all_of.a_drain_moves_its_member_first, all_of.a_member_outlives_its_agent_and_its_task,
-                 all_of.a_lost_disk_is_refilled, all_of.a_taken_port_is_reported, all_of.a_silent_machine_is_replaced,
+                 all_of.a_lost_disk_is_refilled, all_of.a_damaged_disk_is_repaired,
+                 all_of.a_taken_port_is_reported_and_left, all_of.a_silent_machine_is_replaced,
                  all_of.members_return_without_a_master, *[all_of.a_hanging_member_is_killed] * options.slow,
-                 all_of.it_survives_down_and_up]
+                 all_of.it_survives_down_and_up, *[all_of.a_gone_machine_is_replaced_at_once] * options.slow]
         steps = [step for step in steps if not options.only or step.__name__ in options.only.split(',')]
         for step in (all_of.wrong_sizes_are_rejected, all_of.it_is_created_and_has_a_name, *steps,
                      all_of.it_is_deleted_only_with_wipe):

@@ -83,6 +83,8 @@ def answer_of(url: str, context: ssl.SSLContext) -> int:
 
 
 class Story:
+    size = 3  # machines
+
     def __init__(self, machines: list[Machine], secured: bool) -> None:
         self.machines, self.secured = machines, secured
         self.check = Checks()
@@ -270,14 +272,14 @@ class Story:
         self.check('the client of all three has kept its session', self.witness_writes, time.monotonic())
 
 
-def play(options: argparse.Namespace) -> int:
+def play(options: argparse.Namespace, kind: type[Story]) -> int:
     """In namespaces of its own."""
     enter()
     directory = tempfile.mkdtemp(prefix='synod_machines_')
     os.chmod(directory, 0o755)
-    switch = Switch(range(1, 4))
-    machines = [Machine(number, options.base, directory, switch) for number in (1, 2, 3)]
-    story, begin = Story(machines, options.secured), time.monotonic()
+    switch = Switch(range(1, kind.size + 1))
+    machines = [Machine(number, options.base, directory, switch) for number in range(1, kind.size + 1)]
+    story, begin = kind(machines, options.secured), time.monotonic()
     try:
         for machine in machines:
             shutil.copy(options.package, f'{machine.root}/root/synod.deb')
@@ -304,7 +306,7 @@ def play(options: argparse.Namespace) -> int:
     return 1 if wrong else 0
 
 
-def main() -> int:
+def main(kind: type[Story] = Story) -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', default='build/synod')
     parser.add_argument('--package')
@@ -317,7 +319,7 @@ def main() -> int:
     options = parser.parse_args()
     try:
         if options.base:
-            return play(options)
+            return play(options, kind)
         with tempfile.TemporaryDirectory(prefix='synod_package_') as directory:
             package = os.path.abspath(options.package) if options.package else \
                 told(MAKE_PACKAGE, os.path.abspath(options.synod), '9.8.7', directory).strip()

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "platform/base/prng.h"
 
@@ -197,6 +198,86 @@ TEST(Decide, the_model_finds_planted_bugs) {
   EXPECT_TRUE(first_failure(PlantedBug::restarts_without_gate, 150).starts_with("a second voter"));
   EXPECT_TRUE(first_failure(PlantedBug::removes_without_gate, 150).starts_with("a healthy voter"));
   EXPECT_TRUE(first_failure(PlantedBug::deletes_without_fence, 150).starts_with("the data of"));
+}
+
+// Three coordinators, and three placed members that have caught up and do not vote.
+struct Adopting {
+  Ensemble ensemble = adopted({}, {});
+  View view;
+
+  Adopting() {
+    Membership& membership = view.membership.emplace();
+    for (const MemberId id : {1U, 2U, 3U}) {
+      membership.voters.insert(id);
+      membership.servers.push_back({.id = id, .host = "h" + std::to_string(id), .client_port = 1});
+      view.members[id].report = view.members[100 + id].report = Report{true, true, false, true, ""};
+      view.members[100 + id].reserved = Site{.agent_id = "a" + std::to_string(id)};
+    }
+  }
+
+  // The first decision that stores nothing.
+  Decision settle() {
+    Decision decision = decide(ensemble, view);
+    for (; decision.store; decision = decide(ensemble, view)) {
+      ensemble = *decision.store;
+    }
+    return decision;
+  }
+  void set_voters(std::int64_t version, const std::set<MemberId>& voters) {
+    view.membership = Membership{version, voters, view.membership.value_or(Membership()).servers};
+  }
+};
+
+TEST(Decide, the_votes_move_only_when_all_their_new_holders_are_healthy) {
+  Adopting cluster;
+  const auto healthy = std::exchange(cluster.view.members[103].report, std::nullopt);
+  EXPECT_FALSE(cluster.settle().reconfigure);
+  cluster.view.members[103].report = healthy;
+  EXPECT_EQ(cluster.settle().reconfigure, (std::set<MemberId>{101, 102, 103}));
+  cluster.set_voters(7, {101, 102, 103});
+  EXPECT_EQ(cluster.settle().state, State::healthy);
+
+  Adoption releasing = cluster.ensemble.adoption.value_or(Adoption());
+  releasing.releasing = true;
+  cluster.ensemble.adoption = releasing;
+  cluster.view.members[2].report.reset();
+  EXPECT_EQ(cluster.settle().message, "its release waits for coordinator h2");
+  cluster.view.members[2].report = healthy;
+  EXPECT_EQ(cluster.settle().reconfigure, (std::set<MemberId>{1, 2, 3}));
+  EXPECT_EQ(cluster.ensemble.members.size(), 3U);
+  cluster.set_voters(9, {1, 2, 3});
+  cluster.settle();
+  EXPECT_EQ(cluster.ensemble.retired.size(), 3U);
+}
+
+TEST(Decide, a_cancelled_adoption_voids_its_request_before_it_deletes) {
+  Adopting cluster;
+  ASSERT_TRUE(cluster.settle().reconfigure);
+  Adoption releasing = cluster.ensemble.adoption.value_or(Adoption());
+  releasing.releasing = true;
+  cluster.ensemble.adoption = releasing;
+  EXPECT_EQ(cluster.settle().reconfigure, (std::set<MemberId>{1, 2, 3}));
+  EXPECT_TRUE(cluster.ensemble.retired.empty());
+}
+
+TEST(Decide, a_restored_cluster_is_not_adopted_again_by_itself) {
+  Adopting cluster;
+  cluster.settle();
+  cluster.set_voters(7, {101, 102, 103});
+  cluster.settle();
+  cluster.set_voters(0, {1, 2, 3});
+  EXPECT_EQ(cluster.settle().state, State::failed);
+  EXPECT_TRUE(cluster.ensemble.retired.empty());
+}
+
+TEST(Decide, numbers_fit_into_a_byte) {
+  Ensemble ensemble;
+  ensemble.next_id = 255;
+  ensemble.retired = {{.id = 1}};
+  std::vector<MemberId> ids;
+  const Ensemble next = decide(ensemble, {}).store.value_or(Ensemble());
+  std::ranges::transform(next.members, std::back_inserter(ids), &Member::id);
+  EXPECT_EQ(ids, (std::vector<MemberId>{255, 2, 3}));
 }
 
 TEST(Decide, a_deleted_ensemble_is_kept_until_its_agents_confirm) {
