@@ -173,8 +173,8 @@ EXAMPLES = {'web.yaml': web_app, 'canary.yaml': canary, 'cron-job.yaml': cron_jo
 
 
 def uses_the_examples(shell):
-    # interop/kubernetes/example.py runs the folder `kubernetes`.
-    files = {path.name: path for path in (ROOT / 'examples').iterdir() if path.name not in ('README.md', 'kubernetes')}
+    # Each folder has a test of its own, which examples/README.md names.
+    files = {path.name: path for path in (ROOT / 'examples').iterdir() if path.is_file() and path.name != 'README.md'}
     if set(files) != set(EXAMPLES):
         raise Failed(f'each example needs a check here: {sorted(set(files) ^ set(EXAMPLES))}')
     (shell.path / 'examples').mkdir()
