@@ -55,14 +55,15 @@ void GroupNames::update(const std::string& group) {
     std::map<names::core::State, std::set<std::string>> by_state;
     for (const auto& [id, instance] : row->instances) {
       const std::string address = instance.container_address.value_or("");
-      // Its machine may not be known yet.
+      const bool is_reached = machine_.reaches_container(instance);
+      // Its machine may not be known yet. Until it runs, it may have that machine's address.
       if (instance.address.empty() || machine_.has_address(instance.address)) {
-        here.push_back({row->app.name, instance.address.empty() ? "" : address, instance.since_ms});
-        if (machine_.reaches_container(instance)) {
+        here.push_back({row->app.name, is_reached ? address : "", instance.since_ms});
+        if (is_reached) {
           rules.callers.insert(address);
         }
       }
-      if (machine_.reaches_container(instance)) {
+      if (is_reached) {
         by_state[instance.state].insert(address);
       }
     }

@@ -94,9 +94,9 @@ void add_containers(const LocalView& view, const core::Row& row, const Meaning& 
     if (!meaning.number.empty() && meaning.number != instance_number_of(id)) {
       continue;
     }
-    if (address.empty() || instance.address.empty()) {
-      found->is_starting = true;
-    } else if (view.reaches(instance)) {
+    if (address.empty() || !view.reaches(instance)) {
+      found->is_starting = found->is_starting || instance.state == core::State::starting;
+    } else {
       (instance.state == core::State::draining ? found->draining : found->addresses)
           .insert(address);
     }
