@@ -173,7 +173,7 @@ TEST(ComposeLoad, the_environment_wins_over_dot_env_and_included_projects_have_t
   test.files.contents["/p/.env"] =
       "\xef\xbb\xbf"
       "A=file\r\nexport B = 'two words' # c\r\n";
-  test.files.contents["/p/sub/.env"] = "B=inner\nC=hunter2";
+  test.files.contents["/p/sub/.env"] = "B=inner\rC=hunter2";
   test.files.contents["/p/sub/c.yaml"] = "services: {a: {image: $A/$B/$C, build: .}}";
   test.options.environment = {{"A", "outer"}};
   EXPECT_EQ(loaded(test, "image") + loaded(test, "build"),

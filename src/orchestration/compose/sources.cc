@@ -1,5 +1,7 @@
 #include "orchestration/compose/sources.h"
 
+#include <algorithm>
+
 #include "orchestration/compose/env_file.h"
 #include "platform/base/input_limits.h"
 #include "platform/base/saved_text.h"
@@ -22,7 +24,11 @@ Result<std::string> Sources::text_of(const std::string& path) {
     return Error{ErrorCode::invalid_argument,
                  shown(path) + ": " + limits::past(limits::document_size)};
   }
-  return to_utf8(*saved);
+  std::string content = to_utf8(*saved);
+  if (content.find('\n') == std::string::npos) {
+    std::ranges::replace(content, '\r', '\n');
+  }
+  return content;
 }
 
 Result<std::vector<Node>> Sources::documents(const std::string& path) {
