@@ -80,12 +80,13 @@ bool wait_until(Session& session, Duration patience, const std::function<bool()>
 }
 
 // What all bridged containers share goes with the last one, and no agent is left to see to that.
-void remove_container_rules(Session& session) {
+void remove_container_rules(Session& session, int attempts) {
   ports::Processes& processes = session.machine().processes();
   ports::ProcessSpec spec;
   // The kernel removes an ended container's interface a moment later.
   spec.argv = {"/bin/sh", "-c",
-               "for _ in 1 2 3 4 5 6 7 8 9 10; do (" + containerizer::disconnect_script("") +
+               "for _ in $(seq " + std::to_string(attempts) + "); do (" +
+                   containerizer::disconnect_script("") +
                    "); nft list table ip synod || exit 0; sleep 0.1; done"};
   spec.env = {{"PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}};
   if (const auto child = processes.spawn(session.lane(), spec); child.ok()) {
@@ -115,7 +116,10 @@ bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups)
   wait_until(session, task_patience, [&] { return cgroups.remove_all(session.machine().disk()); });
   if (std::ranges::any_of(before,
                           [](const auto& one) { return one.env.contains("SYNOD_NETWORK"); })) {
-    remove_container_rules(session);
+    remove_container_rules(session, 10);
+  } else if (::geteuid() == 0) {
+    // The last one may have ended just before its agent, which was still cleaning up.
+    remove_container_rules(session, 1);
   }
   return true;
 }
