@@ -1,0 +1,277 @@
+#!/usr/bin/python3
+"""Compose projects on one machine: up, plan, apply, down, names, builds and access control.
+
+    compose.py --synod PROGRAM
+
+Needs root; 77 without, or where images cannot be run.
+"""
+import argparse
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+
+from cluster import Cluster, Failed, wait_for, why_no_images
+from compose_rig import Hub, busybox_files, expect, expect_in, fetch, image_of
+from dataplane_clients import kernel_state
+from images import SKIPPED, enter_network
+from rights import Person
+
+PASSWORD = 'hunter2-of-dot-env'
+SHOP = '''
+services:
+  web:
+    image: box
+    # Its very first lookup must succeed: nothing restarts it.
+    command: [sh, -c, 'resolve My_DB && exec serve', '${PASSWORD}']
+    environment: {WORD: '${PASSWORD}'}
+    ports: ['8080:80', '127.0.0.1:5353:7777/udp']
+    secrets: [password]
+    configs: [{source: greeting, target: /etc/greeting, uid: '1234', mode: 0400}]
+    networks: [front, default]
+    volumes: [data:/data]
+    logging: {driver: json-file}
+    depends_on:
+      migrate: {condition: service_completed_successfully}
+  migrate:
+    image: box
+    command: sh -c 'wget -qO- my_db >>/data/migrations'
+    volumes: [data:/data]
+    depends_on:
+      My_DB: {condition: service_healthy}
+  My_DB:
+    image: box
+    container_name: store
+    restart: always
+    networks: {default: {aliases: [sql.example.com]}}
+    healthcheck: {test: wget -qO- localhost}
+  worker:
+    image: box
+    scale: 2
+    networks: [front]
+networks: {front: }
+volumes: {data: }
+secrets: {password: {environment: PASSWORD}}
+configs: {greeting: {content: hello}}
+'''
+# The health of each depends on reaching the other.
+PAIR = '''
+services:
+  left: {image: box, healthcheck: {test: wget -qO- right}}
+  right: {image: box, container_name: store, healthcheck: {test: wget -qO- left}}
+'''
+BUILT = '''
+services:
+  site:
+    build: {context: ., args: {WORD: built}}
+    volumes: ['./code:/code', /code/modules]
+    ports: ['8081:80']
+'''
+
+
+class Story:
+    def __init__(self, cluster: Cluster, hub: Hub) -> None:
+        self.c = cluster
+        self.hub = hub
+        self.shop = hub.write('shop', {'compose.yaml': SHOP, '.env': f'PASSWORD={PASSWORD}\n'})
+
+    def synod(self, *words: str, code: int = 0) -> str:
+        out = self.c.run(*words, check=False, timeout=120)
+        said = out.stdout + out.stderr
+        if out.returncode != code or (PASSWORD in said and words[0] != 'exec'):
+            raise Failed(f'synod {" ".join(words)} -> {out.returncode}: {said}')
+        return said
+
+    def inside(self, task: str, script: str) -> list[str]:
+        return self.synod('exec', task, '--', 'sh', '-c', script).split()
+
+    def tasks(self, prefix: str) -> set[str]:
+        return {task['id'] for task in self.c.status()['tasks']
+                if task['id'].startswith(prefix) and task['state'] == 'TASK_RUNNING'}
+
+    def up_runs_the_project(self) -> None:
+        expect_in(self.synod('plan', self.shop, code=2), 'shop/web: is new', 'the secret /shop/password would be')
+        expect_in(self.synod('up', '--detach', '-f', f'{self.shop}/compose.yaml'), 'ignored keys: logging.driver',
+                  'the project shop stays on one machine', 'web is published at 127.0.0.1:8080')
+        wait_for('the published port', lambda: fetch('http://127.0.0.1:8080') == 'web')
+        with socket.socket(type=socket.SOCK_DGRAM) as udp:
+            udp.settimeout(10)
+            udp.sendto(b'ping', ('127.0.0.1', 5353))
+            expect('the published UDP port', udp.recv(16), b'ping')
+        expect('its files', self.inside('shop/web', 'cat /data/migrations /run/secrets/password; echo; '
+                                        'stat -c "%u %a" /etc/greeting'), ['my-db', PASSWORD, '1234', '400'])
+
+    def names_resolve_inside_the_project_only(self) -> None:
+        self.synod('apply', self.hub.write('pair', {'compose.yaml': PAIR}))
+        address, = self.inside('shop/my-db', 'hostname -i')
+        names = 'My_DB store sql.example.com tasks.my_db shop-my_db-1'
+        expect('by musl', self.inside('shop/web', f'for n in {names}; do resolve $n; done'), [address] * 5)
+        expect('by glibc', self.inside('shop/web', f'getent hosts {names} | cut -d" " -f1'), [address] * 5)
+        expect('the address', self.inside('shop/web', f'getent hosts {address}'), [address, 'my_db'])
+        expect('undeclared ports', self.inside('shop/web', 'wget -qO- store; resolve store 7777'),
+               ['my-db', 'datagram'])
+        expect('replicas', self.inside('shop/web', 'resolve worker | wc -l; wget -qO- worker-2'), ['2', 'worker-2'])
+        unseen = 'RES_OPTIONS="timeout:1 attempts:1" getent ahostsv4 {}; true'
+        expect('another network', self.inside('shop/worker.1', unseen.format('store')), [])
+        expect('another project', self.inside('pair/left', unseen.format('web') + '; wget -qO- store'), ['right'])
+        self.synod('down', '-f', f'{self.hub.directory}/pair')
+
+    def only_what_changed_is_replaced(self) -> None:
+        before = self.tasks('shop_')
+        self.synod('plan', self.shop)
+        self.synod('apply', self.shop)
+        expect('tasks after the same file', self.tasks('shop_'), before)
+        self.hub.write('shop', {'.env': f'PASSWORD={PASSWORD}-2\n',
+                                'compose.override.yaml': 'services: {worker: !reset null}'})
+        expect_in(self.synod('plan', self.shop, code=2), 'env.WORD', 'shop/worker has no enabled service')
+        self.synod('plan', self.shop, '--output=json', code=2)
+        expect_in(self.synod('apply', self.shop, '--remove-orphans'), 'shop/worker was deleted')
+        wait_for('the database alone to stay', lambda: self.tasks('shop_') & before == self.tasks('shop_my-db'))
+        expect_in(self.synod('history', 'shop/web'), 'args')
+        for words in ['ps'], ['explain', 'shop/web'], ['status']:
+            self.synod(*words)
+        self.synod('history', 'shop/web', '--output=json')
+        expect('migrations', self.inside('shop/web', 'cat /data/migrations'), ['my-db'])
+
+    def a_restarted_container_keeps_its_address(self) -> None:
+        before, address = self.tasks('shop_my-db'), self.inside('shop/web', 'resolve store')
+        self.c.run('exec', 'shop/my-db', '--', 'sh', '-c', 'kill 1', check=False)
+        wait_for('the next container', lambda: self.tasks('shop_my-db') - before)
+        expect('its address', self.inside('shop/web', 'resolve store'), address)
+
+    def nothing_starts_if_something_is_wrong(self) -> None:
+        for keys, code, message in (('gpus: all', 2, 'compose.yaml:3: services.b.gpus: is not supported'),
+                                    ('ports: ["8080:80"]', 1, 'port 8080/tcp is in use by the app /shop/web'),
+                                    ('security_opt: ["$X"]', 2, 'security-opt=${X} is not supported')):
+            text = f'services:\n  a: {{image: box}}\n  b: {{image: box, {keys}}}'
+            wrong = self.hub.write('wrong', {'compose.yaml': text, '.env': f'X={PASSWORD}'})
+            expect_in(self.synod('apply', wrong, code=code), message)
+        if 'wrong/' in self.synod('ps'):
+            raise Failed('a part of the project was deployed')
+        failing = self.hub.write('wrong', {'compose.yaml': '''services:
+          a: {image: box, command: sh -c "echo no table; exit 3"}
+          b: {image: box, depends_on: {a: {condition: service_completed_successfully}}}
+          slow: {image: box, healthcheck: {test: sleep 2}}
+          other: {image: box, depends_on: {slow: {condition: service_healthy}}}'''})
+        expect_in(self.synod('apply', failing, code=1), 'exit status 3')
+        wait_for('what does not depend on it', lambda: self.tasks('wrong_other'))
+        expect('what waited for it', self.tasks('wrong_b'), set())
+        self.synod('down', '-f', failing)
+        recovering = self.hub.write('wrong', {'compose.yaml': '''services:
+          a: {image: box, restart: always, volumes: ['./runs:/runs'],
+              command: sh -c "! mkdir /runs/1 && exec serve"}'''})
+        expect_in(self.synod('apply', recovering), 'exit status 1', 'wrong/a: done')
+        self.synod('down', '-f', recovering)
+
+    def down_keeps_volumes_unless_told(self) -> None:
+        said = self.synod('down', '-f', self.shop)
+        expect('the order', [line.split()[0] for line in said.splitlines() if 'was deleted' in line],
+               ['shop/web', 'shop/migrate', 'shop/my-db'])
+        expect('the port', fetch('http://127.0.0.1:8080'), '')
+        expect('secrets', json.loads(self.synod('secret', 'list', '--output=json'))['secrets'], [])
+        self.synod('apply', self.shop)
+        expect('migrations', self.inside('shop/web', 'cat /data/migrations'), ['my-db', 'my-db'])
+        expect_in(self.synod('down', '-f', self.shop, '-v'), 'the volume shop_data was removed')
+        if 'shop_data' in self.synod('volume', 'ls'):
+            raise Failed('the volume is still there')
+
+    def a_build_is_a_change_only_if_the_image_is(self) -> None:
+        built = self.hub.write('built', {
+            'compose.yaml': BUILT, 'code/main': 'bound', 'code/modules/hidden': '',
+            '.synod/secrets.key': 'key', 'note': 'first',
+            'Dockerfile': 'FROM box\nARG WORD\nCOPY . /src\nRUN mkdir -p /code/modules; echo $WORD >/code/modules/m\n'})
+        expect_in(self.synod('apply', built), 'stays on one machine (agent a1): site has a build')
+        expect('its files', self.inside('built/site', 'cat /code/modules/m /code/main; echo; ls -A /src'),
+               ['built', 'bound', 'Dockerfile', 'code', 'compose.yaml', 'note'])
+        before = self.tasks('built_')
+        self.synod('apply', built)
+        expect('tasks after the same build', self.tasks('built_'), before)
+        self.synod('apply', self.hub.write('built', {'note': 'second'}))
+        expect('the new image', self.inside('built/site', 'cat /src/note'), ['second'])
+        self.synod('down', '-f', built)
+
+    def access_control_names_the_limits(self) -> None:
+        home = os.environ['HOME']
+        olga = Person(self.c, home, self.c.run('acl', 'on', '--admin', 'olga').stdout.splitlines()[-1])
+        wait_for('access control', lambda: self.c.run('ps', check=False).returncode != 0)
+        olga.run('user', 'add', 'ann')
+        olga.run('acl', 'grant', 'ann', 'change', '/team')
+        ann = Person(self.c, home, olga.run('token', 'new', 'ann').stdout.strip())
+        site = self.hub.write('site', {'compose.yaml': '''
+          services: {web: {image: box, ports: ['80:80'], volumes: ['.:/site:ro', 'v:/v'], secrets: [s]}}
+          volumes: {v: }
+          secrets: {s: {file: compose.yaml}}'''})
+        ann.refused('apply', site)
+        said = ann.run('apply', site, '--group=/team/site', code=2).stderr
+        advice = said[said.rindex('acl limit'):].split()
+        expect('the advice', advice, ['acl', 'limit', '/team', 'root=yes', f'host_paths={site}', 'ports=80'])
+        olga.run(*advice)
+        ann.run('apply', site, '--group=/team/site')
+        wait_for('the published port', lambda: fetch('http://127.0.0.1') == 'web')
+        ann.run('down', '-f', site, '--group=/team/site')
+
+
+def up_starts_a_cluster_around_the_project(synod: str, hub: Hub) -> None:
+    """With TLS, and beside a port that the cluster would use itself. Ctrl-C stops it, and the next `up` resumes it."""
+    laptop = hub.write('laptop', {
+        'compose.yaml': 'services: {web: {image: box, ports: ["8080:80"], volumes: [".:/code"]}}'})
+    command = [synod, 'up', '--secure', '--coordinators=1', '--masters=1', '--services=1']
+    try:
+        with subprocess.Popen([*command, '-f', 'compose.yaml'], cwd=laptop, stdout=subprocess.PIPE, text=True) as up:
+            assert up.stdout is not None
+            said = ''
+            while 'Ctrl-C' not in said and (line := up.stdout.readline()):
+                said += line
+            try:
+                expect_in(said, 'so the cluster uses ports from', 'web has a bind mount', 'laptop/web: done')
+                wait_for('the published port', lambda: fetch('http://127.0.0.1:8080') == 'web')
+            finally:
+                up.send_signal(signal.SIGINT)
+            expect('the exit code', up.wait(60), 0)
+        expect('the port', fetch('http://127.0.0.1:8080'), '')
+        subprocess.run([*command, '--detach', '-f', '.'], cwd=laptop, stdout=subprocess.DEVNULL, check=True,
+                       timeout=120)
+        wait_for('the published port again', lambda: fetch('http://127.0.0.1:8080') == 'web')
+    finally:
+        subprocess.run([synod, 'down'], cwd=laptop, capture_output=True, check=False, timeout=60)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    parser.add_argument('--only', help='steps, separated by commas')
+    options = parser.parse_args()
+    enter_network()
+    if os.geteuid() != 0:
+        print('skipped: not root')
+        return SKIPPED
+    hub = Hub()
+    try:
+        hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
+        with Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
+            if why_not := why_no_images(cluster.addresses('agent')):
+                print(f'skipped: {why_not}')
+                return SKIPPED
+            story = Story(cluster, hub)
+            for step in (story.up_runs_the_project, story.names_resolve_inside_the_project_only,
+                         story.only_what_changed_is_replaced, story.a_restarted_container_keeps_its_address,
+                         story.nothing_starts_if_something_is_wrong, story.down_keeps_volumes_unless_told,
+                         story.a_build_is_a_change_only_if_the_image_is, story.access_control_names_the_limits):
+                if not options.only or step.__name__ in options.only.split(','):
+                    print(f' compose: {step.__name__}', flush=True)
+                    step()
+        if not options.only or 'laptop' in options.only:
+            up_starts_a_cluster_around_the_project(os.path.abspath(options.synod), hub)
+        expect('what is left in the kernel', kernel_state(), [])
+    finally:
+        hub.close()
+    return 0
+
+
+if __name__ == '__main__':
+    try:
+        sys.exit(main())
+    except Failed as failed:
+        sys.exit(f'compose.py: {failed}')

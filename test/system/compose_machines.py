@@ -1,0 +1,172 @@
+#!/usr/bin/python3
+"""A stack on three machines, each a network namespace: it spans them, and survives the loss of one. A project with a
+bind mount stays on the machine where it was applied.
+
+    compose_machines.py --synod PROGRAM
+
+Needs root; 77 without, or where images cannot be run.
+"""
+import argparse
+import json
+import os
+import re
+import shutil
+import sys
+import time
+
+from cluster import Failed, wait_for, why_no_images
+from compose_rig import busybox_files, expect, expect_in, fetch, image_of
+from dataplane_clients import kernel_state
+from image_registry import shell_files
+from joining import SKIPPED, Machines
+from namespaces import Unavailable, enter
+
+# nginx resolves `api` once, when it starts.
+STACK = '''
+version: "3.9"
+services:
+  proxy:
+    image: $IMAGE
+    command: nginx -e stderr -c /nginx.conf
+    configs: [nginx.conf]
+    ports: ["8000:80"]
+    deploy: {replicas: 2}
+  api:
+    image: $IMAGE
+    deploy:
+      placement: {constraints: [node.hostname != 10.0.0.1]}
+  monitor:
+    image: $IMAGE
+    deploy: {mode: global}
+configs:
+  nginx.conf:
+    content: |
+      daemon off; user root; pid /tmp/pid; events {}
+      http { access_log off; server { location / { proxy_pass http://api; proxy_connect_timeout 1s; } } }
+'''
+LAPTOP = '''
+services:
+  writer: {image: $IMAGE, command: sh -c 'echo run >>/data/runs; exec serve', volumes: [data:/data]}
+  reader: {image: $IMAGE, volumes: [data:/data:ro], depends_on: [writer]}
+  web: {image: $IMAGE, scale: 3, ports: ['8001:80']}
+volumes: {data: }
+'''
+BOUND = 'services: {a: {image: $IMAGE, scale: 2}, b: {image: $IMAGE, volumes: [".:/here"]}}'
+
+
+class Story:
+    def __init__(self, machines: Machines) -> None:
+        self.machines = machines
+        self.image = os.path.join(machines.directory, 'image')
+        image_of({**shell_files('nginx'), **busybox_files(machines.directory), '/var/lib/nginx/': '0:0:755'},
+                 Cmd=['serve']).write_layout(self.image)
+
+    def synod(self, *words: str, on: int = 1) -> str:
+        return self.machines.on(on, words[0], '--dir', self.machines.folder(on), *words[1:])
+
+    def write(self, name: str, text: str) -> str:
+        directory = os.path.join(self.machines.directory, name)
+        os.mkdir(directory)
+        for file, content in ('compose.yaml', text), ('.env', f'IMAGE={self.image}'):
+            with open(os.path.join(directory, file), 'w', encoding='utf-8') as f:
+                f.write(content)
+        return directory
+
+    def machines_of(self, prefix: str) -> list[int]:
+        return sorted(int(task['agent'][-1]) for task in json.loads(self.synod('status', '--output=json'))['tasks']
+                      if task['id'].startswith(prefix) and task['state'] == 'TASK_RUNNING')
+
+    def answers(self, number: int) -> bool:
+        """To a caller from outside, several times in a row."""
+        return all(fetch(f'http://{self.machines.switch.address(number)}:8000') == 'api' for _ in range(6))
+
+    def a_bind_mount_keeps_a_project_here(self) -> None:
+        bound = self.write('bound', BOUND)
+        expect_in(self.synod('apply', bound, on=2), 'stays on one machine (agent 10.0.0.2): b has a bind mount')
+        wait_for('its containers', lambda: self.machines_of('bound_') == [2, 2, 2])
+        self.synod('down', '-f', bound)
+
+    def a_project_without_local_files_spans_machines_and_finds_its_volume_again(self) -> None:
+        laptop = self.write('laptop', LAPTOP)
+        for runs in ['run'], ['run', 'run']:
+            expect_in(self.synod('apply', laptop), 'the project laptop spans 3 machines', 'reader (a volume)')
+            wait_for('the shared volume', lambda runs=runs: runs == self.synod(
+                'exec', 'laptop/reader', '--', 'sh', '-c', 'cat /data/runs; true').split())
+            wait_for('several machines', lambda: len(set(self.machines_of('laptop_web'))) > 1)
+            expect('across machines', self.synod('exec', 'laptop/reader', '--', 'sh', '-c',
+                                                 'for n in 1 2 3; do wget -qO- web-$n; done').split(),
+                   ['web-1', 'web-2', 'web-3'])
+            said = self.synod('down', '-f', laptop, *(['-v'] if len(runs) == 2 else []))
+        expect_in(said, 'the volume laptop_data was removed')
+
+    def a_stack_spans_machines(self) -> str:
+        stack = self.write('shop', STACK)
+        expect_in(self.synod('apply', stack), 'the stack shop spans 3 machines', 'and on every other node')
+        wait_for('the global service', lambda: self.machines_of('shop_monitor') == [1, 2, 3])
+        for number in 1, 2, 3:
+            wait_for(f'the published port on machine {number}', lambda number=number: self.answers(number))
+            said = self.synod('exec', f'shop/monitor.{number}', '--', 'sh', '-c',
+                              'resolve tasks.monitor | wc -l; resolve shop_api 7777; echo; resolve api')
+            expect('names', [word[:4] for word in said.split()], ['3', 'data', '240.'])
+        return stack
+
+    def it_survives_the_loss_of_a_machine(self) -> None:
+        lost, = self.machines_of('shop_api')
+        others = sorted({1, 2, 3} - {lost})
+        self.machines.switch.unplug(lost)
+        began = time.monotonic()
+        try:
+            for number in others:
+                wait_for(f'the published port on machine {number}', lambda number=number: self.answers(number),
+                         timeout=150, interval=0.5)
+            print(f' compose: it answered again {time.monotonic() - began:.0f} s after the loss', flush=True)
+            expect('the machine of the API', self.machines_of('shop_api'), others[1:])
+            wait_for('both proxies', lambda: len([n for n in self.machines_of('shop_proxy') if n != lost]) == 2)
+        finally:
+            self.machines.switch.mend()
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    options = parser.parse_args()
+    os.environ['PATH'] += ':/usr/sbin:/sbin'
+    os.environ['MESOS_CONTAINER_OVERLAY'] = '10.128.0.0/9'
+    try:
+        if os.geteuid() != 0:
+            raise Unavailable('not root')
+        enter()
+    except Unavailable as error:
+        print(f'skipped: {error}')
+        return SKIPPED
+    machines = Machines(options.synod)
+    os.chmod(machines.directory, 0o755)
+    try:
+        first = machines.switch.address(1)
+        auth = re.findall(r'--auth (digest:super:\w+)', machines.join(1, '--first', first))[0]
+        for number in 2, 3:
+            machines.join(number, first, '--coordinator', '--auth', auth)
+        if why_not := why_no_images([f'{first}:5051']):
+            print(f'skipped: {why_not}')
+            return SKIPPED
+        story = Story(machines)
+        story.a_bind_mount_keeps_a_project_here()
+        story.a_project_without_local_files_spans_machines_and_finds_its_volume_again()
+        stack = story.a_stack_spans_machines()
+        story.it_survives_the_loss_of_a_machine()
+        story.synod('down', '-f', stack)
+        wait_for('the containers of the machine that was lost to end', lambda: not story.machines_of('shop_'),
+                 timeout=90, interval=0.5)
+    finally:
+        machines.end()
+    for number in 1, 2, 3:
+        expect(f'what is left on machine {number}', kernel_state(*machines.switch.on(number)), [])
+    shutil.rmtree(machines.directory)
+    return 0
+
+
+if __name__ == '__main__':
+    try:
+        sys.exit(main())
+    except Failed as failed:
+        sys.exit(f'compose_machines.py: {failed}')
