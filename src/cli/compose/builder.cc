@@ -58,10 +58,9 @@ std::string first_readable(const std::vector<std::string>& paths) {
 // buildah's own settings, where `FROM debian` means Docker Hub unless they say otherwise.
 std::string registries_conf() {
   auto environment = own_environment();
-  const std::string own =
-      first_readable({environment["CONTAINERS_REGISTRIES_CONF"],
-                      environment["HOME"] + "/.config/containers/registries.conf",
-                      "/etc/containers/registries.conf"});
+  std::string own = first_readable({environment["CONTAINERS_REGISTRIES_CONF"],
+                                    environment["HOME"] + "/.config/containers/registries.conf",
+                                    "/etc/containers/registries.conf"});
   for (const std::string_view line : text::split_trimmed(own, '\n')) {
     if (line.starts_with("unqualified-search-registries") || line.starts_with("[registries.")) {
       return own;

@@ -102,7 +102,7 @@ std::optional<names::dns::Answer> GroupNames::answer_as(
 
 std::optional<names::dns::Answer> GroupNames::answer(const std::string& source,
                                                      const names::dns::Question& question) const {
-  const names::dns::Answer not_yet{.code = names::dns::Code::failed};
+  names::dns::Answer not_yet{.code = names::dns::Code::failed};
   const bool is_short =
       question.name.find('.') == std::string::npos || question.name.starts_with("tasks.");
   if (is_short && directory_.is_known() && !directory_.covers(names::all_names) &&
