@@ -57,6 +57,7 @@ def kind_of(image: str) -> str:
 def stock(hub: Hub, services: list[Model]) -> None:
     made = StandIns(hub.directory)
     ports = {str(OWN_PORT), *(port['target'] for service in services for port in service.get('ports', []))}
+    ports |= set(re.findall(r':(\d{4})"', json.dumps([service.get('environment') for service in services])))
     other = image_of({**made.base, '/stand-in/index.html': 'stand-in', '/usr/bin/curl': made.script(CURL),
                       **dict.fromkeys(('/usr/bin/stand-in', '/usr/bin/python3'),
                                       made.script(STAND_IN % ' '.join(sorted(ports)))),
