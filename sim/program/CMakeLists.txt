@@ -107,8 +107,8 @@ if(SYNOD_TESTS)
     synod_sim_test(auth_hunt BOTH HUNT --kind auth --seeds 20)
     synod_sim_test(ensembles_hunt BOTH HUNT --kind ensembles --seeds 60)
     foreach(bug revoked_token_stays_valid open_request_outlives_credential
-        serves_before_rights_are_known restarts_without_gate releases_without_gate
-        deletes_before_release member_skips_flush)
+        serves_before_rights_are_known restarts_without_gate
+        deletes_before_release member_answers_before_flush)
       synod_sim_test(planted.${bug} BOTH HUNT --planted --bug ${bug})
     endforeach()
     # Six that break the first promises are looked for every time. The rarest shows in about one

@@ -136,9 +136,8 @@ constexpr NamedBug bug_table[] = {
      "serves_before_rights_are_known",
      "auth"},
     {{.ensemble_bug = EnsembleBug::restarts_without_gate}, "restarts_without_gate", "ensembles"},
-    {{.ensemble_bug = EnsembleBug::releases_without_gate}, "releases_without_gate", "ensembles"},
     {{.ensemble_bug = EnsembleBug::deletes_before_release}, "deletes_before_release", "ensembles"},
-    {{PlantedBug::skip_flush}, "member_skips_flush", "ensembles"},
+    {{PlantedBug::answer_before_flush}, "member_answers_before_flush", "ensembles"},
 };
 
 }  // namespace

@@ -242,6 +242,7 @@ TEST(Decide, the_votes_move_only_when_all_their_new_holders_are_healthy) {
   cluster.ensemble.adoption = releasing;
   cluster.view.members[2].report.reset();
   EXPECT_EQ(cluster.settle().message, "its release waits for coordinator h2");
+  EXPECT_TRUE(decide(cluster.ensemble, cluster.view, PlantedBug::releases_without_gate).store);
   cluster.view.members[2].report = healthy;
   EXPECT_EQ(cluster.settle().reconfigure, (std::set<MemberId>{1, 2, 3}));
   EXPECT_EQ(cluster.ensemble.members.size(), 3U);
