@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Applies examples/hadoop/hadoop.yaml as it is, but for its image, which is made of this machine's Java, and the place of
-the jars. While the word count runs, every leader is killed."""
+"""Applies examples/hadoop/hadoop.yaml as it is, but for its image, which is made of this machine's Java, and
+the place of the jars. While the word count runs, every leader is killed."""
+import functools
 import glob
 import json
 import os
@@ -39,7 +40,7 @@ def java_image(directory: str) -> str:
 
 
 def deny_other_names() -> None:
-    """The name server of the test's network. Without one each of Hadoop's reverse lookups would wait for its timeout."""
+    """The test network's name server. Without one, each of Hadoop's reverse lookups would wait for its timeout."""
     with socket.socket(type=socket.SOCK_DGRAM) as server:
         server.bind(('127.0.0.1', 53))
         while True:
@@ -65,6 +66,10 @@ class Hadoop:
             if found := get(f'http://{scheduler}/v2/apps/hadoop/{app}/tasks'):
                 return {task['id']: f'http://127.0.0.1:{task["ports"][-1]}' for task in found['tasks'] if task['ports']}
         return {}
+
+    def both_answer(self, app: str) -> bool:
+        answers = [get(f'{web}/jmx?qry=java.lang:type=Threading') for web in self.web_addresses(app).values()]
+        return len(answers) == 2 and all(answers)
 
     def active_name_node(self) -> str | None:
         for task, web in self.web_addresses('namenode').items():
@@ -127,7 +132,8 @@ def count_words(cluster: Cluster, apply: subprocess.Popen[bytes]) -> None:
     if successor == manager or hadoop.active_name_node() in (None, name_node) or outcome != [(job, 'SUCCEEDED')]:
         raise Failed(f'after the failover {successor} knows {outcome}')
     print(f'   the words are counted {time.monotonic() - killed:.0f} s after all leaders were killed')
-    wait_for('a healthy cluster', lambda: cluster.status()['health']['ok'], timeout=120, interval=1)
+    for app in ('namenode', 'resourcemanager'):
+        wait_for(f'both instances of {app}', functools.partial(hadoop.both_answer, app), timeout=120, interval=1)
 
 
 def main() -> int:

@@ -86,7 +86,7 @@ class Ensembles:
     def __init__(self, cluster):
         self.c = cluster
         self.writer = None
-        self.has_lost_agent = False
+        self.gone_agent = None  # keeps its member's data
         self.file = os.path.join(cluster.directory, 'zk.yaml')
 
     def show(self):
@@ -251,7 +251,8 @@ class Ensembles:
         self.healthy('its vote', lambda now: self.pid(member) != pid and serves(member))
 
     def a_gone_machine_is_replaced_at_once(self):
-        old, self.has_lost_agent = self.healthy()[0], True
+        old = self.healthy()[0]
+        self.gone_agent = old['agent']
         with frozen(self.pid(old), self.servers('agent')[old['agent']]):
             self.c.run('drain', '--gone', old['agent'], timeout=120)
             self.healthy('its replacement', lambda now: old['id'] not in [one['id'] for one in now])
@@ -311,10 +312,10 @@ class Ensembles:
         self.writer.finish()
         expect('without --wipe', '--wipe' in self.c.run('ensemble', 'delete', NAME, check=False).stderr, True)
         members = self.show()['members']
-        self.c.run('ensemble', 'delete', '--wipe', *['--force'] * self.has_lost_agent, NAME)
+        self.c.run('ensemble', 'delete', '--wipe', *['--force'] * bool(self.gone_agent), NAME)
         expect('members that serve', [one for one in members if serves(one)], [])
-        wait_for('its data and tasks to go', lambda: not glob.glob(f'{self.c.directory}/a?/members/*')
-                 and 'member-' not in self.c.run('ps').stdout)
+        wait_for('its data and tasks to go', lambda: 'member-' not in self.c.run('ps').stdout and all(
+            f'/{self.gone_agent}/' in path for path in glob.glob(f'{self.c.directory}/a?/members/*')))
 
 
 def main():

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""The three machines of three_machines.py and a spare one, with the cluster's state on an adopted ensemble. Each is lost
-in turn, two are cut off, the power fails everywhere, one is lost for good, and the state moves back.
+"""The three machines of three_machines.py and a spare one, with the cluster's state on an adopted ensemble. Each is
+lost in turn, two are cut off, the power fails everywhere, one is lost for good, and the state moves back.
 
     three_machines_adopted.py --synod build/synod [--secured] [the other flags of three_machines.py]
 
