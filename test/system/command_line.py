@@ -69,10 +69,11 @@ def status_says_that_snapshots_need_a_super_user(cluster):
     path = os.path.join(cluster.directory, 'c1', 'zoo.cfg')
     with open(path, encoding='utf-8') as file:
         before = file.read()
+    without = ''.join(line for line in before.splitlines(True) if 'superDigest' not in line)
     for more, is_named in (('admin.serverPort=1\n', True),
                            ('admin.serverPort=1\nadmin.snapshot.enabled=false\n', False), ('', False)):
         with open(path, 'w', encoding='utf-8') as file:
-            file.write(before + more)
+            file.write(without + more if more else before)
         out = cluster.run('status').stdout
         require(f'status with {more!r}', ('superDigest' in out) == is_named, out)
 
