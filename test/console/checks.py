@@ -370,6 +370,8 @@ class Checks:
         status_checks.a_crash_loop_is_named(self)
         status_checks.a_failed_run_leads_to_its_job(self)
         status_checks.a_rollout_fails(self)
+        status_checks.an_ensemble_shows_its_members(self)
+        status_checks.a_global_app_cannot_be_scaled(self)
 
     def all(self):
         """What takes a minute goes on while others are looked at."""

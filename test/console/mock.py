@@ -252,6 +252,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
                     for t in rows['tasks'].values()
                 ]
             }
+        if path == '/synod/v1/ensembles':
+            return 200, {'ensembles': []}
         if path.endswith('/files/browse'):
             return 200, [
                 {'path': '/sandbox/stdout', 'size': 41_000, 'mtime': time.time(), 'mode': '-rw-r--r--', 'nlink': 1}

@@ -56,3 +56,21 @@ def a_failed_run_leads_to_its_job(checks):
     shows(page, 'navigation', '^Breadcrumb$', 'Jobs / audit')
     require('it is not retried like an app', not page.all('button', '^Retry now$'))
     checks.ask('DELETE', '/v1/jobs/audit?stopCurrentJobRuns=true')
+
+
+def an_ensemble_shows_its_members(checks):
+    page = checks.page
+    checks.cluster.run('ensemble', 'create', 'zk', '--members', '1', '--cpus', '0.01')
+    go(page, '#/coordination')
+    shows(page, 'region', '^Ensemble zk$', 'Healthy')
+    shows(page, 'table', '^Members of zk$', 'member-1 leader')
+    checks.cluster.run('ensemble', 'delete', 'zk', '--wipe')
+    wait_for('it to go', lambda: not page.all('region', '^Ensemble zk$'))
+
+
+def a_global_app_cannot_be_scaled(checks):
+    checks.ask('PUT', '/v2/apps/daemon', {'cmd': 'exec sleep 1000', 'cpus': 0.01, 'mem': 16, 'mode': 'global'})
+    go(checks.page, '#/apps/daemon')
+    checks.page.find('button', '^Restart$', 60)
+    require('no button to scale it', not checks.page.all('button', '^Scale$'))
+    checks.ask('DELETE', '/v2/apps/daemon?force=true')

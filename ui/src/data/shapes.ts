@@ -135,6 +135,7 @@ export interface App {
   mem: number;
   disk: number;
   ports: number;
+  global?: boolean; // one instance on each matching node
   removed: boolean;
   changing: boolean;
   deployment: string;

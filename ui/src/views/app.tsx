@@ -236,13 +236,15 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
         text="Edit its fields or its JSON, with a preview of the effects"
         href={to.change(app.name)}
       />
-      <Act
-        label="Scale"
-        right="change_apps"
-        at={placeOfApp(app.name)}
-        text={`Change the number of instances (now ${app.instances})`}
-        question={() => scaling(app, store.rows.agents.values())}
-      />
+      {!app.global && (
+        <Act
+          label="Scale"
+          right="change_apps"
+          at={placeOfApp(app.name)}
+          text={`Change the number of instances (now ${app.instances})`}
+          question={() => scaling(app, store.rows.agents.values())}
+        />
+      )}
       {app.instances > 0 ? (
         <Fragment>
           <Act

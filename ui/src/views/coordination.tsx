@@ -7,6 +7,7 @@ import { useAsked } from '../parts/page';
 import { plain, Table } from '../parts/table';
 import { to } from '../route';
 import { bytes, capital, fully, plural, stop, when } from '../words';
+import { Ensembles } from './ensembles';
 import { Tree } from './tree';
 import { creatingBelow, deleting, editing, join, pathOfZnode, Znode } from './znodes';
 
@@ -219,6 +220,7 @@ export function Coordination({ store, path }: { store: Store; path: string }) {
       </div>
       <div class="stack">
         {servers.length > 0 && <Servers servers={servers} />}
+        <Ensembles />
         <div class="sheet znodes">
           <Tree path={path} stamp={stamp} />
           <Detail key={path} path={path} stamp={stamp} now={store.now()} />
