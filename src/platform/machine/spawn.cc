@@ -562,6 +562,35 @@ pid_t fork_child_by_clone(Plan& plan, std::uint64_t namespaces, int& pidfd) {
       ::syscall(SYS_clone, namespaces | CLONE_PIDFD | SIGCHLD, nullptr, &pidfd, nullptr, nullptr));
 }
 
+#if defined(__x86_64__) && !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+// As vfork: no page tables are copied, and no page faults afterwards. The C library has no wrapper
+// of clone3, and the child, on a stack of its own, cannot return from syscall().
+pid_t clone_sharing_memory(clone_args arguments, Plan& plan) {
+  alignas(16) char stack[64 << 10];
+  arguments.flags |= CLONE_VM | CLONE_VFORK;
+  arguments.stack = reinterpret_cast<std::uintptr_t>(stack);
+  arguments.stack_size = sizeof(stack);
+  long result = SYS_clone3;
+  asm volatile(
+      "syscall; test %%rax, %%rax; jnz 1f\n"
+      "xor %%ebp, %%ebp; mov %[plan], %%rdi; call *%[main]\n"
+      "1:"
+      : "+a"(result)
+      : "D"(&arguments), "S"(sizeof(arguments)), [plan] "d"(&plan), [main] "b"(&child_main)
+      : "rcx", "r11", "cc", "memory");
+  return result < 0 ? -1 : static_cast<pid_t>(result);
+}
+#else
+pid_t clone_sharing_memory(const clone_args& /*arguments*/, Plan& /*plan*/) { return -1; }
+#endif
+
+// Not one that waits for us before its exec. Nor one that another user could trace, or that a
+// filter could kill with a core dump: it would have our memory.
+bool may_share_memory(const Plan& plan, std::uint64_t namespaces) {
+  return !plan.barrier && !plan.switch_user && namespaces == 0 && !plan.mounts.is_open() &&
+         plan.seccomp.len == 0;
+}
+
 // fork with a pidfd and namespaces. Signals are blocked until the child has reset its handlers.
 pid_t fork_child(Plan& plan, std::uint64_t namespaces, int& pidfd) {
   clone_args arguments{};
@@ -571,6 +600,11 @@ pid_t fork_child(Plan& plan, std::uint64_t namespaces, int& pidfd) {
   if (plan.birthplace.is_open()) {
     arguments.flags |= CLONE_INTO_CGROUP;
     arguments.cgroup = static_cast<std::uint64_t>(plan.birthplace.get());
+  }
+  if (may_share_memory(plan, namespaces)) {
+    if (const pid_t pid = clone_sharing_memory(arguments, plan); pid > 0) {
+      return pid;
+    }
   }
   const auto pid = static_cast<pid_t>(::syscall(SYS_clone3, &arguments, sizeof(arguments)));
   // Refused by filters that cannot look into its arguments, as Docker's, and by those older than

@@ -10,6 +10,7 @@
 //   release: write one byte ---------------> exec; end of file there: the parent is gone, exit
 //   exec failed: a report; exec done: end of file
 //
+// Where that is safe, the child shares our memory until its exec, as after vfork.
 // A program of ours with barrier_at is executed at once and reads the barrier itself.
 //
 // Source   clone(2), execve(2), credentials(7), close_range(2).
