@@ -13,6 +13,10 @@ void add(ports::Usage& total, const ports::Usage& part) {
 
 }  // namespace
 
+Duration usage_interval(std::size_t executors) {
+  return Duration::millis(20) * static_cast<std::int64_t>(executors);
+}
+
 Measured measure(const ports::Host& host, ports::Processes& processes, const ToMeasure& what) {
   Measured result;
   if (auto usage = host.usage(); usage.ok()) {
@@ -22,6 +26,12 @@ Measured measure(const ports::Host& host, ports::Processes& processes, const ToM
     result.disk = *space;
   }
   for (const ToMeasure::OfExecutor& executor : what.executors) {
+    if (!executor.cgroup.empty()) {
+      if (const auto usage = host.usage_of_cgroup(executor.cgroup); usage.ok()) {
+        result.executors[executor.key] = *usage;
+        continue;
+      }
+    }
     ports::Usage total;
     bool any = false;
     // A command leads a session of its own: its usage is not in its executor's.

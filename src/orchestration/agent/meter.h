@@ -19,6 +19,7 @@ struct ToMeasure {
     core::ExecutorKey key;
     ports::ProcessId process;
     std::vector<std::int64_t> commands;  // pids of its tasks' commands
+    std::string cgroup;                  // its directory; "": none
   };
   std::string work_dir;
   std::vector<OfExecutor> executors;
@@ -29,12 +30,16 @@ struct Measured {
   std::optional<ports::MachineUsage> machine;
   std::optional<ports::Space> disk;
   std::map<core::ExecutorKey, ports::Usage> executors;
-  bool leaving = false;  // whoever may write to work_dir wants this machine empty
+  WallTime executors_at;  // these may be kept from an earlier time
+  bool leaving = false;   // whoever may write to work_dir wants this machine empty
 };
 
 // In work_dir: while it is there the agent takes no new tasks. `synod leave` makes it, for whom no
 // master need answer: without certificates they hear operators of their own machine alone.
 inline constexpr char leaving_file[] = "leaving";
+
+// Each executor adds to it, so that measuring costs about the same however many there are.
+Duration usage_interval(std::size_t executors);
 
 // What cannot be read is left out: a process may end at any time.
 Measured measure(const ports::Host& host, ports::Processes& processes, const ToMeasure& what);

@@ -141,7 +141,7 @@ class Node {
   std::string progress_of(const core::Task& task) const;
   void measure_later();
   void measure_now();
-  void measured(const Measured& result);
+  void measured(Measured result);
   void set_pressure();
   void on_executor_message(const core::ExecutorKey& key, const std::string& data);
 
@@ -192,6 +192,7 @@ class Node {
   bool measuring_ = false;
   Measured last_;
   Measured before_;  // the one before: rates need two
+  Instant usage_at_;
   Instant reported_at_;
   std::string why_disk_low_;
   bool masters_only_ = false;

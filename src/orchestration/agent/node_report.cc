@@ -142,12 +142,20 @@ void Node::measure_later() {
 void Node::measure_now() {
   auto what = std::make_shared<ToMeasure>();
   what->work_dir = options_.work_dir;
+  const bool is_usage_due =
+      ports_.lane.now() - usage_at_ >= usage_interval(core_->executors().size());
+  usage_at_ = is_usage_due ? ports_.lane.now() : usage_at_;
   for (const auto& [key, executor] : core_->executors()) {
-    if (!executor.process) {
+    if (!is_usage_due || !executor.process) {
       continue;
     }
-    ToMeasure::OfExecutor one{
-        key, ports::ProcessId{executor.process->pid, executor.process->start_time}, {}};
+    const auto cgroups = containerizer::plan_destruction(
+        launcher_->options().cgroups,
+        cgroup_name(sandbox_key(core_->agent_id(), executor.spec, executor.container)));
+    ToMeasure::OfExecutor one{key,
+                              ports::ProcessId{executor.process->pid, executor.process->start_time},
+                              {},
+                              cgroups.directories.empty() ? "" : cgroups.directories.front()};
     for (const core::TaskKey& name : executor.tasks) {
       const core::Task& task = core_->tasks().at(name);
       if (task.process != 0 && !is_terminal(task.state)) {
@@ -156,7 +164,14 @@ void Node::measure_now() {
     }
     what->executors.push_back(std::move(one));
   }
-  auto back = scope_.wrap([this](const Measured& result) { measured(result); });
+  auto back = scope_.wrap([this, is_usage_due](Measured result) {
+    result.executors_at = is_usage_due ? ports_.lane.wall() : last_.executors_at;
+    if (!is_usage_due) {
+      result.executors = std::move(last_.executors);
+    }
+    measured(std::move(result));
+    warden_->look(is_usage_due);
+  });
   ports::submit(
       ports_.lane, ports_.files_lane,
       [what, host = &ports_.host, processes = &ports_.processes, disk = &ports_.disk] {
@@ -167,9 +182,9 @@ void Node::measure_now() {
       back);
 }
 
-void Node::measured(const Measured& result) {
+void Node::measured(Measured result) {
   before_ = std::move(last_);
-  last_ = result;
+  last_ = std::move(result);
   last_.at = ports_.lane.now();
   if (last_.disk) {
     why_disk_low_ = why_full(*last_.disk, options_.disk_reserve_bytes);
@@ -177,7 +192,6 @@ void Node::measured(const Measured& result) {
     artifacts_->measure(!why_disk_low_.empty());
     sandboxes_->on_space(*last_.disk, !why_disk_low_.empty());
   }
-  warden_->look();
   load_watch_->look();
   set_pressure();
   if (core_->registered() && last_.at - reported_at_ >= options_.report_interval) {
@@ -246,7 +260,7 @@ void Node::send_usage() {
     told->mutable_framework_id()->set_value(key.framework);
     told->mutable_executor_id()->set_value(key.executor);
     auto* statistics = told->mutable_statistics();
-    statistics->set_timestamp(static_cast<double>(ports_.lane.wall().millis) / 1000.0);
+    statistics->set_timestamp(static_cast<double>(last_.executors_at.millis) / 1000.0);
     statistics->set_cpus_user_time_secs(in_seconds(of.cpu_user));
     statistics->set_cpus_system_time_secs(in_seconds(of.cpu_system));
     statistics->set_mem_rss_bytes(of.memory_bytes);

@@ -109,7 +109,7 @@ void OperatorApi::add_containers(const Fence& fence, bool nested, Response& resp
     }
     if (const auto it = node_.last_.executors.find(key); it != node_.last_.executors.end()) {
       auto* statistics = told->mutable_resource_statistics();
-      statistics->set_timestamp(static_cast<double>(node_.ports_.lane.wall().millis) / 1000.0);
+      statistics->set_timestamp(static_cast<double>(node_.last_.executors_at.millis) / 1000.0);
       statistics->set_cpus_user_time_secs(to_seconds(it->second.cpu_user));
       statistics->set_cpus_system_time_secs(to_seconds(it->second.cpu_system));
       statistics->set_mem_rss_bytes(it->second.memory_bytes);

@@ -21,11 +21,6 @@ namespace {
 // One walk through /proc serves all questions of this long: an agent asks for each of its tasks.
 constexpr Duration snapshot_age_max = Duration::millis(200);
 
-Duration of_ticks(std::uint64_t ticks) {
-  static const std::int64_t nanos_per_tick = 1'000'000'000 / ::sysconf(_SC_CLK_TCK);
-  return Duration::nanos(static_cast<std::int64_t>(ticks) * nanos_per_tick);
-}
-
 std::uint64_t meminfo_bytes(const char* name) {
   const auto text = read_kernel_file("/proc/meminfo");
   return text.ok() ? field_of(*text, name).value_or(0) * 1024 : 0;
@@ -103,11 +98,7 @@ class KernelHost final : public ports::Host {
     for (auto it = first; it != last; ++it) {
       const ProcessStat& process = processes_.at(it->second);
       if (belongs(process, id.pid)) {
-        usage.processes += 1;
-        usage.cpu_user = usage.cpu_user + of_ticks(process.user_ticks);
-        usage.cpu_system = usage.cpu_system + of_ticks(process.system_ticks);
-        usage.memory_bytes +=
-            process.resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+        add_usage(process, usage);
       }
     }
     return usage;
@@ -145,7 +136,7 @@ class KernelHost final : public ports::Host {
   // Precondition: mutex_ is held. A process younger than the snapshot forces a new one.
   void refresh(std::int64_t wanted) const {
     const Instant now = boot_now();
-    if (now - taken_ < snapshot_age_max && processes_.contains(wanted)) {
+    if (now - taken_ < snapshot_age_max && (processes_.contains(wanted) || !stat_of(wanted))) {
       return;
     }
     processes_.clear();

@@ -69,18 +69,17 @@ TEST(Cgroup, both_versions_of_the_files_are_read) {
         ports::write_file_atomically(machine.disk(), directory.path() + "/" + name, text).ok());
   };
   EXPECT_FALSE(cgroup_usage(directory.path()).ok());
-  put("cgroup.procs", "1\n2\n");
-  put("cpu.stat", "usage_usec 30\nuser_usec 20\nsystem_usec 10\n");
-  put("memory.current", "4096\n");
+  put("cgroup.procs", "");
+  ASSERT_TRUE(machine.disk().make_directories(directory.path() + "/container").ok());
+  put("container/cgroup.procs", std::to_string(::getpid()) + "\n99999999\n");  // the second is gone
   auto usage = cgroup_usage(directory.path());
   ASSERT_TRUE(usage.ok());
-  EXPECT_EQ(usage->processes, 2U);
-  EXPECT_EQ(usage->cpu_user, Duration::micros(20));
-  EXPECT_EQ(usage->memory_bytes, 4096U);
-  put("cpuacct.usage_user", "5\n");
-  put("cpuacct.usage_sys", "6\n");
+  EXPECT_EQ(usage->processes, 1U);
+  EXPECT_GT(usage->memory_bytes, 1U << 20);
+  put("cpu.stat", "usage_usec 30\nuser_usec 20\nsystem_usec 10\n");
   usage = cgroup_usage(directory.path());
-  EXPECT_EQ(usage->cpu_system, Duration::nanos(6));
+  EXPECT_EQ(usage->cpu_user, Duration::micros(20));
+  EXPECT_EQ(usage->cpu_system, Duration::micros(10));
 }
 
 TEST(HostFiles, facts_of_what_lies_below_a_directory_are_told_and_of_nothing_else) {

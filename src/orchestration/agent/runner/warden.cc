@@ -1,8 +1,10 @@
 #include "orchestration/agent/runner/warden.h"
 
 #include <charconv>
+#include <utility>
 
 #include "orchestration/agent/model/convert.h"
+#include "orchestration/agent/os/kernel_file.h"
 #include "orchestration/agent/os/sweep.h"
 #include "orchestration/agent/runner/limits.h"
 #include "platform/ports/submit.h"
@@ -27,16 +29,31 @@ Warden::Warden(const LauncherPorts& ports, const containerizer::Options& options
       own_(std::move(own)),
       report_(std::move(report)) {}
 
-void Warden::look() {
+void Warden::look_at_all() {
   std::vector<core::ContainerId> containers;
   for (const auto& [key, executor] : core_.executors()) {
     if (executor.process && !executor.termination) {
       containers.push_back(executor.container);
     }
   }
-  if (!looking_ && !containers.empty() && has_groups()) {
+  look_at_groups(containers, [this] { looking_ = false; });
+}
+
+void Warden::look(bool at_all) {
+  if (!looking_ && !core_.executors().empty() && has_groups()) {
     looking_ = true;
-    look_at_groups(containers, [this] { looking_ = false; });
+    ports::submit(
+        ports_.lane, ports_.journal_lane,
+        [disk = &ports_.disk] {
+          return containerizer::parse_oom_kills(
+              read_kernel_file(*disk, "/proc/vmstat").value_or(""));
+        },
+        scope_.wrap([this, at_all](std::uint64_t kills) {
+          looking_ = std::exchange(oom_kills_, kills) != kills || at_all;
+          if (looking_) {
+            look_at_all();
+          }
+        }));
   }
   const bool due = ports_.lane.now() - counted_at_ >= own_.disk_interval;
   if (own_.enforce_disk && due && count_ == nullptr) {

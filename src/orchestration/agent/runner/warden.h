@@ -36,8 +36,8 @@ class Warden {
   Warden(const LauncherPorts& ports, const containerizer::Options& options, const core::Core& core,
          WardenOptions own, Report report);
 
-  // As often as usage is measured.
-  void look();
+  // Every second. Unless `at_all`, containers are looked at only after an OOM kill on the machine.
+  void look(bool at_all);
   // Looks at one container first: a task that says that it was killed does not know why.
   void look_before(const core::ContainerId& container, std::function<void()> then);
   // The container's limits have changed with its tasks.
@@ -53,6 +53,7 @@ class Warden {
     std::uint64_t bytes = 0;
   };
 
+  void look_at_all();
   void look_at_groups(const std::vector<core::ContainerId>& containers, std::function<void()> then);
   bool has_groups() const { return options_.cgroups.version != containerizer::CgroupVersion::none; }
   void count_disk();
@@ -64,6 +65,7 @@ class Warden {
   WardenOptions own_;
   Report report_;
   bool looking_ = false;
+  std::uint64_t oom_kills_ = 0;  // of the machine
   Instant counted_at_;
   std::unique_ptr<Program> count_;
   std::map<core::ContainerId, std::uint64_t> disk_used_;

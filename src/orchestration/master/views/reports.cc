@@ -25,6 +25,8 @@ UsedBy used_by(const mesos::v1::ResourceStatistics& now, const UsedBy* before) {
   }
   if (out.at_seconds > before->at_seconds) {
     out.cpus = (out.cpu_seconds - before->cpu_seconds) / (out.at_seconds - before->at_seconds);
+  } else {
+    out.cpus = before->cpus;  // a crowded agent repeats its last measurement
   }
   out.lately = before->lately;
   const auto at_ms = static_cast<std::int64_t>(out.at_seconds * 1000);

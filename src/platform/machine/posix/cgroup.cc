@@ -1,8 +1,12 @@
 #include "platform/machine/posix/cgroup.h"
 
+#include <dirent.h>
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <charconv>
 #include <functional>
+#include <memory>
 #include <sstream>
 #include <vector>
 
@@ -34,8 +38,16 @@ bool has_word(const std::string& list, const std::string& word) {
 
 // Version 1: the mount of that controller. Version 2: controller "".
 std::optional<Mount> mount_of(const std::string& controller) {
-  const auto text = read_kernel_file("/proc/self/mountinfo");
-  std::istringstream lines(text.ok() ? *text : "");
+  // Once: each container adds lines, and usage is asked for every second.
+  static const std::string mounts = [] {
+    std::string kept;
+    std::istringstream all(read_kernel_file("/proc/self/mountinfo").value_or(""));
+    for (std::string one; std::getline(all, one);) {
+      kept += one.find(" - cgroup") == std::string::npos ? "" : one + "\n";
+    }
+    return kept;
+  }();
+  std::istringstream lines(mounts);
   std::string line;
   while (std::getline(lines, line)) {
     const std::size_t dash = line.find(" - ");
@@ -129,6 +141,28 @@ void keep_least(std::optional<T>& least, std::optional<T> candidate) {
   }
 }
 
+Status add_processes_below(const std::string& path, int depth, ports::Usage& usage) {
+  constexpr int depth_max = 8;
+  SYNOD_TRY_ASSIGN(const std::string listed, read_kernel_file(path + "/cgroup.procs"));
+  for (const std::string_view pid : text::split_trimmed(listed, '\n')) {
+    const auto line = read_kernel_file("/proc/" + std::string(pid) + "/stat");
+    if (const auto process = line.ok() && !pid.empty() ? parse_process_stat(*line) : std::nullopt) {
+      add_usage(*process, usage);
+    }
+  }
+  struct stat status {};
+  if (depth == depth_max || ::stat(path.c_str(), &status) != 0 || status.st_nlink == 2) {
+    return {};  // two links: no directory in it
+  }
+  const std::unique_ptr<DIR, int (*)(DIR*)> directory(::opendir(path.c_str()), &::closedir);
+  while (const dirent* entry = directory ? ::readdir(directory.get()) : nullptr) {
+    if (entry->d_type == DT_DIR && entry->d_name[0] != '.') {
+      static_cast<void>(add_processes_below(path + "/" + entry->d_name, depth + 1, usage));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::vector<std::string> cgroups_of(std::int64_t pid) {
@@ -202,25 +236,14 @@ std::optional<CgroupMemory> cgroup_memory() {
 }
 
 Result<ports::Usage> cgroup_usage(const std::string& path) {
-  SYNOD_TRY_ASSIGN(const std::string processes, read_kernel_file(path + "/cgroup.procs"));
   ports::Usage usage;
-  usage.processes =
-      static_cast<std::uint64_t>(std::count(processes.begin(), processes.end(), '\n'));
-  if (const auto stat = read_kernel_file(path + "/cpu.stat"); stat.ok()) {
-    const auto user = field_of(*stat, "user_usec").value_or(0);
+  SYNOD_TRY(add_processes_below(path, 0, usage));
+  // Version 2 also counts processes that have ended.
+  const auto stat = read_kernel_file(path + "/cpu.stat");
+  if (const auto user = stat.ok() ? field_of(*stat, "user_usec") : std::nullopt) {
     const auto system = field_of(*stat, "system_usec").value_or(0);
-    usage.cpu_user = Duration::micros(static_cast<std::int64_t>(user));
+    usage.cpu_user = Duration::micros(static_cast<std::int64_t>(*user));
     usage.cpu_system = Duration::micros(static_cast<std::int64_t>(system));
-  }
-  if (const auto user = number_in(path + "/cpuacct.usage_user")) {
-    usage.cpu_user = Duration::nanos(static_cast<std::int64_t>(*user));
-    usage.cpu_system = Duration::nanos(
-        static_cast<std::int64_t>(number_in(path + "/cpuacct.usage_sys").value_or(0)));
-  }
-  if (const auto current = number_in(path + "/memory.current")) {
-    usage.memory_bytes = *current;
-  } else if (const auto version1 = number_in(path + "/memory.usage_in_bytes")) {
-    usage.memory_bytes = *version1;
   }
   return usage;
 }

@@ -24,7 +24,7 @@ struct CgroupMemory {
 // The tightest memory limit above this process; none if unlimited.
 std::optional<CgroupMemory> cgroup_memory();
 
-// Of a directory of either version; what its controllers do not count stays 0.
+// Of the processes in a directory of either version, and below it.
 Result<ports::Usage> cgroup_usage(const std::string& path);
 
 // Of a process, the directory of its group in each hierarchy that is mounted here.

@@ -4,10 +4,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <memory>
-#include <sstream>
 
 #include "platform/machine/posix/descriptor.h"
 
@@ -41,29 +42,42 @@ std::optional<ProcessStat> parse_process_stat(const std::string& line) {
   if (close == std::string::npos || error != std::errc()) {
     return std::nullopt;
   }
-  std::istringstream fields(line.substr(close + 1));
-  std::string skipped;
-  const auto skip = [&](int count) {
-    for (int i = 0; i < count; ++i) {
-      fields >> skipped;
-    }
-  };
   // Fields 3 to 24, by their numbers in proc(5).
-  fields >> stat.state >> stat.parent;
-  skip(1);
-  fields >> stat.session;
-  skip(7);
-  fields >> stat.user_ticks >> stat.system_ticks;
-  skip(6);
-  fields >> stat.start_time;
-  skip(1);
-  fields >> stat.resident_pages;
-  return fields ? std::optional(stat) : std::nullopt;
+  std::array<std::string_view, 25> fields;
+  std::string_view rest = std::string_view(line).substr(std::min(close + 2, line.size()));
+  for (std::size_t number = 3; number < fields.size(); ++number) {
+    fields[number] = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(std::min(fields[number].size() + 1, rest.size()));
+  }
+  const auto take = [&fields](std::size_t number, auto& value) {
+    const std::string_view field = fields[number];
+    return std::from_chars(field.data(), field.data() + field.size(), value).ec == std::errc();
+  };
+  if (fields[3].empty() || !take(4, stat.parent) || !take(6, stat.session) ||
+      !take(14, stat.user_ticks) || !take(15, stat.system_ticks) || !take(22, stat.start_time) ||
+      !take(24, stat.resident_pages)) {
+    return std::nullopt;
+  }
+  stat.state = fields[3].front();
+  return stat;
 }
 
 std::optional<ProcessStat> stat_of(std::int64_t pid) {
   const auto text = read_kernel_file("/proc/" + std::to_string(pid) + "/stat");
   return text.ok() ? parse_process_stat(*text) : std::nullopt;
+}
+
+void add_usage(const ProcessStat& process, ports::Usage& usage) {
+  usage.processes += 1;
+  usage.cpu_user = usage.cpu_user + of_ticks(process.user_ticks);
+  usage.cpu_system = usage.cpu_system + of_ticks(process.system_ticks);
+  usage.memory_bytes +=
+      process.resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+Duration of_ticks(std::uint64_t ticks) {
+  static const std::int64_t nanos_per_tick = 1'000'000'000 / ::sysconf(_SC_CLK_TCK);
+  return Duration::nanos(static_cast<std::int64_t>(ticks) * nanos_per_tick);
 }
 
 std::vector<std::int64_t> all_pids() {

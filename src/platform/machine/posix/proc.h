@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "platform/base/result.h"
+#include "platform/ports/host.h"
 #include "platform/ports/processes.h"
 
 namespace synod::machine {
@@ -31,6 +32,8 @@ struct ProcessStat {
 std::optional<ProcessStat> parse_process_stat(const std::string& line);
 std::optional<ProcessStat> stat_of(std::int64_t pid);
 // Every process of the pid namespace.
+void add_usage(const ProcessStat& process, ports::Usage& usage);
+Duration of_ticks(std::uint64_t ticks);
 std::vector<std::int64_t> all_pids();
 // Strings ended by zero bytes, as in cmdline and environ.
 std::vector<std::string> split_zero_ended(const std::string& text);
