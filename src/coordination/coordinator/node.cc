@@ -17,7 +17,8 @@
 namespace synod::coordinator {
 namespace {
 
-constexpr std::int64_t heartbeats_per_timeout = 10;
+constexpr std::int64_t heartbeats_per_timeout = 5;
+constexpr std::int64_t heartbeats_per_timeout_with_leases = 10;  // they renew them
 constexpr Duration own_name_patience = Duration::seconds(60);
 // A snapshot from a peer is loaded beside the old state, and queues and the log want memory, too.
 constexpr std::uint64_t state_part_of_memory = 4;
@@ -33,7 +34,9 @@ EngineOptions engine_options(const ZooConfig& config) {
   options.self = config.my_id.value_or(NodeId(1));
   options.tick = Duration::millis(config.tick_ms);
   options.election_timeout = Duration::millis(config.election_timeout_ms());
-  options.heartbeat_interval = options.election_timeout / heartbeats_per_timeout;
+  options.heartbeat_interval =
+      options.election_timeout /
+      (config.lease_ms == 0 ? heartbeats_per_timeout : heartbeats_per_timeout_with_leases);
   options.lease = Duration::millis(config.lease_ms);
   options.snapshots.every = std::max<std::uint64_t>(config.snapshot_count, 1);
   options.snapshots.every_bytes =

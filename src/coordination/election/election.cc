@@ -5,6 +5,7 @@
 #include "coordination/election/contest.h"
 #include "coordination/election/detector.h"
 #include "platform/ports/entropy.h"
+#include "platform/ports/period.h"
 
 namespace synod::election {
 namespace {
@@ -368,21 +369,22 @@ void Election::Contest::write_epoch(const std::optional<EpochRecord>& before,
                       : zkclient::create_part(options_.epoch_path, encode(record),
                                               CreateMode::persistent, acl_for(options_.connect)));
   busy_ = true;
-  client_->multi(std::move(parts),
-                 [this, record](zkclient::Answer<std::vector<zkwire::MultiResult>> written) {
-                   busy_ = false;
-                   if (written.ok()) {
-                     on_raised(record);
-                     return;
-                   }
-                   const zkclient::Failure failure = written.error();
-                   if (failure.code == Code::no_node && failure.part == 0) {
-                     lose("our candidate " + own_path_ + " is gone");
-                     return;
-                   }
-                   paths_made_ = failure.code != Code::no_node;
-                   retry("raise the epoch", failure);
-                 });
+  client_->multi(std::move(parts), [this, record, asked = lane_.now()](
+                                       zkclient::Answer<std::vector<zkwire::MultiResult>> written) {
+    busy_ = false;
+    if (written.ok()) {
+      confirmed_at_ = std::max(confirmed_at_, asked);  // it checked our candidate
+      on_raised(record);
+      return;
+    }
+    const zkclient::Failure failure = written.error();
+    if (failure.code == Code::no_node && failure.part == 0) {
+      lose("our candidate " + own_path_ + " is gone");
+      return;
+    }
+    paths_made_ = failure.code != Code::no_node;
+    retry("raise the epoch", failure);
+  });
 }
 
 void Election::Contest::on_raised(const EpochRecord& record) {
@@ -456,7 +458,8 @@ void Election::Contest::tick() {
                         (now - ticked_at_).millis());
   }
   ticked_at_ = now;
-  lane_.after(std::max(timeout / 12, Duration::millis(5)), scope_.wrap([this] { tick(); }));
+  lane_.after(ports::until_next(lane_, std::max(timeout / 12, Duration::millis(5))),
+              scope_.wrap([this] { tick(); }));
   if (is_over()) {
     return;
   }
@@ -469,7 +472,9 @@ void Election::Contest::tick() {
   if (gives_way_ && own_path_.empty() && wants_to_stand()) {
     step();
   }
-  const auto due = std::max(confirmed_at_ + timeout / 6, must_confirm_after_);
+  // Only a leader acts on it. Each confirmation is a round among the coordinators.
+  const Duration between = leadership_ ? timeout / 6 : timeout * 2;
+  const auto due = std::max(confirmed_at_ + between, must_confirm_after_);
   if (now >= due) {
     confirm();
   }

@@ -4,6 +4,7 @@
 
 #include "platform/base/check.h"
 #include "platform/base/limits.h"
+#include "platform/ports/period.h"
 
 namespace synod::zkclient {
 namespace {
@@ -489,7 +490,7 @@ void Client::Session::tick() {
   const Duration period = std::max(timeout_ / 12, Duration::millis(5));
   const bool late = now - ticked_at_ > timeout_ / 6 + period;
   ticked_at_ = now;
-  lane_.after(period, scope_.wrap([this] { tick(); }));
+  lane_.after(ports::until_next(lane_, period), scope_.wrap([this] { tick(); }));
   if (!handshaken_) {
     return;
   }

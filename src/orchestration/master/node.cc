@@ -5,6 +5,7 @@
 #include "coordination/election/address.h"
 #include "orchestration/master/views/secrets_key_notice.h"
 #include "platform/ports/entropy.h"
+#include "platform/ports/period.h"
 
 namespace synod::master {
 
@@ -343,7 +344,8 @@ void Node::tick() {
     check_secrets_key();
   }
   ports_.controller.cancel(tick_);
-  tick_ = ports_.controller.after(timeout / 12, scope_.wrap([this] { tick(); }));
+  tick_ = ports_.controller.after(ports::until_next(ports_.controller, timeout / 12),
+                                  scope_.wrap([this] { tick(); }));
 }
 
 }  // namespace synod::master

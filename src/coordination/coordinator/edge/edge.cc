@@ -5,6 +5,7 @@
 
 #include "coordination/zkwire/frame.h"
 #include "platform/ports/entropy.h"
+#include "platform/ports/period.h"
 
 namespace synod::coordinator {
 namespace {
@@ -396,7 +397,7 @@ ClusterView Edge::view() {
 
 void Edge::tick() {
   const Instant now = lane_.now();
-  lane_.after(tick_period, scope_.wrap([this] { tick(); }));
+  lane_.after(ports::until_next(lane_, tick_period), scope_.wrap([this] { tick(); }));
   if (write_turns_.resume()) {
     resubmit();
   }

@@ -4,6 +4,7 @@
 
 #include "coordination/coordinator/engine/engine.h"
 #include "coordination/keyspace/store.h"
+#include "platform/ports/period.h"
 
 namespace synod::coordinator {
 namespace {
@@ -52,7 +53,7 @@ void Engine::admit_key_commands_for_leader(std::vector<Bytes>& commands) {
 void Engine::tick_keys() {
   const Instant now = lane_.now();
   const bool paused = now - std::exchange(keys_ticked_, now).value_or(now) > keys_pause_min;
-  lane_.after(keys_tick_interval, scope_.wrap([this] { tick_keys(); }));
+  lane_.after(ports::until_next(lane_, keys_tick_interval), scope_.wrap([this] { tick_keys(); }));
   const keyspace::Store* keys = shared_.state.keys();
   if (phase_ != Phase::running || keys == nullptr) {
     return;

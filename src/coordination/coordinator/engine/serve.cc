@@ -4,6 +4,7 @@
 
 #include "coordination/coordinator/engine/engine.h"
 #include "platform/base/limits.h"
+#include "platform/ports/period.h"
 
 namespace synod::coordinator {
 namespace {
@@ -303,8 +304,8 @@ Instant Engine::session_now() const {
 }
 
 void Engine::tick() {
-  const Duration interval = options_.tick / 4;
-  lane_.after(interval, scope_.wrap([this] { tick(); }));
+  const Duration interval = options_.tick / 5;
+  lane_.after(ports::until_next(lane_, interval), scope_.wrap([this] { tick(); }));
   compare_digests();
   snapshot_if_quiet();
   if (!keys_ticked_.has_value() && shared_.state.keys() != nullptr) {

@@ -10,6 +10,7 @@
 #include "coordination/etcdwire/gateway.h"
 #include "platform/access/rights.h"
 #include "platform/http/grpc.h"
+#include "platform/ports/period.h"
 
 namespace synod::coordinator::etcd {
 namespace {
@@ -273,7 +274,7 @@ class Service::Parts {
   // --- time
 
   void tick() {
-    lane().after(service_tick, scope_.wrap([this] { tick(); }));
+    lane().after(ports::until_next(lane(), service_tick), scope_.wrap([this] { tick(); }));
     const Instant now = lane().now();
     wake();
     context_.edge.tick();

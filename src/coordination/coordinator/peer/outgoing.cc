@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "platform/ports/entropy.h"
+#include "platform/ports/period.h"
 
 namespace synod::coordinator::peer {
 namespace {
@@ -243,7 +244,7 @@ void Links::Outgoing::drop(const std::string& why) {
 }
 
 void Links::Outgoing::ping() {
-  ping_timer_ = lane_.after(options_.ping_interval, scope_.wrap([this] {
+  ping_timer_ = lane_.after(ports::until_next(lane_, options_.ping_interval), scope_.wrap([this] {
     if (stream_ != nullptr && lane_.now() - heard_ > options_.silence_max) {
       drop("unresponsive for too long");
     } else if (up_) {
