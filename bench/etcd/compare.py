@@ -9,17 +9,20 @@ import argparse
 import concurrent.futures
 import json
 import os
+import pathlib
 import statistics
 import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 from typing import Any, Callable
 
 from kazoo.client import KazooClient
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(HERE, '../../test/system'))
+from cluster import Cluster, wait_for  # noqa: E402
 from etcd_servers import EtcdServers, Refused, eventually, prefix  # noqa: E402
 
 CLIENTS = 128
@@ -28,13 +31,15 @@ VALUE_BYTES = 256
 
 class RealEtcd(EtcdServers):
     """On the same ports; ZooKeeper's serve as its peer ports."""
+    peer_host = peer_bind = '127.0.0.1'
 
     def relaunch(self, i: int) -> None:
-        peers = [f'http://127.0.0.1:{port}' for port in self.zookeeper_ports]
+        peers = [f'http://{self.peer_host}:{port}' for port in self.zookeeper_ports]
         with open(f'{self.directory}/{i + 1}.log', 'ab') as log:
             self.processes[i] = subprocess.Popen(
                 [self.programs[i], f'--name=m{i}', f'--data-dir={self.data(i)}', f'--listen-client-urls={self.urls[i]}',
-                 f'--advertise-client-urls={self.urls[i]}', f'--listen-peer-urls={peers[i]}',
+                 f'--advertise-client-urls={self.urls[i]}',
+                 f'--listen-peer-urls=http://{self.peer_bind}:{self.zookeeper_ports[i]}',
                  f'--initial-advertise-peer-urls={peers[i]}',
                  '--initial-cluster=' + ','.join(f'm{n}={peer}' for n, peer in enumerate(peers))],
                 stdout=log, stderr=log)
@@ -60,6 +65,29 @@ def cpu_seconds(servers: EtcdServers) -> float:
 def resident_mib(servers: EtcdServers) -> int:
     with open(f'/proc/{servers.processes[0].pid}/statm') as f:
         return int(f.read().split()[1]) * os.sysconf('SC_PAGESIZE') >> 20
+
+
+def busy_loops(seconds: int) -> None:
+    loops = [subprocess.Popen(['timeout', str(seconds), 'sh', '-c', 'while :; do :; done']) for _ in range(os.cpu_count() or 1)]
+    for loop in loops:
+        loop.wait()
+
+
+def elections(cluster: Cluster) -> int:
+    """Of masters, schedulers and coordinators, so far."""
+    return sum(pathlib.Path(one['log']).read_text().count(' elected leader with ') for one in cluster.file()['processes'])
+
+
+def start_an_app(cluster: Cluster) -> float:
+    mark = pathlib.Path(tempfile.mkdtemp(dir=cluster.directory))
+    url = f'http://{cluster.addresses("services")[0]}/v2/apps/app{time.monotonic_ns()}'
+    app = {'cmd': f'rmdir {mark}; exec sleep 1000', 'cpus': 0.001, 'mem': 10, 'portDefinitions': []}
+    began = time.monotonic()
+    urllib.request.urlopen(urllib.request.Request(url, json.dumps(app).encode(), method='PUT'), timeout=30).close()
+    wait_for('the app', lambda: not mark.exists(), interval=0.002)
+    took = time.monotonic() - began
+    time.sleep(0.2)
+    return took
 
 
 class Bench:
@@ -110,6 +138,26 @@ class Bench:
         took.sort()
         print(f'| {what} | {took[len(took) // 2]:.1f} | {took[len(took) * 99 // 100]:.1f} | {took[-1]:.1f} |')
 
+    def masters_beside(self, synod: str) -> None:
+        """In the cluster of `synod up`, whose masters keep their state in the same log as the keys."""
+        print('\n| until a new app runs, ms | median | slowest | elections |\n| --- | --- | --- | --- |')
+        with Cluster(synod) as cluster:
+            ports = [int(one['etcd'].rpartition(':')[2]) for one in cluster.of_role('coordinator')]
+            loads: dict[str, Callable[[], Any]] = {
+                'alone': lambda: time.sleep(self.seconds),
+                'beside as many busy loops as cores': lambda: busy_loops(self.seconds),
+                f'beside {CLIENTS} writers of keys': lambda: self.load('put', ports, self.seconds, CLIENTS, VALUE_BYTES),
+                'beside 16 writers of 20 kB': lambda: self.load('put', ports, self.seconds, 16, 20_000, 20_000),
+                f'beside {CLIENTS} readers': lambda: self.load('get', ports, self.seconds, CLIENTS, VALUE_BYTES)}
+            for what, load in loads.items():
+                took, before = [], elections(cluster)
+                with concurrent.futures.ThreadPoolExecutor() as pool:
+                    running = pool.submit(load)
+                    while not running.done():
+                        took.append(start_an_app(cluster) * 1000)
+                    running.result()
+                print(f'| {what} | {statistics.median(took):.0f} | {max(took):.0f} | {elections(cluster) - before} |')
+
     def mixed(self, synod: str, megabytes: int) -> None:
         print("\n| a ZooKeeper client's write, ms | median | 99th percentile | slowest |\n| --- | --- | --- | --- |")
         with EtcdServers(synod, 3) as servers:
@@ -152,6 +200,7 @@ def main() -> None:
         for row in columns['Synod']:
             cells = (f'{column[row]:,.{1 if column[row] < 100 else 0}f}' for column in columns.values())
             print(f'| {row} | {" | ".join(cells)} |', flush=True)
+        bench.masters_beside(options.synod)
         bench.mixed(options.synod, options.megabytes)
 
 

@@ -174,7 +174,7 @@ func throughput(method string, request func(int64) []byte, servers []string, spa
 			pending, answered := map[uint32]time.Time{}, map[uint32]bool{}
 			var took []time.Duration
 			for {
-				for len(pending) < clientsPerConnection && time.Since(began) < span && sent.Load() < most {
+				for len(pending) < min(clients, clientsPerConnection) && time.Since(began) < span && sent.Load() < most {
 					pending[c.call(method, request(sent.Add(1)), endStream)] = time.Now()
 				}
 				if len(pending) == 0 {

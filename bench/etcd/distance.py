@@ -1,0 +1,120 @@
+#!/usr/bin/python3
+"""Writes of three servers that are far apart, beside ZooKeeper and etcd. Needs root, Go and a quiet machine.
+
+The servers know each other by the address of a mirror: a network namespace that sends each connection back. The way there
+leads through vde's wirefilter, which delays it. Clients connect directly.
+"""
+import argparse
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+from typing import Iterator
+
+from compare import HERE, VALUE_BYTES, Bench, RealEtcd
+
+sys.path.append(os.path.join(HERE, '../../test/system'))
+from etcd_servers import EtcdServers, eventually  # noqa: E402
+from namespaces import enter, run  # noqa: E402
+
+MIRROR = '10.1.0.2'
+CLIENTS = 1, 16, 128
+WIRE = f'''ip link set far netns mirror
+ip addr add 10.1.0.1/24 dev near; ip link set near up
+ip netns exec mirror sh -ec 'ip addr add {MIRROR}/24 dev far; ip link set far up
+  sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.far.send_redirects=0
+  nft "table ip mirror {{ chain in {{ type nat hook prerouting priority -100; meta l4proto tcp dnat to 10.1.0.1; }}
+    chain out {{ type nat hook postrouting priority 100; meta l4proto tcp masquerade; }}; }}"'
+'''
+
+
+@contextlib.contextmanager
+def wire(delay_ms: float) -> Iterator[float]:
+    """A message between servers crosses it twice. Yields the delay that was measured."""
+    run('ip', 'netns', 'add', 'mirror')
+    command = f'dpipe vde_plug tap://near = wirefilter -d {delay_ms / 2} = vde_plug tap://far'
+    with subprocess.Popen(command.split(), stderr=subprocess.DEVNULL, process_group=0) as process:
+        try:
+            eventually('the wire', lambda: len(re.findall(' (near|far):', run('ip', '-o', 'link'))) == 2)
+            run('sh', '-ec', WIRE)
+            yield float(re.findall(r'= [\d.]+/([\d.]+)/', run('ping', '-q', '-c', '50', '-i', '0.02', MIRROR))[0])
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+    eventually('its end', lambda: ' near:' not in run('ip', '-o', 'link'))
+    run('ip', 'netns', 'del', 'mirror')
+
+
+class FarSynod(EtcdServers):
+    def relaunch(self, i: int) -> None:
+        with open(self.config(i)) as file:
+            text = file.read().replace('=127.0.0.1:', f'={MIRROR}:')
+        with open(self.config(i), 'w') as file:
+            file.write(text + 'quorumListenOnAllIPs=true\nmaxClientCnxns=0\ninitLimit=20\nsyncLimit=10\n')
+        self.launch(i)
+
+    def launch(self, i: int) -> None:
+        super().relaunch(i)
+
+
+class FarZooKeeper(FarSynod):
+    def launch(self, i: int) -> None:
+        os.makedirs(self.data(i))
+        with open(f'{self.data(i)}/myid', 'w') as file:
+            file.write(f'{i + 1}\n')
+        self.processes[i] = subprocess.Popen(
+            ['java', '-Xmx1000m', '-Dzookeeper.admin.enableServer=false', '-cp', '/usr/share/java/zookeeper.jar',
+             'org.apache.zookeeper.server.quorum.QuorumPeerMain', self.config(i)],
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+
+class FarEtcd(RealEtcd):
+    peer_host = MIRROR
+    peer_bind = '10.1.0.1'
+
+
+def by_zookeeper(servers: EtcdServers, options: argparse.Namespace, warm: int) -> list[float]:
+    ports = ','.join(map(str, servers.zookeeper_ports))
+    return [json.loads(run(options.driver, f'--drive={ports}', f'--points={clients}x1', f'--seconds={options.seconds}',
+                           *(['--prepared', '--warm=1'] if i else [f'--warm={warm}'])))['rate']
+            for i, clients in enumerate(reversed(CLIENTS))][::-1]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument('--synod', default='build/synod')
+    parser.add_argument('--driver', default='build/bench/coordination_bench')
+    parser.add_argument('--etcd', help='the program, as for compare.py')
+    parser.add_argument('--alone', action='store_true', help='without ZooKeeper')
+    parser.add_argument('--seconds', type=int, default=3)
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory() as directory:
+        subprocess.run(['go', 'build', '-o', f'{directory}/load', f'{HERE}/load.go'], check=True)
+        bench = Bench(f'{directory}/load', options.seconds)
+        enter()
+        run('ip', 'link', 'set', 'lo', 'up')
+
+        def by_etcd(servers: EtcdServers) -> list[float]:
+            return [bench.load('put', servers.ports, options.seconds, clients, VALUE_BYTES)['per_second'] for clients in CLIENTS]
+        print(f'| delay, ms | writes a second | {" | ".join(f"{n} clients" for n in CLIENTS)} |\n|{" --- |" * (len(CLIENTS) + 2)}')
+        for delay in 0.5, 5:
+            with wire(delay) as measured:
+                rows = {}
+                with FarSynod(options.synod, 3) as servers:
+                    rows['Synod'] = by_zookeeper(servers, options, 1)
+                    rows["Synod, by etcd's API"] = by_etcd(servers)
+                if not options.alone:
+                    with FarZooKeeper('java', 3) as servers:
+                        rows['ZooKeeper'] = by_zookeeper(servers, options, 15)
+                if options.etcd:
+                    with FarEtcd(options.etcd, 3) as servers:
+                        rows['etcd'] = by_etcd(servers)
+            for name, rates in rows.items():
+                print(f'| {measured:.1f} | {name} | {" | ".join(f"{rate:,.0f}" for rate in rates)} |', flush=True)
+
+
+if __name__ == '__main__':
+    main()
