@@ -208,12 +208,17 @@ def check_upgrade(synod, old):
         servers.stop(2)
         servers.programs[2] = os.path.abspath(old)
         servers.relaunch(2)
-        assert servers.processes[2].wait(30) != 0
+        try:
+            assert servers.processes[2].wait(10) != 0
+        except subprocess.TimeoutExpired:  # 0.1.0 keeps running, and the others reject it
+            assert not servers.mode(2)
+            servers.stop(2)
         servers.gateway(0).put('a', 'c')
         servers.programs[2] = os.path.abspath(synod)
         servers.relaunch(2)
         servers.wait()
         assert servers.gateway(2).get('a') == 'c'
+        assert servers.gateway(2).get('a', revision=2) == 'b'
 
 
 def main():

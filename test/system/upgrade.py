@@ -432,6 +432,8 @@ def upgrade_from(name, program, options):
     # The first two releases know too little of apps and jobs for the scene of a whole cluster.
     knows_jobs = subprocess.run([program, 'job', '--help'], capture_output=True, check=False).returncode == 0
     codes = [play(Scene(program, new, options.seed)), upgrade_clusters(program, new) if knows_jobs else 0]
+    keys = os.path.join(ROOT, 'test/system/etcd_api.py')
+    codes.append(subprocess.run([sys.executable, '-B', keys, '--synod', new, '--old', program]).returncode)
     if subprocess.run([program, 'rights', '--help'], capture_output=True, check=False).returncode == 0:
         script = os.path.join(ROOT, 'test/system/node_certificates.py')
         codes.append(subprocess.run([sys.executable, '-B', script, '--synod', new, '--old', program]).returncode)
