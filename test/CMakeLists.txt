@@ -200,6 +200,11 @@ synod_system_test(system_three_machines_adopted 900 TIMED HUNT ${system} ${adopt
 synod_system_test(system_three_machines_adopted_secured 900 TIMED HUNT ${system} ${adopted_machines} --secured)
 set_tests_properties(system_three_machines_adopted system_three_machines_adopted_secured
   PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_compose 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/compose.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_compose_machines 400 HUNT ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_machines.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_compose system_compose_machines PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_task_setup 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/task_setup.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_certificates 300 ${system}
@@ -394,10 +399,10 @@ synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
 # Unmodified third-party clients and servers (interop/README.md).
 # What needs other registries runs in `./dev test --all` only: the rest takes Debian's packages and npm.
 foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
-    edge etcdctl jetcd kubernetes patroni-etcd firewalls cgroups-v2)
+    edge etcdctl jetcd kubernetes patroni-etcd firewalls cgroups-v2 compose company)
   if(EXISTS "${PROJECT_SOURCE_DIR}/interop/${name}/run")
     set(when "")
-    if(name MATCHES "^(pymesos|airflow|marathon|edge|etcdctl|jetcd|kubernetes|patroni-etcd|firewalls|cgroups-v2)$")
+    if(name MATCHES "^(pymesos|airflow|marathon|edge|etcdctl|jetcd|kubernetes|patroni-etcd|firewalls|cgroups-v2|compose|company)$")
       set(when HUNT)
     endif()
     synod_system_test(interop_${name} 300 BUSY ${when} "${PROJECT_SOURCE_DIR}/interop/run" ${name})
