@@ -68,6 +68,9 @@ def metrics(master, agent, framework):
                  'master/messages_status_update', 'master/messages_reconcile_tasks',
                  'allocator/mesos/resources/cpus/offered_or_allocated'):
         expect(f'{name} in {snapshot}', snapshot.get(name, 0) > 0)
+    for server in master, agent:
+        load = json.loads(get(server, '/metrics/snapshot'))['system/load_15min']
+        expect(f'a load of {load} at {server}', abs(load - os.getloadavg()[2]) < 1)
     expect('the master for Prometheus', '\nmaster_tasks_failed 1\n' in get(master, '/metrics'))
 
 

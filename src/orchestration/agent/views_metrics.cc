@@ -105,6 +105,8 @@ json::Value Views::metrics() const {
   values["system/mem_total_bytes"] = static_cast<double>(node_.ports_.host.memory_bytes());
   if (node_.last_.machine) {
     values["system/load_1min"] = node_.last_.machine->load_one_minute;
+    values["system/load_5min"] = node_.last_.machine->load_five_minutes;
+    values["system/load_15min"] = node_.last_.machine->load_fifteen_minutes;
     values["system/mem_free_bytes"] =
         static_cast<double>(node_.last_.machine->memory_available_bytes);
   }

@@ -73,7 +73,8 @@ class KernelHost final : public ports::Host {
     const auto limit = cgroup_memory();
     usage.memory_available_bytes =
         std::min(meminfo_bytes("MemAvailable"), limit ? limit->available_bytes : UINT64_MAX);
-    usage.load_one_minute = std::strtod(load.c_str(), nullptr);
+    std::istringstream(load) >> usage.load_one_minute >> usage.load_five_minutes >>
+        usage.load_fifteen_minutes;
     return usage;
   }
 

@@ -26,6 +26,8 @@ struct MachineUsage {
   Duration cpu_idle;
   std::uint64_t memory_available_bytes = 0;
   double load_one_minute = 0;
+  double load_five_minutes = 0;
+  double load_fifteen_minutes = 0;
 };
 
 // What a directory says of a file in it.

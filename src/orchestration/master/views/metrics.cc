@@ -167,6 +167,8 @@ void put_system(const ports::Host& host, Numbers& out) {
   out["system/mem_total_bytes"] = static_cast<double>(host.memory_bytes());
   if (const auto usage = host.usage(); usage.ok()) {
     out["system/load_1min"] = usage->load_one_minute;
+    out["system/load_5min"] = usage->load_five_minutes;
+    out["system/load_15min"] = usage->load_fifteen_minutes;
     out["system/mem_free_bytes"] = static_cast<double>(usage->memory_available_bytes);
   }
 }
@@ -190,6 +192,8 @@ Numbers numbers_of(const Facts& facts) {
   put("master/slave_registrations", counters.agents_registered);
   put("master/slave_reregistrations", counters.agents_reregistered);
   put("master/slave_removals", counters.agents_removed);
+  put("master/slave_removals/reason_unregistered", counters.agents_removed);
+  put("master/slave_removals/reason_unhealthy", counters.agents_unreachable);
   put("master/slave_unreachable_completed", counters.agents_unreachable);
   put("master/frameworks_active", summary.frameworks_connected);
   put("master/frameworks_connected", summary.frameworks_connected);
