@@ -1,0 +1,58 @@
+// The files of `synod cluster backup` and `synod volume backup`.
+#include "cli/data/backup_file.h"
+#include "cli/data/volume_file.h"
+#include "fuzz/fuzz.h"
+#include "platform/access/digest.h"
+
+namespace synod::fuzz {
+namespace {
+
+// In place of scrypt, which is slow on purpose.
+Bytes key_of(ByteView salt) { return access::hmac_sha256("password", salt); }
+
+Bytes backup_of(const std::vector<Bytes>& records, ByteView salt) {
+  cli::BackupEncoder encoder(key_of, Bytes(salt));
+  Bytes file;
+  for (const Bytes& record : records) {
+    file += encoder.encode(record);
+  }
+  return file + encoder.encode("");
+}
+
+// Whatever is accepted is exactly what the encoder writes.
+void decode_backup(ByteView input, std::size_t step) {
+  std::vector<Bytes> records;
+  Bytes salt;
+  cli::BackupDecoder decoder([&salt](ByteView found) { return key_of(salt = Bytes(found)); },
+                             [&records](ByteView record) {
+                               records.emplace_back(record);
+                               return Status();
+                             });
+  for (std::size_t at = 0; at < input.size(); at += step) {
+    if (!decoder.feed(input.substr(at, step)).ok()) {
+      return;
+    }
+  }
+  SYNOD_CHECK(!decoder.finish().ok() || backup_of(records, salt) == input);
+}
+
+void one(ByteView input) {
+  decode_backup(input, 7);
+  decode_backup(input, input.size());
+  const auto header = cli::parse_tar_header(input.substr(0, cli::tar_block_size));
+  if (header.ok() && header->first.size() < 100) {
+    const auto again = cli::parse_tar_header(cli::tar_header(header->first, header->second, 0));
+    SYNOD_CHECK(again.ok() && *again == *header);
+  }
+}
+
+std::vector<Bytes> seeds() {
+  return {backup_of({R"({"at":1})", Bytes(40, 'a')}, Bytes(cli::backup_salt_size, 's')),
+          cli::tar_header("volume-1.tar", 1000, 1),
+          cli::tar_header("manifest.json", 1ULL << 40, 1)};
+}
+
+SYNOD_FUZZ_TARGET(backup_files, one, seeds);
+
+}  // namespace
+}  // namespace synod::fuzz
