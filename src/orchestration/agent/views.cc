@@ -234,7 +234,7 @@ Json Views::containers(const Fence& fence) const {
     if (const auto it = node_.last_.executors.find(key); it != node_.last_.executors.end()) {
       const auto limits = limits_of(node_.launcher_->options(), core, executor);
       Json statistics = Json::object();
-      statistics.set("timestamp", seconds_of(node_.ports_.lane.wall()));
+      statistics.set("timestamp", seconds_of(node_.last_.executors_at));
       statistics.set("cpus_user_time_secs", seconds_of(it->second.cpu_user));
       statistics.set("cpus_system_time_secs", seconds_of(it->second.cpu_system));
       statistics.set("mem_rss_bytes", it->second.memory_bytes);
