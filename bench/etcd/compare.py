@@ -68,14 +68,15 @@ def resident_mib(servers: EtcdServers) -> int:
 
 
 def busy_loops(seconds: int) -> None:
-    loops = [subprocess.Popen(['timeout', str(seconds), 'sh', '-c', 'while :; do :; done']) for _ in range(os.cpu_count() or 1)]
-    for loop in loops:
+    command = ['timeout', str(seconds), 'sh', '-c', 'while :; do :; done']
+    for loop in [subprocess.Popen(command) for _ in range(os.cpu_count() or 1)]:
         loop.wait()
 
 
 def elections(cluster: Cluster) -> int:
     """Of masters, schedulers and coordinators, so far."""
-    return sum(pathlib.Path(one['log']).read_text().count(' elected leader with ') for one in cluster.file()['processes'])
+    logs = (pathlib.Path(one['log']).read_text() for one in cluster.file()['processes'])
+    return sum(log.count(' elected leader with ') for log in logs)
 
 
 def start_an_app(cluster: Cluster) -> float:
@@ -146,7 +147,7 @@ class Bench:
             loads: dict[str, Callable[[], Any]] = {
                 'alone': lambda: time.sleep(self.seconds),
                 'beside as many busy loops as cores': lambda: busy_loops(self.seconds),
-                f'beside {CLIENTS} writers of keys': lambda: self.load('put', ports, self.seconds, CLIENTS, VALUE_BYTES),
+                f'beside {CLIENTS} writers': lambda: self.load('put', ports, self.seconds, CLIENTS, VALUE_BYTES),
                 'beside 16 writers of 20 kB': lambda: self.load('put', ports, self.seconds, 16, 20_000, 20_000),
                 f'beside {CLIENTS} readers': lambda: self.load('get', ports, self.seconds, CLIENTS, VALUE_BYTES)}
             for what, load in loads.items():

@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """Writes of three servers that are far apart, beside ZooKeeper and etcd. Needs root, Go and a quiet machine.
 
-The servers know each other by the address of a mirror: a network namespace that sends each connection back. The way there
-leads through vde's wirefilter, which delays it. Clients connect directly.
+The servers know each other by the address of a mirror: a network namespace that sends each connection back.
+The way there leads through vde's wirefilter, which delays it. Clients connect directly.
 """
+
 import argparse
 import contextlib
 import json
@@ -66,9 +67,18 @@ class FarZooKeeper(FarSynod):
         with open(f'{self.data(i)}/myid', 'w') as file:
             file.write(f'{i + 1}\n')
         self.processes[i] = subprocess.Popen(
-            ['java', '-Xmx1000m', '-Dzookeeper.admin.enableServer=false', '-cp', '/usr/share/java/zookeeper.jar',
-             'org.apache.zookeeper.server.quorum.QuorumPeerMain', self.config(i)],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            [
+                'java',
+                '-Xmx1000m',
+                '-Dzookeeper.admin.enableServer=false',
+                '-cp',
+                '/usr/share/java/zookeeper.jar',
+                'org.apache.zookeeper.server.quorum.QuorumPeerMain',
+                self.config(i),
+            ],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
 
 
 class FarEtcd(RealEtcd):
@@ -78,9 +88,18 @@ class FarEtcd(RealEtcd):
 
 def by_zookeeper(servers: EtcdServers, options: argparse.Namespace, warm: int) -> list[float]:
     ports = ','.join(map(str, servers.zookeeper_ports))
-    return [json.loads(run(options.driver, f'--drive={ports}', f'--points={clients}x1', f'--seconds={options.seconds}',
-                           *(['--prepared', '--warm=1'] if i else [f'--warm={warm}'])))['rate']
-            for i, clients in enumerate(reversed(CLIENTS))][::-1]
+    return [
+        json.loads(
+            run(
+                options.driver,
+                f'--drive={ports}',
+                f'--points={clients}x1',
+                f'--seconds={options.seconds}',
+                *(['--prepared', '--warm=1'] if i else [f'--warm={warm}']),
+            )
+        )['rate']
+        for i, clients in enumerate(reversed(CLIENTS))
+    ][::-1]
 
 
 def main() -> None:
@@ -98,8 +117,15 @@ def main() -> None:
         run('ip', 'link', 'set', 'lo', 'up')
 
         def by_etcd(servers: EtcdServers) -> list[float]:
-            return [bench.load('put', servers.ports, options.seconds, clients, VALUE_BYTES)['per_second'] for clients in CLIENTS]
-        print(f'| delay, ms | writes a second | {" | ".join(f"{n} clients" for n in CLIENTS)} |\n|{" --- |" * (len(CLIENTS) + 2)}')
+            return [
+                bench.load('put', servers.ports, options.seconds, clients, VALUE_BYTES)['per_second']
+                for clients in CLIENTS
+            ]
+
+        print(
+            f'| delay, ms | writes a second | {" | ".join(f"{n} clients" for n in CLIENTS)} |\n'
+            f'|{" --- |" * (len(CLIENTS) + 2)}'
+        )
         for delay in 0.5, 5:
             with wire(delay) as measured:
                 rows = {}

@@ -4,6 +4,7 @@
 All runs in a network namespace without a route out. Nomad's cloud probes and update check are off.
 A task counts as running when its own command has written a line.
 """
+
 import argparse
 import concurrent.futures
 import contextlib
@@ -42,14 +43,23 @@ def read(path: str) -> str:
 
 def cpu_seconds(pids: list[int]) -> float:
     """With the children that they have waited for."""
-    nanos = sum(int((read(path) or '0').split()[0]) for pid in pids for path in glob.glob(f'/proc/{pid}/task/*/schedstat'))
+    nanos = sum(
+        int((read(path) or '0').split()[0]) for pid in pids for path in glob.glob(f'/proc/{pid}/task/*/schedstat')
+    )
     ticks = sum(int(field) for pid in pids for field in read(f'/proc/{pid}/stat').rpartition(')')[2].split()[13:15])
     return nanos / 1e9 + ticks / os.sysconf('SC_CLK_TCK')
 
 
 def memory_mib() -> float:
-    return sum(int(line.split()[1]) for pid in processes() for line in read(f'/proc/{pid}/smaps_rollup').splitlines()
-               if line.startswith('Pss:')) / 1024
+    return (
+        sum(
+            int(line.split()[1])
+            for pid in processes()
+            for line in read(f'/proc/{pid}/smaps_rollup').splitlines()
+            if line.startswith('Pss:')
+        )
+        / 1024
+    )
 
 
 def percent_of_a_core(pids: list[int], seconds: float) -> float:
@@ -65,7 +75,8 @@ def seconds_of(work: Callable[[], object]) -> float:
 
 
 def ancestors(pid: int) -> list[int]:
-    parent = int(read(f'/proc/{pid}/stat').rpartition(')')[2].split()[1])
+    fields = read(f'/proc/{pid}/stat').rpartition(')')[2].split()
+    parent = int(fields[1]) if fields else 0
     return [parent, *ancestors(parent)] if parent > 1 else []
 
 
@@ -96,11 +107,14 @@ class Bench:
         def leaders() -> dict[str, int]:
             self.system.restarts(True)
             return self.system.leaders()
+
         found: dict[str, int] = wait_for('all servers', leaders, 120, 0.3)
         return found
 
     def start(self) -> None:
-        self.rows['from nothing until a task runs, s'] = seconds_of(self.system.start) + seconds_of(lambda: self.run('first', 1))
+        self.rows['from nothing until a task runs, s'] = seconds_of(self.system.start) + seconds_of(
+            lambda: self.run('first', 1)
+        )
         self.remove('first')
         self.settled_leaders()
 
@@ -144,6 +158,7 @@ class Bench:
         def offer(address: str) -> None:
             while not self.started(app) and not self.system.submit(address, app, 1, self.command(app), 0.25):
                 time.sleep(0.01)
+
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for address in self.system.addresses:
                 pool.submit(offer, address)
@@ -164,20 +179,35 @@ class Bench:
                     send([pid], signal.SIGKILL)
                     time.sleep(0.2)
                 slowest[role] = statistics.median(took)
-                print(f' {self.system.name}: the leader of the {role} {what}: {[round(one, 2) for one in took]}', flush=True)
+                print(
+                    f' {self.system.name}: the leader of the {role} {what}: {[round(one, 2) for one in took]}',
+                    flush=True,
+                )
             self.rows[f'a leader {what}: until a new app runs, s'] = max(slowest.values())
 
     def lost_agent(self) -> None:
-        self.settled_leaders()
-        self.run('moved', 1)
-        time.sleep(6)
-        task, = self.started('moved')
-        line = ancestors(task)
-        agent, = set(line) & set(self.system.agents())
-        self.system.restarts(False)
-        send([pid for pid in processes() if pid == agent or agent in ancestors(pid)], signal.SIGKILL)
-        self.rows['an agent is killed with its task: until that runs elsewhere, s'] = seconds_of(
-            lambda: self.await_started('moved', 2))
+        for app, what in ('kept', 'is started again'), ('moved', 'stays down'):
+            self.settled_leaders()
+            self.run(app, 1)
+            time.sleep(6)
+            (agent,) = set(ancestors(self.started(app)[0])) & set(self.system.agents())
+            self.system.restarts(False)
+            send([pid for pid in processes() if pid == agent or agent in ancestors(pid)], signal.SIGKILL)
+            began = time.monotonic()
+            time.sleep(0.05)
+            self.system.restarts(app == 'kept')
+            self.await_started(app, 2)
+            self.rows[f'an agent is killed with its task and {what}: until that runs, s'] = time.monotonic() - began
+
+    def overload(self) -> None:
+        def elections() -> int:
+            return sum(read(log).count(' elected leader with ') for log in glob.glob(f'{self.directory}/*/logs/*'))
+
+        before = elections()
+        loops = [subprocess.Popen(['timeout', '20', 'sh', '-c', 'while :; do :; done']) for _ in range(50)]
+        for loop in loops:
+            loop.wait()
+        self.rows['elections during 20 s beside 50 busy loops'] = elections() - before
 
     def measure(self, steps: list[str]) -> Rows:
         try:
@@ -190,7 +220,9 @@ class Bench:
     def crowded_agent(self) -> None:
         self.run('asleep', 500)
         time.sleep(8)
-        self.rows['an agent with 500 sleeping tasks, % of a core'] = percent_of_a_core(self.system.agents(), self.options.seconds)
+        self.rows['an agent with 500 sleeping tasks, % of a core'] = percent_of_a_core(
+            self.system.agents(), self.options.seconds
+        )
         self.rows['the same with all other processes'] = percent_of_a_core(processes(), self.options.seconds)
 
     def fork_loop(self) -> None:
@@ -209,7 +241,7 @@ class Bench:
 
 
 STEPS = ['rest', 'starts', 'update', 'restart', 'failovers', 'lost_agent']
-OWN_STEPS = ['fork_loop', 'crowded_agent']
+OWN_STEPS = ['fork_loop', 'overload', 'crowded_agent']
 
 
 def main() -> None:
@@ -232,9 +264,13 @@ def main() -> None:
         rows = Bench(system, directory, options).measure([step for step in steps if step in only])
         shutil.rmtree(directory, ignore_errors=True)
         return system.name, rows
+
     columns = dict([measure(lambda directory: Synod(synod, directory), STEPS)])
     if set(OWN_STEPS) & set(only):
-        columns['Synod'] = {**measure(lambda directory: Synod(synod, directory, '--agents=1'), OWN_STEPS)[1], **columns['Synod']}
+        columns['Synod'] = {
+            **measure(lambda directory: Synod(synod, directory, '--agents=1'), OWN_STEPS)[1],
+            **columns['Synod'],
+        }
     if options.nomad:
         columns.update([measure(lambda directory: Nomad(os.path.abspath(options.nomad), directory), STEPS)])
     print(f'| | {" | ".join(columns)} |\n|{" --- |" * (len(columns) + 1)}')

@@ -1,4 +1,5 @@
 """Synod and Nomad behind one interface. Both run on loopback, in the network namespace of the caller."""
+
 import abc
 import contextlib
 import json
@@ -15,8 +16,12 @@ NOMAD_PORT = 4600
 
 def call(address: str, method: str, path: str, body: Optional[Json] = None, timeout: float = 10) -> Any:
     """None if it fails."""
-    request = urllib.request.Request(f'http://{address}{path}', json.dumps(body).encode() if body else None,
-                                     {'Content-Type': 'application/json'}, method=method)
+    request = urllib.request.Request(
+        f'http://{address}{path}',
+        json.dumps(body).encode() if body else None,
+        {'Content-Type': 'application/json'},
+        method=method,
+    )
     try:
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=timeout) as answer:
             return json.load(answer)
@@ -92,9 +97,24 @@ class Synod(System):
 
     def submit(self, address: str, app: str, count: int, command: str, timeout: float = 10) -> bool:
         check = [{'protocol': 'COMMAND', 'command': {'value': 'true'}}] if app == 'rolled' else []
-        return call(address, 'PUT', f'/v2/apps/{app}', {
-            'cmd': command, 'instances': count, 'cpus': 0.001, 'mem': 10, 'portDefinitions': [], 'healthChecks': check,
-            'upgradeStrategy': {'minimumHealthCapacity': max(0, 1 - 2 / count), 'maximumOverCapacity': 0}}, timeout) is not None
+        return (
+            call(
+                address,
+                'PUT',
+                f'/v2/apps/{app}',
+                {
+                    'cmd': command,
+                    'instances': count,
+                    'cpus': 0.001,
+                    'mem': 10,
+                    'portDefinitions': [],
+                    'healthChecks': check,
+                    'upgradeStrategy': {'minimumHealthCapacity': max(0, 1 - 2 / count), 'maximumOverCapacity': 0},
+                },
+                timeout,
+            )
+            is not None
+        )
 
     def remove(self, app: str) -> None:
         call(self.addresses[0], 'DELETE', f'/v2/apps/{app}?force=true')
@@ -104,8 +124,12 @@ class Synod(System):
         if not view.get('health', {}).get('ok'):
             return {}
         pids = {one['address']: one['pid'] for one in self.file()['processes']}
-        return {role: pids[one['address']] for role in ('coordinators', 'masters', 'schedulers') for one in view[role]
-                if one.get('leader') or one.get('state') == 'leader'}
+        return {
+            role: pids[one['address']]
+            for role in ('coordinators', 'masters', 'schedulers')
+            for one in view[role]
+            if one.get('leader') or one.get('state') == 'leader'
+        }
 
     def agents(self) -> list[int]:
         return [one['pid'] for one in self.of_role('agent')]
@@ -124,33 +148,54 @@ class Nomad(System):
 
     def __init__(self, program: str, directory: str) -> None:
         self.program, self.directory = program, directory
-        self.name = subprocess.check_output([program, 'version'], text=True, env={'CHECKPOINT_DISABLE': '1'}).splitlines()[0]
+        self.name = subprocess.check_output(
+            [program, 'version'], text=True, env={'CHECKPOINT_DISABLE': '1'}
+        ).splitlines()[0]
         self.addresses = [f'127.0.0.1:{NOMAD_PORT + 10 * i}' for i in range(SERVERS)]
         self.running: dict[int, subprocess.Popen[bytes]] = {}
 
     def launch(self, i: int) -> None:
         port = NOMAD_PORT + 10 * i
         config: Json = {
-            'name': f'n{i}', 'data_dir': f'{self.directory}/n{i}', 'bind_addr': '127.0.0.1', 'disable_update_check': True,
+            'name': f'n{i}',
+            'data_dir': f'{self.directory}/n{i}',
+            'bind_addr': '127.0.0.1',
+            'disable_update_check': True,
             'advertise': dict.fromkeys(('http', 'rpc', 'serf'), '127.0.0.1'),
             'ports': {'http': port, 'rpc': port + 1, 'serf': port + 2},
-            'consul': [{'auto_advertise': False, 'server_auto_join': False, 'client_auto_join': False}]}
+            'consul': [{'auto_advertise': False, 'server_auto_join': False, 'client_auto_join': False}],
+        }
         if i < SERVERS:
-            config['server'] = {'enabled': True, 'bootstrap_expect': SERVERS, 'server_join': {
-                'retry_join': [f'127.0.0.1:{NOMAD_PORT + 10 * n + 2}' for n in range(SERVERS)], 'retry_interval': '100ms'}}
+            config['server'] = {
+                'enabled': True,
+                'bootstrap_expect': SERVERS,
+                'server_join': {
+                    'retry_join': [f'127.0.0.1:{NOMAD_PORT + 10 * n + 2}' for n in range(SERVERS)],
+                    'retry_interval': '100ms',
+                },
+            }
         else:
             config['plugin'] = [{'raw_exec': [{'config': [{'enabled': True}]}]}]
             config['client'] = {
-                'enabled': True, 'network_interface': 'lo', 'cpu_total_compute': 100_000,
+                'enabled': True,
+                'network_interface': 'lo',
+                'cpu_total_compute': 100_000,
                 'servers': [f'127.0.0.1:{NOMAD_PORT + 10 * n + 1}' for n in range(SERVERS)],
-                'options': {'fingerprint.denylist': 'env_aws,env_gce,env_azure,env_digitalocean,consul,vault',
-                            'driver.allowlist': 'raw_exec'}}
+                'options': {
+                    'fingerprint.denylist': 'env_aws,env_gce,env_azure,env_digitalocean,consul,vault',
+                    'driver.allowlist': 'raw_exec',
+                },
+            }
         os.makedirs(self.directory, exist_ok=True)
         with open(f'{self.directory}/n{i}.json', 'w') as file:
             json.dump(config, file)
         with open(f'{self.directory}/n{i}.log', 'ab') as log:
-            self.running[i] = subprocess.Popen([self.program, 'agent', f'-config={file.name}'], stdout=log, stderr=log,
-                                               env={'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'CHECKPOINT_DISABLE': '1'})
+            self.running[i] = subprocess.Popen(
+                [self.program, 'agent', f'-config={file.name}'],
+                stdout=log,
+                stderr=log,
+                env={'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'CHECKPOINT_DISABLE': '1'},
+            )
 
     def start(self) -> None:
         for i in range(SERVERS + 2):
@@ -158,13 +203,39 @@ class Nomad(System):
 
     def submit(self, address: str, app: str, count: int, command: str, timeout: float = 10) -> bool:
         # No pauses of its own choosing: by default a restart waits 15 s, and each step of an update 10.
-        return call(address, 'POST', '/v1/jobs', {'Job': {'ID': app, 'Type': 'service', 'TaskGroups': [{
-            'Name': app, 'Count': count, 'EphemeralDisk': {'SizeMB': 11},
-            'Update': {'MaxParallel': 2, 'HealthCheck': 'task_states', 'MinHealthyTime': 1},
-            'RestartPolicy': {'Attempts': 100, 'Delay': 1, 'Interval': 600 * 10**9},
-            'Tasks': [{'Name': app, 'Driver': 'raw_exec', 'Config': {'command': '/bin/sh', 'args': ['-c', command]},
-                       'LogConfig': {'MaxFiles': 1, 'MaxFileSizeMB': 1}, 'Resources': {'CPU': 1, 'MemoryMB': 64}}]}]}},
-            timeout) is not None
+        return (
+            call(
+                address,
+                'POST',
+                '/v1/jobs',
+                {
+                    'Job': {
+                        'ID': app,
+                        'Type': 'service',
+                        'TaskGroups': [
+                            {
+                                'Name': app,
+                                'Count': count,
+                                'EphemeralDisk': {'SizeMB': 11},
+                                'Update': {'MaxParallel': 2, 'HealthCheck': 'task_states', 'MinHealthyTime': 1},
+                                'RestartPolicy': {'Attempts': 100, 'Delay': 1, 'Interval': 600 * 10**9},
+                                'Tasks': [
+                                    {
+                                        'Name': app,
+                                        'Driver': 'raw_exec',
+                                        'Config': {'command': '/bin/sh', 'args': ['-c', command]},
+                                        'LogConfig': {'MaxFiles': 1, 'MaxFileSizeMB': 1},
+                                        'Resources': {'CPU': 1, 'MemoryMB': 64},
+                                    }
+                                ],
+                            }
+                        ],
+                    }
+                },
+                timeout,
+            )
+            is not None
+        )
 
     def remove(self, app: str) -> None:
         call(self.addresses[0], 'DELETE', f'/v1/job/{app}')
@@ -172,7 +243,11 @@ class Nomad(System):
     def leaders(self) -> dict[str, int]:
         health = call(self.addresses[0], 'GET', '/v1/operator/autopilot/health') or {}
         nodes = call(self.addresses[0], 'GET', '/v1/nodes') or []
-        if not health.get('Healthy') or health['FailureTolerance'] < 1 or [one['Status'] for one in nodes] != ['ready'] * 2:
+        if (
+            not health.get('Healthy')
+            or health['FailureTolerance'] < 1
+            or [one['Status'] for one in nodes] != ['ready'] * 2
+        ):
             return {}
         return {'servers': self.running[int(one['Name'][1])].pid for one in health['Servers'] if one['Leader']}
 

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """Boots a machine without a network that sees this one's files read-only, and runs guest.py in it.
 
-    boot.py FOLDER SYNOD      FOLDER: where qemu, a kernel and busybox were unpacked. Run it with mounts of its own.
+boot.py FOLDER SYNOD      FOLDER: where qemu, a kernel and busybox were unpacked. Run it with mounts of its own.
 """
+
 import glob
 import os
 import re
@@ -35,7 +36,7 @@ echo o >/proc/sysrq-trigger; sleep 60'
 def modules_for(folder: str, names: list[str], found: list[str]) -> list[str]:
     """Their files, each behind those that it depends on."""
     for name in names:
-        path, = glob.glob(f'{folder}/lib/modules/*/kernel/**/{re.sub("[-_]", "[-_]", name)}.ko', recursive=True)
+        (path,) = glob.glob(f'{folder}/lib/modules/*/kernel/**/{re.sub("[-_]", "[-_]", name)}.ko', recursive=True)
         if path not in found:
             with open(path, 'rb') as file:
                 needs = re.findall(rb'\0depends=([^\0]*)', file.read())[0].decode()
@@ -52,7 +53,9 @@ def write_initramfs(folder: str, work: str) -> str:
     with open(f'{tree}/init', 'w') as file:
         file.write(INIT)
     os.chmod(file.name, 0o755)
-    subprocess.run(['sh', '-c', 'find . | ./busybox cpio -o -H newc >../initrd'], cwd=tree, check=True, capture_output=True)
+    subprocess.run(
+        ['sh', '-c', 'find . | ./busybox cpio -o -H newc >../initrd'], cwd=tree, check=True, capture_output=True
+    )
     return f'{work}/initrd'
 
 
@@ -68,21 +71,63 @@ def share_root(work: str, synod: str) -> str:
 
 
 def boot(folder: str, work: str, root: str) -> bool:
-    libraries = {'LD_LIBRARY_PATH': f'{folder}/usr/lib/x86_64-linux-gnu:{folder}/lib/x86_64-linux-gnu',
-                 'QEMU_MODULE_DIR': f'{folder}/usr/lib/x86_64-linux-gnu/qemu'}
-    with subprocess.Popen([f'{folder}/usr/lib/qemu/virtiofsd', f'--socket-path={work}/socket', '-o',
-                           f'source={root},sandbox=chroot,cache=always,log_level=err'], env=libraries) as files:
+    libraries = {
+        'LD_LIBRARY_PATH': f'{folder}/usr/lib/x86_64-linux-gnu:{folder}/lib/x86_64-linux-gnu',
+        'QEMU_MODULE_DIR': f'{folder}/usr/lib/x86_64-linux-gnu/qemu',
+    }
+    with subprocess.Popen(
+        [
+            f'{folder}/usr/lib/qemu/virtiofsd',
+            f'--socket-path={work}/socket',
+            '-o',
+            f'source={root},sandbox=chroot,cache=always,log_level=err',
+        ],
+        env=libraries,
+    ) as files:
         try:
             while not os.path.exists(f'{work}/socket') and files.poll() is None:
                 time.sleep(0.05)
             out = subprocess.run(
-                [f'{folder}/usr/bin/qemu-system-x86_64', '-accel', 'tcg', '-m', '2G', '-nodefaults', '-no-reboot',
-                 '-display', 'none', '-serial', 'stdio', '-cpu', 'max', '-L', f'{folder}/usr/share/qemu',
-                 '-L', f'{folder}/usr/share/seabios', '-kernel', glob.glob(f'{folder}/boot/vmlinuz-*')[0],
-                 '-initrd', write_initramfs(folder, work), '-append', 'console=ttyS0 quiet loglevel=1 panic=-1 mitigations=off',
-                 '-object', 'memory-backend-memfd,id=memory,size=2G,share=on', '-numa', 'node,memdev=memory',
-                 '-chardev', f'socket,id=files,path={work}/socket', '-device', 'vhost-user-fs-pci,chardev=files,tag=host'],
-                env=libraries, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors='replace', timeout=1200)
+                [
+                    f'{folder}/usr/bin/qemu-system-x86_64',
+                    '-accel',
+                    'tcg',
+                    '-m',
+                    '2G',
+                    '-nodefaults',
+                    '-no-reboot',
+                    '-display',
+                    'none',
+                    '-serial',
+                    'stdio',
+                    '-cpu',
+                    'max',
+                    '-L',
+                    f'{folder}/usr/share/qemu',
+                    '-L',
+                    f'{folder}/usr/share/seabios',
+                    '-kernel',
+                    glob.glob(f'{folder}/boot/vmlinuz-*')[0],
+                    '-initrd',
+                    write_initramfs(folder, work),
+                    '-append',
+                    'console=ttyS0 quiet loglevel=1 panic=-1 mitigations=off',
+                    '-object',
+                    'memory-backend-memfd,id=memory,size=2G,share=on',
+                    '-numa',
+                    'node,memdev=memory',
+                    '-chardev',
+                    f'socket,id=files,path={work}/socket',
+                    '-device',
+                    'vhost-user-fs-pci,chardev=files,tag=host',
+                ],
+                env=libraries,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                text=True,
+                errors='replace',
+                timeout=1200,
+            )
         finally:
             files.kill()
     print(out.stdout, end='')

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Runs in the machine of boot.py: guest.py SYNOD."""
+
 import json
 import os
 import resource
@@ -16,19 +17,37 @@ CARELESS = "perl -e '$x = 1 x $ARGV[0]' 300000000 & sleep 1000"
 
 def limits_are_seen_inside(cluster: Cluster, image: str) -> None:
     """Java and Go size their thread pools and heaps by these files."""
-    cluster.run('apply', '--timeout', f'{PATIENCE}s', app_file(cluster.directory, {
-        'id': 'limited', 'cpus': 0.1, 'mem': 64, 'resourceLimits': {'cpus': 0.5}, 'container': {'docker': {'image': image}},
-        'cmd': 'cd /sys/fs/cgroup; echo $(cat cpu.max memory.max memory.oom.group); exec sleep 1000'}), timeout=PATIENCE)
+    cluster.run(
+        'apply',
+        '--timeout',
+        f'{PATIENCE}s',
+        app_file(
+            cluster.directory,
+            {
+                'id': 'limited',
+                'cpus': 0.1,
+                'mem': 64,
+                'resourceLimits': {'cpus': 0.5},
+                'container': {'docker': {'image': image}},
+                'cmd': 'cd /sys/fs/cgroup; echo $(cat cpu.max memory.max memory.oom.group); exec sleep 1000',
+            },
+        ),
+        timeout=PATIENCE,
+    )
     seen = wait_for('its output', lambda: cluster.run('logs', 'limited').stdout.split(), PATIENCE, 1)
     demand(seen == ['60000', '100000', str(96 << 20), '1'], f'it sees {seen}')  # with its executor's share
-    demand(cluster.run('exec', 'limited', '--', 'cat', '/sys/fs/cgroup/cpu.max').stdout == '60000 100000\n', 'exec is outside')
+    demand(
+        cluster.run('exec', 'limited', '--', 'cat', '/sys/fs/cgroup/cpu.max').stdout == '60000 100000\n',
+        'exec is outside',
+    )
     cluster.run('kill', 'limited', timeout=PATIENCE)
 
 
 def all_processes_end_at_the_memory_limit(cluster: Cluster, image: str) -> None:
     for name, more in ('container', ['--image', image]), ('plain', []):
-        out = cluster.run('run', '--foreground', '--name', name, '--mem', '64', *more, '--', CARELESS, check=False,
-                          timeout=PATIENCE)
+        out = cluster.run(
+            'run', '--foreground', '--name', name, '--mem', '64', *more, '--', CARELESS, check=False, timeout=PATIENCE
+        )
         demand(out.returncode != 0 and 'Memory limit exceeded' in out.stderr, f'{name}: {out}')
 
 

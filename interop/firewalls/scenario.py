@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Two machines, each a network namespace. The first also runs Docker, and later firewalld. Neither side may break the other:
-not when it starts, reloads or stops.
+"""Two machines, each a network namespace. The first also runs Docker, and later firewalld. Neither side may break
+the other: not when it starts, reloads or stops.
 
     scenario.py FOLDER      where the packages were unpacked; it is laid over /usr and /etc in a mount namespace
 """
+
 import contextlib
 import glob
 import http.server
@@ -56,8 +57,12 @@ class Scenario:
         with open(f'{self.folder}/{os.path.basename(command[0])}.log', 'ab') as log:
             process = subprocess.Popen([*self.switch.on(1), *command], stdout=log, stderr=log)
         try:
-            wait_for(f'{command[0]} ({log.name})', lambda: subprocess.run(is_ready, capture_output=True).returncode == 0,
-                     timeout=90, interval=0.5)
+            wait_for(
+                f'{command[0]} ({log.name})',
+                lambda: subprocess.run(is_ready, capture_output=True).returncode == 0,
+                timeout=90,
+                interval=0.5,
+            )
             yield
         finally:
             process.terminate()
@@ -66,12 +71,32 @@ class Scenario:
     @contextlib.contextmanager
     def docker(self) -> Iterator[None]:
         """With a container that publishes port 80, which is also the apps' service port."""
-        with self.daemon(['/usr/sbin/dockerd', f'--data-root={self.folder}/docker', '--storage-driver=vfs',
-                          f'--cgroup-parent=/{CGROUP}', '--exec-opt=native.cgroupdriver=cgroupfs'], [*DOCKER, 'info']):
+        with self.daemon(
+            [
+                '/usr/sbin/dockerd',
+                f'--data-root={self.folder}/docker',
+                '--storage-driver=vfs',
+                f'--cgroup-parent=/{CGROUP}',
+                '--exec-opt=native.cgroupdriver=cgroupfs',
+            ],
+            [*DOCKER, 'info'],
+        ):
             run('skopeo', 'copy', '-q', f'oci:{self.layout}', f'docker-archive:{self.folder}/image.tar:server:1')
             run(*DOCKER, 'load', '-i', f'{self.folder}/image.tar')
             os.remove(f'{self.folder}/image.tar')
-            run(*DOCKER, 'run', '-d', '--name=theirs', '--pull=never', '-p', '80:80', 'server:1', 'perl', '/server', 'docker')
+            run(
+                *DOCKER,
+                'run',
+                '-d',
+                '--name=theirs',
+                '--pull=never',
+                '-p',
+                '80:80',
+                'server:1',
+                'perl',
+                '/server',
+                'docker',
+            )
             try:
                 yield
             finally:
@@ -83,31 +108,54 @@ class Scenario:
         shutil.rmtree('/run/dbus', ignore_errors=True)
         os.mkdir('/run/dbus')
         with open(f'{self.folder}/bus.conf', 'w') as file:
-            file.write('<busconfig><type>system</type><listen>unix:path=/run/dbus/system_bus_socket</listen>'
-                       '<policy context="default"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/>'
-                       '</policy></busconfig>')
-        with self.daemon(['dbus-daemon', '--nofork', f'--config-file={file.name}'], ['test', '-S', '/run/dbus/system_bus_socket']), \
-                self.daemon(['/usr/sbin/firewalld', '--nofork', '--log-target=console'], ['firewall-cmd', '--state']):
+            file.write(
+                '<busconfig><type>system</type><listen>unix:path=/run/dbus/system_bus_socket</listen>'
+                '<policy context="default"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/>'
+                '</policy></busconfig>'
+            )
+        with (
+            self.daemon(
+                ['dbus-daemon', '--nofork', f'--config-file={file.name}'], ['test', '-S', '/run/dbus/system_bus_socket']
+            ),
+            self.daemon(['/usr/sbin/firewalld', '--nofork', '--log-target=console'], ['firewall-cmd', '--state']),
+        ):
             yield
 
     def synod(self, *words: str) -> str:
         return self.machines.on(1, *words, '--dir', self.machines.folder(1))
 
     def deploy(self, name: str, number: int) -> None:
-        self.synod('apply', app_file(self.folder, {
-            'id': name, 'args': ['perl', '/server', name], 'cpus': 0.05, 'mem': 64,
-            'constraints': [['hostname', 'IS', self.switch.address(number)]], 'networks': [{'mode': 'container/bridge'}],
-            'healthChecks': [{'protocol': 'MESOS_TCP', 'intervalSeconds': 1}],
-            'container': {'type': 'DOCKER', 'docker': {'image': self.layout},
-                          'portMappings': [{'containerPort': 80, 'hostPort': 0, 'servicePort': 80}]}}))
+        self.synod(
+            'apply',
+            app_file(
+                self.folder,
+                {
+                    'id': name,
+                    'args': ['perl', '/server', name],
+                    'cpus': 0.05,
+                    'mem': 64,
+                    'constraints': [['hostname', 'IS', self.switch.address(number)]],
+                    'networks': [{'mode': 'container/bridge'}],
+                    'healthChecks': [{'protocol': 'MESOS_TCP', 'intervalSeconds': 1}],
+                    'container': {
+                        'type': 'DOCKER',
+                        'docker': {'image': self.layout},
+                        'portMappings': [{'containerPort': 80, 'hostPort': 0, 'servicePort': 80}],
+                    },
+                },
+            ),
+        )
 
     def inside(self, app: str, *call: str) -> str:
-        return self.output(*self.switch.on(1), self.machines.synod, 'exec', '--dir', self.machines.folder(1), app, '--',
-                           *CURL, *call)
+        return self.output(
+            *self.switch.on(1), self.machines.synod, 'exec', '--dir', self.machines.folder(1), app, '--', *CURL, *call
+        )
 
     def between(self, caller: str, callee: str) -> str:
         """At the container's own address."""
-        address = self.inside(callee, '-o', '/dev/null', '-w', '%{local_ip}', f'http://{self.switch.address(CLIENTS)}:8000/')
+        address = self.inside(
+            callee, '-o', '/dev/null', '-w', '%{local_ip}', f'http://{self.switch.address(CLIENTS)}:8000/'
+        )
         return address and self.inside(caller, f'http://{address}/')
 
     def from_machine(self, number: int, app: str) -> str:
@@ -123,10 +171,17 @@ class Scenario:
             'from a container to a virtual IP by name': (lambda: self.inside('near', 'http://far.synod/'), 'far'),
             'from a container to the outside': (lambda: self.inside('near', outside), 'outside'),
             'out by the overlay': (lambda: self.between('near', 'far'), 'far'),
-            'in by the overlay': (lambda: self.between('far', 'near'), 'near')}
+            'in by the overlay': (lambda: self.between('far', 'near'), 'near'),
+        }
         if docker:
-            paths["to Docker's published port"] = (lambda: self.output(*CURL, f'http://{self.switch.address(1)}/'), 'docker')
-            paths["from Docker's container to the outside"] = (lambda: self.output(*DOCKER, 'exec', 'theirs', *CURL, outside), 'outside')
+            paths["to Docker's published port"] = (
+                lambda: self.output(*CURL, f'http://{self.switch.address(1)}/'),
+                'docker',
+            )
+            paths["from Docker's container to the outside"] = (
+                lambda: self.output(*DOCKER, 'exec', 'theirs', *CURL, outside),
+                'outside',
+            )
         broken = []
         for name, (call, wanted) in paths.items():
             try:
@@ -151,8 +206,12 @@ class Scenario:
         with self.firewalld(), self.docker():
             self.check('after firewalld and Docker have started')
             self.synod('kill', 'near')
-            wait_for('the interfaces to leave the zone', lambda: 'synod' not in run('firewall-cmd', '--get-active-zones'))
-            demand(self.output(*CURL, f'http://{self.switch.address(1)}/') == 'docker', "Docker's rules went with Synod's")
+            wait_for(
+                'the interfaces to leave the zone', lambda: 'synod' not in run('firewall-cmd', '--get-active-zones')
+            )
+            demand(
+                self.output(*CURL, f'http://{self.switch.address(1)}/') == 'docker', "Docker's rules went with Synod's"
+            )
         self.deploy('near', 1)
         shutil.copy(ZONE, '/usr/lib/firewalld/zones')
         with self.firewalld(), self.docker():
@@ -174,8 +233,15 @@ def main() -> int:
         for part in 'upper', 'work':
             os.makedirs(f'/run/layers/{top}/{part}')
         lower = ':'.join(filter(os.path.isdir, (f'/{top}', f'{sys.argv[1]}/{top}')))
-        run('mount', '-t', 'overlay', 'overlay', '-o',
-            f'lowerdir={lower},upperdir=/run/layers/{top}/upper,workdir=/run/layers/{top}/work', f'/{top}')
+        run(
+            'mount',
+            '-t',
+            'overlay',
+            'overlay',
+            '-o',
+            f'lowerdir={lower},upperdir=/run/layers/{top}/upper,workdir=/run/layers/{top}/work',
+            f'/{top}',
+        )
     machines = Machines(os.environ['SYNOD'])
     os.chmod(machines.directory, 0o755)
     threading.Thread(target=http.server.ThreadingHTTPServer(('', 8000), Outside).serve_forever, daemon=True).start()

@@ -3,9 +3,10 @@
 
     advice.py --synod PROGRAM --flaky LIBRARY
 
-Each machine is a network namespace; 77 without root. The advice on descriptors is followed in interop/cgroups-v2, that on
-backups, access control, certificates and versions in one_year.py.
+Each machine is a network namespace; 77 without root. The advice on descriptors is followed in interop/cgroups-v2,
+that on backups, access control, certificates and versions in one_year.py.
 """
+
 import argparse
 import json
 import os
@@ -63,8 +64,14 @@ class Advice:
         self.is_content('quorum')
 
     def an_app_of_root_gets_a_user(self):
-        app = {'id': 'careless', 'cmd': 'exec sleep 1000', 'cpus': 0.01, 'mem': 16, 'user': 'root',
-               'healthChecks': [{'protocol': 'COMMAND', 'command': {'value': 'true'}}]}
+        app = {
+            'id': 'careless',
+            'cmd': 'exec sleep 1000',
+            'cpus': 0.01,
+            'mem': 16,
+            'user': 'root',
+            'healthChecks': [{'protocol': 'COMMAND', 'command': {'value': 'true'}}],
+        }
         self.synod('apply', app_file(self.m.directory, app))
         command = self.advised('root', r'run as root: careless.*set "user" in the app, then synod (apply FILE)')[1]
         self.synod(*self.typed(command, FILE=app_file(self.m.directory, {**app, 'user': 'nobody'})))
@@ -78,11 +85,25 @@ class Advice:
         self.is_content('clocks')
 
     def a_volume_fills_a_disk(self):
-        self.synod('apply', app_file(self.m.directory, {
-            'id': 'db', 'cpus': 0.01, 'mem': 64, 'taskKillGracePeriodSeconds': 0, 'cmd': 'echo row >>data/rows; exec sleep 1000',
-            'constraints': [['hostname', 'LIKE', self.address(4)]],
-            'healthChecks': [{'protocol': 'COMMAND', 'command': {'value': 'test -s data/rows'}}],
-            'container': {'type': 'MESOS', 'volumes': [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}]}}))
+        self.synod(
+            'apply',
+            app_file(
+                self.m.directory,
+                {
+                    'id': 'db',
+                    'cpus': 0.01,
+                    'mem': 64,
+                    'taskKillGracePeriodSeconds': 0,
+                    'cmd': 'echo row >>data/rows; exec sleep 1000',
+                    'constraints': [['hostname', 'LIKE', self.address(4)]],
+                    'healthChecks': [{'protocol': 'COMMAND', 'command': {'value': 'test -s data/rows'}}],
+                    'container': {
+                        'type': 'MESOS',
+                        'volumes': [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}],
+                    },
+                },
+            ),
+        )
         filler = f'{self.m.folder(4)}/filler'
         run('fallocate', '-l', str(shutil.disk_usage(self.m.folder(4)).free - (30 << 20)), filler)
         command = self.advised('disk', rf'{self.address(4)}.*sizes are in synod (volume ls)')[1]
@@ -92,8 +113,11 @@ class Advice:
 
     def a_machine_leaves_after_its_volume_has_moved(self):
         command = expect('leave', self.synod('leave', on=4, code=1), r'with: \S*synod (volume move APP AGENT)')[1]
-        expect('a move against its constraint', self.synod(*self.typed(command, APP='db', AGENT=self.address(2)), code=2),
-               'constraint')
+        expect(
+            'a move against its constraint',
+            self.synod(*self.typed(command, APP='db', AGENT=self.address(2)), code=2),
+            'constraint',
+        )
         with open(f'{self.m.directory}/db.json') as file:
             self.synod('apply', app_file(self.m.directory, {**json.load(file), 'constraints': []}))
         self.synod(*self.typed(command, APP='db', AGENT=self.address(2)))
@@ -118,9 +142,14 @@ def main():
     os.chmod(machines.directory, 0o755)
     try:
         advice = Advice(machines, options.flaky)
-        for step in (advice.more_coordinators_make_a_quorum, advice.an_app_of_root_gets_a_user, advice.a_wrong_clock_is_named,
-                     advice.a_volume_fills_a_disk, advice.a_machine_leaves_after_its_volume_has_moved,
-                     advice.a_dead_coordinator_is_removed):
+        for step in (
+            advice.more_coordinators_make_a_quorum,
+            advice.an_app_of_root_gets_a_user,
+            advice.a_wrong_clock_is_named,
+            advice.a_volume_fills_a_disk,
+            advice.a_machine_leaves_after_its_volume_has_moved,
+            advice.a_dead_coordinator_is_removed,
+        ):
             step()
             print(f' {step.__name__}', flush=True)
     finally:

@@ -140,7 +140,7 @@ class Checks:
         tasks = f'/proc/{dataplane_pid(self.work_dir)}/task'
 
         def cpu_times():
-            return {thread: int(pathlib.Path(tasks, thread, 'schedstat').read_text().split()[0]) for thread in os.listdir(tasks)}
+            return {path: int(path.read_text().split()[0]) for path in pathlib.Path(tasks).glob('*/schedstat')}
 
         def download():
             with socket.create_connection((self.address, LINES), 30) as caller:

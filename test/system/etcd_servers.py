@@ -166,8 +166,8 @@ class EtcdServers:
 
     def relaunch(self, i: int) -> None:
         with open(f'{self.directory}/{i + 1}.log', 'ab') as log:
-            self.processes[i] = subprocess.Popen([self.programs[i], 'coordinator', '--config', self.config(i)], stdout=log,
-                                                 stderr=log, stdin=subprocess.DEVNULL)
+            self.processes[i] = subprocess.Popen([self.programs[i], 'coordinator', '--config', self.config(i)],
+                                                 stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
     def kill(self, i: int) -> None:
         process = self.processes.pop(i)

@@ -29,6 +29,7 @@ function Members({ ensemble }: { ensemble: Ensemble }) {
       label={`Members of ${ensemble.name}`}
       class="keys"
       rows={plain(ensemble.members, (member) => String(member.id))}
+      stamp={(member) => JSON.stringify(member)}
       columns={[
         { head: 'Member', width: '110px' },
         { head: 'Role' },
