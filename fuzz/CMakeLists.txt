@@ -1,7 +1,7 @@
 # Fuzz targets: one file each. All of them together in fuzz_test, which every build replays; each of
 # them alone with libFuzzer in the fuzz preset (target `fuzzers`).
 file(GLOB targets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc")
-set(links_backup_files synod_cli_data)
+set(links_backup_files synod_cli)
 set(links_compose_file synod_compose)
 set(links_dns_question synod_names_dns)
 set(links_etcd_wire synod_etcdwire)
