@@ -229,6 +229,31 @@ class Secured:
         wait_for('the app runs again', lambda: re.search(r'web\.1 +running', self.c.run('ps').stdout))
 
 
+def a_revoked_user_is_rejected_by_all(cluster):
+    folder = os.path.join(cluster.directory, 'tls')
+    cluster.run('tls', 'auto', '--dir', folder)
+    cluster.run('tls', 'client', 'eve', '--dir', folder)
+    context = ssl.create_default_context(cafile=f'{folder}/authority.pem')
+    context.load_cert_chain(f'{folder}/eve.pem')
+    page = b'GET /version HTTP/1.0\r\n\r\n'
+    ports = {address: page for address in cluster.addresses('master')}
+    for one in cluster.of_role('coordinator'):
+        ports.update({one['address']: b'ruok', one['etcd'].removeprefix('https://'): page})
+
+    def admits(address):
+        host, port = address.split(':')
+        try:
+            with context.wrap_socket(socket.create_connection((host, port), PATIENCE_SECONDS), server_hostname=host) as s:
+                s.sendall(ports[address])
+                return s.recv(4) != b''
+        except OSError:
+            return False
+    wait_for('all ports to admit her', lambda: all(map(admits, ports)))
+    cluster.run('tls', 'revoke', 'eve', '--dir', folder)
+    wait_for('all ports to reject her', lambda: not any(map(admits, ports)), PATIENCE_SECONDS, 0.2)
+    cluster.run('zk', 'ls', '/')
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split('\n')[0])
     parser.add_argument('--synod', default='build/synod')
@@ -243,6 +268,7 @@ def main():
                          scene.no_stranger_joins, scene.stays_so):
                 step()
                 print(f' {step.__name__.replace("_", " ")}', flush=True)
+            a_revoked_user_is_rejected_by_all(cluster)
     except Failed as error:
         print(f'FAILED: {error}')
         return 1

@@ -103,7 +103,7 @@ class Planner {
     return plan_.registry.empty() ? plan_.zk : "file://" + plan_.registry;
   }
 
-  // Where a coordinator serves clients, and whom it believes.
+  // Where a coordinator serves clients, and whom it believes. Revocations are in the node's file.
   std::string client_port(std::int64_t port) const {
     if (!options_.secure) {
       return fmt::format("clientPort={}\nclientPortAddress=127.0.0.1\n", port);
@@ -112,7 +112,7 @@ class Planner {
         fmt::format("secureClientPort={}\nsecureClientPortAddress=127.0.0.1\n", port);
     for (const char* whose : {"ssl.", "ssl.quorum."}) {
       text += fmt::format("{0}keyStore.location={1}\n{0}trustStore.location={2}\n", whose,
-                          in_tls("server.pem"), in_tls("authority.pem"));
+                          in_tls("server.pem"), in_tls("server.pem"));
     }
     return text + (options_.coordinators > 1 ? "sslQuorum=true\n" : "");
   }
@@ -166,7 +166,7 @@ class Planner {
                               options_.local.empty() ? "owner" : options_.local);
     if (options_.secure) {
       zoo_config += fmt::format("synod.etcd.certFile={}\nsynod.etcd.trustedCaFile={}\n",
-                                in_tls("server.pem"), in_tls("authority.pem"));
+                                in_tls("server.pem"), in_tls("server.pem"));
     }
     plan_.processes.back().etcd = (options_.secure ? "https://" : "http://") + at(port);
   }
