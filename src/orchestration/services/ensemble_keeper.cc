@@ -20,6 +20,10 @@ constexpr Duration spread_patience = Duration::millis(700);
 // An offer that was made before the agent was cordoned has arrived by then.
 constexpr Duration offer_delay_max = Duration::seconds(2);
 
+std::vector<std::uint32_t> ports_of_site(const ensembles::Site& site) {
+  return {site.client_port, site.peer_port, site.http_port};
+}
+
 }  // namespace
 
 EnsembleKeeper::EnsembleKeeper(ports::Lane& lane, ports::Network& network, const core::Core& apps,
@@ -235,8 +239,10 @@ void EnsembleKeeper::reserve(Kept& kept, const ensembles::Member& member) {
     const bool is_resized = std::tie(app.cpus_milli, app.mem_milli, app.disk_milli) !=
                             std::tie(wanted.cpus_milli, wanted.mem_milli, wanted.disk_milli);
     const bool waits_elsewhere = entry.tasks_on.empty() && app.constraints != wanted.constraints;
-    const bool runs_elsewhere = member.is_placed() && !entry.tasks_on.empty() &&
-                                !entry.tasks_on.contains(member.site.agent_id);
+    const bool runs_elsewhere =
+        member.is_placed() && !entry.tasks_on.empty() &&
+        (!entry.tasks_on.contains(member.site.agent_id) ||
+         entry.instances.begin()->second.ports != ports_of_site(member.site));
     if (entry.removed || !(waits_elsewhere || runs_elsewhere || is_resized ||
                            (is_over && now - news.deployed_at >= deploy_retry))) {
       return;
@@ -332,6 +338,32 @@ void EnsembleKeeper::on_message(const std::string& agent_id, const std::string& 
       }
     }
   }
+}
+
+std::optional<core::Event> EnsembleKeeper::without_members_ports(const core::Event& event) const {
+  const auto* offers = std::get_if<core::Offers>(&event);
+  if (offers == nullptr || all_.empty()) {
+    return std::nullopt;
+  }
+  std::map<std::string, std::vector<std::uint32_t>> held;  // by agent
+  for (const auto& [name, kept] : all_) {
+    for (const auto* members : {&kept.record.members, &kept.record.retired}) {
+      for (const ensembles::Member& member : *members) {
+        const auto app = apps_.apps().find(app_of_member(name, member.id));
+        if (app == apps_.apps().end() || app->second.removed || !app->second.app.ports_required) {
+          std::ranges::copy(ports_of_site(member.site),
+                            std::back_inserter(held[member.site.agent_id]));
+        }
+      }
+    }
+  }
+  core::Offers rest = *offers;
+  for (core::Offer& offer : rest.offers) {
+    for (const std::uint32_t port : held[offer.agent_id]) {
+      core::remove_port(port, &offer.ports);
+    }
+  }
+  return rest;
 }
 
 void EnsembleKeeper::hear(const core::Event& event) {

@@ -76,6 +76,10 @@ class EnsembleKeeper {
   // Without the secrets, which only its requester has.
   ensembles::Adoption new_adoption() const;
 
+  // The offers without the ports of members whose apps do not ask for them by number: a member
+  // listens also while its app is down or is being replaced. nullopt: the event stays as it is.
+  std::optional<core::Event> without_members_ports(const core::Event& event) const;
+
   // What the core of apps hears and answers.
   void hear(const core::Event& event);
   void on_reply(const core::Reply& reply);

@@ -458,7 +458,8 @@ void Node::submit(const core::Event& event) {
   api_.hear(event);
   names_.hear(event);
   ensembles_.hear(event);
-  core_.step(event, effects);
+  const auto narrowed = ensembles_.without_members_ports(event);
+  core_.step(narrowed ? *narrowed : event, effects);
   between_since_ =
       core_.is_between() ? std::optional(between_since_.value_or(lane_.now())) : std::nullopt;
   store_->gather([&] {

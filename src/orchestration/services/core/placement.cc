@@ -160,7 +160,15 @@ void Core::open(Round* round, Effects& effects) {
   std::sort(rooms.begin(), rooms.end(), [](const Room& a, const Room& b) {
     return std::tie(a.offer->agent_name, a.offer->id) < std::tie(b.offer->agent_name, b.offer->id);
   });
+  // Also of apps that seem to run: after a reboot, offers may come before the news of their ends.
+  const auto claims = std::make_shared<PortClaims>();
+  for (const auto& [name, entry] : apps_) {
+    if (!entry.removed) {
+      claims->add(entry.app);
+    }
+  }
   for (std::size_t i = 0; i < rooms.size(); ++i) {
+    rooms[i].left.set_claims(claims);
     const std::string& id = rooms[i].offer->agent_id;
     const auto agent = agents_.find(id);
     rooms[i].load = agent == agents_.end() ? 0 : agent->second.size();

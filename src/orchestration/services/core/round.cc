@@ -19,38 +19,14 @@ bool has_port(const Pool& pool, std::uint32_t port) {
   });
 }
 
-// False: it is not there.
-bool remove_port(std::uint32_t port, Pool* pool) {
-  std::vector<PortRange>& ranges = pool->ports;
-  for (std::size_t i = 0; i < ranges.size(); ++i) {
-    const PortRange range = ranges[i];
-    if (port < range.begin || port > range.end) {
-      continue;
-    }
-    ranges.erase(ranges.begin() + static_cast<long>(i));
-    if (port < range.end) {
-      ranges.insert(ranges.begin() + static_cast<long>(i), {port + 1, range.end});
-    }
-    if (port > range.begin) {
-      ranges.insert(ranges.begin() + static_cast<long>(i), {range.begin, port - 1});
-    }
-    return true;
-  }
-  return false;
-}
-
-// From next_port on; else from the beginning. Precondition: there is one.
-std::uint32_t take_next_port(std::uint32_t* next_port, Pool* pool) {
-  std::uint32_t port = pool->ports.front().begin;
-  for (const PortRange& range : pool->ports) {
-    if (range.end >= *next_port) {
-      port = std::max(range.begin, *next_port);
-      break;
+// From `from` on; else from the beginning. Precondition: there is one.
+std::uint32_t first_port_from(std::uint32_t from, const Pool& pool) {
+  for (const PortRange& range : pool.ports) {
+    if (range.end >= from) {
+      return std::max(range.begin, from);
     }
   }
-  remove_port(port, pool);
-  *next_port = port + 1;
-  return port;
+  return pool.ports.front().begin;
 }
 
 // With its volumes on the main disk, if they are not there yet.
@@ -99,6 +75,43 @@ std::optional<std::vector<Disk>> take_disks(const App& app, const Kept& own, con
 
 }  // namespace
 
+bool remove_port(std::uint32_t port, std::vector<PortRange>* ranges) {
+  for (std::size_t i = 0; i < ranges->size(); ++i) {
+    const PortRange range = (*ranges)[i];
+    if (port < range.begin || port > range.end) {
+      continue;
+    }
+    ranges->erase(ranges->begin() + static_cast<long>(i));
+    if (port < range.end) {
+      ranges->insert(ranges->begin() + static_cast<long>(i), {port + 1, range.end});
+    }
+    if (port > range.begin) {
+      ranges->insert(ranges->begin() + static_cast<long>(i), {range.begin, port - 1});
+    }
+    return true;
+  }
+  return false;
+}
+
+void PortClaims::add(const App& app) {
+  if (!demands_ports(app)) {
+    return;
+  }
+  const auto pin = std::ranges::find_if(app.constraints, [](const Constraint& one) {
+    return one.field == "@agent" && one.op == Constraint::Operator::is;
+  });
+  std::set<std::uint32_t>& claimed =
+      pin == app.constraints.end() ? anywhere_ : by_agent_[pin->value];
+  for (const Port& port : app.ports) {
+    claimed.insert(demanded_port(app, port));
+  }
+}
+
+bool PortClaims::has(const std::string& agent_id, std::uint32_t port) const {
+  const auto pinned = by_agent_.find(agent_id);
+  return anywhere_.contains(port) || (pinned != by_agent_.end() && pinned->second.contains(port));
+}
+
 Kept kept_for(const Offer& offer, const App& app, const Instance& instance) {
   if (app.volumes.empty()) {
     return {};
@@ -109,7 +122,8 @@ Kept kept_for(const Offer& offer, const App& app, const Instance& instance) {
 }
 
 Space::Space(const Offer& offer)
-    : role_(offer.folder),
+    : agent_id_(offer.agent_id),
+      role_(offer.folder),
       free_{offer.cpus_milli, offer.mem_milli, offer.disk_milli, offer.ports},
       reserved_(offer.reserved),
       disks_(offer.disks) {}
@@ -152,25 +166,39 @@ std::optional<Misfit> Space::misses(const App& app, const Kept& own, const Match
   return has_ports(app) ? std::nullopt : std::optional(Misfit::ports);
 }
 
+std::uint32_t Space::take_dynamic_port(std::uint32_t* next_port, Pool* pool) const {
+  const std::uint32_t first = first_port_from(*next_port, *pool);
+  std::uint32_t port = first;
+  while (claims_ != nullptr && claims_->has(agent_id_, port)) {
+    port = first_port_from(port + 1, *pool);
+    if (port == first) {
+      break;
+    }
+  }
+  remove_port(port, &pool->ports);
+  *next_port = port + 1;
+  return port;
+}
+
 std::vector<std::uint32_t> Space::take_ports(const App& app, std::uint32_t* next_port,
                                              Allotment* allotment) {
   std::vector<std::uint32_t> taken;
   for (const Port& port : app.ports) {
     const std::uint32_t number = demanded_port(app, port);
     const bool is_first = number != 0 && std::ranges::count(taken, number) == 0;  // TCP, then UDP
-    if (is_first && remove_port(number, &reserved_)) {
+    if (is_first && remove_port(number, &reserved_.ports)) {
       allotment->reserved.ports.insert(number);
-    } else if (is_first && !remove_port(number, &free_)) {
+    } else if (is_first && !remove_port(number, &free_.ports)) {
       allotment->unoffered.insert(number);
     }
     taken.push_back(number);
   }
   for (std::uint32_t& number : taken) {
     if (number == 0 && uses_reserved(app) && !reserved_.ports.empty()) {
-      number = take_next_port(next_port, &reserved_);
+      number = take_dynamic_port(next_port, &reserved_);
       allotment->reserved.ports.insert(number);
     } else if (number == 0) {
-      number = take_next_port(next_port, &free_);
+      number = take_dynamic_port(next_port, &free_);
     }
   }
   return taken;

@@ -22,6 +22,20 @@
 
 namespace synod::services::core {
 
+// False: it is not there.
+bool remove_port(std::uint32_t port, std::vector<PortRange>* ranges);
+
+// The ports that apps ask for by number.
+class PortClaims {
+ public:
+  void add(const App& app);
+  bool has(const std::string& agent_id, std::uint32_t port) const;
+
+ private:
+  std::set<std::uint32_t> anywhere_;
+  std::map<std::string, std::set<std::uint32_t>> by_agent_;  // of apps that are pinned to one
+};
+
 // How much there is of what instances take.
 class Space {
  public:
@@ -31,17 +45,22 @@ class Space {
   // What the app misses in it, but for its constraints. `own`: what is reserved for the instance
   // beside it.
   std::optional<Misfit> misses(const App& app, const Kept& own, const Matches& matches) const;
-  // Takes the ports that the app names, for others those that are next from `next_port` on.
+  // Takes the ports that the app names, for others those that are next from `next_port` on: one
+  // that is claimed only if no other is left.
   // Precondition: it fits.
   std::vector<std::uint32_t> take(const App& app, const Kept& own, const Matches& matches,
                                   std::uint32_t* next_port, Allotment* allotment);
+  void set_claims(std::shared_ptr<const PortClaims> claims) { claims_ = std::move(claims); }
 
  private:
   bool uses_reserved(const App& app) const { return !role_.empty() && reserved_role(app) == role_; }
   bool has_ports(const App& app) const;
   std::vector<std::uint32_t> take_ports(const App& app, std::uint32_t* next_port,
                                         Allotment* allotment);
+  std::uint32_t take_dynamic_port(std::uint32_t* next_port, Pool* pool) const;
 
+  std::string agent_id_;
+  std::shared_ptr<const PortClaims> claims_;  // may be null
   std::string role_;
   Pool free_;
   Pool reserved_;  // for `role_`

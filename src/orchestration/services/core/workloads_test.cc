@@ -573,6 +573,23 @@ TEST_F(Workloads, reserved_resources_go_to_their_role_alone) {
   EXPECT_EQ(launches_["mixed"].at(0).reserved.cpus_milli, 60);
 }
 
+TEST_F(Workloads, a_port_that_an_app_names_is_the_last_dynamic_port) {
+  agents_.erase("a2");
+  agents_.erase("a3");
+  App named = app("named");
+  named.ports = {{31000, "tcp"}};
+  named.ports_required = true;
+  named.cpus_milli = 1'000'000;  // so it waits
+  App any = app("any");
+  any.ports = {{0, "tcp"}};
+  any.instances = 10;
+  deploy({any, named});
+  pass(1);
+  ASSERT_EQ(launches_["any"].size(), 10U);
+  EXPECT_EQ(launches_["any"].front().ports.at(0), 31001U);
+  EXPECT_EQ(launches_["any"].back().ports.at(0), 31000U);
+}
+
 TEST_F(Workloads, a_volume_takes_the_smallest_disk_that_suits_it) {
   Offer& agent = agents_["a2"];
   agent.may_reserve = true;
