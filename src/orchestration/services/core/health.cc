@@ -85,6 +85,12 @@ Cause canary_cause(const Core::Entry& entry, std::uint32_t share) {
 std::optional<Health> failure_of(const Core::Entry& entry, const Census& census) {
   const HealthState bad = census.sound == 0 ? HealthState::failed : HealthState::degraded;
   if (const Instance* instance = census.gave_up) {
+    if (!ensemble_of(entry.app).empty()) {
+      return Health{HealthState::progressing,
+                    {reasons::starting,
+                     instance_name(entry, *instance) +
+                         " has ended, and its ensemble starts it again: " + instance->last}};
+    }
     return Health{
         bad,
         {reasons::restart_limit_reached,
