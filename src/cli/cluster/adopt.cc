@@ -182,8 +182,9 @@ Status keep_adopted_layout(ports::Disk& disk, const Result<ClusterFile>& earlier
   }
   if (options->agents != UpOptions().agents && options->agents != std::ssize(agents)) {
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("the {} agents in {} hold the cluster's state; keep their number, or "
-                             "first: synod ensemble release",
+                 fmt::format("the {} agents in {} hold the cluster's state; keep their number. To "
+                             "change it, start them, and first run `synod ensemble release NAME` "
+                             "with the name that `synod status` shows",
                              agents.size(), short_path(directory))};
   }
   options->agents = std::ssize(agents);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/cluster/server_logs.h"
+#include "orchestration/agent/node.h"
 #include "platform/machine/disk.h"
 #include "platform/ports/entropy.h"
 
@@ -29,6 +30,10 @@ Status make_closed_directories(ports::Disk& disk, const std::string& directory,
     SYNOD_TRY(machine::narrow(process.work_directory, process.role == "agent" ? 0711 : 0700));
   }
   return {};
+}
+
+bool is_gone_agent(ports::Disk& disk, const std::string& work_directory) {
+  return disk.exists(work_directory + agent::gone_file).value_or(false);
 }
 
 Supervisor::Supervisor(ports::Lane& lane, ports::Processes& processes, ports::Disk& disk,
@@ -90,6 +95,10 @@ void Supervisor::ended(Child& child, const ports::ExitStatus& status) {
     return;
   }
   if (!options_.restart) {
+    return;
+  }
+  if (is_gone_agent(disk_, child.plan->work_directory)) {
+    lane_.log().info("up", "{} was marked gone, and is not restarted", child.plan->id);
     return;
   }
   lane_.after(child.backoff.next(lane_.entropy().next()), scope_.wrap([this, &child] {

@@ -34,6 +34,9 @@ struct SupervisorOptions {
 Status make_closed_directories(ports::Disk& disk, const std::string& directory,
                                const std::vector<PlannedProcess>& processes);
 
+// Whether the masters reject the agent of this directory for good (`synod drain --gone`).
+bool is_gone_agent(ports::Disk& disk, const std::string& work_directory);
+
 class Supervisor {
  public:
   Supervisor(ports::Lane& lane, ports::Processes& processes, ports::Disk& disk, const UpPlan& plan,

@@ -21,6 +21,7 @@
 #include "cli/cluster/adopt.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/secure.h"
+#include "cli/cluster/set_aside.h"
 #include "cli/cluster/supervisor.h"
 #include "cli/cluster/up_plan.h"
 #include "cli/config/certificates.h"
@@ -205,8 +206,30 @@ bool has_own_addresses(const Result<ClusterFile>& earlier, std::int64_t base_por
                                        "--service_ports=own") != agent->command.end();
 }
 
-Status write_files(Session& session, UpPlan plan) {
+std::vector<std::string> gone_agents(ports::Disk& disk, const UpOptions& options) {
+  std::vector<std::string> gone;
+  for (std::int64_t number = 1; number <= options.agents; ++number) {
+    if (std::string id = fmt::format("a{}", number);
+        is_gone_agent(disk, options.directory + "/" + id)) {
+      gone.push_back(std::move(id));
+    }
+  }
+  return gone;
+}
+
+// The masters reject their ids for good, so new agents take their places.
+Status replace_gone_agents(ports::Disk& disk, const UpOptions& options) {
+  for (const std::string& id : gone_agents(disk, options)) {
+    SYNOD_TRY_ASSIGN(const std::string aside, set_aside(disk, options.directory + "/" + id));
+    std::printf(" %s was marked gone, and starts as a new agent; its old files are in %s\n",
+                id.c_str(), short_path(aside).c_str());
+  }
+  return {};
+}
+
+Status write_files(Session& session, const UpOptions& options, UpPlan plan) {
   ports::Disk& disk = session.machine().disk();
+  SYNOD_TRY(replace_gone_agents(disk, options));
   SYNOD_TRY(make_closed_directories(disk, plan.directory, plan.processes));
   SYNOD_TRY(add_super_user(session.lane().entropy(), &plan));
   for (const auto& [path, content] : plan.files) {
@@ -219,8 +242,16 @@ Status write_files(Session& session, UpPlan plan) {
                                  : write_registry(plan.registry, plan, random);
 }
 
+// One that is cordoned or drained stays so, and is ready all the same.
+std::int64_t connected_agents(const ClusterView& view) {
+  return std::ranges::count_if(view.json["agents"].items(), [](const json::Value& agent) {
+    const std::string_view state = agent["state"].as_string();
+    return state == "active" || state == "deactivated" || state == "draining";
+  });
+}
+
 // What is still missing, in words; empty when the cluster is ready.
-std::string missing(const ClusterView& view, const UpOptions& options) {
+std::string missing(ports::Disk& disk, const ClusterView& view, const UpOptions& options) {
   // An adopted ensemble may have fewer voters than there are coordinators.
   const std::int64_t voters =
       std::min<std::int64_t>(options.coordinators, std::max<std::int64_t>(view.coordinators(), 3));
@@ -233,8 +264,9 @@ std::string missing(const ClusterView& view, const UpOptions& options) {
   if (view.master_leader().empty()) {
     return "a leading master";
   }
-  if (view.active_agents() < static_cast<std::size_t>(options.agents)) {
-    return fmt::format("{} of {} agents", view.active_agents(), options.agents);
+  const std::int64_t agents = options.agents - std::ssize(gone_agents(disk, options));
+  if (connected_agents(view) < agents) {
+    return fmt::format("{} of {} agents", connected_agents(view), agents);
   }
   if (options.services > 0 && !view.subscribed("synod-services")) {
     return "the app scheduler";
@@ -393,7 +425,8 @@ Result<ClusterView> wait_ready(Session& session, const UpFlags& up, ports::Proce
       if (!view.ok() && view.error().code == ErrorCode::permission_denied) {
         return ClusterView();  // a master that judges knows its cluster
       }
-      lacks = view.ok() ? missing(*view, up.options) : view.error().message;
+      lacks =
+          view.ok() ? missing(session.machine().disk(), *view, up.options) : view.error().message;
       if (lacks.empty()) {
         return view;
       }
@@ -476,6 +509,10 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
   } else {
     print_ready(session, *view, *target, millis);
   }
+  for (const std::string& id : gone_agents(session.machine().disk(), up.options)) {
+    std::printf(" %s was marked gone and does not run; %s\n", id.c_str(),
+                as_typed("for a new agent in its place: synod down, then synod up").c_str());
+  }
   std::fflush(stdout);
   if (const int exit = up.workload->deploy(session, *target); exit != exit_success) {
     return session.interrupted() && !up.detach && !found ? take_down(session, up.options.directory)
@@ -548,7 +585,7 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   if (const Status free = check_ports(session, *plan); !free.ok()) {
     return fail("up", free.error(), "synod up --base-port P, or stop what listens there");
   }
-  if (const Status written = write_files(session, *plan); !written.ok()) {
+  if (const Status written = write_files(session, up.options, *plan); !written.ok()) {
     return fail("up", written.error());
   }
   if (const Status room = check_disk(session.machine().host(), plan->directory); !room.ok()) {

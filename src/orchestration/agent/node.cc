@@ -254,6 +254,10 @@ void Node::on_event(const MasterEvent& event) {
     const auto& refused = event.refused();
     ports_.lane.log().error("agent", "the master rejected this agent: {}", refused.message());
     if (refused.reason() == MasterEvent::Refused::GONE) {
+      // Without the file it is only started again, and rejected again.
+      static_cast<void>(ports::write_file_atomically(ports_.disk, options_.work_dir + gone_file,
+                                                     refused.message() + "\n")
+                            .ok());
       step(core::MasterSaid{from, core::Shutdown{refused.message()}});
     }
     return;

@@ -39,6 +39,9 @@
 
 namespace synod::agent {
 
+// Below the work_dir. It exists once a master has rejected the agent as gone for good.
+inline constexpr char gone_file[] = "/meta/gone";
+
 class OperatorApi;
 class Views;
 
