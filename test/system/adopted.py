@@ -76,6 +76,10 @@ class Adoption:
         web = [task['pid'] for task in self.c.status()['tasks'] if task['name'] == 'web.1']
         return web, self.pids('master', 'services', 'agent', 'coordinator'), self.writer.client.client_id[0]
 
+    def findings(self, check):
+        checks = json.loads(self.c.run('doctor', '-o', 'json', check=False).stdout)['checks']
+        return ' '.join(one['text'] for one in checks if one['check'] == check and not one['ok'])
+
     def what_is_unsafe_is_refused(self):
         adopt = ('ensemble', 'adopt', NAME)
         refuses(self.c, 'not the password', *adopt, '--auth', 'digest:super:wrong')
@@ -105,8 +109,7 @@ class Adoption:
         wait_for('the quorum in status', interval=0.3, predicate=lambda: (now := self.c.status())['health']['ok'] and {
             one['address'] for one in now['coordinators']} == members)
         expect('status', f"ensemble {NAME} (the cluster's state): Healthy, 3/3" in self.c.run('status').stdout, True)
-        checks = json.loads(self.c.run('doctor', '-o', 'json', check=False).stdout)['checks']
-        expect(f'doctor: {checks}', [one['ok'] for one in checks if one['check'] == 'health'], [True])
+        expect('doctor', (self.findings('health'), NAME in self.findings('root')), ('', False))
         expect('who runs the members', {os.stat(f'/proc/{pid}').st_uid for pid in self.member_pids()}, {os.getuid()})
         self.c.run('ensemble', 'adopt', NAME)  # again, it changes nothing
 
@@ -155,12 +158,35 @@ class Adoption:
             refuses(self.c, 'does not serve', 'ensemble', 'release', NAME)
         self.writer.progresses()
 
+    def silent_servers_are_reported(self):
+        with frozen(self.pids('coordinator')[0]):
+            wait_for('status', lambda: 'coordinator 1 at' in self.c.status()['health']['text'], interval=0.3)
+            expect('doctor', 'coordinator 1 at' in self.findings('health'), True)
+        with frozen(*self.member_pids()[:2]):
+            wait_for('the cause', lambda: 'none votes' in self.c.run('status', check=False).stderr, interval=0.3)
+        self.healthy()
+
     def it_survives_down_and_up(self):
+        self.c.run('run', '--name', 'idle', '--instances', '4', '--cpus', '0.01', '--ports', '1', '--', 'exec sleep 999')
+        used = {one['agent'] for one in self.healthy()}
+        spare, = {one['id'] for one in self.c.of_role('agent')} - used
+        self.c.run('drain', '--gone', spare)
+        wait_for('the supervisor to give up', lambda: 'is not restarted' in self.c.log_tails(100), interval=0.2)
+        self.c.run('drain', '--keep', used.pop())
+        expect('up', f'{spare} was marked gone' in self.c.up(), True)
+        self.c.run('drain', '--off', *[one['agent'] for one in self.healthy() if one['agent'] not in used])
         self.c.run('down')
         expect('what runs after down', self.c.processes_left(), [])
         refuses(self.c, 'keep their number', 'up', '--detach', '--agents=1')
         refuses(self.c, 'ports are fixed', 'up', '--detach', f'--base-port={self.c.base_port + 1}')
         self.c.run('up', '--detach', '--masters=1', '--services=1')
+        expect('the agents', [one['state'] for one in self.c.status()['agents']].count('active'), 4)
+
+        def all_apps_run():
+            expect('a member that gave up', 'not be restarted' in self.c.run('status').stdout, False)
+            return [task['state'] for task in self.c.status()['tasks']].count('TASK_RUNNING') == 1 + 4 + 3
+        wait_for("the members' apps on their ports", all_apps_run, interval=0.1)
+        self.c.run('kill', 'idle')
         self.healthy()
         self.writer.progresses()
 
@@ -172,7 +198,9 @@ class Adoption:
             new.run('cluster', 'restore', file, f'--base-port={new.base_port}',
                     f'--auth=file://{self.c.directory}{"/tls" * self.secure}/registry')
             wait_for('the advice', lambda: f'release --force {NAME}' in new.run('status').stdout, interval=0.3)
-            new.run('ensemble', 'release', '--force', NAME)
+            out = new.run('ensemble', 'release', '--timeout=3s', NAME, check=False)
+            expect('without --force', (out.returncode, '--force' in out.stderr), (4, True))
+            expect('advice', 'gone for good' in new.run('ensemble', 'release', '--force', NAME).stdout, False)
             wait_for('its app alone', interval=0.3, predicate=lambda: (now := new.status())['health']['ok'] and [
                 task['name'] for task in now['tasks'] if task['state'] == 'TASK_RUNNING'] == ['web.1'])
         except Failed:
@@ -206,8 +234,9 @@ def main():
         for step in (all_of.what_is_unsafe_is_refused, all_of.it_is_adopted_while_everything_runs,
                      *[all_of.etcd_clients_keep_their_address] * (not options.secure), all_of.it_cannot_be_destroyed,
                      all_of.its_members_restart_and_move, all_of.a_member_outlives_its_agents_identity,
-                     all_of.all_returns_without_the_coordinators, all_of.it_survives_down_and_up,
-                     all_of.its_backup_is_restored_beside_it, all_of.it_is_released_while_everything_runs):
+                     all_of.all_returns_without_the_coordinators, all_of.silent_servers_are_reported,
+                     all_of.it_survives_down_and_up, all_of.its_backup_is_restored_beside_it,
+                     all_of.it_is_released_while_everything_runs):
             try:
                 step()
             except Failed as failure:

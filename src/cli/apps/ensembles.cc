@@ -2,6 +2,7 @@
 #include "cli/apps/ensembles.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 #include <span>
@@ -10,6 +11,7 @@
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
+#include "cli/client/without_quorum.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
@@ -116,7 +118,10 @@ class EnsembleCommand {
   int show() {
     const auto ensemble = call("GET");
     if (!ensemble.ok()) {
-      return fail(command_, ensemble.error(), "synod ensemble list");
+      const auto lost = ensemble.error().code == ErrorCode::unreachable && !as_json_
+                            ? tell_lost_quorum(session_, target_, command_)
+                            : std::nullopt;
+      return lost ? *lost : fail(command_, ensemble.error(), "synod ensemble list");
     }
     print(*ensemble);
     return exit_success;
@@ -126,7 +131,7 @@ class EnsembleCommand {
   int change(const char* method, const Json& body, const std::string& query = "",
              bool must_be_new = false) {
     if (const Status fits = check_agents(body["ensemble"]["members"].as_int()); !fits.ok()) {
-      return fail(command_, fits.error(), "synod nodes");
+      return fail(command_, fits.error(), more_agents_advice());
     }
     const auto sent = call(method, body, query, must_be_new);
     if (!sent.ok()) {
@@ -143,7 +148,7 @@ class EnsembleCommand {
     const std::int64_t members = definition["ensemble"]["members"].as_int(
         before["definition"]["ensemble"]["members"].as_int(3));
     if (const Status fits = check_agents(members); !fits.ok()) {
-      return fail(command_, fits.error(), "synod nodes");
+      return fail(command_, fits.error(), more_agents_advice());
     }
     auto body = prepare(session_, target_, auth);
     const auto sent =
@@ -152,6 +157,10 @@ class EnsembleCommand {
   }
 
   int release(bool force) {
+    // An earlier release may have got as far as the deletion.
+    if (call("GET").value_or({})["deleting"].as_bool()) {
+      return wait_until_deleted(force);
+    }
     if (const auto sent = call("POST", {}, "?release=true"); !sent.ok()) {
       return fail(command_, sent.error());
     }
@@ -186,6 +195,9 @@ class EnsembleCommand {
  private:
   int wait_until_deleted(bool force) {
     constexpr Duration agents_patience = Duration::seconds(3);  // those that are there answer
+    constexpr Duration advice_after = Duration::seconds(15);
+    const std::string advice =
+        "if that agent is gone for good: " + as_typed("synod ensemble delete --force " + name_);
     Waiting waiting(session_, limit_);
     do {
       const bool gives_up = force && waiting.elapsed() > agents_patience;
@@ -196,11 +208,18 @@ class EnsembleCommand {
       }
       const std::string why = ensemble.ok() ? std::string((*ensemble)["message"].as_string())
                                             : ensemble.error().message;
-      waiting.tell(
-          name_, why,
-          why + "; if it is gone for good: " + as_typed("synod ensemble delete --force " + name_));
+      const bool advises = !force && ensemble.ok() && waiting.elapsed() > advice_after;
+      const std::string text = advises ? fmt::format("{}; {}", why, advice) : why;
+      waiting.tell(name_, text, text);
     } while (waiting.goes_on());
+    if (!force && !session_.interrupted()) {
+      fmt::print(stderr, " {}: an agent has not confirmed the deletion; {}\n", name_, advice);
+    }
     return stopped_waiting(waiting);
+  }
+
+  const char* more_agents_advice() const {
+    return target_.file && !target_.joined ? "synod down, then synod up --agents N" : "synod nodes";
   }
 
   // Those who may not see the agents learn it from the ensemble's state.
@@ -397,6 +416,21 @@ bool needs_attention(const Json& ensemble) {
   return state != "Healthy" && state != "Progressing";
 }
 
+std::string observers_trouble(const Json& ensemble) {
+  std::vector<std::string> down;
+  for (const Json& one : ensemble["adoption"]["coordinators"].items()) {
+    if (one["role"].as_string() == "down") {
+      down.push_back(fmt::format("{} at {}", one["id"].as_int(), one["address"].as_string()));
+    }
+  }
+  // A new leader that has asked nobody yet knows of no voter either.
+  if (down.empty() || voters_of(ensemble).starts_with("0/")) {
+    return "";
+  }
+  return fmt::format("coordinator{} {} {} not respond", down.size() == 1 ? "" : "s",
+                     fmt::join(down, ", "), down.size() == 1 ? "does" : "do");
+}
+
 std::string ensemble_lines(const Json& ensembles) {
   constexpr std::size_t listed_max = 5;
   std::vector<const Json*> listed;
@@ -416,6 +450,9 @@ std::string ensemble_lines(const Json& ensembles) {
         voters_of(*one),
         state == "Healthy" ? "" : fmt::format(": {}", (*one)["message"].as_string()),
         advice.empty() ? "" : "; " + advice);
+    if (const std::string trouble = observers_trouble(*one); !trouble.empty()) {
+      lines += "          " + trouble + "\n";
+    }
   }
   return listed.size() <= listed_max
              ? lines

@@ -23,6 +23,8 @@ json::Value all_ensembles(Session& session, const Target& target);
 // For `synod status`: the cluster's own and those in trouble first.
 std::string ensemble_lines(const json::Value& ensembles);
 bool needs_attention(const json::Value& ensemble);
+// "coordinator 1 at HOST:PORT does not respond", of the observers of an adopted ensemble; or empty.
+std::string observers_trouble(const json::Value& ensemble);
 // The exit code; nullopt if there is no ensemble of that name.
 std::optional<int> explain_ensemble(Session& session, const Target& target, const std::string& name,
                                     bool as_json);

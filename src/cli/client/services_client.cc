@@ -74,7 +74,7 @@ Result<http::Response> call_services(Session& session, const Target& target,
         return response;
       }
       last = response.ok() ? Error{ErrorCode::unreachable,
-                                   "scheduler " + address + ": " + response->body.substr(0, 200)}
+                                   "scheduler " + address + ": " + sentence_of(*response)}
                            : Error{ErrorCode::unreachable,
                                    "scheduler " + address + ": " + response.error().message};
       if (!response.ok() && response.error().code == ErrorCode::timed_out &&

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <set>
@@ -38,6 +39,11 @@ Standing standing_of(const WordQuestion* question) {
   return question->answer()->value().find("not currently serving") == std::string::npos
              ? Standing::serves
              : Standing::does_not_serve;
+}
+
+bool answers_without_vote(const std::unique_ptr<WordQuestion>& question) {
+  return standing_of(question.get()) != Standing::silent &&
+         lines_of_mntr(**question->answer())["zk_synod_votes"] == "0";
 }
 
 // "web.1" of "web.1.5f3a1c22-7"; other frameworks' ids as they are.
@@ -96,9 +102,20 @@ std::optional<std::string> quorum_trouble(Session& session, const Target& target
   if (any_responds != nullptr) {
     *any_responds = silent < all;
   }
-  return silent == all ? fmt::format("none of {} coordinators responds", all)
-                       : fmt::format("{} of {} coordinators {}, which is not a quorum",
-                                     all - silent, all, all - silent == 1 ? "responds" : "respond");
+  if (silent == all) {
+    return fmt::format("none of {} coordinators responds", all);
+  }
+  const std::size_t responding = all - silent;
+  const std::string count = fmt::format("{} of {} coordinators {}", responding, all,
+                                        responding == 1 ? "responds" : "respond");
+  if (2 * responding <= all) {
+    return count + ", which is not a quorum";
+  }
+  const bool none_votes = static_cast<std::size_t>(
+                              std::ranges::count_if(questions, answers_without_vote)) == responding;
+  return count + (none_votes ? ", but none votes. In an adopted cluster, that means that the "
+                               "ensemble's members have no quorum"
+                             : ", but they have not formed a quorum");
 }
 
 std::string tasks_of_agents(Session& session, const Target& target) {

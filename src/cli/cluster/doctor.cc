@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "cli/apps/ensembles.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/notices.h"
 #include "cli/client/without_quorum.h"
@@ -94,6 +95,8 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   facts.rights = ask("/synod/v1/rights");
   facts.backup = ask(backup_route);
   facts.frameworks = ask("/frameworks");
+  facts.ensembles =
+      view.subscribed("synod-services") ? all_ensembles(session, target) : json::Value();
   facts.tls = facts.masters_use_tls ? ask("/synod/v1/tls") : json::Value();
   for (const json::Value& agent : view.json["agents"].items()) {
     const std::string_view state = agent["state"].as_string();

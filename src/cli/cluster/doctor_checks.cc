@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "cli/apps/ensembles.h"
 #include "cli/client/cluster_view.h"
 
 namespace synod::cli {
@@ -120,6 +121,17 @@ class Checklist {
   void check_health() {
     for (const json::Value& problem : facts_.view["health"]["problems"].items()) {
       add("health", std::string(problem["text"].as_string()), "synod explain");
+    }
+    for (const json::Value& ensemble : facts_.ensembles.items()) {
+      const std::string name(ensemble["name"].as_string());
+      if (needs_attention(ensemble)) {
+        add("health", fmt::format("ensemble {}: {}", name, ensemble["message"].as_string()),
+            "synod ensemble show " + name);
+      }
+      if (const std::string trouble = observers_trouble(ensemble); !trouble.empty()) {
+        add("health", trouble,
+            "start it, or remove it: synod zk reconfig --remove N --auth digest:super:PASSWORD");
+      }
     }
     pass_unless_found("health", "all servers and apps are healthy");
   }
@@ -242,13 +254,30 @@ class Checklist {
     pass_unless_found("versions", "agents, and coordinators, run one release");
   }
 
+  // Null unless the task holds the resources of a member.
+  const json::Value* ensemble_of_task(std::string_view task) const {
+    for (const json::Value& ensemble : facts_.ensembles.items()) {
+      if (task.starts_with(std::string(ensemble["name"].as_string()) + "/member-")) {
+        return &ensemble;
+      }
+    }
+    return nullptr;
+  }
+
   void check_root() {
     add_notices("root", "root_");
     std::vector<std::string> tasks;
+    std::set<std::string> ensembles;
     for (const json::Value& framework : facts_.frameworks["frameworks"].items()) {
       for (const json::Value& task : framework["tasks"].items()) {
-        if ((task.find("user") != nullptr ? task : framework)["user"].as_string() == "root") {
+        if ((task.find("user") != nullptr ? task : framework)["user"].as_string() != "root") {
+          continue;
+        }
+        const json::Value* ensemble = ensemble_of_task(task["name"].as_string());
+        if (ensemble == nullptr) {
           tasks.emplace_back(task["name"].as_string());
+        } else if ((*ensemble)["adoption"].is_null()) {  // else they are servers of the cluster
+          ensembles.emplace((*ensemble)["name"].as_string());
         }
       }
     }
@@ -256,6 +285,11 @@ class Checklist {
     if (!tasks.empty() && facts_.rights["state"].as_string() != "on") {
       add("root", "tasks run as root: " + first_few(tasks),
           "set \"user\" in the app, then synod apply FILE");
+    }
+    if (!ensembles.empty() && facts_.rights["state"].as_string() != "on") {
+      add("root", "ensembles run as root: " + first_few({ensembles.begin(), ensembles.end()}),
+          "with access control on, new members run as their namespace's user: synod acl on --admin "
+          "NAME");
     }
     if (!facts_.frameworks.is_null()) {
       pass_unless_found("root", "no task is set to run as root");

@@ -36,6 +36,7 @@ struct DoctorFacts {
   json::Value tls;
   json::Value backup;
   json::Value frameworks;
+  json::Value ensembles;  // of the app scheduler
   std::vector<ServerFacts> agents;
   std::vector<ServerFacts> coordinators;
   std::vector<std::string> unanswered;  // what could not be asked, and why
