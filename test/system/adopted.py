@@ -167,7 +167,7 @@ class Adoption:
         self.healthy()
 
     def it_survives_down_and_up(self):
-        self.c.run('run', '--name', 'idle', '--instances', '4', '--cpus', '0.01', '--ports', '1', '--', 'exec sleep 999')
+        self.c.run('run', '--name', 'idle', '--instances', '4', '--cpus', '0.01', '--ports', '1', '--', 'sleep 999')
         used = {one['agent'] for one in self.healthy()}
         spare, = {one['id'] for one in self.c.of_role('agent')} - used
         self.c.run('drain', '--gone', spare)

@@ -577,11 +577,11 @@ TEST_F(Workloads, a_port_that_an_app_names_is_the_last_dynamic_port) {
   agents_.erase("a2");
   agents_.erase("a3");
   App named = app("named");
-  named.ports = {{31000, "tcp"}};
+  named.ports.emplace_back().number = 31000;
   named.ports_required = true;
   named.cpus_milli = 1'000'000;  // so it waits
   App any = app("any");
-  any.ports = {{0, "tcp"}};
+  any.ports.emplace_back();
   any.instances = 10;
   deploy({any, named});
   pass(1);
