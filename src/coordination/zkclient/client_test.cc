@@ -215,6 +215,17 @@ TEST_F(ClientTest, a_long_search_for_a_server_is_told_once) {
   EXPECT_EQ(lines_with("127.0.0.1:" + std::to_string(port)), 1);
 }
 
+TEST_F(ClientTest, a_client_without_servers_keeps_waiting) {
+  bool has_waited = false;
+  real.on_lane([&] {
+    client = std::make_unique<Client>(real.lane(), real.machine().network(), ClientOptions(),
+                                      [](State) {});
+    real.lane().after(Duration::millis(50), [&has_waited] { has_waited = true; });
+  });
+  EXPECT_TRUE(real.eventually([&] { return has_waited; }));
+  real.on_lane([this] { EXPECT_EQ(client->state(), State::connecting); });
+}
+
 TEST_F(ClientTest, a_session_begins) {
   connect({.connect = {}, .session_timeout = Duration::seconds(5)});
   real.on_lane([&] {

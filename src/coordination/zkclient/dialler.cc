@@ -76,11 +76,15 @@ void Dialler::tell_of_a_long_search() {
 
 std::size_t Dialler::server_count() const {
   const auto& roster = options_.connect.roster;
-  return std::max(options_.connect.servers.size(), roster ? roster->servers().size() : 0);
+  return std::max(
+      {options_.connect.servers.size(), roster ? roster->servers().size() : 0, std::size_t{1}});
 }
 
 void Dialler::fill_round() {
   round_ = all_servers(options_.connect);
+  if (round_.empty()) {
+    return begin();  // the roster may get some
+  }
   for (std::size_t i = round_.size(); i > 1; --i) {
     std::swap(round_[i - 1], round_[lane_.entropy().next() % i]);
   }

@@ -123,14 +123,14 @@ void EnsembleWatch::ask(ensembles::MemberId id, const ports::HostPort& at, bool 
 
 // A new client also gets away from a server that accepts connections and is cut off or frozen.
 void EnsembleWatch::connect(const ensembles::Ensemble& ensemble) {
+  const bool any_serves = std::ranges::any_of(ensemble.members, [this](const auto& member) {
+    return member.is_placed() && serving_.contains(member.id);
+  });
   std::vector<ports::HostPort> servers;
   for (const ensembles::Member& member : ensemble.members) {
-    if (member.is_placed() && (serving_.empty() || serving_.contains(member.id))) {
+    if (member.is_placed() && (!any_serves || serving_.contains(member.id))) {
       servers.push_back({member.site.address, member.site.client_port});
     }
-  }
-  if (servers.empty()) {
-    servers = servers_;
   }
   if (client_ != nullptr && servers == servers_ && looks_without_quorum_ == 0) {
     return;
