@@ -193,6 +193,11 @@ std::map<std::string, std::string> environment_of(const core::App& app,
     all["PORT"] = std::to_string(launch.ports.front());
     all["PORTS"] = ports;
   }
+  // Images written for Compose read HOST and PORT as the address to listen on.
+  if (app.labels.contains("compose.project")) {
+    std::erase_if(
+        all, [](const auto& one) { return one.first == "HOST" || one.first.starts_with("PORT"); });
+  }
   for (const auto& [name, value] : app.env) {
     all[name] = value;
   }
