@@ -644,6 +644,12 @@ groups:
         {at: {master: change}, does: Set a secret, note: The body is the value., body: bytes, gives: {200: Empty}}
       POST /synod/v1/secrets/{id}: {at: {master: change}, does: Roll back to the previous value, gives: {200: Empty}}
       DELETE /synod/v1/secrets/{id}: {at: {master: change}, does: Delete a secret, gives: {200: Empty}}
+      POST /synod/v1/secrets-compare/{id}:
+        at: {master: change}
+        does: Compare a value with a secret
+        note: The body is the value. Nothing is stored.
+        body: bytes
+        gives: {200: {same!: boolean, at: integer When the current value was set.}}
       POST /synod/v1/secrets:
         at: {master: own /}
         does: Re-encrypt all secrets with the master's newest key

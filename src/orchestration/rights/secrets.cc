@@ -194,6 +194,7 @@ void Secrets::serve(http::Router& router) {
   on("PUT", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::set);
   on("POST", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::go_back);
   on("DELETE", "/synod/v1/secrets/{id...}", {Right::change, Where::app}, &Secrets::remove);
+  on("POST", "/synod/v1/secrets-compare/{id...}", {Right::change, Where::app}, &Secrets::compare);
   on("POST", "/synod/v1/secrets-key", {Right::see, Where::open}, &Secrets::transfer_keys);
 }
 
@@ -236,6 +237,32 @@ void Secrets::set(const http::Request& request, http::Responder responder) {
   const std::string place = access::place_of_app(request.params.at("id"));
   obey(to_set_secret(place, request.body, *keys, chance(), asker_of(request)),
        std::move(responder));
+}
+
+// Only for those who may set it: they can already make an app print it.
+void Secrets::compare(const http::Request& request, http::Responder responder) {
+  const std::string place = access::place_of_app(request.params.at("id"));
+  if (const auto error = missing_for_secret(asker_of(request), *book(), place)) {
+    responder.respond(http::error_response(403, error->message));
+    return;
+  }
+  give(place, place,
+       [value = request.body, responder = std::make_shared<http::Responder>(std::move(responder))](
+           const Result<Given>& stored) {
+         if (!stored.ok() && (stored.error().code == ErrorCode::not_found ||
+                              stored.error().code == ErrorCode::unreachable)) {
+           responder->respond(
+               http::error_response(status_of_secret(stored.error().code), stored.error().message));
+           return;
+         }
+         // One that cannot be decrypted differs, so that it is set again.
+         Value answer =
+             Value::object({{"same", stored.ok() && access::is_same_secret(stored->value, value)}});
+         if (stored.ok()) {
+           answer.set("at", stored->at_ms);
+         }
+         responder->respond(http::json_response(200, json::to_string(answer)));
+       });
 }
 
 void Secrets::remove(const http::Request& request, http::Responder responder) {

@@ -57,6 +57,7 @@ class Secrets {
   struct Resealing;
 
   void set(const http::Request& request, http::Responder responder);
+  void compare(const http::Request& request, http::Responder responder);
   void remove(const http::Request& request, http::Responder responder);
   void go_back(const http::Request& request, http::Responder responder);
   void list(const http::Request& request, http::Responder responder);
