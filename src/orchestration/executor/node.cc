@@ -8,6 +8,7 @@
 #include "orchestration/executor/image_exec.h"
 #include "orchestration/mesos/last_line.h"
 #include "orchestration/mesos/lease.h"
+#include "orchestration/mesos/no_check.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
@@ -457,6 +458,9 @@ v1::TaskStatus Node::make_status(v1::TaskState state, const std::string& message
   }
   if (!probe_failure_.empty()) {
     mesos::set_probe_result(probe_failure_, &status);
+  } else if (status.healthy() && !options_.image_check.empty() && !task_->has_check() &&
+             !task_->health_check().has_type() && mesos::health_checks_of(*task_).size() == 1) {
+    mesos::set_probe_result(mesos::no_check_result, &status);
   }
   if (command_) {
     // The task's pid is the command's.

@@ -4,9 +4,11 @@
 
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/last_line.h"
+#include "orchestration/mesos/no_check.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
+#include "orchestration/services/explain/unchecked.h"
 #include "orchestration/services/pod_tasks.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/task_info.h"
@@ -290,7 +292,9 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
   update.drained = status.reason() == v1::TaskStatus::REASON_AGENT_DRAINING;
   update.agent_restarted = status.reason() == v1::TaskStatus::REASON_AGENT_RESTARTED;
   update.probe = mesos::probe_result_of(status);
-  if (update.probe.empty() && update.healthy == false && !update.uuid.empty()) {
+  if (update.probe == mesos::no_check_result) {
+    update.probe = unchecked_probe;
+  } else if (update.probe.empty() && update.healthy == false && !update.uuid.empty()) {
     update.probe = update.message;  // all that an agent of release 0.4.0 says
   }
   for (const v1::NetworkInfo& network : status.container_status().network_infos()) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "orchestration/services/core/health.h"
+#include "orchestration/services/explain/unchecked.h"
 
 namespace synod::services {
 namespace {
@@ -185,15 +186,16 @@ Json last_deployment_view(const core::Core::Entry& entry, const Surroundings& ar
 void add_instance_status(const core::Core::Entry& entry, const core::Instance& instance,
                          Json* row) {
   const bool ready = core::Core::is_good(entry, instance);
-  const bool is_checked =
-      instance.phase == core::Phase::running && core::has_checks(core::Core::ran(entry, instance));
+  const bool has_no_check = instance.probe == unchecked_probe;
+  const bool is_checked = !has_no_check && instance.phase == core::Phase::running &&
+                          core::has_checks(core::Core::ran(entry, instance));
   const char* state = !is_checked                                            ? "none"
                       : ready                                                ? "healthy"
                       : instance.healthy == false || !instance.probe.empty() ? "unhealthy"
                                                                              : "starting";
   row->set("ready", ready)
       .set("health_state", state)
-      .set("probe", instance.probe)
+      .set("probe", has_no_check ? std::string() : instance.probe)
       .set("crash_loop", core::recent_crashes(entry, instance) >= core::crash_loop_min);
 }
 
