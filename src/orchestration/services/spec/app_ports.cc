@@ -205,8 +205,8 @@ class PortReader {
     port.host_ip = std::string(json["hostIp"].as_string());
     if (!says_nothing(json["hostIp"]) && !is_dotted_quad(port.host_ip)) {
       rule(path + "/hostIp", "must be an IPv4 address, such as 127.0.0.1");
-    } else if (!port.host_ip.empty() && (!port.published || port.outside == 0)) {
-      rule(path + "/hostIp", "needs publish and a hostPort");
+    } else if (!port.host_ip.empty() && port.published != (port.outside != 0)) {
+      rule(path + "/hostIp", "needs publish and a hostPort, or neither");
     }
     if (port.published && port.outside == 0 && port.number == 0) {
       rule(path + "/publish", "needs a hostPort or a servicePort other than 0");
