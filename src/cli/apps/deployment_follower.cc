@@ -70,10 +70,13 @@ class DeploymentFollower {
     }
     for (const Json& app : deployment["apps"].items()) {
       show_progress(app);
-      // The scheduler keeps trying until the deadline. Only a rollback is worth waiting for.
+      // The scheduler keeps trying until the deadline. Only a rollback is worth waiting for,
+      // and where failures are tolerated for a while, no longer than that.
+      const bool awaits_rollback =
+          app["auto_revert"].as_bool() && options_.failures_tolerated == Duration();
       if (state != "succeeded" && app["state"].as_string() != "succeeded" &&
-          app.find("failure") != nullptr && !app["auto_revert"].as_bool() &&
-          !app["retries"].as_bool() && !is_tolerated(app)) {
+          app.find("failure") != nullptr && !awaits_rollback && !app["retries"].as_bool() &&
+          !is_tolerated(app)) {
         show_failure(app);
         show_advice(app);
         return exit_failed;

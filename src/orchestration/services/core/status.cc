@@ -8,6 +8,7 @@
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/past.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -124,6 +125,19 @@ bool counts_towards_deadline(const Core::Entry& entry, const Census& census) {
   const bool works = entry.app.completes && census.unready == 0;
   return !entry.removed && !entry.on_hold && entry.after.empty() && !in_canary_step && !works &&
          census.pulling == nullptr && !only_stops;
+}
+
+// A new instance has failed, and the app asks to be rolled back without waiting for the deadline.
+bool reverts_at_once(const Core& core, const Core::Entry& entry) {
+  const AppDeployment& deployment = entry.status.deployments.back();
+  if (!entry.app.auto_revert || !deployment.failure || deployment.is_revert) {
+    return false;
+  }
+  const auto label = entry.app.labels.find("deployment.revert_on_failure");
+  const VersionMark* own = mark_of(entry.status, entry.app.configured_ms);
+  return label != entry.app.labels.end() && label->second == "true" &&
+         (own == nullptr || !own->is_stable) &&
+         last_stable_version(core, entry.app.name).has_value();
 }
 
 // Returns when the deadline expires; nullopt: the clock is stopped.
@@ -323,6 +337,11 @@ std::optional<Instant> Core::assess_deployment(Entry& entry, const Census& censu
   const std::optional<Instant> deadline = advance_clock(entry, census, now, wall_ms(now));
   if (census.gave_up != nullptr && census.gave_up->version == entry.app.version) {
     return fail_deployment(entry, health_of(entry, census).cause, now, effects);
+  }
+  if (reverts_at_once(*this, entry)) {
+    return fail_deployment(
+        entry, {reasons::instance_failed, entry.status.deployments.back().failure->message}, now,
+        effects);
   }
   if (!entry.after.empty() && !entry.failed_dependency.empty() &&
       !deferred_.contains(entry.app.name)) {
