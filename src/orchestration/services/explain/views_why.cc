@@ -15,6 +15,8 @@ using core::Misfit;
 using core::Phase;
 using Entry = core::Core::Entry;
 
+constexpr Duration usual_offer_delay = Duration::seconds(5);
+
 // "a1, a2 and 5 more"
 std::string names_in_words(const std::vector<std::string>& names) {
   constexpr std::size_t named_max = 3;
@@ -103,7 +105,8 @@ std::string way_to_give_up(const core::App& app, const core::Instance& instance)
 }
 
 // It writes to volumes, which lie on one agent, and goes nowhere else.
-Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::Instance& instance) {
+Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::Instance& instance,
+                        Instant now) {
   const std::string& name = instance.home_name.empty() ? instance.home : instance.home_name;
   Why why{"no_room", true, "its volumes are on " + name + ", which is not accepting tasks",
           "starts there once it does; if it never will, " + way_to_give_up(entry.app, instance)};
@@ -117,6 +120,10 @@ Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::In
                               : "free ports, or does not meet its constraints";
     why.text = "its volumes are on " + name + ", which does not have enough " + lacking;
     why.next = "starts there once there is capacity";
+  } else if (now - instance.since < usual_offer_delay + app.kill_grace) {
+    // The volumes are offered only a moment after the previous task has ended.
+    why = {"no_offer", false,
+           "its volumes are on " + name + "; waiting for the next resource offer", ""};
   }
   why.links.push_back({"agent", instance.home, name});
   return why;
@@ -149,7 +156,7 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   }
   const core::App& app = core::Core::definition(entry, instance.index);
   if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
-    return why_waiting_at_home(entry, app, instance);
+    return why_waiting_at_home(entry, app, instance, around.now);
   }
   if (core::is_in_doubt(entry.app, instance)) {
     return {"excluded", true, core::placement_cause(entry, instance).message,

@@ -272,6 +272,9 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
   core::Instance& instance = wait(1);
   instance.home = "S1";
   instance.home_name = "a1";
+  instance.since = around_.now;
+  EXPECT_EQ(why(), "no_offer: its volumes are on a1; waiting for the next resource offer | ");
+  around_.now = around_.now + Duration::seconds(60);
   EXPECT_EQ(why(),
             "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
             "does; if it never will, start elsewhere from a backup: synod volume restore web.1 "
