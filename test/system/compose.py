@@ -69,6 +69,13 @@ services:
     volumes: ['./code:/code', /code/modules]
     ports: ['8081:80']
 '''
+EXTRAS = '''
+services:
+  web: {image: listener, ports: ['127.0.0.2::80'], secrets: [key], stop_grace_period: 0s}
+  debug: {image: box, profiles: [debug], volumes: ['dumps:/dumps'], secrets: [token], stop_grace_period: 0s}
+volumes: {dumps: }
+secrets: {key: {file: key}, token: {file: token}}
+'''
 
 
 class Story:
@@ -125,7 +132,7 @@ class Story:
         expect('tasks after the same file', self.tasks('shop_'), before)
         self.hub.write('shop', {'.env': f'PASSWORD={PASSWORD}-2\n',
                                 'compose.override.yaml': 'services: {worker: !reset null}'})
-        expect_in(self.synod('plan', self.shop, code=2), 'env.WORD', 'shop/worker has no enabled service')
+        expect_in(self.synod('plan', self.shop, code=2), 'env.WORD', 'shop/worker has no service')
         self.synod('plan', self.shop, '--output=json', code=2)
         expect_in(self.synod('apply', self.shop, '--remove-orphans'), 'shop/worker was deleted')
         wait_for('the database alone to stay', lambda: self.tasks('shop_') & before == self.tasks('shop_my-db'))
@@ -176,6 +183,62 @@ class Story:
         expect_in(self.synod('down', '-f', self.shop, '-v'), 'the volume shop_data was removed')
         if 'shop_data' in self.synod('volume', 'ls'):
             raise Failed('the volume is still there')
+
+    def secret_versions(self) -> dict[str, int]:
+        listed = json.loads(self.synod('secret', 'list', '--output=json'))['secrets']
+        return {one['secret']: one['version'] for one in listed if one['secret'].startswith('/extras/')}
+
+    def the_image_keeps_its_variables(self) -> None:
+        plain = self.hub.write('plain', {'compose.yaml': """services:
+          web: {image: listener, ports: ['8082:80'], command: sh -c 'env >/tmp/env; exec serve'}"""})
+        self.synod('apply', plain)
+        expect('variables', sorted(self.inside('plain/web', 'grep -E "^(HOST=|PORT)" /tmp/env')),
+               ['HOST=0.0.0.0', 'PORT=3000'])
+        self.synod('down', '-f', plain)
+
+    def secrets_and_profiles(self) -> None:
+        extras = self.hub.write('extras', {'compose.yaml': EXTRAS, 'key': 'first', 'token': 'token'})
+        self.synod('apply', extras, '--profile=debug')
+        port, = (task['ports'][0] for task in self.c.status()['tasks'] if task['id'] in self.tasks('extras_web'))
+        wait_for('the chosen port', lambda: fetch(f'http://127.0.0.2:{port}') == 'web')
+        expect('another address', fetch(f'http://127.0.0.1:{port}'), '')
+        before, debug = self.tasks('extras_'), self.tasks('extras_debug')
+        self.synod('apply', extras, '--remove-orphans')
+        expect('tasks without the profile', self.tasks('extras_'), before)
+        self.hub.write('extras', {'key': PASSWORD})
+        expect_in(self.synod('plan', extras, code=2), 'the secret /extras/key would be changed')
+        expect('versions', self.secret_versions(), {'/extras/key': 1, '/extras/token': 1})
+        self.synod('apply', extras, '--profile=debug')
+        expect('the new value', self.inside('extras/web', 'cat /run/secrets/key'), [PASSWORD])
+        expect('the other service', self.tasks('extras_debug'), debug)
+        expect('versions', self.secret_versions(), {'/extras/key': 2, '/extras/token': 1})
+        self.synod('plan', extras)
+        expect_in(self.synod('down', '-f', extras, '-v'), 'the volume extras_dumps was removed')
+        expect('secrets', self.secret_versions(), {})
+
+    def health_needs_a_check(self) -> None:
+        unchecked = self.hub.write('unchecked', {'compose.yaml': """services:
+          a: {image: box}
+          b: {image: box, depends_on: {a: {condition: service_healthy}}}"""})
+        expect_in(self.synod('apply', unchecked, code=1), 'a has no healthcheck configured')
+        rows = [line.split() for line in self.synod('ps', 'unchecked').splitlines() if 'unchecked/' in line]
+        expect('HEALTH and LAST', [row[-2:] for row in rows], [['-', '-']] * 2)
+        self.synod('down', '-f', unchecked)
+
+    def a_failed_update_is_rolled_back_at_once(self) -> None:
+        text = """services:
+          a: {image: box, command: %s, deploy: {update_config: {order: start-first, failure_action: rollback}}}"""
+        stack = self.hub.write('stack', {'compose.yaml': text % 'serve'})
+        self.synod('apply', stack)
+        self.hub.write('stack', {'compose.yaml': text % 'sh -c "exit 1"'})
+        expect_in(self.synod('apply', stack, '--timeout=20s', code=1), 'deployment rolled back', 'exit status 1')
+        self.synod('down', '-f', stack)
+
+    def a_failing_check_ends_apply(self) -> None:
+        sick = self.hub.write('sick', {'compose.yaml': """services:
+          a: {image: box, healthcheck: {test: exit 1, interval: 1s, retries: 1, timeout: 1s}}"""})
+        expect_in(self.synod('apply', sick, '--timeout=30s', code=1), 'ProgressDeadlineExceeded')
+        self.synod('down', '-f', sick)
 
     def a_build_is_a_change_only_if_the_image_is(self) -> None:
         built = self.hub.write('built', {
@@ -250,6 +313,8 @@ def main() -> int:
     hub = Hub()
     try:
         hub.push('box', image_of(busybox_files(hub.directory), Cmd=['serve']))
+        hub.push('listener', image_of(busybox_files(hub.directory), Cmd=['serve'],
+                                      Env=['PATH=/bin', 'HOST=0.0.0.0', 'PORT=3000']))
         with Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
@@ -258,6 +323,8 @@ def main() -> int:
             for step in (story.up_runs_the_project, story.names_resolve_inside_the_project_only,
                          story.only_what_changed_is_replaced, story.a_restarted_container_keeps_its_address,
                          story.nothing_starts_if_something_is_wrong, story.down_keeps_volumes_unless_told,
+                         story.the_image_keeps_its_variables, story.secrets_and_profiles, story.health_needs_a_check,
+                         story.a_failed_update_is_rolled_back_at_once, story.a_failing_check_ends_apply,
                          story.a_build_is_a_change_only_if_the_image_is, story.access_control_names_the_limits):
                 if not options.only or step.__name__ in options.only.split(','):
                     print(f' compose: {step.__name__}', flush=True)

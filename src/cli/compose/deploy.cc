@@ -11,6 +11,7 @@
 #include "cli/client/services_client.h"
 #include "cli/compose/builder.h"
 #include "cli/compose/preflight.h"
+#include "cli/compose/project_secrets.h"
 #include "cli/compose/remove.h"
 #include "cli/config/typed.h"
 #include "orchestration/compose/service.h"
@@ -20,7 +21,6 @@ namespace {
 
 using Json = json::Value;
 
-constexpr char secrets_route[] = "/synod/v1/secrets";
 // Many services exit until their database answers, and count on being restarted.
 constexpr Duration restarts_tolerated = Duration::seconds(60);
 
@@ -88,6 +88,7 @@ class Deployer {
           before.starts_with(directory) ? before : directory + "/to-be-built.tar";
     }
     SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    SYNOD_TRY(compare_secrets());
     if (!site_.built_images.empty()) {
       translation_.privileges.host_paths.insert(directory + ":ro");
     }
@@ -148,6 +149,30 @@ class Deployer {
     return std::string(response.headers.get("marathon-deployment-id"));
   }
 
+  // Whether an image has a HEALTHCHECK is known only once an agent has run it.
+  Status check_awaited_health() const {
+    for (const compose::Node& service : open_.project.model["services"].children) {
+      for (const compose::Node& other : service["depends_on"].children) {
+        if (other["condition"].text != "service_healthy" || !compose::is_true(other["required"])) {
+          continue;
+        }
+        SYNOD_TRY_ASSIGN(
+            const Json app,
+            find_app(session_, target_, open_.group.substr(1) + "/" + compose::id_of(other.key)));
+        if (std::ranges::any_of(app["tasks"].items(), [](const Json& task) {
+              return task["ready"].as_bool() && task["health_state"].as_string() == "none";
+            })) {
+          return compose::fault(
+              other, "services." + service.key + ".depends_on." + other.key,
+              "waits for service_healthy, but " + other.key +
+                  " has no healthcheck configured, in the file or in its image; " + service.key +
+                  " was started without that wait");
+        }
+      }
+    }
+    return {};
+  }
+
   void finish() const {
     std::set<std::string> kept;  // the former images too, for a rollback
     for (const auto* images : {&site_.built_images, &images_before_}) {
@@ -170,18 +195,22 @@ class Deployer {
   }
 
   const std::set<std::string>& new_secrets() const { return new_secrets_; }
+  const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
-  std::vector<Spec> specs_for_plan() {
+  Status compare_secrets() {
     for (const auto& [path, value] : translation_.secrets) {
-      new_secrets_.insert(path);
-    }
-    if (!new_secrets_.empty()) {
-      const Json listed = ask_rights(session_, target_, "GET", secrets_route).value_or({});
-      for (const Json& secret : listed["secrets"].items()) {
-        new_secrets_.erase(std::string(secret["secret"].as_string()));
+      SYNOD_TRY_ASSIGN(const StoredSecret stored, compare_secret(session_, target_, path, value));
+      site_.secret_revisions[path] = stored.revision.empty() ? "to-be-stored" : stored.revision;
+      if (stored.revision.empty()) {
+        (stored.exists ? changed_secrets_ : new_secrets_).insert(path);
       }
     }
+    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    return {};
+  }
+
+  std::vector<Spec> specs_for_plan() const {
     std::vector<Spec> specs = specs_of(open_, translation_);
     for (Spec& spec : specs) {
       spec.json = without_secrets_at(new_secrets_, std::move(spec.json));
@@ -195,7 +224,9 @@ class Deployer {
       const auto has_its_id = [&app](const compose::ServiceApp& one) {
         return one.app["id"] == app["id"];
       };
-      if (is_of_project(app, open_) && std::ranges::none_of(translation_.apps, has_its_id)) {
+      const std::string service(app["labels"][compose::service_label].as_string());
+      if (is_of_project(app, open_) && std::ranges::none_of(translation_.apps, has_its_id) &&
+          open_.project.disabled["services"].find(service) == nullptr) {
         found.push_back(app);
       }
     }
@@ -206,9 +237,8 @@ class Deployer {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
     warnings.insert(warnings.end(), survey_.warnings.begin(), survey_.warnings.end());
     for (const Json& app : open_.flags.removes_orphans ? Json::Array() : orphans()) {
-      warnings.push_back(
-          fmt::format("{} has no enabled service in the file; --remove-orphans deletes it",
-                      app["id"].as_string()));
+      warnings.push_back(fmt::format("{} has no service in the file; --remove-orphans deletes it",
+                                     app["id"].as_string()));
     }
     if (!advice.empty()) {
       warnings.push_back(
@@ -228,16 +258,13 @@ class Deployer {
 
   Status store_secrets() {
     for (const auto& [path, value] : translation_.secrets) {
-      http::Request request;
-      request.method = "PUT";
-      request.target = secrets_route + path;
-      request.headers.set("Content-Type", "application/octet-stream");
-      request.body = value;
-      SYNOD_TRY_ASSIGN(const http::Response answer, call_master(session_, target_, request));
-      if (answer.status != 200) {
-        return Error{ErrorCode::refused, "secret " + path + ": " + sentence_of(answer)};
+      if (new_secrets_.contains(path) || changed_secrets_.contains(path)) {
+        SYNOD_TRY_ASSIGN(site_.secret_revisions[path],
+                         store_secret(session_, target_, path, value));
+        say("the secret " + path + (new_secrets_.contains(path) ? " was created" : " was changed"));
       }
     }
+    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
     return {};
   }
 
@@ -261,6 +288,7 @@ class Deployer {
   compose::Translation translation_;
   std::map<std::string, std::string> images_before_;  // by service
   std::set<std::string> new_secrets_;
+  std::set<std::string> changed_secrets_;
 };
 
 }  // namespace
@@ -284,6 +312,10 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
   }
   if (*exit == exit_success) {
     deployer.finish();
+    if (const Status checked = deployer.check_awaited_health(); !checked.ok()) {
+      static_cast<void>(fail(options.command, checked.error()));
+      return exit_failed;
+    }
   }
   return *exit;
 }
@@ -300,6 +332,9 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
   }
   for (const std::string& path : deployer.new_secrets()) {
     deployer.say("the secret " + path + " would be created");
+  }
+  for (const std::string& path : deployer.changed_secrets()) {
+    deployer.say("the secret " + path + " would be changed, and its services restarted");
   }
   std::vector<std::string> words = project_words(open.flags);
   for (const auto& [flag, is_given] :

@@ -120,10 +120,14 @@ Status delete_apps(Session& session, const Target& target, json::Value::Array ap
   return {};
 }
 
-Status remove_project(Session& session, const Target& target, const OpenProject& open,
-                      Duration limit, bool removes_volumes) {
+Status remove_project(Session& session, const Target& target, OpenProject open, Duration limit,
+                      bool removes_volumes) {
   SYNOD_TRY_ASSIGN(json::Value::Array apps, list_apps(session, target));
   std::erase_if(apps, [&open](const json::Value& app) { return !is_of_project(app, open); });
+  for (const json::Value& app : apps) {
+    compose::add_resources_of_disabled(
+        &open.project, std::string(app["labels"][compose::service_label].as_string()));
+  }
   if (apps.empty()) {
     fmt::print(" the project {} has no apps in {}\n", open.project.name, open.group);
   }

@@ -11,7 +11,7 @@ Status delete_apps(Session& session, const Target& target, json::Value::Array ap
                    bool is_quiet);
 
 // Its apps, its secrets and its built images.
-Status remove_project(Session& session, const Target& target, const OpenProject& open,
-                      Duration limit, bool removes_volumes);
+Status remove_project(Session& session, const Target& target, OpenProject open, Duration limit,
+                      bool removes_volumes);
 
 }  // namespace synod::cli

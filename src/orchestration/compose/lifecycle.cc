@@ -108,11 +108,28 @@ Json image_check(const Node& health, bool kills) {
   return check;
 }
 
+bool is_disabled(const Node& health) {
+  const std::vector<Node>& test = health["test"].children;
+  return is_true(health["disable"]) || (!test.empty() && test[0].text == "NONE");
+}
+
+// The seconds after which Docker has called a new container unhealthy. 0: the file does not say.
+std::int64_t verdict_seconds(const Node& health) {
+  if (health["test"].children.empty() || is_disabled(health)) {
+    return 0;
+  }
+  constexpr std::int64_t start_seconds = 10;
+  const std::int64_t retries = std::clamp<std::int64_t>(number_or(health["retries"], 3), 1, 10'000);
+  const std::int64_t timeout = seconds_or(health["timeout"], 0);
+  // Checks seldom take all of the default timeout, so that counts only once.
+  return seconds_or(health["start_period"], 0) + retries * seconds_or(health["interval"], 30) +
+         (timeout == 0 ? 30 : retries * timeout + start_seconds);
+}
+
 void add_health_check(Draft* draft) {
   const Node& health = draft->service["healthcheck"];
   const std::vector<Node>& test = health["test"].children;
-  if (is_true(health["disable"]) || (!test.empty() && test[0].text == "NONE") ||
-      (test.empty() && must_complete(*draft))) {
+  if (is_disabled(health) || (test.empty() && must_complete(*draft))) {
     return;
   }
   const bool kills = draft->site.is_stack;
@@ -124,6 +141,12 @@ void add_dependencies(Draft* draft) {
   Json dependencies = Json::array();
   for (const Node& other : draft->service["depends_on"].children) {
     const std::string& condition = other["condition"].text;
+    if (condition == "service_healthy" && is_true(other["required"]) &&
+        is_disabled(draft->project.model["services"][other.key]["healthcheck"])) {
+      draft->reject(
+          other, "depends_on." + other.key,
+          "waits for service_healthy, but " + other.key + " has no healthcheck configured");
+    }
     dependencies.push(
         Json::object({{"id", draft->site.group + "/" + id_of(other.key)},
                       {"condition", condition == "service_started"   ? "started"
@@ -156,10 +179,16 @@ void add_updates(Draft* draft) {
   const std::int64_t watched =
       std::max(seconds_or(update["delay"], 0), seconds_or(update["monitor"], 0));
   if (watched > 0) {
-    strategy.set("minHealthySeconds", watched).set("progressDeadlineSeconds", watched + 600);
+    strategy.set("minHealthySeconds", watched);
+  }
+  const std::int64_t verdict =
+      std::min(verdict_seconds(draft->service["healthcheck"]), day_seconds);
+  if (watched > 0 || verdict > 0) {
+    strategy.set("progressDeadlineSeconds", watched + (verdict > 0 ? verdict : 600));
   }
   if (on_failure == "rollback") {
     strategy.set("autoRevert", true);
+    draft->labels.set("deployment.revert_on_failure", "true");
   } else if (!on_failure.empty() && on_failure != "pause") {
     draft->ignore("deploy.update_config.failure_action");
   }

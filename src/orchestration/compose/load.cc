@@ -77,8 +77,12 @@ class Loader {
     if (profiles.empty()) {
       profiles = text::to_strings(text::fields(scope.variables["COMPOSE_PROFILES"], ", "));
     }
+    std::vector<Node> services = project_.model["services"].children;
     const std::set<std::string> disabled = remove_disabled(&project_.model, profiles);
     SYNOD_TRY(add_defaults(&project_, &sources_));
+    std::erase_if(services, [&](const Node& one) { return !disabled.contains(one.key); });
+    project_.disabled = project_.model;
+    project_.disabled.member("services").children = std::move(services);
     SYNOD_TRY(check_model(&project_.model, disabled));
     for (const std::string& name : sources_.interpolator().unset()) {
       project_.warnings.push_back("the variable " + name + " is not set; an empty text is used");
@@ -293,6 +297,18 @@ class Loader {
 
 Result<Project> load(const Files& files, const LoadOptions& options) {
   return Loader(files, options).load();
+}
+
+void add_resources_of_disabled(Project* project, const std::string& service) {
+  const Node& disabled = project->disabled;
+  for (const char* kind : {"volumes", "secrets"}) {
+    for (const Node& use : disabled["services"][service][kind].children) {
+      const std::string& source = use["source"].text;
+      if (use["type"].text != "bind" && disabled[kind].find(source) != nullptr) {
+        project->model.member(kind).member(source) = disabled[kind][source];
+      }
+    }
+  }
 }
 
 bool is_compose_text(const std::string& saved) {

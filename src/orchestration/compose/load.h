@@ -39,6 +39,8 @@ struct Project {
   std::vector<std::string> files;
   // Normalized (keys.h), with the enabled services only.
   Node model;
+  // The `services` that no chosen profile enables, and all `volumes` and `secrets`, used or not.
+  Node disabled;
   // The variables of the environment and of .env.
   Variables variables;
   // Those of them that were inserted somewhere.
@@ -47,6 +49,9 @@ struct Project {
 };
 
 Result<Project> load(const Files& files, const LoadOptions& options);
+
+// Adds the volumes and secrets of a disabled service to the model. Other names change nothing.
+void add_resources_of_disabled(Project* project, const std::string& service);
 
 // Whether the text of a file is meant as a Compose file, valid or not.
 bool is_compose_text(const std::string& saved);

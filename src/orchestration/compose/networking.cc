@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "orchestration/compose/draft.h"
+#include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/compose/short_forms.h"
 #include "platform/base/text/strings.h"
@@ -134,10 +135,22 @@ void publish(const Node& port, const PublishedPort& published, Draft* draft) {
     }
   }
   if (is_one_machine && !published.is_on_all_nodes && replicas_of(draft->service) > 1) {
-    draft->reject(port, "ports", "several replicas on one machine cannot have the same host port");
+    draft->reject(
+        port, "ports",
+        std::string("several replicas on one machine cannot have the same host port; they can "
+                    "share it if you remove ") +
+            (published.address.empty() ? "mode: host" : "the address before it (host_ip)"));
   }
   draft->translation.ports.push_back(published);
   draft->translation.privileges.ports.insert(std::to_string(published.port));
+}
+
+bool is_ipv4_address(const std::string& address) {
+  const std::vector<std::string> parts = text::to_strings(text::split(address, '.'));
+  return parts.size() == 4 && std::ranges::all_of(parts, [](const std::string& part) {
+           const std::int64_t number = read_integer(part).value_or(-1);
+           return number >= 0 && number <= 255 && std::to_string(number) == part;
+         });
 }
 
 Json mapping_of(const Node& port, Draft* draft) {
@@ -147,6 +160,8 @@ Json mapping_of(const Node& port, Draft* draft) {
                           port["protocol"].text};
   if (published.address == "0.0.0.0") {
     published.address.clear();
+  } else if (!published.address.empty() && !is_ipv4_address(published.address)) {
+    draft->reject(port, "ports", "the address must be an IP address, such as 127.0.0.1");
   }
   if (published.protocol != "tcp" && published.protocol != "udp") {
     draft->reject(port, "ports.protocol", "must be tcp or udp");

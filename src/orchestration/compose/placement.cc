@@ -117,6 +117,16 @@ class Placer {
                     is_by_files      ? local_reason()
                     : machines_ == 1 ? "the cluster has no other"
                                      : "to span machines, all agents need --container_overlay");
+    std::vector<std::string> narrowed;
+    for (const Node& service : services_) {
+      if (is_global(service) && placement.pins.contains(service.key)) {
+        narrowed.push_back(service.key);
+      }
+    }
+    if (!narrowed.empty() && std::ranges::count_if(facts_.agents, &Agent::is_active) > 1) {
+      placement.explanation +=
+          fmt::format("; global, but on this agent only: {}", fmt::join(narrowed, ", "));
+    }
     return placement;
   }
 

@@ -105,7 +105,11 @@ std::string sign_of_stack(const Project& project) {
     if (!deploy["mode"].is_null() && deploy["mode"].text != "replicated") {
       return "deploy.mode";
     }
-    const auto is_fixed = [](const Node& port) { return number_or(port["published"], 0) != 0; };
+    // A port at one address is never shared.
+    const auto is_fixed = [](const Node& port) {
+      const std::string& address = port["host_ip"].text;
+      return number_or(port["published"], 0) != 0 && (address.empty() || address == "0.0.0.0");
+    };
     if (number_or(deploy["replicas"], 1) > 1 &&
         std::ranges::any_of(service["ports"].children, is_fixed)) {
       return "replicas that share a published port";

@@ -151,6 +151,16 @@ void add_storage(Draft* draft) {
   if (!files.items().empty()) {
     draft->app.set("files", files).set("secrets", secrets);
   }
+  std::vector<std::string> revisions;
+  for (const auto& [name, secret] : secrets.members()) {
+    const auto known = draft->site.secret_revisions.find(draft->site.group + "/" + name);
+    if (known != draft->site.secret_revisions.end()) {
+      revisions.push_back(name + "=" + known->second);
+    }
+  }
+  if (!revisions.empty()) {
+    draft->labels.set(secrets_label, fmt::format("{}", fmt::join(revisions, ",")));
+  }
 }
 
 }  // namespace synod::compose

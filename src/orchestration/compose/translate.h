@@ -18,12 +18,15 @@ namespace synod::compose {
 inline constexpr char project_label[] = "compose.project";
 inline constexpr char service_label[] = "compose.service";
 inline constexpr char pin_label[] = "compose.agent";  // "FIELD=VALUE", if the app is pinned
+// "NAME=REVISION,...", so that a new value of a secret is a new version of the app.
+inline constexpr char secrets_label[] = "compose.secrets";
 
 struct Site {
   std::string group;  // of the apps: "/shop"
   bool is_stack = false;
   Placement placement = {};
-  std::map<std::string, std::string> built_images = {};  // by service
+  std::map<std::string, std::string> built_images = {};      // by service
+  std::map<std::string, std::string> secret_revisions = {};  // by path; not derived from values
 };
 
 struct ServiceApp {

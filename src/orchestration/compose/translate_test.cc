@@ -56,7 +56,10 @@ TEST(ComposeTranslate, a_project_has_the_defaults_of_compose) {
         "{path:/c,mode:0440,owner:5:0,content:}"},
        {"configs: [raw]", "files.0.contentBase64", "/wo="},
        {"ports: ['9:1']", "", "publishes the same port"},
-       {"scale: 2, ports: ['127.0.0.1:5:6']", "", "several replicas on one machine"},
+       {"scale: 2, ports: ['127.0.0.1:5:6']", "", "if you remove the address"},
+       {"ports: ['localhost:5:6']", "", "services.a.ports: the address must be an IP address"},
+       {"healthcheck: {test: up, interval: 1s, retries: 2, timeout: 3s, start_period: 20s}",
+        "upgradeStrategy", "progressDeadlineSeconds:38}"},
        {"volumes: ['/var/run/docker.sock:/s']", "",
         "compose.yaml:3: services.a.volumes: mounts the Docker socket"},
        {"volumes: ['/a:/a:rshared']", "", "cannot propagate"},
@@ -86,6 +89,22 @@ TEST(ComposeTranslate, two_names_cannot_share_an_id) {
   EXPECT_THAT(
       TestProject("services: {a_b: {image: x}, A-b: {image: x}}").translate().error().message,
       testing::HasSubstr("would get the same id as services.a_b"));
+}
+
+TEST(ComposeTranslate, a_disabled_check_cannot_be_waited_for) {
+  const auto translation = TestProject(
+                               "services: {a: {image: x, healthcheck: {disable: true}},\n"
+                               "  b: {image: x, depends_on: {a: {condition: service_healthy}}}}")
+                               .translate();
+  ASSERT_FALSE(translation.ok());
+  EXPECT_THAT(translation.error().message, testing::HasSubstr("a has no healthcheck configured"));
+}
+
+TEST(ComposeTranslate, replicas_with_a_port_at_one_address_are_no_stack) {
+  const auto project =
+      TestProject("services: {a: {image: x, ports: ['127.0.0.1:5:6'], deploy: {replicas: 2}}}")
+          .load();
+  EXPECT_EQ(sign_of_stack(*project), "");
 }
 
 class ComposePlacement : public testing::Test {
@@ -125,6 +144,13 @@ TEST_F(ComposePlacement, volumes_are_found_again_and_a_deployed_app_is_left_as_i
   EXPECT_THAT(placed("volumes: ['v:/v', '.:/x']"), testing::HasSubstr("but h3 has some"));
   facts.deployed["a"] = std::nullopt;
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume)"));
+}
+
+TEST_F(ComposePlacement, a_global_service_on_one_of_several_agents_is_named) {
+  for (Agent& agent : facts.agents) {
+    agent.machine = "10.0.0.1";
+  }
+  EXPECT_THAT(placed("deploy: {mode: global}"), testing::HasSubstr("on this agent only: a "));
 }
 
 TEST_F(ComposePlacement, without_an_overlay_a_project_stays_together) {

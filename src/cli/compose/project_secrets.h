@@ -1,0 +1,22 @@
+// The secrets of a project, as the cluster has them. Values are compared by the master.
+#pragma once
+
+#include <string>
+
+#include "cli/client/session.h"
+#include "cli/compose/survey.h"
+
+namespace synod::cli {
+
+struct StoredSecret {
+  bool exists = false;
+  std::string revision = {};  // "": it has another value, or none
+};
+
+Result<StoredSecret> compare_secret(Session& session, const Target& target, const std::string& path,
+                                    const std::string& value);
+// Returns its revision.
+Result<std::string> store_secret(Session& session, const Target& target, const std::string& path,
+                                 const std::string& value);
+
+}  // namespace synod::cli
