@@ -116,7 +116,11 @@ Program start_member(SimProcess& process, const std::string& path, PlantedBug pl
   auto config = coordinator::parse_zoo_config(
       ports::read_file(process.disk(), path, std::size_t{1} << 16).value_or("") +
       "snapCount=200\n");
-  SYNOD_CHECK(config.ok());
+  if (!config.ok()) {  // as the real program, whose files were lost while it started
+    process.main_lane().log().error("coordinator", "{}: {}", path, config.error().message);
+    process.main_lane().after(Duration(), [&process] { process.exit(2); });
+    return {};
+  }
   coordination::ServerPlan plan;
   plan.planted = planted;
   return start_configured(process, *std::move(config), plan, terminated);

@@ -243,7 +243,8 @@ def a_revoked_user_is_rejected_by_all(cluster):
     def admits(address):
         host, port = address.split(':')
         try:
-            with context.wrap_socket(socket.create_connection((host, port), PATIENCE_SECONDS), server_hostname=host) as s:
+            plain = socket.create_connection((host, port), PATIENCE_SECONDS)
+            with context.wrap_socket(plain, server_hostname=host) as s:
                 s.sendall(ports[address])
                 return s.recv(4) != b''
         except OSError:
