@@ -63,6 +63,13 @@ class AdoptedStory(Story):
         wait_for(f'voters on {[str(m) for m in machines]}', timeout=120, interval=0.5,
                  predicate=lambda: self.voters(machines[0]) == [m.address for m in machines])
 
+    def observers_are_on(self, machines: list[Machine]) -> None:
+        """As the scheduler sees them, which looks once a second."""
+        def observers() -> list[str]:
+            shown = json.loads(synod(machines[0], 'ensemble', 'show', NAME, '--output=json', within=30))
+            return sorted(one['address'] for one in shown['adoption']['coordinators'] if one['role'] == 'observer')
+        wait_for('the observers', lambda: observers() == [f'{m.address}:2181' for m in machines], 60, 0.5)
+
     def members_run_as_synod(self) -> None:
         for machine in self.machines:
             owners = machine.run('stat', '-c', '%U', *member_pids(machine)).stdout.split()
@@ -143,6 +150,7 @@ class AdoptedStory(Story):
         check('it is removed', synod, second, 'zk', 'reconfig', '--remove', '1', '--auth', auth)
         check(f'{self.spare}: joins with a master', synod, self.spare, 'join', second.address, '--coordinator',
               '--auth', auth, within=90)
+        check('its coordinator observes', self.observers_are_on, left)
         check('the members alone vote', self.votes_are_on, left)
         self.machines = left
         check(f'{third}: synod ensemble release', synod, third, 'ensemble', 'release', '--force', NAME, within=60)
