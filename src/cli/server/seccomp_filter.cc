@@ -101,8 +101,12 @@ Result<std::vector<std::vector<SeccompComparison>>> seccomp_conditions(const jso
                    arg["valueTwo"].as_unsigned()});
   }
   std::vector<std::vector<SeccompComparison>> rules;
-  for (std::size_t i = 0; i < (repeats ? all.size() : 1); ++i) {
-    rules.push_back(repeats ? std::vector{all[i]} : all);
+  if (!repeats) {
+    return {all};
+  }
+  rules.reserve(all.size());
+  for (const SeccompComparison& one : all) {
+    rules.push_back({one});
   }
   return rules;
 }

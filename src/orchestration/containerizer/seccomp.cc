@@ -145,7 +145,8 @@ constexpr std::string_view own_architectures[] = {"amd64", "x86_64"};
 std::pair<int, int> kernel_version(std::string_view release) {
   std::pair<int, int> version;
   const char* end = release.data() + release.size();
-  const char* dot = std::from_chars(release.data(), end, version.first).ptr;
+  const char* dot =
+      std::from_chars(release.data(), release.data() + release.size(), version.first).ptr;
   std::from_chars(dot == end ? end : dot + 1, end, version.second);
   return version;
 }

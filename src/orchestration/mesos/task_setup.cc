@@ -208,7 +208,7 @@ std::optional<std::string> path_problem(std::string_view path, bool has_image) {
 std::optional<int> whole_int(std::string_view text) {
   int number = 0;
   const char* end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, number);
+  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc() && rest == end && number >= 0 ? std::optional(number) : std::nullopt;
 }
 

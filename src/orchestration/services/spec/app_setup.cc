@@ -50,7 +50,7 @@ std::int64_t setup_seconds(const Json& object, const char* name, std::int64_t le
 std::optional<std::uint32_t> file_mode_from(std::string_view text) {
   std::uint32_t mode = 0;
   const char* end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, mode, 8);
+  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), mode, 8);
   return error == std::errc() && rest == end ? std::optional(mode) : std::nullopt;
 }
 
