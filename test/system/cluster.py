@@ -44,7 +44,7 @@ class Cluster:
         self.synod = os.path.abspath(synod)
         self.keep = keep
         self.directory = tempfile.mkdtemp(prefix='synod_test_')
-        self.base_port = free_base_port()
+        self.base_port = free_base_port(int(options.get('agents', 2)))
         self.options = options
 
     def __enter__(self):

@@ -14,30 +14,36 @@ FIRST, LAST = 20000, 30000
 BLOCK = 50
 # Its tasks get ports from P+50 on, and those of a second agent from P+550: both between every third block.
 STRIDE = 3
+TASK_PORTS = 1000  # which its agents share
 
 _held: list[IO[str]] = []
 
 
-def free_base_port() -> int:
-    """The first of BLOCK ports in a row."""
+def free_base_port(agents: int = 2) -> int:
+    """The first of BLOCK ports in a row. With more agents, the blocks of their first task ports are held too."""
+    more = {(BLOCK + i * (TASK_PORTS // agents)) // BLOCK for i in range(agents)} if agents > 2 else set()
     folder = os.path.join(tempfile.gettempdir(), f'synod_ports_{os.getuid()}')
     os.makedirs(folder, exist_ok=True)
     blocks = (LAST - FIRST) // BLOCK
     numbers = [(os.getpid() * 7 + attempt) % blocks for attempt in range(blocks)]
     for number in sorted(numbers, key=lambda number: number % STRIDE != 0):
         base = FIRST + number * BLOCK
-        lock = open(os.path.join(folder, str(base)), 'w', encoding='utf-8')
-        try:
-            # Not inherited by servers: it ends with this process, however that ends.
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            lock.close()
-            continue
-        if all(is_free(base + i) for i in range(BLOCK)):
-            _held.append(lock)
+        locks = [open(os.path.join(folder, str(base + BLOCK * n)), 'w', encoding='utf-8') for n in {0, *more}]
+        if all(map(is_taken_by_us, locks)) and all(is_free(base + i) for i in range(BLOCK)):
+            _held.extend(locks)
             return base
-        lock.close()
+        for lock in locks:
+            lock.close()
     raise RuntimeError(f'no {BLOCK} free ports in a row between {FIRST} and {LAST}')
+
+
+def is_taken_by_us(lock: IO[str]) -> bool:
+    try:
+        # Not inherited by servers: it ends with this process, however that ends.
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        return True
+    except BlockingIOError:
+        return False
 
 
 def is_free(port: int) -> bool:
