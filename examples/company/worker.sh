@@ -1,5 +1,6 @@
 #!/bin/bash
-# Takes orders from the queue and stores them. On any error it exits, and is restarted.
+# Takes orders from the queue and stores them.
+# It waits for the database; without Redis it exits, and is restarted.
 set -euo pipefail
 PGPASSWORD=$(</run/secrets/db-password)
 export PGPASSWORD
@@ -9,9 +10,8 @@ while true; do
   # The reply has five lines, and the last is the item.
   for _ in 1 2 3 4 5; do read -r line <&3; done
   item=${line%$'\r'}
-  if ! psql -q -v ON_ERROR_STOP=1 -v item="$item" <<<"insert into orders (item) values (:'item')"; then
-    printf 'RPUSH orders %s\r\n' "$item" >&3
-    exit 1
-  fi
+  until psql -q -v ON_ERROR_STOP=1 -v item="$item" <<<"insert into orders (item) values (:'item')"; do
+    sleep 1
+  done
   echo "stored $item"
 done
