@@ -254,6 +254,15 @@ std::map<NodeId, ports::HostPort> Engine::wanted_peers() const {
       wanted[member.node] = *endpoint;
     }
   }
+  // One that joins replays old memberships, in which a number may have been another server's. It
+  // must not leave its leader for that address.
+  if (members.find(options_.self) == nullptr) {
+    for (const auto& [node, endpoint] : options_.peers) {
+      if (wanted.contains(node)) {
+        wanted[node] = endpoint;
+      }
+    }
+  }
   wanted.erase(options_.self);
   return wanted;
 }
