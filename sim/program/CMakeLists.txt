@@ -96,9 +96,10 @@ if(SYNOD_TESTS)
     list(TRANSFORM past_${kind} PREPEND "--seed;" OUTPUT_VARIABLE past)
     synod_sim_test(past_seeds.${kind} --kind ${kind} ${past})
   endforeach()
+  # A scheduler crashed; a member lost its zoo.cfg; one dialed its leader's former port.
+  synod_sim_test(past_seeds.ensembles --kind ensembles --seed 164757597603 --seed 353658980060 --seed 231504873159)
   # A read's answer grows while a write behind it is on its way. Each new leader sends 600 KB of log
   # over slow links.
-  synod_sim_test(past_seeds.ensembles --kind ensembles --seed 164757597603 --seed 353658980060 --seed 231504873159)
   synod_sim_test(past_seeds.purges --kind coordination --aim purges --seed 919639068729 --seed 353730614616)
   # The damaged log held who the server is.
   synod_sim_test(past_seeds.rot --kind coordination --aim rot --seed 389358559230 --seed 451931700634

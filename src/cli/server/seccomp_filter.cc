@@ -102,7 +102,8 @@ Result<std::vector<std::vector<SeccompComparison>>> seccomp_conditions(const jso
   }
   std::vector<std::vector<SeccompComparison>> rules;
   if (!repeats) {
-    return {all};
+    rules.push_back(all);
+    return rules;
   }
   rules.reserve(all.size());
   for (const SeccompComparison& one : all) {
