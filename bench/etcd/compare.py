@@ -83,8 +83,9 @@ def start_an_app(cluster: Cluster) -> float:
     mark = pathlib.Path(tempfile.mkdtemp(dir=cluster.directory))
     url = f'http://{cluster.addresses("services")[0]}/v2/apps/app{time.monotonic_ns()}'
     app = {'cmd': f'rmdir {mark}; exec sleep 1000', 'cpus': 0.001, 'mem': 10, 'portDefinitions': []}
+    request = urllib.request.Request(url, json.dumps(app).encode(), {'Content-Type': 'application/json'}, method='PUT')
     began = time.monotonic()
-    urllib.request.urlopen(urllib.request.Request(url, json.dumps(app).encode(), method='PUT'), timeout=30).close()
+    urllib.request.urlopen(request, timeout=30).close()
     wait_for('the app', lambda: not mark.exists(), interval=0.002)
     took = time.monotonic() - began
     time.sleep(0.2)
