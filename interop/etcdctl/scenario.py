@@ -120,7 +120,8 @@ def use_streams(port: int) -> None:
 def contents(port: int) -> Any:
     gateway = Gateway(port)
     root = Gateway(port, gateway.call('auth/authenticate', name='root', password='secret')['token'])
-    return (root.call('kv/range', key=b64('\0'), range_end=b64('\0'))['kvs'], root.call('lease/leases')['leases'],
+    leases = sorted(one['ID'] for one in root.call('lease/leases')['leases'])  # their order differs
+    return (root.call('kv/range', key=b64('\0'), range_end=b64('\0'))['kvs'], leases,
             root.call('auth/role/get', role='reader')['perm'], root.call('auth/user/get', name='ann')['roles'])
 
 
