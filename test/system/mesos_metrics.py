@@ -267,7 +267,9 @@ def main():
         with open(os.open(folder + '/bin/rm', os.O_CREAT | os.O_WRONLY, 0o755), 'w', encoding='utf-8') as file:
             file.write(RM)
         os.environ['PATH'] = f'{folder}/bin:{os.environ["PATH"]}'
-        with OwnAgent(os.path.abspath(options.synod), folder, '--fetcher_cache_size=1MB') as own:
+        # With headroom, an agent on a disk that is 90 % full would keep no sandbox.
+        with OwnAgent(os.path.abspath(options.synod), folder, '--fetcher_cache_size=1MB',
+                      '--gc_disk_headroom=0') as own:
             m = Metrics(own)
             for check in (m.fetches_and_ends, m.all_names_are_there, m.sandboxes_are_collected, m.images_are_timed,
                           m.operations, m.operator_streams, m.the_queue_fills_and_empties, m.messages,

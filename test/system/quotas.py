@@ -34,6 +34,8 @@ class Shop:
                 with urllib.request.urlopen(request, timeout=20) as answer:
                     return answer.status, json.load(answer)
             except urllib.error.HTTPError as refused:
+                if refused.code == 503 and address != self.c.addresses('services')[-1]:
+                    continue  # it is restarting
                 return refused.code, json.load(refused)
             except OSError:
                 continue  # the other one answers
@@ -102,7 +104,7 @@ class Shop:
         demand(status == 200, f'who wants no more is not held up: {status} {answer}')
         demand({task['id'] for task in self.app('shop/web')['tasks']} == before, 'all of it runs on')
         self.c.run('quota', '/shop', 'cpus=none', 'instances=none')
-        wait_for('none', lambda: not self.ask('GET', '/synod/v1/quotas')[1]['quotas'])
+        wait_for('none', lambda: self.ask('GET', '/synod/v1/quotas')[1].get('quotas') == [])
         demand(self.put('shop/web', instances=3, env={'V': '2'})[0] == 200, 'and nothing is in the way')
 
 

@@ -97,7 +97,9 @@ class Database:
         return scalar('disk', 16, role='db', reservation={}, disk=disk)
 
     def offer(self):
-        return self.framework.next_offer('the volume', lambda found: any('disk' in one for one in found))
+        """What an earlier group has freed may be offered by itself, and be too little."""
+        return self.framework.next_offer('the volume', lambda found: any('disk' in one for one in found) and sum(
+            one['scalar']['value'] for one in found if one['name'] == 'mem') >= 256)
 
     @staticmethod
     def task(offer, name, command, *resources, **more):
@@ -138,7 +140,7 @@ def main():
         images = [os.path.join(cluster.directory, name) for name in ('root-image', 'user-image')]
         for path, user in zip(images, ('', '1000')):
             Image({'User': user, 'Env': ['PATH=/bin:/usr/bin']}, [shell_files('sleep', 'wc')]).write_layout(path)
-        agent = Agent(cluster)
+        agent = Agent(cluster, '--gc_disk_headroom=0')  # the counts are read from sandboxes
         framework = Offers(cluster.addresses('master'), 'db')
         try:
             cases = app_cases(*images, os.path.join(cluster.directory, 'host'))
