@@ -76,10 +76,15 @@ class NodeUpkeep::Renewal {
     if (!master_) {
       return;
     }
+    // Read once: agents of one machine share the file, and another may replace it at any time.
+    const std::string own = read_content(tls_.certificate_path).value_or("");
+    auto chain = machine::certificates_in(own);
+    if (chain.empty()) {  // not PEM
+      chain =
+          machine::read_certificates(tls_.certificate_path, tls_.certificate_password).value_or({});
+    }
     std::string certificates;
-    for (const auto& one :
-         machine::read_certificates(tls_.certificate_path, tls_.certificate_password)
-             .value_or({})) {
+    for (const auto& one : chain) {
       certificates += one.pem;
     }
     json::Value body = json::Value::object({{"address", address_},
@@ -89,7 +94,6 @@ class NodeUpkeep::Renewal {
     new_key_.clear();
     if (std::exchange(is_due_, false)) {
       const auto pair = machine::make_key();
-      const std::string own = read_content(tls_.certificate_path).value_or("");
       const auto signature = pair.ok() ? machine::sign_text(own, pair->public_key) : pair.error();
       if (signature.ok()) {
         new_key_ = pair->key;
