@@ -242,12 +242,20 @@ void SchedulerSession::on_subscribed(ByteView subscribed) {
   if (!revived_.empty()) {
     post(SchedulerCall::revive, roles_call(std::exchange(revived_, {})));
   }
-  if (!doubtful_.empty()) {
-    post(SchedulerCall::reconcile, std::exchange(doubtful_, {}));
+  ask_about_tasks(std::nullopt);
+}
+
+void SchedulerSession::ask_about_tasks(std::optional<ByteView> agent) {
+  // Without any task it would be a question about all.
+  if (Bytes question = tasks_.question(agent); !question.empty() && driver_.is_running()) {
+    post(SchedulerCall::reconcile, std::move(question));
   }
 }
 
 void SchedulerSession::on_update(const Bytes& status) {
+  if (!tasks_.take_update(status)) {
+    return;
+  }
   const bool was_taken = driver_.hear("statusUpdate", {Message{"TaskStatus", status}});
   const ByteView uuid = field_of(status, 11).body;
   if (was_taken && settings_.acknowledges && !uuid.empty() && driver_.is_running()) {
@@ -263,6 +271,7 @@ void SchedulerSession::on_failure(ByteView failure) {
   const Message agent{"SlaveID", Bytes(field_of(failure, 1).body)};
   if (field_of(failure, 2).number == 0) {
     driver_.hear("slaveLost", {agent});
+    ask_about_tasks(field_of(failure, 1).body);
     return;
   }
   driver_.hear("executorLost", {Message{"ExecutorID", Bytes(field_of(failure, 2).body)}, agent,
@@ -272,6 +281,15 @@ void SchedulerSession::on_failure(ByteView failure) {
 // --- calls
 
 void SchedulerSession::call(SchedulerCall type, Bytes body) {
+  if (type == SchedulerCall::accept) {
+    for (const Bytes& task : launched_by(body)) {
+      tasks_.launch(task);
+    }
+  } else if (type == SchedulerCall::kill) {
+    body = tasks_.with_agent(body);
+  } else if (type == SchedulerCall::reconcile) {
+    tasks_.show_all_answers();
+  }
   if (is_subscribed_) {
     post(type, std::move(body));
   } else if (type == SchedulerCall::accept) {
@@ -307,13 +325,6 @@ void SchedulerSession::on_accept_posted(ByteView accept, Outcome outcome, const 
   } else if (outcome == Outcome::unsent) {
     tell_launches(accept, can(settings_.framework, partition_aware) ? task_dropped : task_lost,
                   reason_master_disconnected, why);
-  } else if (outcome == Outcome::unknown) {
-    for (const Bytes& task : launched_by(accept)) {
-      Bytes one;
-      append_field(one, 1, field_of(task, 2).body);
-      append_field(one, 2, field_of(task, 3).body);
-      append_field(doubtful_, 1, one);
-    }
   }
 }
 
@@ -328,7 +339,7 @@ void SchedulerSession::tell_launches(ByteView accept, int state, int reason,
     append_double(status, 6, static_cast<double>(lane_.wall().millis) / 1000);
     append_number(status, 9, 0);  // SOURCE_MASTER
     append_number(status, 10, static_cast<std::uint64_t>(reason));
-    driver_.hear("statusUpdate", {Message{"TaskStatus", std::move(status)}});
+    on_update(status);
   }
 }
 

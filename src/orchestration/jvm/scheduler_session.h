@@ -3,8 +3,8 @@
 // The messages within calls and events pass as bytes: only what is around them is made here.
 //
 // Source      Mesos 1.11, src/sched/sched.cpp and docs/scheduler-http-api.md.
-// Invariants  C1 a task whose launch cannot have reached a master is told to be lost; of one whose
-//                launch may have, the next master is asked.
+// Invariants  C1 a task whose launch cannot have reached a master is told to be lost; about all
+//                others the next master is asked.
 //             C2 an update is acknowledged after statusUpdate() has returned, and before whatever
 //                that called.
 // Threads     Confined to its Lane.
@@ -17,6 +17,7 @@
 
 #include "orchestration/jvm/driver.h"
 #include "orchestration/jvm/leader.h"
+#include "orchestration/jvm/live_tasks.h"
 #include "orchestration/mesosclient/subscription.h"
 #include "platform/base/backoff.h"
 
@@ -71,6 +72,8 @@ class SchedulerSession final : public Session {
   void subscribe(const ports::HostPort& to);
   void on_event(ByteView event);
   void on_subscribed(ByteView subscribed);
+  // Those on that agent (an AgentID), or all.
+  void ask_about_tasks(std::optional<ByteView> agent);
   void on_update(const Bytes& status);
   void on_failure(ByteView failure);
   void on_ended(const mesosclient::Ending& ending);
@@ -93,7 +96,7 @@ class SchedulerSession final : public Session {
   Bytes framework_id_;  // a FrameworkID; empty before the first subscription of a new framework
   bool was_registered_ = false;
   bool is_subscribed_ = false;
-  Bytes doubtful_;        // tasks whose launch may have failed, as a Call.Reconcile
+  LiveTasks tasks_;
   bool is_gone_ = false;  // the master has said that the framework is no more
   ports::Network& network_;
   std::unique_ptr<LeaderWatch> watch_;

@@ -129,6 +129,31 @@ class SchedulerSessionTest : public testing::Test {
     call(SchedulerCall::accept, accept);
   }
 
+  // As an agent sends it, or as the master answers a question.
+  void update(const std::string& task, v1::TaskState state, bool is_answer = false) {
+    real.on_lane([&] {
+      Event event;
+      event.set_type(Event::UPDATE);
+      v1::TaskStatus* status = event.mutable_update()->mutable_status();
+      status->mutable_task_id()->set_value(task);
+      status->mutable_agent_id()->set_value("a1");
+      status->set_state(state);
+      if (is_answer) {
+        status->set_reason(v1::TaskStatus::REASON_RECONCILIATION);
+      }
+      tell(event);
+    });
+  }
+
+  void lose_agent(const std::string& agent) {
+    real.on_lane([&] {
+      Event event;
+      event.set_type(Event::FAILURE);
+      event.mutable_failure()->mutable_agent_id()->set_value(agent);
+      tell(event);
+    });
+  }
+
   bool hears(const std::string& what) {
     return real.eventually(
         [&] { return std::find(heard.begin(), heard.end(), what) != heard.end(); });
@@ -195,6 +220,52 @@ TEST_F(SchedulerSessionTest, the_next_master_is_asked_for_a_launch_without_an_an
     EXPECT_EQ(calls.back().reconcile().tasks(0).task_id().value(), "t1");
     EXPECT_EQ(calls[2].framework_id().value(), "f1");
   });
+}
+
+TEST_F(SchedulerSessionTest, the_master_is_asked_about_the_tasks_of_a_lost_agent) {
+  start();
+  ASSERT_TRUE(hears("registered"));
+  update("runs", v1::TASK_RUNNING);
+  update("ends", v1::TASK_RUNNING);
+  update("ends", v1::TASK_FINISHED);
+  lose_agent("another");
+  lose_agent("a1");
+  ASSERT_TRUE(is_asked({Call::SUBSCRIBE, Call::RECONCILE}));
+  real.on_lane([this] {
+    ASSERT_EQ(calls.back().reconcile().tasks_size(), 1);
+    EXPECT_EQ(calls.back().reconcile().tasks(0).task_id().value(), "runs");
+    EXPECT_EQ(calls.back().reconcile().tasks(0).agent_id().value(), "a1");
+  });
+  update("runs", v1::TASK_LOST, true);
+  EXPECT_TRUE(hears("statusUpdate runs TASK_LOST"));
+}
+
+TEST_F(SchedulerSessionTest, of_answers_to_the_drivers_own_questions_only_losses_are_shown) {
+  start();
+  ASSERT_TRUE(hears("registered"));
+  launch("t1");
+  launch("t2");
+  ASSERT_TRUE(is_asked({Call::SUBSCRIBE, Call::ACCEPT, Call::ACCEPT}));
+  real.on_lane([this] { stream->cut(); });
+  ASSERT_TRUE(
+      is_asked({Call::SUBSCRIBE, Call::ACCEPT, Call::ACCEPT, Call::SUBSCRIBE, Call::RECONCILE}));
+  update("t1", v1::TASK_STAGING, true);
+  update("t2", v1::TASK_LOST, true);
+  ASSERT_TRUE(hears("statusUpdate t2 TASK_LOST"));
+  real.on_lane([this] { EXPECT_EQ(std::ranges::count(heard, "statusUpdate t1 TASK_STAGING"), 0); });
+  update("t1", v1::TASK_RUNNING, true);
+  EXPECT_TRUE(hears("statusUpdate t1 TASK_RUNNING"));
+}
+
+TEST_F(SchedulerSessionTest, a_kill_names_the_agent_of_its_task) {
+  start();
+  ASSERT_TRUE(hears("registered"));
+  launch("t1");
+  Call::Kill kill;
+  kill.mutable_task_id()->set_value("t1");
+  call(SchedulerCall::kill, kill);
+  ASSERT_TRUE(is_asked({Call::SUBSCRIBE, Call::ACCEPT, Call::KILL}));
+  real.on_lane([this] { EXPECT_EQ(calls.back().kill().agent_id().value(), "a1"); });
 }
 
 TEST_F(SchedulerSessionTest, suppressed_roles_stay_so_with_the_next_master) {
