@@ -164,7 +164,7 @@ void Node::open_when_free(ports::Lane& journal_lane, ports::Disk& disk, const Op
                        });
     return;
   }
-  result->cgroups = containerizer::detect_cgroups(disk, options.cgroups);
+  result->cgroups = containerizer::detect_cgroups(disk, options.cgroups, fresh_id);
   done(result);
 }
 

@@ -11,9 +11,10 @@ constexpr std::int64_t period_micros = 100'000;
 
 // By making one for a container: `directory` may be there from an earlier agent where nothing can
 // be changed now, as in a container without the right.
-bool can_make(ports::Disk& disk, const std::string& parent, const std::string& directory) {
+bool can_make(ports::Disk& disk, const std::string& parent, const std::string& directory,
+              std::uint64_t unique) {
   const Result<bool> there = disk.exists(parent);
-  const std::string trial = directory + "/trial";
+  const std::string trial = directory + "/trial-" + std::to_string(unique);
   return there.ok() && *there && disk.make_directories(trial).ok() && disk.remove(trial).ok();
 }
 
@@ -39,9 +40,10 @@ std::string v2_directory(const Cgroups& cgroups, const std::string& container_id
   return cgroups.hierarchy + "/" + cgroups.root + "/" + container_id;
 }
 
-Cgroups detect_v2(ports::Disk& disk, Cgroups found, const CgroupWishes& wishes) {
+Cgroups detect_v2(ports::Disk& disk, Cgroups found, const CgroupWishes& wishes,
+                  std::uint64_t unique) {
   const std::string root = found.hierarchy + "/" + found.root;
-  if (!can_make(disk, found.hierarchy, root)) {
+  if (!can_make(disk, found.hierarchy, root, unique)) {
     return found;
   }
   found.version = CgroupVersion::v2;
@@ -62,7 +64,7 @@ Cgroups detect_v2(ports::Disk& disk, Cgroups found, const CgroupWishes& wishes) 
 
 }  // namespace
 
-Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes) {
+Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes, std::uint64_t unique) {
   Cgroups found;
   found.hierarchy = wishes.hierarchy;
   found.root = wishes.root;
@@ -71,11 +73,11 @@ Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes) {
   }
   const Result<bool> unified = disk.exists(wishes.hierarchy + "/cgroup.controllers");
   if (unified.ok() && *unified) {
-    return detect_v2(disk, found, wishes);
+    return detect_v2(disk, found, wishes, unique);
   }
   const auto usable = [&](const char* controller) {
     const std::string parent = found.hierarchy + "/" + controller;
-    return can_make(disk, parent, parent + "/" + found.root);
+    return can_make(disk, parent, parent + "/" + found.root, unique);
   };
   found.cpu = wishes.cpu && usable("cpu");
   found.memory = wishes.memory && usable("memory");

@@ -51,7 +51,8 @@ struct CgroupWishes {
 };
 
 // Finds out by making our root below each controller wished for. What is not possible is left out.
-Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes);
+// `unique` names the trial: the agents of one machine start at the same moment.
+Cgroups detect_cgroups(ports::Disk& disk, const CgroupWishes& wishes, std::uint64_t unique);
 
 // "cgroups v1", "cgroups v2 without the memory controller", or "no cgroups: " and why.
 std::string in_words(const Cgroups& cgroups, const CgroupWishes& wishes);
