@@ -376,6 +376,8 @@ class Containers(Apps):
         user, *rest = self.printed('shop/boxed')
         demand(user != '0', 'the init step ran as root')
         expect(rest, [user, 'mine', '0'])
+        errors = text_of(self.sandboxes('shop/boxed')[0] + '/stderr')
+        demand('VOLUME /data, /out is deleted when this task ends' in errors, f'no warning: {errors}')
         expect(self.printed('shop/plain'), [user] * 3)
         self.submit('shop/through', cmd=STAY, files=[{'path': 'out/file', 'content': 'mine\n'}],
                     container={'type': 'MESOS',

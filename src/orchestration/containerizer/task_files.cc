@@ -194,6 +194,8 @@ Status add_anonymous_volumes(const Options& options, const json::Value& config,
   for (const std::string& path : declared) {
     if (!is_in_a_mount(container, path) && !is_of_the_agent(options, path)) {
       container.anonymous_volumes.emplace_back().target = path;
+      std::string& unmounted = plan.process.env["SYNOD_IMAGE_VOLUMES"];
+      unmounted += (unmounted.empty() ? "" : ", ") + path;
     }
   }
   std::vector<Mount> volumes = std::exchange(container.anonymous_volumes, {});

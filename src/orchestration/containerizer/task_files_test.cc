@@ -108,6 +108,7 @@ TEST(TaskFiles, the_images_volumes_hide_no_other_mount) {
     }
   }
   EXPECT_EQ(anonymous, (std::vector<std::string>{"/var/lib/cache", "/data"}));
+  EXPECT_EQ(made.process.env.at("SYNOD_IMAGE_VOLUMES"), "/data") << "the other was asked for";
 }
 
 TEST(TaskPorts, one_that_is_not_offered_must_be_published_and_allowed) {

@@ -47,6 +47,10 @@ ImageCommand::ImageCommand(ImageCommandOptions options, Output& output,
       handler_(std::move(handler)) {}
 
 void ImageCommand::start() {
+  if (!options_.unmounted_volumes.empty()) {
+    output_.complain("synod: warning: data in the image's VOLUME " + options_.unmounted_volumes +
+                     " is deleted when this task ends; mount a volume there to keep it");
+  }
   // What others mount later is seen, what is mounted here is not.
   std::vector<std::string> argv({"unshare", "--mount", "--propagation=slave", "/bin/sh", "-c",
                                  create_script, options_.image_root, options_.runtime,

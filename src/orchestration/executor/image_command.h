@@ -37,6 +37,7 @@ struct ImageCommandOptions {
   int stop_signal = ports::signal_terminate;
   // Its first process has a network of its own, which the bundle's script `connect` joins to ours.
   bool connects = false;
+  std::string unmounted_volumes = {};  // the image's VOLUMEs that end with the container
   ports::ListenForTerminal listen_for_terminal = {};  // needed if the output is a terminal's
 };
 

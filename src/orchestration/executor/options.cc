@@ -37,6 +37,7 @@ ImageCommandOptions image_from_environment(const std::map<std::string, std::stri
   image.image_root = text("SYNOD_IMAGE_ROOT");
   image.runtime = text("SYNOD_RUNTIME");
   image.container = text("SYNOD_CONTAINER");
+  image.unmounted_volumes = text("SYNOD_IMAGE_VOLUMES");
   image.stop_signal = signal_from(text("SYNOD_STOP_SIGNAL"));
   image.connects = text("SYNOD_NETWORK") == "bridge";
   return image;
