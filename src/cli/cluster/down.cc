@@ -188,10 +188,9 @@ int take_down(Session& session, const std::string& directory) {
     return exit_failed;
   }
   forget_secrets(session, file, directory);
-  std::printf(
-      " %lld tasks stopped, %lld processes exited, nothing left behind (state kept in %s)\n",
-      static_cast<long long>(tasks), static_cast<long long>(servers),
-      short_path(directory).c_str());
+  std::printf(" %lld %s stopped, %lld processes exited, nothing left behind (state kept in %s)\n",
+              static_cast<long long>(tasks), tasks == 1 ? "task" : "tasks",
+              static_cast<long long>(servers), short_path(directory).c_str());
   return exit_success;
 }
 

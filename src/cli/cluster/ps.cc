@@ -28,7 +28,7 @@ std::string short_span(std::int64_t millis) {
 }
 
 std::string percent(double part, double whole) {
-  return fmt::format("{:.0f}% of {}", part * 100, number_in_words(whole));
+  return fmt::format("{:.0f}% of {}", part > 0 ? part * 100 : 0.0, number_in_words(whole));
 }
 
 std::string ports_of(const Json& task) {
