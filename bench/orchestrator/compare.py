@@ -192,7 +192,9 @@ class Bench:
         time.sleep(3 + random.uniform(0, 5))  # anywhere between two heartbeats
         (agent,) = set(ancestors(self.started(app)[0])) & set(self.system.agents())
         self.system.restarts(False)
-        send([pid for pid in processes() if pid == agent or agent in ancestors(pid)], signal.SIGKILL)
+        below = [pid for pid in processes() if agent in ancestors(pid)]
+        # The data plane is a service of the node, which outlives its agent.
+        send([agent, *(pid for pid in below if '\0dataplane\0' not in read(f'/proc/{pid}/cmdline'))], signal.SIGKILL)
         began = time.monotonic()
         time.sleep(0.05)
         self.system.restarts(restarts)

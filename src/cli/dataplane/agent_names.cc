@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "cli/client/session.h"
+#include "cli/dataplane/abandonment.h"
 #include "cli/dataplane/task_resolver.h"
 #include "coordination/zkclient/connect_string.h"
 #include "network/dataplane/overlay.h"
@@ -259,6 +260,11 @@ Result<std::unique_ptr<AgentNames>> AgentNames::make(machine::Machine& machine,
     auto window = std::make_shared<names::Window>(lane, network, api);
     window->serve(router);
     return window;
+  };
+  options->keep_abandoned_call = [&kept_in = made->directory_](const ports::HostPort& master,
+                                                               const Bytes& call) {
+    // Without it the master waits for its timeout.
+    static_cast<void>(keep_abandoned_call(kept_in, master, call));
   };
   made->start();
   return made;

@@ -15,6 +15,7 @@
 #include "cli/config/coordinators_file.h"
 #include "cli/config/flags.h"
 #include "cli/config/member_tls.h"
+#include "cli/dataplane/abandonment.h"
 #include "cli/dataplane/dataplane_files.h"
 #include "cli/dataplane/reserved_ports.h"
 #include "cli/dataplane/task_resolver.h"
@@ -107,7 +108,7 @@ class DataplaneProcess {
   void serve_xds();
   void retire();
   void tick();
-  bool is_needed();
+  bool is_needed(bool agent_runs);
   std::optional<DataplaneRecord> live_record(const std::string& name);
 
   machine::Machine& machine_;
@@ -132,6 +133,7 @@ class DataplaneProcess {
   std::unique_ptr<names::PortReports> port_reports_;
   std::unique_ptr<names::WindowServer> api_;
   std::unique_ptr<names::ads::Door> xds_;
+  std::unique_ptr<AbandonmentWatch> abandonment_;
   Instant needed_at_;
   std::optional<Instant> table_known_at_;
   std::optional<Instant> retired_at_;
@@ -246,6 +248,8 @@ Status DataplaneProcess::serve() {
       [this](std::size_t count_max) { return dataplane_->failures(count_max); },
       settings_.hostname);
   port_reports_->send_to(schedulers_);
+  abandonment_ = std::make_unique<AbandonmentWatch>(lane_, machine_.network(), machine_.processes(),
+                                                    directory_, work_dir_, tls_);
   serve_xds();
   api_ = std::make_unique<names::WindowServer>(
       lane_, machine_.network(), node_->directory(),
@@ -345,7 +349,8 @@ void DataplaneProcess::retire() {
 }
 
 void DataplaneProcess::tick() {
-  if (!is_needed()) {
+  const bool agent_runs = live_record("agent.json").has_value();
+  if (!is_needed(agent_runs)) {
     lane_.log().info("dataplane", "process {} is no longer needed",
                      machine_.processes().self().pid);
     return machine_.stop();
@@ -354,6 +359,7 @@ void DataplaneProcess::tick() {
   if (retired_at_) {
     return;
   }
+  abandonment_->tick(agent_runs);
   dataplane_->forward_by(machine_resolv_conf());
   if (reserved_ != nullptr) {
     dataplane_->reserve(reserved_->refresh(lane_.now()));
@@ -371,7 +377,7 @@ std::optional<DataplaneRecord> DataplaneProcess::live_record(const std::string& 
   return record && machine_.processes().alive(record->process) ? record : std::nullopt;
 }
 
-bool DataplaneProcess::is_needed() {
+bool DataplaneProcess::is_needed(bool agent_runs) {
   if (directory_.is_gone()) {
     return false;
   }
@@ -383,7 +389,7 @@ bool DataplaneProcess::is_needed() {
                 .find_by_environment("SYNOD_ENDPOINT_FILE", containerizer::endpoint_file(work_dir_))
                 .empty();
   };
-  if (live_record("agent.json") || dataplane_->connections() > 0 ||
+  if (agent_runs || dataplane_->connections() > 0 ||
       (lane_.now() - needed_at_ >= outlives_idle_agent_for && has_tasks())) {
     needed_at_ = lane_.now();
   }

@@ -98,15 +98,26 @@ void MasterLink::lose(const std::string& reason) {
   lane_.after(Duration(), stream_scope_.wrap([this, reason] { handler_.on_lost(reason); }));
 }
 
-void MasterLink::send(AgentCall call) {
-  if (!registered()) {
-    return;
-  }
+void MasterLink::address(AgentCall& call) const {
   call.mutable_versions()->set_protocol(mesos::internal_protocol);
   call.mutable_versions()->set_oldest(mesos::internal_protocol_oldest);
   set_identity(identity_, call.mutable_epoch());
   call.set_stream_id(stream_id_);
   call.mutable_agent_id()->set_value(agent_id_);
+}
+
+Bytes MasterLink::abandoned_call() const {
+  AgentCall call;
+  call.set_type(AgentCall::ABANDONED);
+  address(call);
+  return mesos::encode_protobuf(call);
+}
+
+void MasterLink::send(AgentCall call) {
+  if (!registered()) {
+    return;
+  }
+  address(call);
   subscription_.post(mesos::encode_protobuf(call),
                      [this](mesosclient::Outcome outcome, const std::string& why) {
                        if (outcome == mesosclient::Outcome::refused) {

@@ -47,6 +47,8 @@ class MasterLink {
   // Queues a call of the registered stream; type and body are given, the rest is filled in. Dropped
   // if there is no such stream.
   void send(mesos::internal::AgentCall call);
+  // ABANDONED for the registered stream, which somebody else sends if we are gone.
+  Bytes abandoned_call() const;
 
   bool registered() const { return !stream_id_.empty(); }
   const ports::HostPort& master() const { return master_; }
@@ -56,6 +58,7 @@ class MasterLink {
   bool idle() const { return subscription_.settled(); }
 
  private:
+  void address(mesos::internal::AgentCall& call) const;
   void on_ended(const mesosclient::Ending& ending);
   void handle(ByteView record);
   void lose(const std::string& reason);

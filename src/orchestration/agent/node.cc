@@ -291,6 +291,10 @@ void Node::on_event(const MasterEvent& event) {
     send_usage();  // a new master knows neither pids nor usage until it is told
     identities_->renew_due();
   }
+  if (event.type() == MasterEvent::REGISTERED && link_->registered() &&
+      options_.keep_abandoned_call) {
+    options_.keep_abandoned_call(link_->master(), link_->abandoned_call());
+  }
 }
 
 void Node::end(const Status& why) {

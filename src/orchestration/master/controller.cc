@@ -595,7 +595,9 @@ void Controller::on(FrameworkCall message) {
 }
 
 void Controller::on(AgentCall message) {
-  if (core_ == nullptr || !core_->is_agent_stream(message.stream)) {
+  const bool is_of_closed_stream =
+      message.event && std::holds_alternative<core::AgentAbandoned>(*message.event);
+  if (core_ == nullptr || !(is_of_closed_stream || core_->is_agent_stream(message.stream))) {
     answer(message.exchange, 409, "The stream is not the agent's, subscribe again");
     return;
   }

@@ -283,19 +283,20 @@ void ApiServer::handle_agent(const http::Request& request, http::Responder respo
     subscribe_agent(call, request, std::move(responder));
     return;
   }
-  const Subscriber* subscriber = subscribers_.find(call.stream_id());
-  if (subscriber == nullptr || !subscriber->is_agent) {
+  const auto stream = subscribers_.stream_of_agent(
+      call.stream_id(), call.type() != mesos::internal::AgentCall::ABANDONED);
+  if (!stream) {
     responder.respond(http::text_response(409, "The stream is not open, subscribe again"));
     return;
   }
-  auto event = agent_event_of(call, subscriber->stream);
+  auto event = agent_event_of(call, *stream);
   if (!event.ok()) {
     responder.respond(http::text_response(400, event.error().message));
     return;
   }
-  reports_.heard(subscriber->stream, call);
+  reports_.heard(*stream, call);
   AgentCall message;
-  message.stream = subscriber->stream;
+  message.stream = *stream;
   message.leadership = leadership_of(call.epoch());
   message.event = *std::move(event);
   message.exchange = remember(std::move(responder));

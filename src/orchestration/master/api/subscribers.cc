@@ -3,6 +3,11 @@
 #include "orchestration/mesos/recordio.h"
 
 namespace synod::master {
+namespace {
+
+constexpr Duration broken_streams_kept_for = Duration::seconds(120);
+
+}  // namespace
 
 Subscribers::Subscribers(ports::Lane& lane, std::function<void(core::Stream)> gone)
     : lane_(lane), gone_(std::move(gone)) {}
@@ -20,7 +25,12 @@ Subscriber& Subscribers::add(std::string id, mesos::Encoding encoding, bool is_a
   subscriber.out = std::move(out);
   by_id_[subscriber.id] = stream;
   subscriber.out->on_closed(scope_.wrap([this, stream] {
-    if (find(stream) != nullptr) {
+    if (const Subscriber* broken = find(stream)) {
+      if (!broken->agent.empty()) {
+        broken_[broken->id] = stream;
+        lane_.after(broken_streams_kept_for,
+                    scope_.wrap([this, old = broken->id] { broken_.erase(old); }));
+      }
       forget(stream);
       gone_(stream);
     }
@@ -36,6 +46,15 @@ Subscriber* Subscribers::find(core::Stream stream) {
 Subscriber* Subscribers::find(const std::string& id) {
   auto it = by_id_.find(id);
   return it == by_id_.end() ? nullptr : find(it->second);
+}
+
+std::optional<core::Stream> Subscribers::stream_of_agent(const std::string& id, bool is_open) {
+  if (!is_open) {
+    const auto broken = broken_.find(id);
+    return broken == broken_.end() ? std::nullopt : std::optional(broken->second);
+  }
+  const Subscriber* open = find(id);
+  return open == nullptr || !open->is_agent ? std::nullopt : std::optional(open->stream);
 }
 
 std::vector<core::Stream> Subscribers::frameworks() const {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -55,6 +56,8 @@ class Subscribers {
   // nullptr if it is not open.
   Subscriber* find(core::Stream stream);
   Subscriber* find(const std::string& id);
+  // An agent's stream that is open, or else one that broke in the last two minutes.
+  std::optional<core::Stream> stream_of_agent(const std::string& id, bool is_open);
   std::vector<core::Stream> frameworks() const;
 
   // One record, one chunk. Cuts the stream of a peer that has left too much unread.
@@ -78,6 +81,7 @@ class Subscribers {
   std::function<void(core::Stream)> gone_;
   std::map<core::Stream, Subscriber> subscribers_;
   std::map<std::string, core::Stream> by_id_;
+  std::map<std::string, core::Stream> broken_;  // of agents, by id
   std::uint64_t made_ = 0;
   ports::Scope scope_;
 };

@@ -216,6 +216,7 @@ void Core::registered(Agent& agent) {
   }
   const AgentSubscribe report = *std::exchange(agent.waiting, std::nullopt);
   agent.state = AgentState::connected;
+  agent.registered_by = report.stream;
   agent.heard = agent.pinged = now_;
   set_silent(agent, false);
   agent.accepts_tasks = report.accepts_tasks;

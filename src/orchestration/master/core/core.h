@@ -141,7 +141,8 @@ class Core {
     AgentId id;
     AgentState state = AgentState::admitting;
     std::shared_ptr<const AgentInfo> info;
-    Stream stream;  // none while disconnected
+    Stream stream;         // none while disconnected
+    Stream registered_by;  // the last stream that it registered on
     // A subscription that waits for the registry.
     std::optional<AgentSubscribe> waiting;
     // The registry write that will take it away.
@@ -299,6 +300,7 @@ class Core {
   void on(const AgentPong& event);
   void on(const AgentAcceptsTasks& event);
   void on(const AgentGoodbye& event);
+  void on(const AgentAbandoned& event);
   void on(const MarkAgentGone& event);
   void on(const AgentExecutorExited& event);
   void on(const AgentMessage& event);

@@ -251,7 +251,11 @@ class Model {
   void hang_up(AgentPlayer& agent) {
     closed_.insert(agent.stream);
     agent.registered = false;
-    send(StreamClosed{std::exchange(agent.stream, Stream())});
+    const Stream stream = std::exchange(agent.stream, Stream());
+    send(StreamClosed{stream});
+    if (stream.value() % 8 == 0) {
+      send(AgentAbandoned{stream, agent.id});
+    }
   }
 
   void decline(FrameworkPlayer& framework) {

@@ -481,6 +481,9 @@ class World : public script::Handler {
       send(AgentMessage{stream(), framework_id(command.word(1)), {command.word(2)}, "hello"});
     } else if (verb == "accepts") {
       send(AgentAcceptsTasks{stream(), command.word(1) == "1", "disk full"});
+    } else if (verb == "abandoned") {
+      const Stream named(stream().value() - (command.has("stale") ? 1 : 0));
+      send(AgentAbandoned{named, agent_id(command.word(0))});
     } else if (verb == "goodbye") {
       send(AgentGoodbye{stream(), "stopped"});
     } else if (verb == "gone") {

@@ -181,6 +181,12 @@ struct AgentGoodbye {
   std::string message;
 };
 
+// The agent that had this stream has exited, and so have all its executors.
+struct AgentAbandoned {
+  Stream stream;
+  AgentId agent;
+};
+
 // ---- the operator
 
 struct UpdateWeights {
@@ -240,7 +246,7 @@ SYNOD_ONE_OF(EventBody, Recovered, Wake, Turn, RegistryDone, RegistryFailed, Sub
              AgentExecutorExited, AgentMessage, AgentAcceptsTasks, AgentGoodbye, UpdateWeights,
              OperatorTeardown, OperatorKill, DrainAgent, ReactivateAgent, MarkAgentGone,
              ChangeResources, UpdateQuotas, ChangeFramework, UpdateMaintenance, SetMachines,
-             AnswerInverse, AcknowledgeOperation, ReconcileOperations);
+             AnswerInverse, AcknowledgeOperation, ReconcileOperations, AgentAbandoned);
 
 struct Event {
   Instant now;

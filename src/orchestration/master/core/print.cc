@@ -121,6 +121,7 @@ struct PrintEvent {
     out << "agent stream=" << e.stream << (e.accepts ? " accepts tasks" : " accepts no tasks: ")
         << e.why_not;
   }
+  void operator()(const AgentAbandoned& e) { out << "agent abandoned stream=" << e.stream; }
   void operator()(const AgentGoodbye& e) { out << "agent goodbye stream=" << e.stream; }
   void operator()(const UpdateWeights& e) { out << "weights " << e.weights.size(); }
   void operator()(const UpdateQuotas& e) { out << "quotas " << e.quotas.size(); }

@@ -142,6 +142,17 @@ void Core::judge_silence(Agent& agent) {
   remove_later(agent.id, Pending::Kind::unreachable);
 }
 
+// There is nothing to wait for. An agent without tasks keeps nobody waiting, and may be restarting.
+void Core::on(const AgentAbandoned& event) {
+  const Agent* agent = find(event.agent);
+  if (agent == nullptr || agent->state != AgentState::disconnected || agent->waiting ||
+      agent->registered_by != event.stream || agent->tasks.empty()) {
+    return;
+  }
+  note(NoteLevel::warning, "agent " + agent->id.value + " has exited, and so have its executors");
+  remove_later(agent->id, Pending::Kind::unreachable);
+}
+
 // Agents of the registry that have not come back since this master leads.
 void Core::judge_missing() {
   reregister_end_ = Instant::max();

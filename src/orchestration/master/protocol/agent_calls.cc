@@ -197,6 +197,8 @@ Result<std::optional<core::EventBody>> agent_event_of(const mesos::internal::Age
                                      call.message().data()});
     case mesos::internal::AgentCall::GOODBYE:
       return Body(core::AgentGoodbye{stream, "the agent shut down cleanly"});
+    case mesos::internal::AgentCall::ABANDONED:
+      return Body(core::AgentAbandoned{stream, {call.agent_id().value()}});
     default: return Body();
   }
 }
