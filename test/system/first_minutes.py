@@ -206,6 +206,17 @@ class Session:
         print(f' back with its state after {time.monotonic() - started:.1f} s')
 
 
+def keeps_its_agents(synod):
+    with Cluster(synod, coordinators=1, masters=1, agents=3, services=0) as cluster:
+        del cluster.options['agents']
+        for flags, expected in (({}, 3), ({'agents': 2}, 2)):
+            cluster.run('down')
+            cluster.options.update(flags)
+            cluster.up()
+            if len(cluster.of_role('agent')) != expected:
+                raise Failed(f'up with {flags} started {len(cluster.of_role("agent"))} agents, not {expected}')
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -223,6 +234,7 @@ def main():
                 started = time.monotonic()
                 getattr(session, step)()
                 print(f' {step.replace("_", " "):34} {time.monotonic() - started:5.1f} s', flush=True)
+        keeps_its_agents(options.synod)
     except Failed as failure:
         print(f'first_minutes: FAILED: {failure}', file=sys.stderr)
         return 1

@@ -202,6 +202,15 @@ Status adopt_running(const ClusterFile& file, const UpPlan& plan, UpOptions* opt
   return {};
 }
 
+// An agent that is left out takes its volumes with it, so only --agents lowers their number.
+void keep_earlier_agents(const Result<ClusterFile>& earlier, const Flags& flags,
+                         UpOptions* options) {
+  if (earlier.ok() && options->masters > 0 && !flags.given().contains("agents")) {
+    options->agents =
+        std::max<std::int64_t>(options->agents, std::ssize(earlier->of_role("agent")));
+  }
+}
+
 // A new cluster that is not the machine's usual one; later as it was made.
 bool has_own_addresses(const Result<ClusterFile>& earlier, std::int64_t base_port) {
   if (!earlier.ok()) {
@@ -567,6 +576,7 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   if (const Status kept = keep_adopted_layout(disk, earlier, &up.options); !kept.ok()) {
     return fail("up", kept.error());
   }
+  keep_earlier_agents(earlier, flags, &up.options);
   up.options.own_addresses = has_own_addresses(earlier, up.options.base_port);
   up.options.outgoing = outgoing_ports();
   up.options.closes_registry = closes_registry(earlier, up.options);
