@@ -2,9 +2,11 @@
 """libmesos.so under unchanged programs of Java: every call of a driver, then Spark, whose leading master falls."""
 import json
 import os
+import signal
 import ssl
 import subprocess
 import sys
+import time
 import urllib.error
 import urllib.request
 from typing import Any
@@ -15,6 +17,7 @@ from ensemble import Coordinators, Failed, demand, free_ports  # noqa: E402
 from resource_manager import ResourceManager, get, wait_for  # noqa: E402
 
 JAVA = '-XX:+UseSerialGC -XX:TieredStopAtLevel=1'
+SPARK_HEARTBEAT_TIMEOUT = 120
 
 
 class Cluster(ResourceManager):
@@ -141,6 +144,34 @@ def run_spark(manager: Cluster) -> None:
     print(f'   Spark counted {job.rounds()} rounds, its leading master killed meanwhile')
 
 
+def run_lost_machine(_manager: Cluster) -> None:
+    """The leading master and the executor's machine are lost together, so no master knows Spark's task."""
+    with Coordinators(1) as servers, Cluster(servers.addresses, agents=2) as manager:
+        job = Spark(manager, 'lost', **{'spark.cores.max': '1'})
+        job.go_on(2)
+        task, = wait_for('the executor', lambda: [one for one in manager.cluster()['tasks'] if one.get('pid')])
+        address, = (one['address'] for one in manager.cluster()['agents'] if one['id'] == task['agent_id'])
+        number = manager.agents.index(address)
+        agent = manager.processes[f'agent_{number + 1}']
+        with open(f'/proc/{task["pid"]}/stat', encoding='utf-8') as stat:
+            executor = int(stat.read().rpartition(')')[2].split()[1])
+        # Like a machine without power, they close no connection. The last is the task's process group.
+        frozen = (agent.pid, executor, -task['pid'])
+        try:
+            for pid in frozen:
+                os.kill(pid, signal.SIGSTOP)
+            manager.kill_leader()
+            started = time.monotonic()
+            job.go_on(2)
+            seconds = time.monotonic() - started
+        finally:
+            for pid in frozen:
+                os.kill(pid, signal.SIGCONT)
+        demand(seconds < SPARK_HEARTBEAT_TIMEOUT, f'Spark waited {seconds:.0f} s, for its own timeout')
+        job.finish()
+    print(f'   Spark continued {seconds:.0f} s after its executor and the leading master were lost')
+
+
 def run_fine_grained(manager: Cluster) -> None:
     """A task of Mesos for each of Spark's, on an executor in Java that has a driver of its own."""
     job = Spark(manager, 'fine', **{'spark.mesos.coarse': 'false', 'spark.mesos.mesosExecutor.cores': '0.5'})
@@ -226,7 +257,7 @@ def run_dispatcher(manager: Cluster) -> None:
 
 def main() -> int:
     parts = {'check': run_check, 'spark': run_spark, 'fine': run_fine_grained, 'dispatcher': run_dispatcher,
-             'guarded': run_guarded, 'certified': run_certified}
+             'guarded': run_guarded, 'certified': run_certified, 'lost': run_lost_machine}
     try:
         with Coordinators(1) as servers, Cluster(servers.addresses, agents=1) as manager:
             for name in sys.argv[1:] or list(parts):
