@@ -189,7 +189,8 @@ class Bench:
     def lose_agent(self, app: str, restarts: bool) -> float:
         self.settled_leaders()
         self.run(app, 1)
-        time.sleep(3 + random.uniform(0, 5))  # anywhere between two heartbeats
+        # Anywhere between two heartbeats. Synod's supervisor backs off from an agent that ran for less than 10 s.
+        time.sleep((10 if restarts else 3) + random.uniform(0, 5))
         (agent,) = set(ancestors(self.started(app)[0])) & set(self.system.agents())
         self.system.restarts(False)
         below = [pid for pid in processes() if agent in ancestors(pid)]
