@@ -360,7 +360,9 @@ synod_system_test(system_mesos_metrics 240 ${system}
 synod_system_test(system_pairs 400 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/pairs.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_pairs_leave 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/pairs.py" --synod $<TARGET_FILE:synod> --leave)
-set_tests_properties(system_pairs system_pairs_leave PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_leave_midway 200 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/leave_midway.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_pairs system_pairs_leave system_leave_midway PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_silent_framework 300 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/silent_framework.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_silent_framework PROPERTIES SKIP_RETURN_CODE 77)

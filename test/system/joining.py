@@ -25,6 +25,7 @@ SKIPPED = 77
 class Machines:
     def __init__(self, synod: str) -> None:
         self.synod = os.path.abspath(synod)
+        self.programs: dict[int, str] = {}  # of machines that run another release
         self.switch = Switch(range(1, 5))
         self.directory = tempfile.mkdtemp(prefix='synod_joining_')
         self.environment = {n: dict(os.environ) for n in range(1, 5)}
@@ -46,7 +47,8 @@ class Machines:
     def on(self, number: int, *words: str, code: int = 0) -> str:
         """What the command prints on that machine."""
         # Not front = on(number): what it leaves running is to outlive this command.
-        command = ['nsenter', f'--net=/run/netns/{self.switch.name(number)}', self.synod, *words]
+        command = ['nsenter', f'--net=/run/netns/{self.switch.name(number)}',
+                   self.programs.get(number, self.synod), *words]
         out = subprocess.run(command, capture_output=True, text=True, timeout=150, env=self.environment[number])
         if out.returncode != code:
             raise Failed(f'machine {number}: synod {" ".join(words)} -> {out.returncode}, not {code}:\n'

@@ -441,6 +441,10 @@ def upgrade_from(name, program, options):
             script = os.path.join(ROOT, 'test/system/pairs.py')
             code = subprocess.run([sys.executable, '-B', script, '--synod', new, '--old', program]).returncode
             codes.append(0 if code == 77 else code)  # skipped without root
+            for upgraded in '1', '2':
+                code = subprocess.run([sys.executable, '-B', os.path.join(ROOT, 'test/system/leave_midway.py'),
+                                       '--synod', new, '--old', program, '--upgraded', upgraded]).returncode
+                codes.append(0 if code == 77 else code)
     return max(codes)
 
 

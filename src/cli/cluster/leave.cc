@@ -277,6 +277,9 @@ class Leave {
     request.headers.set("content-type", "application/json");
     request.body = json::to_string(Json::object({{"data_on", agent_["id"]}}));
     SYNOD_TRY_ASSIGN(const auto answer, call_services(session_, target_, std::move(request)));
+    if (answer.status == 404 || answer.status == 422) {
+      return std::vector<std::string>();  // a scheduler before 0.5.0: the disk alone decides
+    }
     if (answer.status != 200) {
       return Error{ErrorCode::refused, message_of(answer)};
     }
