@@ -113,7 +113,7 @@ def is_healthy(machines):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
-    parser.add_argument('--old', help='a program of release 0.4.0')
+    parser.add_argument('--old', help='a program of release 0.4.0 or later')
     parser.add_argument('--upgraded', type=int, choices=(1, 2), default=2, help='which machine; 2 leaves')
     options = parser.parse_args()
     try:

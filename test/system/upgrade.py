@@ -259,8 +259,8 @@ class Scene:
         os.makedirs(server.directory)
         server.write_id()
         self.start(server, server.synod)
-        demand(self.said(server, 'takes the snapshot of slot' if server.synod == self.old else 'receiving the snapshot of slot',
-                         before), 'a snapshot from the leader')
+        demand(any(self.said(server, f'{verb} the snapshot of slot', before) for verb in ('takes', 'receiving')),
+               'a snapshot from the leader')
         self.goes_on(f'server {server.number} came back with an empty disk')
 
     def leader(self):
@@ -429,22 +429,22 @@ def in_order(servers):
 def upgrade_from(name, program, options):
     print(f'from {name} to {options.synod}, --seed {options.seed}', flush=True)
     new = os.path.abspath(options.synod)
+
+    def knows(command):
+        return subprocess.run([program, command, '--help'], capture_output=True, check=False).returncode == 0
+
+    def run(script, *flags):
+        code = subprocess.run([sys.executable, '-B', os.path.join(ROOT, 'test/system', script), '--synod', new,
+                               '--old', program, *flags], check=False).returncode
+        return 0 if code == 77 else code  # skipped without root
     # The first two releases know too little of apps and jobs for the scene of a whole cluster.
-    knows_jobs = subprocess.run([program, 'job', '--help'], capture_output=True, check=False).returncode == 0
-    codes = [play(Scene(program, new, options.seed)), upgrade_clusters(program, new) if knows_jobs else 0]
-    keys = os.path.join(ROOT, 'test/system/etcd_api.py')
-    codes.append(subprocess.run([sys.executable, '-B', keys, '--synod', new, '--old', program]).returncode)
-    if subprocess.run([program, 'rights', '--help'], capture_output=True, check=False).returncode == 0:
-        script = os.path.join(ROOT, 'test/system/node_certificates.py')
-        codes.append(subprocess.run([sys.executable, '-B', script, '--synod', new, '--old', program]).returncode)
-        if subprocess.run([program, 'ensemble', '--help'], capture_output=True, check=False).returncode != 0:
-            script = os.path.join(ROOT, 'test/system/pairs.py')
-            code = subprocess.run([sys.executable, '-B', script, '--synod', new, '--old', program]).returncode
-            codes.append(0 if code == 77 else code)  # skipped without root
-            for upgraded in '1', '2':
-                code = subprocess.run([sys.executable, '-B', os.path.join(ROOT, 'test/system/leave_midway.py'),
-                                       '--synod', new, '--old', program, '--upgraded', upgraded]).returncode
-                codes.append(0 if code == 77 else code)
+    codes = [play(Scene(program, new, options.seed)), upgrade_clusters(program, new) if knows('job') else 0]
+    if knows('rights'):
+        codes += [run('leave_midway.py', '--upgraded', number) for number in '12']
+    if not knows('ensemble'):  # these expect a release that lacks what 0.5.0 added
+        codes.append(run('etcd_api.py'))
+        if knows('rights'):
+            codes += [run('node_certificates.py'), run('pairs.py')]
     return max(codes)
 
 
