@@ -8,6 +8,7 @@ add_test(NAME documents_test COMMAND /usr/bin/python3 -B
   "${PROJECT_SOURCE_DIR}/tools/documents_test.py")
 add_test(NAME tidy_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/tidy_test.py")
 synod_tests_of(tools TESTS lint_test tidy_test documents_test)
+set_tests_properties(tidy_test PROPERTIES SKIP_RETURN_CODE 77)
 
 # The judge of what clients of real servers were told.
 add_test(NAME history_test COMMAND /usr/bin/python3 -B

@@ -2,9 +2,13 @@
 """tidy.py reports a bug in a new file, also in a header or a test, and leaves exempt files alone."""
 import json
 import pathlib
+import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
+
+import tidy
 
 TIDY = pathlib.Path(__file__).with_name('tidy.py')
 BUG = 'inline double half(int whole) { return whole / 2 * 1.5; }\n'
@@ -44,4 +48,6 @@ class TidyTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
+    if shutil.which(tidy.TIDY) is None:  # ./dev test does not install it
+        sys.exit(77)
     unittest.main()

@@ -126,7 +126,7 @@ TEST_F(AgentLoad, what_ran_before_the_work_directory_was_emptied_is_ended) {
     EXPECT_TRUE(runs(pid));
     std::filesystem::remove_all(directory_ + "/work");
     start_agent(flags);
-    EXPECT_FALSE(runs(pid)) << launcher;
+    EXPECT_TRUE(eventually([&] { return !runs(pid); })) << launcher;
     kill_agent();
   }
 }

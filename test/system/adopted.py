@@ -204,6 +204,7 @@ class Adoption:
             wait_for('its app alone', interval=0.3, predicate=lambda: (now := new.status())['health']['ok'] and [
                 task['name'] for task in now['tasks'] if task['state'] == 'TASK_RUNNING'] == ['web.1'])
         except Failed:
+            print(new.run('status', check=False).stdout, new.run('ps', check=False).stdout)
             shutil.copytree(new.directory + '/logs', self.c.directory + '/logs/restored')
             raise
         finally:

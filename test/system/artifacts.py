@@ -210,7 +210,7 @@ class Artifacts:
                 ('wrong', f'http://user:s3cret2@{address}/private/conf',
                  f'cannot fetch {self.s.url}/private/conf: the server answers 401'),
                 ('text', {'value': f'{self.s.url}/text', 'output_file': 'text.tgz'}, 'gzip'),
-                ('leak', f'{self.s.url}/leak/x', 'not supported'),
+                ('leak', f'{self.s.url}/leak/x', 'Protocol "file"'),
                 ('file', 'file:///none', "cannot stat '/none'"),
                 ('device', 'file:///dev/zero', 'not a regular file'),
                 ('hdfs', 'hdfs://h/x', 'only file, http and https are fetched')):

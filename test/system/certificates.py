@@ -15,7 +15,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Failed, wait_for  # noqa: E402
+from cluster import Failed, validity, wait_for  # noqa: E402
 from joining import SKIPPED, Machines, expect  # noqa: E402
 from namespaces import Unavailable, enter  # noqa: E402
 
@@ -88,7 +88,7 @@ class Story:
         path = f'{self.m.directory}/expired-{name}.pem'
         request = openssl('x509', '-in', self.pem(name), '-x509toreq', '-key', self.pem(name), '-copy_extensions=copy')
         signed = openssl('x509', '-req', '-CA', self.pem('authority'), '-CAkey', self.ca + '/authority.key',
-                         '-days', '-1', '-copy_extensions=copy', given=request)
+                         *validity(-1), '-copy_extensions=copy', given=request)
         with open(path, 'w') as out, open(self.pem('authority')) as authority:
             out.write(openssl('pkey', '-in', self.pem(name)) + signed + authority.read())
         return path

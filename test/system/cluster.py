@@ -128,6 +128,16 @@ class Cluster:
         return left
 
 
+def validity(days):
+    """Flags of `openssl x509` for a certificate that expires in so many days, or has expired."""
+    said = subprocess.run(['openssl', 'x509', '-help'], capture_output=True, text=True, check=False)
+    if '-not_after' not in said.stdout + said.stderr:  # before OpenSSL 3.4, which rejects negative days
+        return ['-days', str(days)]
+    begin, end = (time.strftime('%Y%m%d%H%M%SZ', time.gmtime(time.time() + offset * 86400))
+                  for offset in (min(0, days - 1), days))
+    return ['-not_before', begin, '-not_after', end]
+
+
 def four_letter_word(address, word, timeout=1.0):
     """The answer of a coordinator to a four-letter word; '' if it does not answer."""
     host, port = address.rsplit(':', 1)

@@ -86,7 +86,7 @@ class Certificates:
     def __init__(self, directory: str):
         self.directory = directory
         os.makedirs(directory)
-        self.authority, self.authority_key = self.make('authority')
+        self.authority, self.authority_key = self.make('authority', '-addext', 'keyUsage=critical,keyCertSign')
 
     def make(self, name: str, *more: str) -> tuple[str, str]:
         certificate, key = f'{self.directory}/{name}.crt', f'{self.directory}/{name}.key'

@@ -96,7 +96,7 @@ DIFFERENCES = [
      'the app gets the normalized path that was routed'),
     ('forwards', ['haproxy'], of('target', '/api/x?a=/../%zz', '/api/\xc3\xa4'),
      "as nginx does: the query and bytes above ASCII are the app's business"),
-    ('forwards', ['nginx'], of('request', 'length twice', 'length as a list'),
+    ('forwards', ['nginx'], of('request response', 'length twice', 'length as a list'),
      'RFC 9110, 8.6: equal lengths may be merged, as HAProxy does'),
     ('forwards', BOTH, of('request response', 'folded field'), 'RFC 9112, 5.2: a fold may be replaced by a space'),
     ('forwards', BOTH, of('request response', 'Connection names a field', 'Keep-Alive'),

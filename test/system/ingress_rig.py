@@ -14,7 +14,7 @@ import h2.connection
 import h2.events
 import h2.exceptions
 
-from cluster import wait_for
+from cluster import validity, wait_for
 from odd_http import Ended, Malformed, Reader
 from ports import free_base_port
 
@@ -33,7 +33,7 @@ def certificate(folder, name, host, days=2):
     for command in (['req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj',
                      f'/CN={name}',
                      '-addext', f'subjectAltName=DNS:{host}', '-keyout', key, '-out', request],
-                    ['x509', '-req', '-in', request, '-key', key, '-copy_extensions', 'copy', '-days', str(days),
+                    ['x509', '-req', '-in', request, '-key', key, '-copy_extensions', 'copy', *validity(days),
                      '-out', path]):
         subprocess.run(['openssl', *command], capture_output=True, check=True)
     os.remove(request)
