@@ -1,7 +1,12 @@
 #include "cli/compose/builder.h"
 
+#include <fmt/format.h>
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
+#include <fstream>
 
 #include "orchestration/compose/build.h"
 #include "orchestration/compose/normalize.h"
@@ -81,12 +86,29 @@ std::string ignore_file(const std::string& context, const std::string& dockerfil
   return patterns;
 }
 
+// As root, buildah 1.39 raises these limits for RUN, and fails where root may not, as in LXC.
+void add_own_limits(std::vector<std::string>* arguments) {
+  constexpr rlim_t buildah_default = 1 << 20;
+  const auto add = [&](const char* name, auto resource, rlim_t ceiling) {
+    if (rlimit own{}; ::getrlimit(resource, &own) == 0 && own.rlim_max < buildah_default) {
+      arguments->push_back(
+          fmt::format("--ulimit={0}={1}:{1}", name, std::min(own.rlim_max, ceiling)));
+    }
+  };
+  add("nofile", RLIMIT_NOFILE, buildah_default);
+  // Older releases lower their own limit to this one first.
+  rlim_t pid_max = 0;
+  std::ifstream("/proc/sys/kernel/pid_max") >> pid_max;
+  add("nproc", RLIMIT_NPROC, pid_max == 0 ? buildah_default : pid_max);
+}
+
 Result<std::string> build_in(const std::string& scratch, Session& session, const Target& target,
                              const OpenProject& open, const compose::Node& service, bool is_quiet) {
   const compose::Node& build = service["build"];
   const std::string& context = build["context"].text;
   std::vector<std::string> arguments = compose::build_flags(open.project, build);
   arguments.insert(arguments.begin(), "build");
+  add_own_limits(&arguments);
   const auto add_file = [&](const std::string& flag, const std::string& content) {
     arguments.push_back("--" + flag + "=" + scratch + "/" + flag);
     return ports::write_file_atomically(session.machine().disk(), scratch + "/" + flag, content);
