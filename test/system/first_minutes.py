@@ -217,6 +217,23 @@ def keeps_its_agents(synod):
                 raise Failed(f'up with {flags} started {len(cluster.of_role("agent"))} agents, not {expected}')
 
 
+def down_fails_no_task(synod):
+    """The executor stops the task, with the signal that the app names."""
+    with Cluster(synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
+        path, signals = f'{cluster.directory}/app.json', f'{cluster.directory}/signals'
+        traps = '; '.join(f'trap "echo {name} >>{signals}; exit 1" {name}' for name in ('TERM', 'USR1'))
+        with open(path, 'w', encoding='utf-8') as out:
+            json.dump({'id': '/idle', 'instances': 10, 'cpus': 0.01, 'mem': 16, 'stopSignal': 'SIGUSR1',
+                       'cmd': f'{traps}; echo >>{signals}.ready; sleep 1000 & wait'}, out)
+        cluster.run('apply', path)
+        wait_for('the traps', lambda: os.path.exists(signals + '.ready') and os.path.getsize(signals + '.ready') == 10)
+        cluster.run('down')
+        with open(signals, encoding='utf-8') as file:
+            expect('the signals', file.read(), r'\A(USR1\n){10}\Z')
+        cluster.up()
+        wait_for('all instances', lambda: cluster.run('ps').stdout.count('TASK_KILLED') == 10, interval=0.2)
+
+
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -235,6 +252,7 @@ def main():
                 getattr(session, step)()
                 print(f' {step.replace("_", " "):34} {time.monotonic() - started:5.1f} s', flush=True)
         keeps_its_agents(options.synod)
+        down_fails_no_task(options.synod)
     except Failed as failure:
         print(f'first_minutes: FAILED: {failure}', file=sys.stderr)
         return 1

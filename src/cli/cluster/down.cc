@@ -20,6 +20,7 @@ constexpr Duration end_poll_interval = Duration::millis(20);
 // The supervisor gives each of four stages three seconds before it kills.
 constexpr Duration supervisor_patience = Duration::seconds(15);
 constexpr Duration task_patience = Duration::seconds(5);
+constexpr Duration executor_head_start = Duration::seconds(1);
 // For an executor to write down how its task ended.
 constexpr Duration note_patience = Duration::millis(300);
 
@@ -34,6 +35,10 @@ bool is_subcommand(const RunningProcess& process, const std::string& name) {
 
 bool is_executor(const RunningProcess& process) {
   return is_subcommand(process, "executor") || is_subcommand(process, "shim");
+}
+
+bool is_in_task(const RunningProcess& process) {
+  return process.env.contains("MESOS_SANDBOX") && !is_executor(process);
 }
 
 bool is_server(const RunningProcess& process) {
@@ -101,11 +106,19 @@ bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups)
   cgroups.note(before);
   // Executors end their task with its grace and note its exit status in a file. Then they would
   // wait for an agent to tell; there is none any more.
-  signal_all(session, left(), SIGTERM);
+  // They come first: a task that ends before its executor knows why counts as failed.
+  auto outside_tasks = before;
+  std::erase_if(outside_tasks, is_in_task);
+  signal_all(session, outside_tasks, SIGTERM);
   const auto only_executors = [&] {
     const auto all = left();
     return std::all_of(all.begin(), all.end(), is_executor);
   };
+  if (!wait_until(session, executor_head_start, only_executors)) {
+    auto in_tasks = left();
+    std::erase_if(in_tasks, std::not_fn(is_in_task));
+    signal_all(session, in_tasks, SIGTERM);
+  }
   wait_until(session, task_patience, only_executors);
   wait_until(session, note_patience, [&] { return left().empty(); });
   signal_all(session, left(), SIGKILL);
