@@ -196,7 +196,7 @@ class Walls(Company):
         if not all(shutil.which(program) for program in ('runc', 'skopeo', 'umoci')):
             return
         layout = os.path.join(self.folder, 'image')
-        files = {**shell_files('id', 'cat'), '/data/': '0:0:777'}
+        files = {**shell_files('id', 'cat', 'sleep'), '/data/': '0:0:777'}
         Image({'User': 'root', 'Env': ['PATH=/bin:/usr/bin'], 'Cmd': ['id']}, [files]).write_layout(layout)
         docker = {'image': layout, 'parameters': [{'key': 'volume', 'value': 'walls:/data'}]}
         own = {'hostPath': 'own', 'containerPath': '/own', 'mode': 'RW'}  # in the sandbox
