@@ -210,6 +210,10 @@ Result<Replayed> replay(ports::Disk& disk, const DataPlace& place, const ReplayL
     }
     replayed.chain = paxos::Chain(value->chain);
   }
+  if (limit.slot.has_value() && replayed.slot >= state.last &&
+      !replaying.ends_before(replayed.slot.next())) {
+    replayed.missing = replayed.slot.next();  // the log has lost its end
+  }
   if (replayed.slot == Slot() && (replayed.missing != Slot() || replayed.cluster == ClusterId())) {
     return Error{ErrorCode::not_found,
                  fmt::format("{} and {} contain neither a valid snapshot nor a complete log",

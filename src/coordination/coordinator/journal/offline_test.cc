@@ -143,6 +143,26 @@ TEST_F(Offline, a_replay_ends_at_a_zxid_a_time_or_a_slot) {
   EXPECT_TRUE(has(*some, "/a") && !has(*some, "/b"));
 }
 
+// Damage in the last record of a log looks like a write that was cut short.
+TEST_F(Offline, a_log_that_ends_before_the_limit_is_missing_a_slot) {
+  const auto missing = [this](ReplayLimit limit) {
+    limit.slot = Slot(7);
+    const auto replayed = replay(*disk_, place_in(offline_place), limit);
+    return replayed.ok() ? replayed->missing : Slot(UINT64_MAX);
+  };
+  const std::int64_t last_zxid = (std::int64_t{2} << 32) + 2;
+  ReplayLimit limit;
+  limit.zxid = Zxid(last_zxid + 1);
+  EXPECT_EQ(missing(limit), Slot(6));
+  limit.zxid = Zxid(last_zxid);
+  EXPECT_EQ(missing(limit), Slot());
+  limit = {};
+  limit.time = WallTime{3500};
+  EXPECT_EQ(missing(limit), Slot(6));
+  limit.time = WallTime{2500};
+  EXPECT_EQ(missing(limit), Slot());
+}
+
 // The server fell so far behind that it took a snapshot from another one: what it had before can
 // still be restored, what it never had is said to be missing.
 TEST_F(Offline, moments_before_a_snapshot_of_a_peer_are_replayed) {
