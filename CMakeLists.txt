@@ -19,6 +19,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 include(cmake/compiler_cache.cmake)
+include(cmake/system_stamp.cmake)
 find_program(SYNOD_MOLD mold)
 if(SYNOD_MOLD)
   add_link_options(-fuse-ld=mold)

@@ -13,5 +13,5 @@ function(synod_generate_messages src out)
   file(MAKE_DIRECTORY "${out}")
   add_custom_command(OUTPUT ${generated}
     COMMAND protobuf::protoc "--cpp_out=${out}" "-I${src}" ${inputs}
-    DEPENDS ${inputs} COMMENT "protoc: the Mesos messages" VERBATIM)
+    DEPENDS ${inputs} "${SYNOD_SYSTEM_STAMP}" COMMENT "protoc: the Mesos messages" VERBATIM)
 endfunction()

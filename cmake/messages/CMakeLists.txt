@@ -13,6 +13,7 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 include(../compiler_cache.cmake)
+include(../system_stamp.cmake)
 include(../messages.cmake)
 find_package(Protobuf REQUIRED)
 

@@ -21,7 +21,7 @@ add_custom_command(OUTPUT "${archive}"
     -S "${PROJECT_SOURCE_DIR}/cmake/messages" -B "${messages}"
   COMMAND flock "${messages}/lock" "${CMAKE_COMMAND}" --build "${messages}" --target synod_messages
   DEPENDS ${inputs} "${PROJECT_SOURCE_DIR}/cmake/messages/CMakeLists.txt"
-    "${PROJECT_SOURCE_DIR}/cmake/messages.cmake"
+    "${PROJECT_SOURCE_DIR}/cmake/messages.cmake" "${SYNOD_SYSTEM_STAMP}"
   COMMENT "The Mesos messages, once for all presets" VERBATIM)
 add_custom_target(synod_build_messages DEPENDS "${archive}")
 add_library(synod_mesos_messages STATIC IMPORTED GLOBAL)

@@ -4,7 +4,7 @@ file(MAKE_DIRECTORY "${out}")
 set(made "${out}/network/names/ads/discovery.pb.cc" "${out}/network/names/ads/discovery.pb.h")
 add_custom_command(OUTPUT ${made}
   COMMAND protobuf::protoc "--cpp_out=${out}" "-I${PROJECT_SOURCE_DIR}/src" network/names/ads/discovery.proto
-  DEPENDS discovery.proto COMMENT "protoc: the messages of xDS" VERBATIM)
+  DEPENDS discovery.proto "${SYNOD_SYSTEM_STAMP}" COMMENT "protoc: the messages of xDS" VERBATIM)
 add_library(synod_xds_messages STATIC ${made})
 target_include_directories(synod_xds_messages SYSTEM PUBLIC "${out}")
 target_link_libraries(synod_xds_messages PUBLIC protobuf::libprotobuf)
