@@ -94,7 +94,8 @@ export const restart = (app: App): Promise<Done> =>
   }));
 
 export const rollBack = (name: string, version: string, said: string): Promise<Done> =>
-  changeWithWayBack('PUT', name, `${appPath(name)}?${atOnce}`, { version }, `Rolling back ${name} to ${said}`);
+  changeWithWayBack('PUT', name, `${appPath(name)}?${atOnce}&keepScaling=true`, { version },
+    `Rolling back ${name} to ${said}`);
 
 export const goingBack = (name: string, version: Version): Question => ({
   title: `Roll back to v${version.number}`,

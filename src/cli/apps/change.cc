@@ -244,6 +244,16 @@ int change_app(Session& session, const Target& target, const ChangeOptions& opti
                            {{name}, "PUT", forced_path(name), fields, rejection});
 }
 
+int roll_back_app(Session& session, const Target& target, const ChangeOptions& options,
+                  const std::string& name, const std::string& version) {
+  const auto rejection = [&name](const http::Response& response) {
+    return Error{code_of_rejection(response), name + ": " + message_of(response)};
+  };
+  const std::string path = forced_path(name) + "&keepScaling=true";
+  return submit_and_follow(session, target, options,
+                           {{name}, "PUT", path, Json::object({{"version", version}}), rejection});
+}
+
 int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   TargetOptions options;
   ChangeOptions change{"apply", {}, options};

@@ -25,6 +25,10 @@ struct ChangeOptions {
 int change_app(Session& session, const Target& target, const ChangeOptions& options,
                const std::string& name, const json::Value& fields);
 
+// Restores the definition of `version`, which is a time, and follows the deployment.
+int roll_back_app(Session& session, const Target& target, const ChangeOptions& options,
+                  const std::string& name, const std::string& version);
+
 // Displays the scheduler's status of a deployment until it has ended or is paused, or a new
 // instance has failed. The exit code; nullopt if the scheduler does not know the deployment.
 std::optional<int> follow_deployment(Session& session, const Target& target,

@@ -7,6 +7,7 @@
 #include "cli/apps/change.h"
 #include "cli/apps/job.h"
 #include "cli/apps/redact.h"
+#include "cli/apps/rollback_notice.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
@@ -136,6 +137,20 @@ Result<std::string> version_of(const Json& app, const std::string& typed) {
                name + " has no version \"" + typed + "\"; there are" + numbers};
 }
 
+void announce_rollback(Session& session, const Target& target, const Json& app,
+                       const std::string& time) {
+  const std::string name(app["name"].as_string());
+  const auto& versions = app["versions"].items();
+  const auto version = std::ranges::find_if(
+      versions, [&time](const Json& one) { return one["version"].as_string() == time; });
+  const auto current = read_app_version(session, target, name, versions[0]["version"].as_string());
+  const auto then = read_app_version(session, target, name, time);
+  if (current.ok() && then.ok()) {
+    std::printf(" %s: %s\n", name.c_str(), rollback_notice(*current, *then, *version).c_str());
+    std::fflush(stdout);
+  }
+}
+
 }  // namespace
 
 int history_main(const std::vector<std::string>& arguments) {
@@ -227,7 +242,10 @@ int rollback_main(const std::vector<std::string>& arguments) {
   if (!version.ok()) {
     return fail("rollback", version.error(), "synod history " + *name);
   }
-  return change_app(session, *target, change, *name, Json::object({{"version", *version}}));
+  if (!change.as_json()) {
+    announce_rollback(session, *target, *app, *version);
+  }
+  return roll_back_app(session, *target, change, *name, *version);
 }
 
 }  // namespace synod::cli

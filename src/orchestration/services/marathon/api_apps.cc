@@ -3,6 +3,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/core/rollback.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/label_selector.h"
@@ -269,6 +270,10 @@ void Api::change_app(const http::Request& request, http::Responder responder) {
           at ? refusal(404, "App '/" + name + "' does not exist in version " + time_text(*at))
              : refusal(Faults{{"/version", "error.pattern", true}}));
       return;
+    }
+    if (flag(request, "keepScaling", false)) {
+      then->instances =
+          core::instances_after_rollback(core_.past().versions(name), there->app, *then);
     }
     change.apps.push_back(*then);
   } else {

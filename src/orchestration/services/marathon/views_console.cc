@@ -6,6 +6,7 @@
 
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/core/rollback.h"
 #include "orchestration/services/explain/differences.h"
 #include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/spec/app_json.h"
@@ -388,6 +389,7 @@ Json versions_view(const core::Core& core, const std::string& name, const Surrou
   }
   const bool exists = now != core.apps().end();
   const auto target = exists ? core::rollback_target(core, name) : std::nullopt;
+  const core::Versions past = core.past().versions(name);
   std::vector<Json> versions;  // the oldest first
   std::optional<core::App> before;
   for (std::size_t i = times.size(); i-- > 0;) {
@@ -412,6 +414,10 @@ Json versions_view(const core::Core& core, const std::string& name, const Surrou
            {"fared", fared},
            {"rollback_target", target && target->changed_ms == times[i]},
            {"changes", before ? changes_between(*before, *app) : Json::array()}}));
+      if (exists) {
+        versions.back().set("rollback_instances",
+                            core::instances_after_rollback(past, now->second.app, *app));
+      }
       add_version_mark(mark, &versions.back());
     }
     before = app;

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/rollback.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
 
@@ -31,6 +32,21 @@ std::vector<std::int64_t> times_in(const Bytes& text) {
 // Whether the newest version in the text is that it was taken down.
 bool ends_gone(const Bytes& text, std::int64_t newest) {
   return text.find(R"({"at":)" + std::to_string(newest) + "}") != Bytes::npos;
+}
+
+void drop_old(core::Versions* versions) {
+  std::vector<std::int64_t> definitions;
+  for (auto then = versions->rbegin(); then != versions->rend(); ++then) {
+    definitions.push_back(then->app ? then->app->configured_ms : then->at_ms);
+  }
+  const std::vector<bool> keep = core::versions_to_keep(definitions);
+  core::Versions kept;
+  for (std::size_t i = 0; i < keep.size(); ++i) {
+    if (keep[keep.size() - 1 - i]) {
+      kept.push_back(std::move((*versions)[i]));
+    }
+  }
+  *versions = std::move(kept);
 }
 
 }  // namespace
@@ -63,9 +79,6 @@ void History::remember(const core::StorePast& past) {
   }
   kept.unwritten.push_back(past.now);
   kept.times.push_back(past.now.at_ms);
-  if (kept.times.size() > core::versions_max) {
-    kept.times.erase(kept.times.begin());
-  }
 }
 
 std::vector<std::string> History::forget_the_oldest() {
@@ -85,6 +98,8 @@ Bytes History::text_of(const std::string& app) {
   if (!kept->second.unwritten.empty()) {
     kept->second.text = past_with(kept->second.text, std::exchange(kept->second.unwritten, {}),
                                   record_size_bytes_max);
+    kept->second.times = times_in(kept->second.text);
+    read_.clear();
   }
   return kept->second.text;
 }
@@ -103,7 +118,17 @@ std::vector<std::string> History::apps_in(const std::string& group) const {
 
 std::vector<std::int64_t> History::times(const std::string& app) const {
   const auto kept = apps_.find(app);
-  return kept == apps_.end() ? std::vector<std::int64_t>() : kept->second.times;
+  if (kept == apps_.end()) {
+    return {};
+  }
+  if (kept->second.unwritten.empty() || kept->second.times.size() <= core::versions_max) {
+    return kept->second.times;
+  }
+  std::vector<std::int64_t> times;  // only the versions themselves tell which of them stay
+  for (const core::Then& then : versions(app)) {
+    times.push_back(then.at_ms);
+  }
+  return times;
 }
 
 core::Versions History::versions(const std::string& app) const {
@@ -115,9 +140,7 @@ core::Versions History::versions(const std::string& app) const {
     versions_ = past_from_json(kept->second.text).value_or({});
     const core::Versions& unwritten = kept->second.unwritten;
     versions_.insert(versions_.end(), unwritten.begin(), unwritten.end());
-    if (versions_.size() > core::versions_max) {
-      versions_.erase(versions_.begin(), versions_.end() - core::versions_max);
-    }
+    drop_old(&versions_);
     read_ = app;
   }
   return versions_;

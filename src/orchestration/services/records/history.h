@@ -1,4 +1,5 @@
-// What apps were: the last 25 versions of each, and those of a hundred that were taken down.
+// What apps were: the last 25 versions and 25 definitions of each, and those of a hundred that were
+// taken down.
 //
 // Kept as the text that their records hold, and read when somebody asks: ten thousand apps have a
 // quarter of a million versions.

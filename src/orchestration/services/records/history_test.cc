@@ -47,6 +47,37 @@ TEST(History, it_says_the_same_before_and_after_it_was_written) {
   }
 }
 
+TEST(History, scaling_pushes_no_definition_out) {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    Prng prng(seed);
+    History history;
+    core::Versions all;
+    core::App app = *version_at(1, 1).app;
+    for (std::int64_t at = 1; at <= 80; ++at) {
+      app.changed_ms = app.scaled_ms = at;
+      app.instances = 1 + static_cast<std::uint32_t>(prng.below(3));
+      const bool is_gone = at > 1 && all.back().app && prng.chance(1, 40);
+      if (at > 1 && (!all.back().app || prng.chance(1, 20))) {
+        app.configured_ms = at;
+        app.env = {{"V" + std::to_string(at), "1"}};
+      }
+      all.push_back({at, is_gone ? std::nullopt : std::optional(app)});
+      history.remember({0, "web", std::nullopt, all.back()});
+      if (prng.chance(1, 2)) {  // another leader
+        const Bytes text = history.text_of("web");
+        history = History();
+        history.take("web", text);
+      }
+      core::Versions expected = all;
+      std::erase_if(expected, [at](const core::Then& then) {
+        return then.at_ms <= at - 25 && then.app && then.app->configured_ms != then.at_ms;
+      });
+      ASSERT_EQ(history.versions("web"), expected) << "seed " << seed << " at " << at;
+      ASSERT_EQ(history.times("web").size(), expected.size());
+    }
+  }
+}
+
 TEST(History, of_apps_that_are_gone_the_last_hundred_are_kept) {
   History history;
   for (std::int64_t at = 1; at <= 103; ++at) {

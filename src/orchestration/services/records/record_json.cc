@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/services/core/rollback.h"
 #include "orchestration/services/records/status_json.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/canary.h"
@@ -501,8 +502,37 @@ void add_version(Json version, std::vector<Json>* newest_first) {
     newest_first->front() = unlike(newest_first->front(), version["app"]);
   }
   newest_first->insert(newest_first->begin(), std::move(version));
-  if (newest_first->size() > core::versions_max) {
-    newest_first->pop_back();
+}
+
+// The next older version is stored as a difference to the one that goes.
+void drop_version(std::size_t at, std::vector<Json>* newest_first) {
+  const Json dropped = std::move((*newest_first)[at]);
+  const auto older = newest_first->erase(newest_first->begin() + static_cast<std::ptrdiff_t>(at));
+  if (older == newest_first->end() || older->find("unlike") == nullptr) {
+    return;
+  }
+  if (dropped.find("app") != nullptr) {
+    *older = like(*older, dropped["app"]);
+    return;
+  }
+  Json differs = dropped["unlike"];
+  for (const auto& [name, value] : (*older)["unlike"].members()) {
+    differs.set(name, value);
+  }
+  older->set("unlike", std::move(differs));
+}
+
+void drop_old_versions(std::vector<Json>* newest_first) {
+  std::vector<std::int64_t> definitions;
+  for (const Json& version : *newest_first) {
+    const auto& times = version["times"].items();
+    definitions.push_back((times.size() == 3 ? times[1] : version["at"]).as_int());
+  }
+  const std::vector<bool> keep = core::versions_to_keep(definitions);
+  for (std::size_t i = keep.size(); i-- > 0;) {
+    if (!keep[i]) {
+      drop_version(i, newest_first);
+    }
   }
 }
 
@@ -534,6 +564,7 @@ std::string past_with(const std::string& text, const core::Versions& more, std::
   for (const core::Then& then : more) {
     add_version(whole(then), &versions);
   }
+  drop_old_versions(&versions);
   std::string all = R"({"format":2,"versions":[)";
   for (std::size_t i = 0; i < versions.size(); ++i) {
     const std::string one = json::to_string(versions[i]);
