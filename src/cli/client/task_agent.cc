@@ -6,6 +6,7 @@
 #include "cli/client/end_task.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
+#include "cli/client/services_client.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/v1/agent.pb.h"
 
@@ -44,20 +45,63 @@ Error several(const std::string& typed, const std::vector<const Json*>& found) {
                                                 (found.size() > names_told_max ? " ..." : "")};
 }
 
+// "web.2" of "web", but not "web.prod.2".
+bool is_instance_of(std::string_view task, const std::string& app) {
+  if (!task.starts_with(app + ".")) {
+    return false;
+  }
+  task.remove_prefix(app.size() + 1);
+  const std::string_view number = task.substr(0, task.find('.'));
+  return !number.empty() && number.find_first_not_of("0123456789") == std::string_view::npos;
+}
+
+// Whether `name` is the whole name of an app, a job or an instance, even one without a task.
+Result<bool> is_whole_name(Session& session, const Target& target, const std::string& name) {
+  SYNOD_TRY_ASSIGN(const Json apps, ask_services(session, target, ""));
+  SYNOD_TRY_ASSIGN(const Json jobs, ask_jobs(session, target, ""));
+  return find_named({apps["apps"], jobs["jobs"], Json()}, name).ok() ||
+         std::ranges::any_of(apps["apps"].items(), [&name](const Json& app) {
+           const std::string own(app["name"].as_string());
+           return is_instance_of(name, own) && name.find('.', own.size() + 1) == std::string::npos;
+         });
+}
+
+// A beginning counts only where it is no name of its own: "db" never selects a task of db-prod.
+Result<Json> find_meant_task(Session& session, const Target& target, const ClusterView& view,
+                             const std::string& typed, Living living) {
+  auto exact = find_task(view, typed, living, Match::whole);
+  if (exact.ok() || exact.error().code != ErrorCode::not_found) {
+    return exact;
+  }
+  auto begun = find_task(view, typed, living, Match::beginning);
+  if (!begun.ok() && begun.error().code == ErrorCode::not_found) {
+    return begun;
+  }
+  const Result<bool> is_whole = is_whole_name(session, target, plain_name(typed));
+  if (is_whole.ok()) {
+    return *is_whole ? exact : begun;
+  }
+  const bool is_of_app = begun.ok() && (*begun)["framework"].as_string() == "synod-services";
+  return is_of_app ? Result<Json>(is_whole.error()) : begun;
+}
+
 }  // namespace
 
-Result<Json> find_task(const ClusterView& view, const std::string& name, Living living) {
+Result<Json> find_task(const ClusterView& view, const std::string& name, Living living,
+                       Match match) {
   const std::string typed = plain_name(name);
   const auto starts = [&typed](const Json& task, const char* member, const std::string& more) {
     return task[member].as_string().starts_with(typed + more);
   };
-  const Fits ways[] = {[&](const Json& task) { return task["id"].as_string() == typed; },
-                       [&](const Json& task) { return task["name"].as_string() == typed; },
-                       [&](const Json& task) { return starts(task, "name", "."); },
-                       [&](const Json& task) {
-                         return !typed.empty() &&
-                                (starts(task, "id", "") || starts(task, "name", ""));
-                       }};
+  const bool begins = match == Match::beginning && !typed.empty();
+  const Fits ways[] = {
+      [&](const Json& task) { return task["id"].as_string() == typed; },
+      [&](const Json& task) { return task["name"].as_string() == typed; },
+      [&](const Json& task) { return is_instance_of(task["name"].as_string(), typed); },
+      [&](const Json& task) { return begins && starts(task, "name", "."); },
+      [&](const Json& task) {
+        return begins && (starts(task, "id", "") || starts(task, "name", ""));
+      }};
   for (const Fits& way : ways) {
     for (const bool live : {true, false}) {
       if (!live && living == Living::only) {
@@ -92,10 +136,10 @@ Result<Json> find_task(const ClusterView& view, const std::string& name, Living 
 Result<Json> find_task(Session& session, const Target& target, const std::string& typed,
                        Living living) {
   SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
-  auto task = find_task(view, typed, living);
+  auto task = find_meant_task(session, target, view, typed, living);
   if (!task.ok() && task.error().code == ErrorCode::not_found && session.wait(picture_wait)) {
     SYNOD_TRY_ASSIGN(view, read_cluster_view(session, target));
-    task = find_task(view, typed, living);
+    task = find_meant_task(session, target, view, typed, living);
   }
   if (task.ok() || task.error().code != ErrorCode::not_found) {
     return task;

@@ -19,13 +19,16 @@ class Response;
 namespace synod::cli {
 
 enum class Living : std::uint8_t { only, preferred };
+enum class Match : std::uint8_t { whole, beginning };
 
 // The task that is meant: by its id, its name (web.2), an app's name where it has one task, or the
 // beginning of an id or name that fits one task alone. A slash in front means nothing. not_found,
 // invalid_argument with the names that fit.
-Result<json::Value> find_task(const ClusterView& view, const std::string& typed, Living living);
+Result<json::Value> find_task(const ClusterView& view, const std::string& typed, Living living,
+                              Match match = Match::beginning);
 // The same, of a cluster that may have launched it a moment ago; a job's name stands for its last
-// run. not_found tells the nearest names.
+// run. The whole name of an app, job or instance is never taken for a beginning. not_found tells
+// the nearest names.
 Result<json::Value> find_task(Session& session, const Target& target, const std::string& typed,
                               Living living);
 
