@@ -71,6 +71,7 @@ schemas:
     status!: STARTING|ACTIVE|SUCCESS|FAILED
     createdAt: string
     completedAt: string/null
+    overridden: boolean In the answer to a start whose overrides were accepted.
     tasks: [{id: string, status: string, startedAt: string/null, completedAt: string/null}]
   Hosts:
     assigned!: [{host: string, owner: string}]
@@ -141,6 +142,7 @@ groups:
       embed: ['string `apps.tasks`, `apps.lastTaskFailure`, `apps.taskStats` or `apps.readiness`.']
       force: boolean `true` overrides a deployment in progress. Without it, such a change gets status 409.
       partialUpdate: boolean `false` resets the fields that the body leaves out to their defaults.
+      keepScaling: boolean With `true` a rollback keeps a count that scaling has set, and never stops a running app.
       status: ['string `running` or `staging`.']
       host: string Only the tasks on this host.
       scale: boolean `true` scales the app down instead of replacing the tasks.
@@ -171,7 +173,7 @@ groups:
         at: {scheduler: change}
         does: Create, update or scale an app
         note: A body with only `version` rolls back to that version.
-        query: [force, partialUpdate]
+        query: [force, partialUpdate, keepScaling]
         body: AppUpdate
         gives: {200: DeploymentStarted, 201: DeploymentStarted}
       PATCH /v2/apps/{id}:
@@ -321,7 +323,11 @@ groups:
         gives: {200: Schedule}
       DELETE /v1/jobs/{job}/schedules/{schedule}: {at: {scheduler: change}, does: Delete a schedule, gives: {200: null}}
       GET /v1/jobs/{job}/runs: {at: {scheduler: see}, does: List the runs in progress, gives: {200: [Run]}}
-      POST /v1/jobs/{job}/runs: {at: {scheduler: change}, does: Start a run now, gives: {201: Run}}
+      POST /v1/jobs/{job}/runs:
+        at: {scheduler: change}
+        does: Start a run now
+        note: 'An optional body `{"overrides": {...}}` sets `env`, `cpus` or `mem` for this run alone.'
+        gives: {201: Run}
       GET /v1/jobs/{job}/runs/{run}:
         {at: {scheduler: see}, does: Get a run in progress, note: A finished run gives 404., gives: {200: Run}}
       POST /v1/jobs/{job}/runs/{run}/actions/stop: {at: {scheduler: change}, does: Stop a run, gives: {200: Run}}

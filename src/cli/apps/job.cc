@@ -6,6 +6,7 @@
 
 #include "cli/apps/documents.h"
 #include "cli/apps/job.h"
+#include "cli/apps/job_update.h"
 #include "cli/apps/validate.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/job_client.h"
@@ -38,6 +39,7 @@ struct JobFlags {
   std::string image;
   bool detach = false;
   bool stop = false;
+  std::set<std::string> given;  // the names of the flags that were typed
 };
 
 std::string path_of(const std::string& job) { return "/v1/jobs/" + http::percent_encode(job); }
@@ -107,6 +109,7 @@ class JobCommand {
   Result<Json> whole_job() const;
   // Made, or changed, with its schedule.
   Status put(const std::string& id, const Json& job);
+  Status define(const Json& typed);
   bool has_active_runs(const std::string& id) const {
     const auto job = find_job(session_, target_, id);
     return job.ok() && !(*job)["runs"].items().empty();
@@ -265,15 +268,6 @@ Result<Json> JobCommand::whole_job() const {
     dependencies.push(Json::object({{"id", job_id_of(id)}}));
   }
   job.set("dependencies", dependencies);
-  if (flags_.cron.empty() && flags_.after.empty()) {  // when it runs was said before, or never
-    const auto before = find_job(session_, target_, name());
-    if (before.ok()) {
-      job.set("schedules", (*before)["job"]["schedules"]);
-      job.set("dependencies", (*before)["job"]["dependencies"]);
-    } else if (before.error().code != ErrorCode::not_found) {
-      return before.error();
-    }
-  }
   return job;
 }
 
@@ -286,22 +280,50 @@ Status JobCommand::put(const std::string& id, const Json& job) {
   return changed.ok() ? Status() : Status(changed.error());
 }
 
+Status JobCommand::define(const Json& typed) {
+  const auto before = find_job(session_, target_, name());
+  if (!before.ok()) {
+    return before.error().code == ErrorCode::not_found ? put(name(), typed) : before.error();
+  }
+  const Json job = updated_job((*before)["job"], typed, flags_.given);
+  SYNOD_TRY(put(name(), job));
+  if (const std::string fields = changed_job_fields((*before)["job"], job); !fields.empty()) {
+    std::fprintf(stderr, " %s: the stored job is updated: %s\n", name().c_str(), fields.c_str());
+  }
+  return {};
+}
+
 int JobCommand::start() {
-  if (!flags_.command.empty() || !flags_.image.empty()) {
-    const auto job = whole_job();
-    if (!job.ok()) {
-      return told(job.error());
+  const auto typed = whole_job();
+  if (!typed.ok()) {
+    return told(typed.error());
+  }
+  const bool defines = !flags_.command.empty() || !flags_.image.empty();
+  for (const std::string flag : {"retry", "timezone", "no-overlap"}) {
+    if (flags_.given.contains(flag) && (flag == "retry" ? !defines : flags_.cron.empty())) {
+      std::fprintf(stderr, "warning: --%s has no effect without %s\n", flag.c_str(),
+                   flag == "retry" ? "a command" : "--cron");
     }
-    if (const Status made = put(name(), *job); !made.ok()) {
+  }
+  if (defines) {
+    if (const Status made = define(*typed); !made.ok()) {
       return told(made.error());
     }
     if (!flags_.cron.empty() || !flags_.after.empty()) {
       return show();
     }
   }
-  const auto run = change_jobs(session_, target_, "POST", path_of(name()) + "/runs", Json());
+  const Json overrides = defines ? Json() : run_overrides(*typed, flags_.given);
+  const bool has_overrides = !overrides.members().empty();
+  const auto run = change_jobs(session_, target_, "POST", path_of(name()) + "/runs",
+                               has_overrides ? Json::object({{"overrides", overrides}}) : Json());
   if (!run.ok()) {
     return told(run.error());
+  }
+  if (has_overrides && !(*run)["overridden"].as_bool()) {
+    std::fputs(
+        "warning: the app scheduler is older than 0.6.0 and ignores --env, --cpus and --mem\n",
+        stderr);
   }
   const std::string id = text_in(*run, "id");
   std::printf(" %s: run %s started\n", name().c_str(), id.c_str());
@@ -480,6 +502,9 @@ int job_main(const std::vector<std::string>& arguments) {
   }
   if (!job.files.empty() && !job.words.empty() && job.words.front() == "apply") {
     job.words.insert(job.words.end(), job.files.begin(), job.files.end());
+  }
+  for (const auto& [flag, value] : flags.given()) {
+    job.given.insert(flag);
   }
   if (const auto error = job_usage_error(job)) {
     return *error;

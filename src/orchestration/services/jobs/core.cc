@@ -267,6 +267,7 @@ void Core::on(const Start& event, Effects& effects) {
     return;
   }
   const std::string run = begin(record, WallTime(), effects);
+  record.runs.back().overrides = event.overrides;
   plan(record).replies.push_back(Reply{event.request, Answer::done, run});
 }
 

@@ -66,6 +66,7 @@ struct Start {
   WallTime now;
   std::uint64_t request = 0;
   std::string job;
+  std::string overrides = {};  // as in Run
 };
 struct Stop {
   WallTime now;

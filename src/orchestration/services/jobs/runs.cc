@@ -259,6 +259,7 @@ void Core::end(Record& record, std::size_t index, bool succeeded, const std::str
                bool task_may_run, Effects& effects) {
   Run run = std::move(record.runs[index]);
   record.runs.erase(record.runs.begin() + static_cast<std::ptrdiff_t>(index));
+  run.overrides.clear();
   run.succeeded = succeeded;
   run.why = why;
   run.finished_at = now_;

@@ -63,8 +63,9 @@ struct Run {
   WallTime finished_at;  // 0: under way
   bool started = false;  // a task of it has run
   bool succeeded = false;
-  std::string why;          // it failed, or waits
-  std::vector<Task> tasks;  // the latest of them
+  std::string why;             // it failed, or waits
+  std::vector<Task> tasks;     // the latest of them
+  std::string overrides = {};  // of the job's `run`, as text; dropped when the run ends
 
   friend bool operator==(const Run&, const Run&) = default;
 };

@@ -5,10 +5,12 @@
 #include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/metronome/run_app.h"
+#include "orchestration/services/metronome/run_overrides.h"
 #include "orchestration/services/metronome/seen_job.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/walls.h"
 #include "platform/access/area.h"
+#include "platform/base/input_limits.h"
 
 namespace synod::services {
 namespace {
@@ -479,13 +481,32 @@ void JobApi::start_run(const http::Request& request, http::Responder responder) 
     return;
   }
   const std::string id = record->job.id;
-  const Success success = [this, id](const jobs::Reply& reply) {
+  const Json body = json::parse(request.body).value_or({});  // Metronome ignores it
+  const Json* given = body.find("overrides");
+  const std::string overrides = given == nullptr ? "" : json::to_string(*given);
+  if (given != nullptr) {
+    if (!has_room_for_overrides(*record, overrides)) {
+      responder.respond(refused(413, limits::past(limits::job_size)));
+      return;
+    }
+    JobFaults faults;
+    check_overrides(record->job, *given, &faults);
+    if (!faults.empty()) {
+      responder.respond(faulty(faults));
+      return;
+    }
+  }
+  const Success success = [this, id, overridden = given != nullptr](const jobs::Reply& reply) {
     const jobs::Record* job = keeper_.core().find(id);
     const jobs::Run* run = job == nullptr ? nullptr : find_run(*job, reply.text);
-    return run == nullptr ? not_there(reply.text, "Job Run") : said(201, run_to_json(*run, id));
+    if (run == nullptr) {
+      return not_there(reply.text, "Job Run");
+    }
+    Json started = run_to_json(*run, id);
+    return said(201, overridden ? started.set("overridden", true) : started);
   };
   const std::uint64_t kept = keep(std::move(responder), Waiting{{}, success, id, ""});
-  keeper_.submit(jobs::Start{lane_.wall(), kept, id});
+  keeper_.submit(jobs::Start{lane_.wall(), kept, id, overrides});
 }
 
 // As Metronome: one that is over is not found.

@@ -454,7 +454,15 @@ Json stored_record(const jobs::Record& record) {
 }  // namespace
 
 std::string job_record_to_json(const jobs::Record& record) {
-  return json::to_string(stored_record(record));
+  // Beside the runs, which users see who may not read environment variables.
+  Json overrides = Json::object();
+  for (const jobs::Run& run : record.runs) {
+    if (!run.overrides.empty()) {
+      overrides.set(run.id, json::parse(run.overrides).value_or({}));
+    }
+  }
+  Json json = stored_record(record);
+  return json::to_string(overrides.members().empty() ? json : json.set("overrides", overrides));
 }
 
 Result<jobs::Record> job_record_from_json(const std::string& text) {
@@ -477,6 +485,10 @@ Result<jobs::Record> job_record_from_json(const std::string& text) {
     record.used[id] = successes.as_unsigned();
   }
   record.runs = runs_stored(json["runs"]);
+  for (jobs::Run& run : record.runs) {
+    const Json* overrides = json["overrides"].find(run.id);
+    run.overrides = overrides == nullptr ? "" : json::to_string(*overrides);
+  }
   for (const auto& [app, ends] : json["leftovers"].members()) {
     record.leftovers[app] = ends.as_bool();
   }

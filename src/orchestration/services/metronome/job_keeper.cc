@@ -3,6 +3,7 @@
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/metronome/run_app.h"
+#include "orchestration/services/metronome/run_overrides.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services {
@@ -112,7 +113,9 @@ void JobKeeper::create(const jobs::CreateApp& effect) {
   const jobs::Record& record = core_.jobs().at(effect.job);
   core::Deploy change;
   change.home = {record.home, record.home_name};
-  change.apps = {app_of_run(record.job, effect.app)};
+  const auto run = std::ranges::find(record.runs, effect.run, &jobs::Run::id);
+  const std::string overrides = run == record.runs.end() ? "" : run->overrides;
+  change.apps = {app_of_run(with_overrides(record.job, overrides), effect.app)};
   change.apps.front().name = carrier_of(effect.app);
   deploy(std::move(change));
 }
