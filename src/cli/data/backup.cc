@@ -18,8 +18,10 @@
 #include "cli/config/flags.h"
 #include "cli/config/zoo_config_file.h"
 #include "cli/data/archive.h"
+#include "cli/data/etcd_position.h"
 #include "cli/data/recover.h"
 #include "coordination/coordinator/config/tls_keys.h"
+#include "coordination/keyspace/store.h"
 #include "coordination/storage/snapshot_file.h"
 #include "platform/base/text/utc.h"
 #include "platform/machine/posix/descriptor.h"
@@ -84,22 +86,44 @@ Result<std::optional<Zxid>> ask_applied(Session& session, const coordinator::Zoo
   return std::optional<Zxid>(zxid);
 }
 
-// Of the copy: through `applied`, or what the log itself knows to be chosen.
-Result<coordinator::Replayed> replay_copy(ports::Disk& disk, const std::string& archive,
-                                          const std::optional<Zxid>& applied) {
-  coordinator::ReplayLimit limit;
-  limit.reached = applied;
-  SYNOD_TRY_ASSIGN(auto replayed, coordinator::replay(disk, place_of_archive(archive), limit));
-  if (!applied.has_value() && replayed.slot > replayed.chosen) {
-    limit.slot = replayed.chosen;
-    return coordinator::replay(disk, place_of_archive(archive), limit);
+// How far a backup must reach. Neither: the server is stopped, and all of its log counts, because
+// a write is acknowledged before the log notes it as committed.
+struct BackupEnd {
+  std::optional<Zxid> zxid;
+  std::optional<Slot> slot;
+};
+
+Result<BackupEnd> ask_backup_end(Session& session, const coordinator::ZooConfig& config) {
+  BackupEnd end;
+  if (config.client_port.has_value() || config.secure_client_port.has_value()) {
+    SYNOD_TRY_ASSIGN(end.zxid, ask_applied(session, config));
+  } else if (config.etcd.port.has_value()) {
+    SYNOD_TRY_ASSIGN(end.slot, ask_etcd_position(session, config.etcd));
   }
-  return replayed;
+  if (end.zxid.has_value() || end.slot.has_value()) {
+    return end;
+  }
+  const auto lock = session.machine().disk().lock(config.data_log_dir + "/log");
+  if (!lock.ok() && lock.error().code == ErrorCode::busy) {
+    return Error{ErrorCode::unreachable,
+                 "the server runs, but does not answer at its client port, so acknowledged writes "
+                 "could be missing. Try again, or stop it to back up what it has"};
+  }
+  return end;
+}
+
+// "4 znodes, 5 keys at revision 6"
+std::string contents_in_words(const znode::State& state) {
+  const keyspace::Store* keys = state.keys();
+  return fmt::format("{} znodes", state.counts().nodes) +
+         (keys == nullptr ? ""
+                          : fmt::format(", {} keys at revision {}", keys->history().index().live(),
+                                        keys->history().revision()));
 }
 
 // Copies until the copy reaches that far: what was applied a moment ago may not be written yet.
 Result<coordinator::Replayed> gather(Session& session, const coordinator::DataPlace& from,
-                                     const std::string& archive, const std::optional<Zxid>& applied,
+                                     const std::string& archive, const BackupEnd& end,
                                      const std::optional<ArchiveManifest>& before, Copied& copied) {
   ports::Disk& disk = session.machine().disk();
   for (int attempt = 1;; ++attempt) {
@@ -110,17 +134,23 @@ Result<coordinator::Replayed> gather(Session& session, const coordinator::DataPl
     }
     if (done.ok()) {
       copied = std::move(done).value();
-      SYNOD_TRY_ASSIGN(auto replayed, replay_copy(disk, archive, applied));
+      coordinator::ReplayLimit limit;
+      limit.reached = end.zxid;
+      limit.slot = end.slot;
+      SYNOD_TRY_ASSIGN(auto replayed, coordinator::replay(disk, place_of_archive(archive), limit));
       if (before.has_value() && before->cluster != replayed.cluster) {
         return Error{ErrorCode::invalid_argument, archive + " is the backup of another ensemble"};
       }
-      if (!applied.has_value() || replayed.state.last_zxid() >= *applied) {
+      if (replayed.state.last_zxid() >= end.zxid.value_or(Zxid()) &&
+          replayed.slot >= end.slot.value_or(Slot())) {
         return replayed;
       }
       if (last_attempt) {
         return Error{ErrorCode::corrupt,
                      fmt::format("the copy ends at zxid {}, the server is at {}",
-                                 zxid_text(replayed.state.last_zxid()), zxid_text(*applied))};
+                                 zxid_text(replayed.state.last_zxid()),
+                                 end.zxid ? zxid_text(*end.zxid)
+                                          : fmt::format("slot {}", end.slot->value()))};
       }
     }
     if (!session.wait(copy_pause)) {
@@ -132,12 +162,12 @@ Result<coordinator::Replayed> gather(Session& session, const coordinator::DataPl
 Result<int> back_up(Session& session, const std::string& config_path, const std::string& archive) {
   SYNOD_TRY_ASSIGN(const coordinator::ZooConfig config,
                    read_zoo_config(session.machine().disk(), config_path));
-  SYNOD_TRY_ASSIGN(const std::optional<Zxid> applied, ask_applied(session, config));
+  SYNOD_TRY_ASSIGN(const BackupEnd end, ask_backup_end(session, config));
   SYNOD_TRY_ASSIGN(const auto before, read_manifest(session.machine().disk(), archive));
   Copied copied;
   SYNOD_TRY_ASSIGN(coordinator::Replayed replayed,
                    gather(session, {config.data_log_dir + "/log", config.data_dir + "/snapshots"},
-                          archive, applied, before, copied));
+                          archive, end, before, copied));
   ArchiveManifest manifest;
   manifest.open = copied.open;
   if (before.has_value()) {
@@ -153,13 +183,13 @@ Result<int> back_up(Session& session, const std::string& config_path, const std:
   manifest.time = replayed.time;
   manifest.digest = replayed.state.digest();
   SYNOD_TRY(write_manifest(session.machine().disk(), archive, manifest));
-  std::printf("%s: through zxid %s (slot %llu), %llu znodes, replayed and verified%s\n",
-              archive.c_str(), zxid_text(manifest.zxid).c_str(),
+  std::printf("%s: through zxid %s (slot %llu), %s, replayed and verified%s\n", archive.c_str(),
+              zxid_text(manifest.zxid).c_str(),
               static_cast<unsigned long long>(manifest.slot.value()),
-              static_cast<unsigned long long>(replayed.state.counts().nodes),
-              applied.has_value() ? ""
-                                  : "; the server is not running, or does not answer: writes not "
-                                    "known to be committed are omitted");
+              contents_in_words(replayed.state).c_str(),
+              end.zxid || end.slot ? ""
+                                   : "; the server is not running: this is its whole log, without "
+                                     "what other servers have written since");
   if (copied.gap) {
     std::fputs(fmt::format("synod backup: gap after zxid {}: more was written since then than the "
                            "server retains for backups, so points in that range cannot be "
@@ -303,12 +333,11 @@ Result<int> restore(machine::Machine& machine, const RestoreFlags& flags) {
   SYNOD_TRY(
       ports::write_file_atomically(disk, flags.to + "/myid", fmt::format("{}\n", self.value())));
   std::printf(
-      "%s is the dataDir of server %u: the state as of zxid %s (%s), %llu znodes. It is a new "
+      "%s is the dataDir of server %u: the state as of zxid %s (%s), %s. It is a new "
       "cluster; all sessions are closed, and the next zxid is above %s.\n",
       flags.to.c_str(), self.value(), as_of.c_str(),
       time_text(whole ? manifest->time : replayed.time).c_str(),
-      static_cast<unsigned long long>(replayed.state.counts().nodes),
-      zxid_text(replayed.state.last_zxid()).c_str());
+      contents_in_words(replayed.state).c_str(), zxid_text(replayed.state.last_zxid()).c_str());
   print_cluster_needs(replayed.state);
   return exit_success;
 }
