@@ -212,13 +212,24 @@ WatchCreate decode_watch_create(const Message& request) {
   return create;
 }
 
-void write_event(Writer& out, const keyspace::Event& event, bool with_previous) {
-  const bool is_deletion = event.record->is_deletion();
+namespace {
+
+std::size_t event_fields_size(const keyspace::Event& event, bool with_previous) {
   const bool has_previous = with_previous && event.previous != nullptr;
-  out.begin_sized(11,
-                  (is_deletion ? 2 : 0) + sized_field_size(record_size(*event.record, false)) +
-                      (has_previous ? sized_field_size(record_size(*event.previous, false)) : 0))
-      .flag(1, is_deletion);
+  return (event.record->is_deletion() ? 2 : 0) +
+         sized_field_size(record_size(*event.record, false)) +
+         (has_previous ? sized_field_size(record_size(*event.previous, false)) : 0);
+}
+
+}  // namespace
+
+std::size_t event_size(const keyspace::Event& event, bool with_previous) {
+  return sized_field_size(event_fields_size(event, with_previous));
+}
+
+void write_event(Writer& out, const keyspace::Event& event, bool with_previous) {
+  const bool has_previous = with_previous && event.previous != nullptr;
+  out.begin_sized(11, event_fields_size(event, with_previous)).flag(1, event.record->is_deletion());
   write_record(out, 2, *event.record);
   if (has_previous) {
     write_record(out, 3, *event.previous);

@@ -60,5 +60,7 @@ struct WatchCreate {
 WatchCreate decode_watch_create(const Message& request);
 // One of the events of a WatchResponse.
 void write_event(Writer& out, const keyspace::Event& event, bool with_previous);
+// What that writes.
+std::size_t event_size(const keyspace::Event& event, bool with_previous);
 
 }  // namespace synod::etcdwire

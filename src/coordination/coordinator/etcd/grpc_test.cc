@@ -120,6 +120,27 @@ TEST_F(EtcdGrpc, AWatchOfMuchHistoryComesInFragmentsAndItsProgressComesLast) {
   EXPECT_EQ(Message::parse(periodic)->message(1)->number(3), puts + 1);
 }
 
+TEST_F(EtcdGrpc, ALargeRevisionIsOneMessageAndLaterResponsesWaitForIt) {
+  constexpr int keys = 20;
+  for (int i = 0; i < keys; ++i) {
+    const Bytes key = "k" + std::to_string(i);
+    ASSERT_EQ(call("KV/Put", Writer().bytes(1, key).bytes(2, Bytes(200'000, 'x')).take()), "0");
+  }
+  const Bytes create = Writer().bytes(1, "k").bytes(2, "l").flag(6, true).take();
+  const std::int32_t id = begin("Watch/Watch", Writer().sized(1, create).take(), false);
+  EXPECT_TRUE(Message::parse(next(id))->flag(3));
+  ASSERT_EQ(call("KV/DeleteRange", Writer().bytes(1, "k").bytes(2, "l").take()), "0");
+  process->main_lane().post(
+      [&] { client->go_on(id, http::grpc_message(Writer().sized(3, "").take()), false); });
+  const Bytes deletion = next(id);
+  int events = 0;
+  Message::parse(deletion)->each([&](const etcdwire::Field& f) { events += f.number == 11; });
+  EXPECT_EQ(events, keys);
+  EXPECT_GT(deletion.size(), keys * 200'000U);
+  const Bytes progress = next(id);
+  EXPECT_EQ(Message::parse(progress)->number(2), -1);
+}
+
 TEST_F(EtcdGrpc, ALargeRangeArrivesWhole) {
   for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"}) {
     ASSERT_EQ(call("KV/Put", Writer().bytes(1, key).bytes(2, Bytes(200'000, *key)).take()), "0");

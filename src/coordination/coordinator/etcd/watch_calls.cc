@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "coordination/coordinator/etcd/calls.h"
+#include "coordination/coordinator/etcd/watch_outbox.h"
 
 namespace synod::coordinator::etcd {
 namespace {
@@ -14,7 +15,6 @@ constexpr std::uint32_t created_field = 3;
 constexpr std::uint32_t canceled_field = 4;
 constexpr std::uint32_t compact_revision_field = 5;
 constexpr std::uint32_t cancel_reason_field = 6;
-constexpr std::uint32_t fragment_field = 7;
 constexpr std::int64_t no_watch_id = -1;
 constexpr std::size_t watches_max = 1'000'000;  // of one edge
 
@@ -30,14 +30,14 @@ std::string reason_of(keyspace::Failure failure) {
 class WatchStream final : public OpenCall {
  public:
   WatchStream(Context& context, const CallPtr& call)
-      : OpenCall(call), context_(context), notify_at_(next_notification()) {
-    call->begin_stream();
-    call->on_drained(scope_.wrap([this] {
-      if (std::exchange(was_full_, false)) {
-        context_.watches.run_soon();
-      }
-    }));
-  }
+      : OpenCall(call),
+        context_(context),
+        notify_at_(next_notification()),
+        outbox_(context.edge.lane(), *call, [this] {
+          if (std::exchange(was_full_, false)) {
+            context_.watches.run_soon();
+          }
+        }) {}
   ~WatchStream() override {
     for (const auto& [watch_id, watch] : watches_) {
       context_.watches.remove(watch->registered);
@@ -49,7 +49,7 @@ class WatchStream final : public OpenCall {
       create(etcdwire::decode_watch_create(*to_create));
     } else if (const auto to_cancel = request.message(2)) {
       if (remove(to_cancel->number(1))) {
-        call().send(
+        send(
             begin(context_.watches.head(), to_cancel->number(1)).flag(canceled_field, true).take());
       }
     } else if (request.find(3).has_value()) {
@@ -62,21 +62,22 @@ class WatchStream final : public OpenCall {
     if (std::ranges::all_of(watches_, [this](const auto& one) {
           return context_.watches.is_at_head(one.second->registered);
         })) {
-      call().send(begin(context_.watches.head(), no_watch_id).take());
+      send(begin(context_.watches.head(), no_watch_id).take());
     } else {
       context_.awaiting_watches.insert(id);
     }
   }
 
   void tick(Instant now) override {
+    outbox_.resume();
     if (now < notify_at_) {
       return;
     }
     notify_at_ = next_notification();
     for (const auto& [watch_id, watch] : watches_) {
       if (!std::exchange(watch->was_busy, false) && watch->options.wants_progress &&
-          context_.watches.is_at_head(watch->registered) && call().has_room()) {
-        call().send(begin(context_.watches.head(), watch_id).take());
+          context_.watches.is_at_head(watch->registered) && outbox_.has_room()) {
+        send(begin(context_.watches.head(), watch_id).take());
       }
     }
   }
@@ -85,7 +86,7 @@ class WatchStream final : public OpenCall {
   struct Watch final : Watcher {
     Watch(WatchStream& of, etcdwire::WatchCreate with) : stream(of), options(std::move(with)) {}
     bool has_room() const override {
-      const bool has = stream.call().has_room();
+      const bool has = stream.outbox_.has_room();
       stream.was_full_ |= !has;
       return has;
     }
@@ -130,7 +131,7 @@ class WatchStream final : public OpenCall {
     if (!refusal.empty()) {
       etcdwire::Writer out = begin(revision, no_watch_id);
       out.flag(created_field, true).flag(canceled_field, true).bytes(cancel_reason_field, refusal);
-      return call().send(out.take());
+      return send(out.take());
     }
     if (options.id == 0) {
       while (watches_.contains(next_watch_id_)) {
@@ -138,7 +139,7 @@ class WatchStream final : public OpenCall {
       }
       options.id = next_watch_id_++;
     }
-    call().send(begin(revision, options.id).flag(created_field, true).take());
+    send(begin(revision, options.id).flag(created_field, true).take());
     if (options.start != 0 && options.start < compacted) {
       return cancel_compacted(options.id, compacted);
     }
@@ -161,44 +162,37 @@ class WatchStream final : public OpenCall {
 
   void cancel_compacted(std::int64_t watch_id, keyspace::Revision revision) {
     remove(watch_id);
-    call().send(begin(0, watch_id)
-                    .flag(canceled_field, true)
-                    .number(compact_revision_field, revision)
-                    .take());
+    send(begin(0, watch_id)
+             .flag(canceled_field, true)
+             .number(compact_revision_field, revision)
+             .take());
   }
 
   void send_events(Watch& watch, const std::vector<keyspace::Event>& events,
                    keyspace::Revision through) {
     const etcdwire::WatchCreate& options = watch.options;
-    etcdwire::Writer out = begin(through, options.id);
-    bool any = false;
-    for (const keyspace::Event& event : events) {
-      if (event.record->is_deletion() ? options.skips_deletions : options.skips_puts) {
-        continue;
-      }
-      const bool has_previous = options.wants_previous && event.previous != nullptr;
-      const std::size_t size = event.record->key.size() + event.record->value.size() +
-                               (has_previous ? event.previous->value.size() : 0);
-      if (any && options.wants_fragments &&
-          out.size() + size > context_.options.request_bytes_max) {
-        call().send(out.flag(fragment_field, true).take());
-        out = begin(through, options.id);
-      }
-      etcdwire::write_event(out, event, options.wants_previous);
-      any = true;
-    }
-    if (any) {
+    WatchOutbox::Response response{
+        .head = begin(through, options.id).take(),
+        .with_previous = options.wants_previous,
+        .fragment_size = options.wants_fragments ? context_.options.request_bytes_max : 0};
+    response.events.reserve(events.size());
+    std::ranges::copy_if(events, std::back_inserter(response.events), [&](const auto& event) {
+      return !(event.record->is_deletion() ? options.skips_deletions : options.skips_puts);
+    });
+    if (!response.events.empty()) {
       watch.was_busy = true;
-      call().send(out.take());
+      outbox_.send(std::move(response));
     }
   }
+
+  void send(Bytes message) { outbox_.send({.head = std::move(message)}); }
 
   Context& context_;
   std::map<std::int64_t, std::unique_ptr<Watch>> watches_;
   std::int64_t next_watch_id_ = 0;
   Instant notify_at_;
   bool was_full_ = false;
-  ports::Scope scope_;
+  WatchOutbox outbox_;
 };
 
 }  // namespace

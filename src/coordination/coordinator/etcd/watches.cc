@@ -10,6 +10,7 @@ using keyspace::Revision;
 // Of one hold of the gate; a revision is never cut.
 constexpr std::size_t slice_events_max = 1024;
 constexpr std::size_t slice_bytes_max = 512 << 10;
+constexpr std::size_t live_events_max = 2 * slice_events_max;
 constexpr std::size_t catch_ups_in_a_turn = 8;
 
 Bytes shared_prefix(const keyspace::KeyRange& keys) {
@@ -136,8 +137,11 @@ bool Watches::advance() {
     }
   }
   std::vector<Id> touched;
-  for (const keyspace::Event& event : slice.events) {
-    match(event, touched);
+  for (std::size_t i = 0; i < slice.events.size(); ++i) {
+    match(slice.events[i], touched);
+    if ((i + 1) % live_events_max == 0) {
+      put_off_large_matches(touched, from);
+    }
   }
   for (const Id id : touched) {
     const auto found = entries_.find(id);
@@ -152,6 +156,19 @@ bool Watches::advance() {
     }
   }
   return head_ < slice.newest;
+}
+
+// Those that a huge revision concerns read it by themselves, a few in each turn.
+void Watches::put_off_large_matches(std::vector<Id>& touched, Revision from) {
+  std::erase_if(touched, [&](Id id) {
+    Entry& entry = entries_.at(id);
+    if (entry.matched.size() < live_events_max) {
+      return false;
+    }
+    entry.matched = std::vector<keyspace::Event>();
+    fall_behind(id, entry, from);
+    return true;
+  });
 }
 
 void Watches::match(const keyspace::Event& event, std::vector<Id>& touched) {

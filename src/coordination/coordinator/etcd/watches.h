@@ -66,6 +66,7 @@ class Watches {
                    const keyspace::KeyRange* keys) const;
   bool advance();
   void match(const keyspace::Event& event, std::vector<Id>& touched);
+  void put_off_large_matches(std::vector<Id>& touched, keyspace::Revision from);
   bool catch_up();
   void catch_up(Id id);
   void make_live(Id id, const Entry& entry);
