@@ -7,7 +7,8 @@ add_test(NAME lint_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools
 add_test(NAME documents_test COMMAND /usr/bin/python3 -B
   "${PROJECT_SOURCE_DIR}/tools/documents_test.py")
 add_test(NAME tidy_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/tidy_test.py")
-synod_tests_of(tools TESTS lint_test tidy_test documents_test)
+add_test(NAME build_rules_test COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/tools/build_rules_test.py")
+synod_tests_of(tools TESTS lint_test tidy_test documents_test build_rules_test)
 set_tests_properties(tidy_test PROPERTIES SKIP_RETURN_CODE 77)
 
 # The judge of what clients of real servers were told.
@@ -87,6 +88,8 @@ synod_system_test(system_app_status 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_status.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_app_commands 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_commands.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_right_target 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/right_target.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_completion 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/completion.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_marathon_details 120 ${system}
@@ -227,6 +230,8 @@ synod_system_test(system_certificates_rotation 300 ${system}
 set_tests_properties(system_certificates_rotation PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_etcd_commands 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_commands.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_etcd_whole 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_whole.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress_labels 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/ingress_labels.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_server_ports 240 ${system}
