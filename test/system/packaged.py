@@ -25,6 +25,7 @@ from namespaces import Unavailable, enter  # noqa: E402
 
 PACKAGE = os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../package')
 ROLES = ('coordinator', 'master', 'agent', 'services')
+SECRETS = ('registry', 'super', 'secrets.key')
 
 
 def told(*command: str) -> str:
@@ -124,6 +125,29 @@ def install(directory: str) -> None:
             stub.write('#!/bin/sh\n')
         os.chmod(f'{stubs}/{name}', 0o755)
     told('env', f'PATH={stubs}:{os.environ["PATH"]}', 'sh', '-c', text, 'postinst', 'configure')
+    demand(os.listdir('/var/lib/synod') == [], 'the installation leaves files that machines of one image would share')
+
+
+def first_start(units: str, directory: str) -> dict[str, str]:
+    """ExecStartPre of all units at once; the secrets that are there afterwards."""
+    commands = []
+    for role in (*ROLES, 'ingress'):
+        with open(f'{units}/synod-{role}.service') as unit:
+            commands += re.findall(r'^ExecStartPre=\+(.*)', unit.read(), re.M)
+    environment = {**os.environ, 'PATH': f'{directory}/stubs:{os.environ["PATH"]}'}
+    started = [subprocess.Popen([command], env=environment) for command in commands]
+    demand(not any([process.wait(timeout=60) for process in started]), 'ExecStartPre failed')
+    return {name: told('cat', f'/var/lib/synod/{name}') for name in SECRETS}
+
+
+def look_at_secrets(units: str, directory: str) -> None:
+    """Each machine of an image gets its own, and keeps them."""
+    one = first_start(units, directory)
+    demand(first_start(units, directory) == one, 'a restart changes the secrets')
+    for name in SECRETS:
+        os.remove(f'/var/lib/synod/{name}')
+    other = first_start(units, directory)
+    demand(all(one[name] != other[name] for name in SECRETS), 'two machines share a secret')
 
 
 def look_at_registry(synod: str) -> None:
@@ -133,7 +157,7 @@ def look_at_registry(synod: str) -> None:
     demand(out.returncode != 0 and '"open"' not in out.stdout, f'anybody reads the registry: {out}')
     with open('/var/lib/synod/registry') as file:
         demand('"open"' in told(*read, f'--auth=digest:{file.read().strip()}'), 'its password does not open it')
-    for name in ('registry', 'super', 'secrets.key'):
+    for name in SECRETS:
         demand(os.stat(f'/var/lib/synod/{name}').st_mode & 0o077 == 0, f'others read {name}')
 
 
@@ -142,6 +166,7 @@ def serve(synod: str, units: str, directory: str) -> None:
     told('mount', '-t', 'tmpfs', 'tmpfs', '/var/lib')
     told('ip', 'link', 'set', 'dev', 'lo', 'up')
     install(directory)
+    look_at_secrets(units, directory)
     with open(f'{directory}/etc/synod.conf', 'a') as f:
         f.write('SYNOD_TASK_USER=nobody\n')
     servers = []
