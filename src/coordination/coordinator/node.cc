@@ -34,6 +34,10 @@ EngineOptions engine_options(const ZooConfig& config) {
   options.self = config.my_id.value_or(NodeId(1));
   options.tick = Duration::millis(config.tick_ms);
   options.election_timeout = Duration::millis(config.election_timeout_ms());
+  // Their product may not fit a Duration.
+  constexpr std::int64_t init_limit_ms_max = 3'600'000;
+  options.ballot_timeout_max = Duration::millis(
+      std::min(std::int64_t{config.tick_ms} * config.init_limit_ticks, init_limit_ms_max));
   options.heartbeat_interval =
       options.election_timeout /
       (config.lease_ms == 0 ? heartbeats_per_timeout : heartbeats_per_timeout_with_leases);

@@ -31,6 +31,7 @@ void Election::lose(const Step& step, std::uint64_t rank) {
   asking_ = true;
   ask_at_ = step.now + rank_wait(step, rank);
   retry_ = step.options.prevote_retry;
+  first_round_ = round_ + 1;
   lost_too_.clear();
 }
 
@@ -88,7 +89,9 @@ void Election::on_pre_vote(const Step& step, NodeId from, const PreVote& m, Ball
 bool Election::on_reply(const Step& step, NodeId from, const PreVoteReply& m,
                         const Membership& membership) {
   note_number(m.promised.number);
-  if (m.round != round_ || !asking_ || !m.lost || !lost(step.now, step.options)) {
+  // Once the retries have stopped backing off, a longer round trip makes every reply a late one.
+  const bool late_counts = retry_ >= step.options.election_timeout && m.round >= first_round_;
+  if ((m.round != round_ && !late_counts) || !asking_ || !m.lost || !lost(step.now, step.options)) {
     return false;
   }
   lost_too_.insert(from);

@@ -50,6 +50,7 @@ class Election {
   Instant ask_at_;
   Duration retry_;
   std::uint64_t round_ = 0;
+  std::uint64_t first_round_ = 0;  // since the leader was lost
   std::set<NodeId> lost_too_;
   std::uint64_t number_ = 0;  // highest ballot number heard of
 };

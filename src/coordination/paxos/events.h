@@ -109,6 +109,7 @@ struct Durable {
   Instant now;
   Ballot ballot;
   Lsn lsn;
+  Duration took = {};  // the flush
 };
 // Our connection to the peer stands.
 struct LinkUp {

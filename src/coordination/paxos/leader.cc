@@ -172,7 +172,10 @@ void Leader::on_accepted(const Step& step, Acceptor& acceptor, NodeId from, cons
     return;
   }
   progress.adopted = true;
-  progress.accepted = std::max(progress.accepted, m.last);
+  if (m.last > progress.accepted) {
+    progress.accepted = m.last;
+    progress.accepted_at = step.now;
+  }
   count(step, acceptor, log_first);
   pump_one(step, acceptor, from, log_first);
 }
@@ -337,13 +340,16 @@ bool Leader::has_quorum(const Step& step, const Acceptor& acceptor) const {
 NodeId Leader::most_advanced(const Step& step, const Acceptor& acceptor) const {
   NodeId best;
   Slot accepted;
+  Instant accepted_at;
   const Membership& membership = acceptor.history().membership();
   for (const auto& [peer, progress] : peers_) {
     if (peer != self_ && progress.heard_within(step.options.election_timeout, step.now) &&
         membership.votes(peer, progress.incarnation) && progress.adopted &&
-        (best == NodeId() || progress.accepted > accepted)) {
+        (best == NodeId() || progress.accepted > accepted ||
+         (progress.accepted == accepted && progress.accepted_at < accepted_at))) {
       best = peer;
       accepted = progress.accepted;
+      accepted_at = progress.accepted_at;
     }
   }
   return best;

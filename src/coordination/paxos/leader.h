@@ -36,6 +36,7 @@ struct Progress {
   bool doubtful = false;  // as its promise said
   bool adopted = false;   // has adopted the ballot, durably
   Slot accepted;          // and accepted through here
+  Instant accepted_at;
   RulesVersion rules{1};
   bool heard_ever = false;
   Instant heard;
@@ -58,7 +59,7 @@ class Leader {
   bool leads() const { return phase_ == Phase::leading; }
   bool serving() const { return serving_; }
   Ballot ballot() const { return ballot_; }
-  Instant deadline() const { return deadline_; }
+  Instant deadline(const Options& options) const { return waits_since_ + options.patience; }
   NodeId donor() const { return donor_; }
   const std::map<NodeId, Progress>& peers() const { return peers_; }
   bool can_propose(const Options& options, const Acceptor& acceptor) const;
@@ -70,6 +71,8 @@ class Leader {
   void prepare(const Step& step, Acceptor& acceptor, const std::vector<NodeId>& peers);
   void on_promise(const Step& step, Acceptor& acceptor, NodeId from, const Promise& m,
                   Slot log_first);
+  // A long timeout must not be spent waiting for a message that was lost.
+  void repeat_requests(const Step& step, Acceptor& acceptor, Slot log_first);
   // A part of the fetched history was staged: go on waiting.
   void on_fetched(const Step& step);
   // All of it.
@@ -106,7 +109,7 @@ class Leader {
   // True if a quorum answered within the election timeout.
   bool has_quorum(const Step& step, const Acceptor& acceptor) const;
   // Of the voters that were heard within the election timeout, the one with the longest accepted
-  // log.
+  // log; of several, the one that had it first.
   NodeId most_advanced(const Step& step, const Acceptor& acceptor) const;
   // Ends the phase: reads fail, proposals are lost.
   void end(const Step& step, const Acceptor& acceptor);
@@ -143,7 +146,7 @@ class Leader {
   Phase phase_ = Phase::none;
   Ballot ballot_;
   NodeId self_;
-  Instant deadline_;
+  Instant waits_since_;  // for promises, or for the next part of the history
   std::map<NodeId, Promise> promises_;
   std::set<NodeId> failed_donors_;
   NodeId donor_;

@@ -27,13 +27,33 @@ void Leader::prepare(const Step& step, Acceptor& acceptor, const std::vector<Nod
   phase_ = Phase::preparing;
   ballot_ = acceptor.promised();
   self_ = step.options.self;
-  deadline_ = step.now + step.options.election_timeout;
+  waits_since_ = step.now;
   for (NodeId peer : peers) {
     peers_[peer].replication = Replication(ballot_);
     step.send_durable(peer, Prepare{ballot_});
   }
   peers_[self_];
   acceptor.on_prepare(step, self_, Prepare{ballot_});
+}
+
+void Leader::repeat_requests(const Step& step, Acceptor& acceptor, Slot log_first) {
+  if (!step.outbox.all_durable()) {
+    return;  // the first ones may not have left yet
+  }
+  for (const auto& [peer, progress] : peers_) {
+    if (peer != self_ && promises_.count(peer) == 0) {
+      step.send(peer, Prepare{ballot_});
+    }
+  }
+  if (!in_doubt_.empty()) {
+    heartbeat(step, acceptor);
+  }
+  // A silent voter may not be waited for any longer.
+  if (phase_ == Phase::preparing) {
+    try_elect(step, acceptor, log_first);
+  } else if (fetched_.has_value()) {
+    try_lead(step, acceptor, *fetched_, fetching_, log_first);
+  }
 }
 
 void Leader::on_promise(const Step& step, Acceptor& acceptor, NodeId from, const Promise& m,
@@ -166,13 +186,13 @@ void Leader::try_elect(const Step& step, Acceptor& acceptor, Slot log_first) {
   donor_ = best_node;
   fetching_ = judged;
   fetched_.reset();
-  deadline_ = step.now + step.options.patience;
+  waits_since_ = step.now;
   acceptor.forget_staged();
   const bool mix = step.options.planted == PlantedBug::mix_histories;
   step.send(donor_, Fetch{ballot_, own, mix ? own.last : acceptor.history().chosen()});
 }
 
-void Leader::on_fetched(const Step& step) { deadline_ = step.now + step.options.patience; }
+void Leader::on_fetched(const Step& step) { waits_since_ = step.now; }
 
 void Leader::on_fetched_all(const Step& step, Acceptor& acceptor, const Adopt& m, Slot log_first) {
   if (phase_ != Phase::fetching || m.last != fetching_.last || !acceptor.can_adopt(m)) {

@@ -30,9 +30,11 @@ struct Options {
   // A follower that hears nothing for so long has lost the leader; a leader that hears no quorum
   // for so long steps down.
   Duration election_timeout = Duration::millis(1000);
-  // The same for one who is known to be there and may have much to send. The core sets it: it is
-  // doubled, three times at most, by every four ballots that choose nothing.
+  // The timeout in force, of candidates too. The core sets it: it is longer than election_timeout
+  // from a new ballot until a slot is chosen (ballot_timeout.h).
   Duration patience;
+  // It backs off up to this, or to eight election timeouts if that is more.
+  Duration ballot_timeout_max;
   // PeerPosition is delayed by this times the node's rank among the voters, so that one goes first.
   Duration rank_delay = Duration::millis(4);
   // A candidate that got no quorum of answers asks again after this, doubling to election_timeout.

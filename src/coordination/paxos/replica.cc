@@ -37,29 +37,20 @@ Replica::Replica(const Options& options, const Recovered& recovered)
   options_.patience = options_.election_timeout;
 }
 
-// Ballots that end before anything was chosen may only have needed more time than all gave them:
-// for a long tail of the log over a slow link, which each of them sends anew. So everybody becomes
-// more patient, until something is chosen.
 void Replica::settle_patience() {
-  constexpr std::int64_t ballots_a_doubling = 4;
-  constexpr std::int64_t doublings_max = 3;
   const Slot chosen = acceptor_.history().chosen();
   if (chosen > settled_chosen_) {
-    fruitless_ballots_ = 0;
+    ballot_timeout_.on_chosen();
   } else if (acceptor_.promised() > settled_promised_) {
-    ++fruitless_ballots_;
-  } else {
-    return;
+    ballot_timeout_.on_ballot(now_, options_);
   }
   settled_chosen_ = chosen;
   settled_promised_ = acceptor_.promised();
-  const auto doublings = std::min(fruitless_ballots_ / ballots_a_doubling, doublings_max);
-  options_.patience = options_.election_timeout * (std::int64_t{1} << doublings);
+  options_.patience = ballot_timeout_.current(options_);
 }
 
 void Replica::step(const Event& event, Effects& effects) {
   now_ = time_of(event, now_);
-  settle_patience();
   Step step{options_, now_, outbox_, effects, contacts_};
   // Nearly always nothing: the calls themselves would cost a percent of a write each.
   const auto hear_if_any = [&] { grants_.rest() ? void() : hear_put_off(step); };
@@ -75,6 +66,7 @@ void Replica::step(const Event& event, Effects& effects) {
     leading_.send_watermarks(step, acceptor_);
     give_up(step, "no longer a voter", leading_.most_advanced(step, acceptor_));
   }
+  settle_patience();
   if (peers_version() != peers_version_) {
     announce_peers(step);
   }
@@ -218,7 +210,7 @@ Instant Replica::next_alarm() const {
     return next_beat_;
   }
   if (leading_.phase() != Leader::Phase::none) {
-    return leading_.deadline();
+    return std::min(leading_.deadline(options_), repeat_at_);
   }
   // One that only learns wants to know, too, that nobody leads any more.
   const bool watches = may_stand() || !election_.lost(now_, options_);
@@ -285,8 +277,11 @@ void Replica::on(Step& step, const Tick&) {
     return;
   }
   if (leading_.phase() != Leader::Phase::none) {
-    if (step.now >= leading_.deadline()) {
-      give_up(step, "no quorum of promises, or no history, in time", NodeId());
+    if (step.now >= leading_.deadline(options_)) {
+      give_up(step, ballot_timeout_.describe_expiry(options_), NodeId());
+    } else if (step.now >= repeat_at_) {
+      repeat_at_ = step.now + options_.election_timeout;
+      leading_.repeat_requests(step, acceptor_, log_first_);
     }
     return;
   }
@@ -314,11 +309,12 @@ void Replica::stand(Step& step) {
   election_.follow(step, options_.self);
   step.note(fmt::format("starting an election with ballot {}.{}", number, options_.self.value()));
   next_beat_ = step.now + beat_interval();
+  repeat_at_ = step.now + options_.election_timeout;
   leading_.prepare(step, acceptor_, peers());
 }
 
 // Ends a candidacy or a leadership; the others need not wait for silence.
-void Replica::give_up(Step& step, const char* why, NodeId successor) {
+void Replica::give_up(Step& step, std::string_view why, NodeId successor) {
   const bool led = leading_.leads();
   const Ballot ballot = leading_.ballot();
   step.note(fmt::format("{} ballot {}.{}: {}", led ? "stepping down from" : "abandoning",
@@ -366,7 +362,10 @@ void Replica::on(Step& step, const Received& e) {
   }
 }
 
-void Replica::on(Step& step, const Durable& e) { outbox_.durable(e.lsn, step.effects); }
+void Replica::on(Step& step, const Durable& e) {
+  ballot_timeout_.on_flush(e.took);
+  outbox_.durable(e.lsn, step.effects);
+}
 
 void Replica::on(Step& step, const LinkUp& e) {
   linked_.insert(e.peer);

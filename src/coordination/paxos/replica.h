@@ -2,10 +2,12 @@
 #pragma once
 
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "coordination/paxos/acceptor.h"
+#include "coordination/paxos/ballot_timeout.h"
 #include "coordination/paxos/core.h"
 #include "coordination/paxos/election.h"
 #include "coordination/paxos/founding.h"
@@ -74,7 +76,7 @@ class Replica {
   bool refuse(Step& step, NodeId from, Ballot ballot);
   bool from_leader(Step& step, NodeId from, Ballot ballot);
   void stand(Step& step);
-  void give_up(Step& step, const char* why, NodeId successor);
+  void give_up(Step& step, std::string_view why, NodeId successor);
   void on_founded(Step& step);
   void stop_teaching(const Step& step);
   void settle_patience();
@@ -96,7 +98,7 @@ class Replica {
   Options options_;      // as they were given, and patience
   Slot settled_chosen_;  // as of the last step
   Ballot settled_promised_;
-  std::int64_t fruitless_ballots_ = 0;  // since something was chosen
+  BallotTimeout ballot_timeout_;
   Instant now_;
   Outbox outbox_;
   Contacts contacts_;
@@ -110,6 +112,7 @@ class Replica {
   NodeId fetcher_;
   Replication to_fetcher_;
   Instant next_beat_;
+  Instant repeat_at_;  // of a candidate: its requests
   Instant alarm_ = Instant::max();
   RoleChanged announced_;
   std::set<NodeId> linked_;  // whoever among them is no member learns

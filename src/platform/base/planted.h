@@ -63,6 +63,7 @@ enum class PlantedBug {
   // Work that gathers: nothing is wrong but the time it takes.
   lessons_pile_up,  // each promise that a stalled disk held back has the log read again
   turns_not_taken,  // what waits for the leader leaves as it came, whoever has asked for how much
+  election_timeout_fixed,  // every ballot has the same time, however slow disks and links are
 };
 
 }  // namespace synod

@@ -144,7 +144,7 @@ void Engine::perform(paxos::Effect& effect) {
 void Engine::perform(paxos::Persist&& e) {
   persisted_ = e.lsn;
   if (!disk_watch_.waiting()) {
-    disk_watch_.waits(lane_.now(), core_->chosen());
+    disk_watch_.waits(lane_.now());
   }
   journal(WriteRecords{e.lsn, e.ballot, to_storage(e.record, options_.self)});
 }
@@ -158,6 +158,9 @@ void Engine::perform(paxos::Send&& e) {
 void Engine::perform(paxos::Deliver&& e) {
   if (const std::optional<Duration> took = queue_.chosen(lane_.now(), e.slot)) {
     stages_.quorum.add(*took);
+    if (queue_.is_unflushed(e.slot)) {
+      disk_watch_.committed_by_others(*took);
+    }
   }
   applier_.push(e);
 }
@@ -178,7 +181,7 @@ void Engine::perform(paxos::RoleChanged&& e) {
   if (leads && !led) {
     sessions_.begin(session_now());
     empty_nodes_.begin(lane_.now());
-    disk_watch_.begin(lane_.now(), flushed_ < persisted_, core_->chosen());
+    disk_watch_.begin();
     queue_.forget_flushes();
   }
   if (moved) {
@@ -228,13 +231,12 @@ void Engine::take(Flushed&& r) {
   flushes_.add(r.took);
   stages_.flush.add(r.took);
   flushed_ = std::max(flushed_, r.lsn);
-  const bool slow =
-      phase_ == Phase::running && role_.role == paxos::Role::leader &&
-      disk_watch_.flushed(lane_.now(), r.took, flushed_ < persisted_, core_->chosen());
+  const bool slow = disk_watch_.flushed(lane_.now(), r.took, flushed_ < persisted_);
   queue_.flushed(flushed_);
-  step(paxos::Durable{lane_.now(), r.ballot, r.lsn});
-  if (slow) {
-    hand_over("the local disk is slower than those of the other servers");
+  step(paxos::Durable{lane_.now(), r.ballot, r.lsn, r.took});
+  if (slow && phase_ == Phase::running) {
+    hand_over("the local disk is slower than those of the other servers: " +
+              disk_watch_.comparison(lane_.now()));
   }
 }
 
@@ -322,7 +324,7 @@ bool Engine::make_room() {
 
 void Engine::take(RotFound&& r) { rot_ = std::move(r.what); }
 
-void Engine::hand_over(const char* why) {
+void Engine::hand_over(const std::string& why) {
   if (role_.role == paxos::Role::leader) {
     lane_.log().warning("engine", "transferring leadership: {}", why);
     step(paxos::HandOver{lane_.now()});
@@ -540,6 +542,10 @@ void Engine::update_view() {
   view.stages = stages_;
   view.stages.apply = applier_.latency();
   view.reason = view.serving ? "" : why_not_serving();
+  if (const std::string slow = view.serving ? "" : disk_watch_.slowness(view_updated_);
+      !slow.empty()) {
+    view.reason += "; " + slow;
+  }
   view.disk_full = disk_full_;
   view.rot = rot_;
   if (disk_full_) {

@@ -61,6 +61,7 @@ struct EngineOptions {
   Duration tick = Duration::millis(2000);  // zoo.cfg's tickTime
   Duration heartbeat_interval = Duration::millis(100);
   Duration election_timeout = Duration::millis(1000);
+  Duration ballot_timeout_max;          // of paxos::Options: initLimit
   Duration lease;                       // of paxos::Options
   std::uint64_t state_limit_bytes = 0;  // edges keep it, the engine tells of it; 0: none
   std::string config_text;  // of /zookeeper/config, set by whoever leads, until a change of members
@@ -166,6 +167,7 @@ class Engine {
   // Those that older releases could not keep fail in their place, unless there are none.
   void refuse_too_large(std::vector<Bytes>& commands, RulesVersion known);
   bool judge_reconfig();
+  bool reaches_quorum_of(const paxos::Membership& members) const;
   void fail_reconfig(zkwire::Code code, const std::string& why);
   paxos::Membership addressed(const paxos::Membership& members) const;
   void open_links();
@@ -210,7 +212,7 @@ class Engine {
   void take_no_part(const Error& error);
   void fail(const Error& error);
   void audit_ephemeral(SessionId session, std::string path);
-  void hand_over(const char* why);
+  void hand_over(const std::string& why);
   void leave_if_alone();
   void end_leave();
   void update_view();

@@ -38,7 +38,7 @@ Bytes LeaderQueue::take_reconfig() {
 
 void LeaderQueue::proposed(Instant began, Slot slot, paxos::Lsn last_record,
                            std::size_t size_bytes) {
-  unflushed_.push_back(last_record);
+  unflushed_.emplace_back(slot, last_record);
   unapplied_.emplace_back(slot, size_bytes);
   unapplied_bytes_ += size_bytes;
   proposed_.emplace_back(slot, began);
@@ -56,7 +56,7 @@ std::optional<Duration> LeaderQueue::chosen(Instant now, Slot slot) {
 }
 
 void LeaderQueue::flushed(paxos::Lsn through) {
-  while (!unflushed_.empty() && unflushed_.front() <= through) {
+  while (!unflushed_.empty() && unflushed_.front().second <= through) {
     unflushed_.pop_front();
   }
 }

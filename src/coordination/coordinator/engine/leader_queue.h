@@ -66,6 +66,9 @@ class LeaderQueue {
   // How long ago the slot was proposed here, if it was.
   std::optional<Duration> chosen(Instant now, Slot slot);
   void flushed(paxos::Lsn through);
+  bool is_unflushed(Slot slot) const {
+    return !unflushed_.empty() && unflushed_.front().first <= slot;
+  }
   // True if commands waited for what is applied now.
   bool applied(Slot through);
   // Another leadership of our own begins: nothing of it waits for a flush.
@@ -81,7 +84,7 @@ class LeaderQueue {
   std::deque<Bytes> ahead_;                        // of queue_: begins with a reconfig, or is empty
   Instant queued_at_;                              // the first of queue_
   std::deque<std::pair<Slot, Instant>> proposed_;  // not known as chosen
-  std::deque<paxos::Lsn> unflushed_;               // last records of own batches
+  std::deque<std::pair<Slot, paxos::Lsn>> unflushed_;   // last records of own batches
   std::deque<std::pair<Slot, std::size_t>> unapplied_;  // own batches and their bytes
   std::size_t unapplied_bytes_ = 0;
 };

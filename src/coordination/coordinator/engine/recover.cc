@@ -182,6 +182,7 @@ void Engine::start_core() {
   core.rules_of_changes = znode::rules_version_of_changes;
   core.heartbeat_interval = options_.heartbeat_interval;
   core.election_timeout = options_.election_timeout;
+  core.ballot_timeout_max = options_.ballot_timeout_max;
   core.lease = options_.lease;
   core.planted =
       options_.planted == PlantedBug::answer_before_flush ? PlantedBug::none : options_.planted;

@@ -314,8 +314,9 @@ void Engine::tick() {
   if (phase_ != Phase::running || !role_.serving || role_.role != paxos::Role::leader) {
     return;
   }
-  if (disk_watch_.stalled(lane_.now(), core_->chosen())) {
-    hand_over("the local disk is unresponsive, unlike those of the other servers");
+  if (disk_watch_.stalled(lane_.now())) {
+    hand_over("the local disk is unresponsive, unlike those of the other servers: " +
+              disk_watch_.comparison(lane_.now()));
     return;
   }
   const bool leaps = options_.planted == PlantedBug::expire_by_wall_clock ||
