@@ -151,7 +151,7 @@ void SimDisk::spend_read(Node& node, std::uint64_t offset, std::uint64_t size, b
 void SimDisk::spend_flush(std::uint64_t dirty_bytes) {
   const std::int64_t span =
       prng_.between(options_.flush_latency_min.nanos(), options_.flush_latency_max.nanos());
-  spend_medium(Duration::nanos(span), dirty_bytes);
+  spend_medium(Duration::nanos(span) + faults_.flush_delay, dirty_bytes);
 }
 
 void SimDisk::spend_medium(Duration latency, std::uint64_t bytes) {

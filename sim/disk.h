@@ -72,6 +72,7 @@ struct DiskFaults {
   std::uint64_t misdirects_once_in = 0;   // the write lands elsewhere in the file's medium
   std::uint64_t drops_write_once_in = 0;  // the medium never gets it, the flush says yes
   std::int64_t slowness = 1;              // multiplies every latency
+  Duration flush_delay;                   // added to every flush
   Instant stalled_until;                  // the medium does nothing before
 };
 

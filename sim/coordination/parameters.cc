@@ -274,6 +274,26 @@ void aim_stalls(Prng& prng, Parameters& p) {
   p.cpu_slowness = std::int64_t{1} << prng.between(2, 6);
 }
 
+// All disks, all links or all processors stay slow, and then the leader fails.
+void aim_slow(Prng& prng, Parameters& p) {
+  silence(p.faults);
+  Slowness& slow = p.slow.emplace();
+  switch (prng.below(4)) {
+    case 0: slow.link = Duration::millis(prng.between(100, 1000)); break;
+    case 1: p.cpu_slowness = std::int64_t{1} << prng.between(7, 10); break;
+    default: slow.flush = Duration::millis(prng.between(300, 2000));
+  }
+  p.tick_ms = prng.chance(1, 2) ? 500 : 1000;
+  p.session_timeout_ms = 20 * p.tick_ms;
+  p.servers = std::min(p.servers, 5);
+  p.groups = 0;
+  p.network.window_bytes = 256 << 10;
+  p.network.chunk_lost_once_in = p.network.dial_hangs_once_in = 0;
+  p.storm = Duration::seconds(20);
+  p.operations = 40;
+  p.data_max = 0;
+}
+
 // An ensemble that grew one by one, and then its first machine is gone, the disk with it.
 void aim_elders(Prng& prng, Parameters& p) {
   silence(p.faults);
@@ -348,6 +368,7 @@ constexpr Aim all_aims[] = {
     {"leases", 16, aim_leases},
     {"releases", 8, aim_releases},
     {"elders", 4, aim_elders},
+    {"slow", 0, aim_slow},  // only when asked for
     {"quorum_loss", 1,
      [](Prng& prng, Parameters& p) { aim_partial(prng, p, Faults::Partial::quorum_loss); }},
     {"constrained_election", 1,
@@ -408,7 +429,8 @@ Parameters draw_parameters(const ScenarioOptions& options) {
   draw_network(prng, p.network);
   draw_mixture(prng, p.faults);
   p.faults.corrupted_prefix = prng.chance(2, 3) ? "/datalog/log/segment" : "/data";
-  const Aim& aim = draw_aim(prng, options.aim);
+  const bool needs_slow = options.planted == PlantedBug::election_timeout_fixed;
+  const Aim& aim = draw_aim(prng, needs_slow && options.aim.empty() ? "slow" : options.aim);
   p.aim = aim.name;
   aim.apply(prng, p);
   if (p.faults.lost_writes != 0) {
@@ -417,7 +439,8 @@ Parameters draw_parameters(const ScenarioOptions& options) {
     p.faults.wipe = p.faults.corrupt = 0;
   }
   p.linearizable_reads = prng.chance(1, 4);
-  if (!p.partial.has_value() && !p.stall && p.spares == 0 && prng.chance(1, 5)) {
+  if (!p.partial.has_value() && !p.stall && !p.slow.has_value() && p.spares == 0 &&
+      prng.chance(1, 5)) {
     constexpr int servers_max = 9;  // one digit names them
     p.spares =
         std::min<int>(static_cast<int>(prng.between(1, 2)), servers_max - p.servers - p.observers);
@@ -430,7 +453,8 @@ Parameters draw_parameters(const ScenarioOptions& options) {
   p.linearizable_reads = p.linearizable_reads || (p.lease_ms != 0 && prng.chance(1, 2));
   // Older ones grant no leases.
   const bool mixed = p.aim == "releases" || (p.aim != "leases" && prng.chance(1, 6));
-  if (mixed && !p.partial.has_value() && p.floods == 0 && !p.stall && !p.elders) {
+  if (mixed && !p.partial.has_value() && p.floods == 0 && !p.stall && !p.elders &&
+      !p.slow.has_value()) {
     draw_releases(prng, p);
   }
   if (p.cpu_slowness == 1 && prng.chance(1, 8)) {
@@ -453,6 +477,10 @@ std::string show(const Parameters& p) {
       p.session_timeout_ms, p.network.latency_max.micros(), p.network.chunk_lost_once_in,
       p.faults.gap_max.millis());
   text += p.cpu_slowness > 1 ? fmt::format(" cpu_slowness={}", p.cpu_slowness) : "";
+  if (p.slow.has_value()) {
+    text += fmt::format(" tick={}ms flush={}ms link={}ms", p.tick_ms, p.slow->flush.millis(),
+                        p.slow->link.millis());
+  }
   text += p.floods > 0 ? fmt::format(" floods={}", p.floods) : "";
   text += p.releases.older.empty() && p.releases.changes.empty()
               ? ""

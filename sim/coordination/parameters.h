@@ -27,10 +27,17 @@ struct Releases {
   std::uint32_t older_rules = 1;
 };
 
+// What stays slow on all servers for the whole storm. Slow processors: Parameters::cpu_slowness.
+struct Slowness {
+  Duration flush;
+  Duration link;  // each way
+};
+
 struct Parameters {
   // What the storm aims at: "all", or the name of one weakness.
   std::string aim = "all";
   std::optional<Faults::Partial> partial;  // one partition instead of a storm
+  std::optional<Slowness> slow;            // instead of a storm
   int servers = 3;                         // voters
   int observers = 0;                       // more servers, with the numbers behind
   int spares = 0;                          // more servers, no members: they may become some

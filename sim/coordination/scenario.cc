@@ -40,6 +40,9 @@ constexpr Duration normal_max = Duration::millis(500);
 constexpr Duration stalled_max = Duration::seconds(2);
 // From then on until the end a client that was slowed must be served as ever.
 constexpr Duration after_stall = Duration::seconds(5);
+// While everything stays slow: for a few writes, with an election and a new connection before them.
+constexpr Duration slow_bound = Duration::seconds(120);
+constexpr int slow_writes = 4;
 // A session that ends takes so long at most to hear of it, once all is calm.
 constexpr Duration told_max = Duration::seconds(2);
 
@@ -213,6 +216,8 @@ class Run {
       overload(end);
     } else if (parameters_.elders) {
       outlive_eldest(end);
+    } else if (parameters_.slow.has_value() && options_.leads) {
+      stay_slow(*parameters_.slow, end);
     } else if (parameters_.stall && options_.leads) {
       stall(end);
     } else if (parameters_.partial.has_value() && options_.leads) {
@@ -477,6 +482,56 @@ class Run {
           "while one disk stood still, or soon after,");
     process.kill();
     writer.kill();
+  }
+
+  // Slow machines make the service slow, not unavailable: before the leader fails, and after.
+  void stay_slow(const Slowness& slow, Instant end) {
+    for (SimMachine* server : servers_) {
+      server->disk().faults().flush_delay = slow.flush * world_.prng().between(85, 100) / 100;
+      for (SimMachine* other : servers_) {
+        world_.network().slow(server->name(), other->name(), slow.link);
+      }
+    }
+    SimProcess& process = client_machines_[0]->start("prober", [this](SimProcess& self) {
+      return std::make_shared<Prober>(self, history_, client_options(200));
+    });
+    const SimMachine* first = faults_->leader();
+    world_.run_until(end, [&] { return faults_->leader() != first; });
+    if (slow.flush > Duration() && faults_->leader() != first) {
+      findings_.add("liveness: the leader stepped down although all disks are equally slow");
+    }
+    if (await_writes(process, "while all servers are slow") &&
+        world_.run_until(world_.now() + slow_bound, [&] { return faults_->leader() != nullptr; })) {
+      SimMachine& leader = *faults_->leader();
+      world_.note(leader.name() + " fails");
+      const bool silently = world_.prng().chance(1, 2);
+      for (SimMachine* other : servers_) {
+        if (silently && other != &leader) {
+          world_.network().cut_both(leader.name(), other->name());
+        }
+      }
+      faults_->restart(leader);
+      await_writes(process, "after the leader of slow servers failed");
+    }
+    process.kill();
+  }
+
+  bool await_writes(const SimProcess& prober, const char* when) {
+    const Instant begin = world_.now();
+    for (int i = 0; i < slow_writes; ++i) {
+      const Instant since = world_.now();
+      const auto served = [&] {
+        const Prober* program = prober.program<Prober>();
+        return program != nullptr && program->served_at() > since;
+      };
+      if (!world_.run_until(begin + slow_bound, served)) {
+        findings_.add(fmt::format("liveness: {} writes in {} s {}", i, slow_bound.seconds(), when));
+        return false;
+      }
+      world_.run_for(Duration::millis(20));
+    }
+    slowest_ = std::max(slowest_, world_.now() - begin);
+    return true;
   }
 
   void watch(Prober& prober, Instant end, Duration bound, const char* when) {

@@ -53,10 +53,11 @@ if(SYNOD_TESTS)
   # Three in four are ensembles, one in four is a whole cluster.
   synod_sim_test(fresh_seeds BOTH --seeds ${seeds})
   synod_sim_test(same_seed_twice BOTH --twice --seeds ${twice})
-  # The partial partitions that have names, too much to do, and what a stall leaves behind.
-  foreach(aim quorum_loss constrained_election chained overload stalls)
+  # The partial partitions that have names, too much to do, what a stall leaves behind, and slow machines.
+  foreach(aim quorum_loss constrained_election chained overload stalls slow)
     synod_sim_test(${aim} BOTH --aim ${aim} --seeds ${aimed})
   endforeach()
+  synod_sim_test(planted.election_timeout_fixed BOTH --planted --bug election_timeout_fixed)
   # Authentication, authorization and revocation.
   synod_sim_test(auth BOTH --kind auth --seeds ${aimed})
   # Managed ensembles, and the adoption of the cluster's state.

@@ -72,6 +72,7 @@ constexpr NamedBug bug_table[] = {
     {{PlantedBug::lease_forgotten_at_restart}, "lease_forgotten_at_restart", "coordination", true},
     {{PlantedBug::lessons_pile_up}, "lessons_pile_up", "coordination", true},
     {{PlantedBug::turns_not_taken}, "turns_not_taken", "coordination", true},
+    {{PlantedBug::election_timeout_fixed}, "election_timeout_fixed", "coordination"},
     {{PlantedBug::sync_without_quorum}, "sync_without_quorum", "coordination", true},
     {{PlantedBug::sync_not_awaited}, "sync_not_awaited", "coordination", true},
     {{PlantedBug::reorder_forwarded}, "reorder_forwarded", "coordination"},
