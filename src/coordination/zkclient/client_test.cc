@@ -291,6 +291,34 @@ TEST_F(ClientTest, a_slow_handshake_is_waited_for_in_the_end) {
   }));
 }
 
+TEST_F(ClientTest, a_server_slower_than_the_session_timeout_is_reached) {
+  std::vector<Instant> began;
+  prepare = [&](Wire& made) {
+    made.answer_handshake = false;
+    began.push_back(real.lane().now());
+  };
+  start({.connect = {}, .session_timeout = Duration::millis(100)});
+  ASSERT_TRUE(real.eventually([&] {
+    if (!wires.empty() && wire().handshake && !wire().ended && !wire().answer_handshake &&
+        real.lane().now() - began.back() > Duration::millis(300)) {
+      wire().answer_handshake = true;
+      wire().greet(wire().timeout_ms, wire().session_id);
+    }
+    return client->state() == State::connected;
+  }));
+}
+
+// The server accepts and never answers the TLS handshake.
+TEST_F(ClientTest, a_tls_handshake_that_timed_out_gets_more_time) {
+  std::vector<Instant> began;
+  prepare = [&](Wire&) { began.push_back(real.lane().now()); };
+  ClientOptions options{.connect = {}, .session_timeout = Duration::millis(100)};
+  options.connect.tls.by_system = true;
+  start(options);
+  ASSERT_TRUE(real.eventually([&] { return began.size() >= 5; }));
+  real.on_lane([&] { EXPECT_GT((began[4] - began[0]).millis(), 1000); });  // 100 + ... + 800
+}
+
 TEST_F(ClientTest, a_path_is_there_though_its_creation_is_refused) {
   connect();
   std::vector<bool> made;

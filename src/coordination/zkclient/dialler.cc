@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "platform/base/backoff.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::zkclient {
@@ -29,6 +30,7 @@ void Dialler::settle() {
 }
 
 void Dialler::served() {
+  timeouts_ = 0;
   if (std::exchange(told_, false)) {
     lane_.log().info("zkclient", "the coordination service is reachable");
   }
@@ -78,6 +80,10 @@ std::size_t Dialler::server_count() const {
   const auto& roster = options_.connect.roster;
   return std::max(
       {options_.connect.servers.size(), roster ? roster->servers().size() : 0, std::size_t{1}});
+}
+
+int Dialler::doublings_after(int expiries) const {
+  return expiries / static_cast<int>(server_count());
 }
 
 void Dialler::fill_round() {
@@ -132,7 +138,8 @@ void Dialler::dial(const ports::HostPort& server, std::vector<ports::Address> ad
   addresses.erase(addresses.begin());
   const std::uint64_t attempt = ++attempt_last_;
   ports::DialOptions dial_options;
-  dial_options.timeout = timeout_;
+  dial_options.timeout = grown_timeout(timeout_, doublings_after(timeouts_),
+                                       dial_timeout_limit(options_.connect.tls.enabled()));
   dial_options.tls = tls_towards(options_.connect, server);
   auto done = scope_.wrap([this, attempt, server, rest = std::move(addresses)](
                               Result<std::unique_ptr<ports::Stream>> stream) {
@@ -148,6 +155,7 @@ void Dialler::dial(const ports::HostPort& server, std::vector<ports::Address> ad
       return;
     }
     say(stream.error());
+    timeouts_ += stream.error().code == ErrorCode::timed_out ? 1 : 0;
     if (rest.empty()) {
       on_failure(server);
     } else {

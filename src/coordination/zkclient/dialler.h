@@ -34,6 +34,9 @@ class Dialler {
   // It has served for a while: the next search starts without a pause.
   void settle();
   void stop();
+  // How often a timeout doubles after so many expiries: once for each round of servers, so that one
+  // silent server does not slow the search for the others.
+  int doublings_after(int expiries) const;
   // How many there are, though some may go by two names.
   std::size_t server_count() const;
 
@@ -63,6 +66,7 @@ class Dialler {
   bool told_ = false;
   std::size_t under_way_ = 0;
   int rounds_ = 0;
+  int timeouts_ = 0;  // of dials, since a server took the session
   ports::Scope scope_;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "platform/base/backoff.h"
 #include "platform/base/check.h"
 #include "platform/base/limits.h"
 #include "platform/ports/period.h"
@@ -20,6 +21,8 @@ constexpr Duration steady_after = Duration::seconds(1);
 // A dead server of several must not cost more in a hurry; a slow one gets twice the time when it is
 // asked again.
 constexpr Duration hurried_timeout = Duration::millis(300);
+// A session is opened by a write, which takes several flushes of disks that may be slow.
+constexpr Duration handshake_timeout_limit = Duration::seconds(10);
 constexpr char config_path[] = "/zookeeper/config";
 
 }  // namespace
@@ -80,15 +83,16 @@ Duration Client::Session::dial_timeout() const {
 }
 
 Duration Client::Session::handshake_timeout() const {
+  const Duration limit = std::max(timeout_, handshake_timeout_limit);
   if (options_.dialling == Dialling::all_at_once) {
-    constexpr int doublings_max = 16;
-    return std::min(hurried_timeout * (std::int64_t{1} << std::min(unanswered_, doublings_max)),
-                    timeout_);
+    return grown_timeout(dial_timeout(), unanswered_, limit);
   }
   // A ZooKeeper that is starting may take a connection and never answer. Where it is the only
   // server, a session must not spend all its time on that; one that is slow has longer next time.
   const bool has_session = credentials_.id != SessionId();
-  return has_session && unanswered_ == 0 ? std::min(dial_timeout(), timeout_ / 3) : dial_timeout();
+  return has_session && unanswered_ == 0
+             ? std::min(dial_timeout(), timeout_ / 3)
+             : grown_timeout(dial_timeout(), dialler_.doublings_after(unanswered_), limit);
 }
 
 void Client::Session::connect() { dialler_.next(dial_timeout()); }

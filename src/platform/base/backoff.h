@@ -41,4 +41,19 @@ class Backoff {
   Duration ceiling_;
 };
 
+// The timeout of an attempt that is repeated from the start when it expires. If that stayed fixed,
+// work that has become slower than it would never be completed.
+// `first`, doubled `doublings` times, but not beyond `limit`; never less than `first`.
+inline Duration grown_timeout(Duration first, int doublings, Duration limit) {
+  Duration timeout = first;
+  for (int i = 0; i < doublings && timeout < limit; ++i) {
+    timeout = std::min(timeout * 2, limit);
+  }
+  return timeout;
+}
+
+// A plain connect costs one round trip and no CPU time. Its timeout stays short, because the
+// kernel repeats a lost SYN at growing intervals: a new attempt notices a healed network sooner.
+inline Duration dial_timeout_limit(bool tls) { return Duration::seconds(tls ? 10 : 2); }
+
 }  // namespace synod

@@ -50,9 +50,11 @@ struct LinksOptions {
   std::uint16_t format = format_newest;  // lowered by tests and the simulator only
   Duration redial_delay_min = Duration::millis(20);
   Duration redial_delay_max = Duration::millis(500);
-  Duration dial_timeout = Duration::millis(1000);
+  Duration dial_timeout = Duration::millis(1000);  // doubles when it expires
   Duration ping_interval = Duration::millis(500);
   Duration silence_max = Duration::millis(3000);
+  // On connections that we dial, silence_max doubles when it expires, up to this.
+  Duration greeting_timeout_max = Duration::seconds(10);
   std::size_t unsent_bytes_max = 64U << 20;
   std::size_t incoming_max = 64;  // connections; strangers are cut beyond it
 };

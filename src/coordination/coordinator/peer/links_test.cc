@@ -298,6 +298,32 @@ TEST_F(PeerLinks, a_process_that_dies_is_refused_and_one_that_returns_is_up) {
   EXPECT_TRUE(heard(one, "2 up"));
 }
 
+TEST_F(PeerLinks, a_round_trip_longer_than_the_timeouts_connects_and_stays_up) {
+  sim::SimProcess& one = start(1, ClusterId(9));
+  start(2, ClusterId(9));
+  world_.network().slow("m1", "m2", Duration::seconds(2));
+  world_.network().slow("m2", "m1", Duration::seconds(2));
+  ASSERT_TRUE(
+      world_.run_until(world_.now() + Duration::seconds(30), [&] { return heard(one, "2 up"); }));
+  one.program<Station>()->heard.clear();
+  world_.run_for(Duration::seconds(30));
+  EXPECT_FALSE(heard(one, "2 down"));
+}
+
+TEST_F(PeerLinks, a_dial_that_timed_out_gets_more_time) {
+  sim::SimProcess& one = start(1, ClusterId(9));  // the other machine does not exist
+  const auto next_failure = [&] {
+    const Instant begin = world_.now();
+    EXPECT_TRUE(
+        world_.run_until(begin + Duration::seconds(10), [&] { return heard(one, "2 down"); }));
+    one.program<Station>()->heard.clear();
+    return (world_.now() - begin).millis();
+  };
+  EXPECT_LT(next_failure(), 1100);
+  EXPECT_GE(next_failure(), 2000);
+  EXPECT_LT(next_failure(), 2600);
+}
+
 // The kernel closes a dying process's sockets one by one, the listener perhaps last.
 TEST_F(PeerLinks, a_listener_that_outlives_its_connections_does_not_delay_the_refusal) {
   sim::SimProcess& one = start(1, ClusterId(9));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "platform/base/backoff.h"
 #include "platform/ports/entropy.h"
 #include "platform/ports/period.h"
 
@@ -79,6 +80,9 @@ void Links::Outgoing::redial_later() {
 }
 
 void Links::Outgoing::peer_is_there() {
+  if (dial_timeouts_ > 0) {
+    dial_.reset();  // it may wait for seconds before the kernel repeats its SYN
+  }
   if (stream_ == nullptr && dial_ == nullptr) {
     backoff_.reset();
     redial(Duration());
@@ -111,7 +115,8 @@ void Links::Outgoing::dial_next() { dial_at(addresses_[attempt_ % addresses_.siz
 
 void Links::Outgoing::dial_at(const ports::Address& address) {
   ports::DialOptions dial_options;
-  dial_options.timeout = options_.dial_timeout;
+  dial_options.timeout = grown_timeout(options_.dial_timeout, dial_timeouts_,
+                                       dial_timeout_limit(options_.tls.dial.enabled()));
   dial_options.tls = options_.tls.dial;
   if (options_.tls.checks_dialled) {
     dial_options.tls.peer_host = endpoint_.host;
@@ -134,7 +139,7 @@ void Links::Outgoing::connected(std::unique_ptr<ports::Stream> stream) {
   stream_ = std::move(stream);
   stream_->attach(lane_, *this);
   stream_->write(encode_frame(owner_.hello()));
-  heard_ = lane_.now();
+  heard_ = greeted_ = lane_.now();
 }
 
 void Links::Outgoing::failed(const Error& error) {
@@ -142,6 +147,7 @@ void Links::Outgoing::failed(const Error& error) {
   const bool refused =
       error.code == ErrorCode::refused && (addresses_.size() < 2 || reached_ == dialled_);
   ++attempt_;
+  dial_timeouts_ += error.code == ErrorCode::timed_out ? 1 : 0;
   quick_redials_ = refused ? 0 : quick_redials_;
   if (said_.insert(error.message).second) {
     lane_.log().info("peer", "node {} at {}: {}", peer_.value(), ports::to_string(endpoint_),
@@ -171,6 +177,7 @@ void Links::Outgoing::on_bytes(ByteView bytes) {
 void Links::Outgoing::take(const Frame& frame) {
   const auto* hello = std::get_if<Hello>(&frame);
   if (hello == nullptr) {
+    dial_timeouts_ = silences_ = 0;
     return;  // a pong: on_bytes has noted the time
   }
   if (!hello->refusal.empty() || hello->from != peer_) {
@@ -183,6 +190,9 @@ void Links::Outgoing::take(const Frame& frame) {
   }
   if (!up_) {
     up_ = true;
+    if (lane_.now() - greeted_ < options_.silence_max / 2) {
+      dial_timeouts_ = silences_ = 0;  // the first pong will be in time, too
+    }
     quick_redials_ = 0;
     reached_ = dialled_;
     format_ = std::min(hello->format, options_.format);
@@ -245,7 +255,10 @@ void Links::Outgoing::drop(const std::string& why) {
 
 void Links::Outgoing::ping() {
   ping_timer_ = lane_.after(ports::until_next(lane_, options_.ping_interval), scope_.wrap([this] {
-    if (stream_ != nullptr && lane_.now() - heard_ > options_.silence_max) {
+    const Duration silence_max =
+        grown_timeout(options_.silence_max, silences_, options_.greeting_timeout_max);
+    if (stream_ != nullptr && lane_.now() - heard_ > silence_max) {
+      ++silences_;
       drop("unresponsive for too long");
     } else if (up_) {
       stream_->write(encode_frame(Ping{}));

@@ -74,8 +74,11 @@ class Links::Outgoing final : public ports::StreamHandler {
   bool up_ = false;
   std::uint16_t format_ = 1;  // the newest that both speak
   Instant heard_;
+  Instant greeted_;
   Instant up_since_;
   Backoff backoff_;
+  int dial_timeouts_ = 0;       // since the last pong or prompt hello
+  int silences_ = 0;            // the same
   int quick_redials_ = 0;       // that are left
   std::set<std::string> said_;  // complaints since it was up: each is made once
   ports::TimerId ping_timer_;
