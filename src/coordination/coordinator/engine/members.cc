@@ -31,6 +31,16 @@ const char* words_of(paxos::ChangeVerdict verdict) {
              : "no quorum of the new members is connected and caught up";
 }
 
+// A name, a wildcard or a loopback address may be another way to write any host.
+bool may_be_same(const ports::HostPort& a, const ports::HostPort& b) {
+  const auto is_specific = [](const std::string& host) {
+    const bool numeric = host.find(':') != std::string::npos ||
+                         host.find_first_not_of("0123456789.") == std::string::npos;
+    return numeric && host != "0.0.0.0" && host != "::" && !ports::is_loopback({host, 0});
+  };
+  return a.port == b.port && (a.host == b.host || !is_specific(a.host) || !is_specific(b.host));
+}
+
 }  // namespace
 
 // ---- what a client asks for
@@ -70,6 +80,11 @@ bool Engine::judge_reconfig() {
     fail_reconfig(code_of(verdict), words_of(verdict));
     return true;
   }
+  if (!reaches_quorum_of(changed.members)) {
+    fail_reconfig(zkwire::Code::new_config_no_quorum,
+                  "no quorum of the new members is connected at the addresses that it names");
+    return true;
+  }
   const zkwire::Code allowed = shared_.state.may_write_config(*command, shared_.switches);
   if (allowed != zkwire::Code::ok) {
     fail_reconfig(allowed, "the client is not authorized");
@@ -84,6 +99,26 @@ bool Engine::judge_reconfig() {
                             znode::encode_batch(batch_header(znode::rules_version_of_changes),
                                                 {znode::encode_command(write)})});
   return true;
+}
+
+// Consensus knows servers by number. That one is caught up says nothing about another address to
+// which the change gives its number.
+bool Engine::reaches_quorum_of(const paxos::Membership& members) const {
+  const paxos::Membership before = addressed(core_->membership());
+  return members.quorum_of_all([&](const paxos::Member& member) {
+    const paxos::Member* old = before.find(member.node);
+    const std::optional<ports::HostPort> named = peer_of(member.address);
+    const bool stays = !named.has_value() || (old != nullptr && peer_of(old->address) == named);
+    if (member.node == options_.self) {
+      const auto own = options_.addresses.find(member.node);
+      const auto listens = own == options_.addresses.end() ? named : peer_of(own->second);
+      return stays || members.members().size() == 1 ||
+             may_be_same(listens.value_or(*named), *named);
+    }
+    const auto dialled = peers_.find(member.node);
+    return dialled != peers_.end() && links_ != nullptr && links_->up(member.node) &&
+           (stays || may_be_same(dialled->second, *named));
+  });
 }
 
 // It takes its place in the order, and a zxid, as genuine ZooKeeper logs an error transaction.
