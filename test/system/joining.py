@@ -3,9 +3,9 @@
 
     joining.py --synod build/synod [--secured]
 
-The first founds it, the second is an agent only, the third and fourth vote, too. Then the first machine is gone with
-all that it runs, and the others go on. Ends with 77 where it may make no namespaces. --secured: each has a
-certificate, and speaks HTTPS.
+The first founds it, the second is an agent only, the third and fourth join at once as voters. Then the first
+machine is gone with all that it runs, and the others go on. Ends with 77 where it may make no namespaces.
+--secured: each has a certificate, and speaks HTTPS.
 """
 import argparse
 import os
@@ -14,6 +14,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Failed, wait_for  # noqa: E402
@@ -92,6 +93,14 @@ def is_closed(machines: Machines) -> None:
     print('coordinators hear only who shows a certificate, and apps are closed', flush=True)
 
 
+def keeps_its_quorum(machines: Machines, auth: str) -> None:
+    """Two of three numbers are given to a machine that runs no coordinator."""
+    nobody = machines.switch.address(2)
+    lines = ','.join(f'server.{n}={nobody}:288{n}:388{n}:participant;{nobody}:218{n}' for n in (2, 3))
+    out = machines.on(2, 'zk', 'reconfig', '--add', lines, '--zk', machines.zk(1, by=2), '--auth', auth, code=1)
+    expect('a reconfiguration without a quorum', out, '(?i)quorum')
+
+
 def a_member_is_healthy(machines: Machines) -> None:
     """It listens on its agent's address, which here is not loopback."""
     here = ('--dir', machines.folder(3))
@@ -116,11 +125,13 @@ def run(machines: Machines) -> None:
     expect('an agent', out, rf'joined   agent {machines.switch.address(2)}:5051')
     expect('a stranger', machines.join(3, first, '--coordinator', code=1),
            'only its super user may add or remove a coordinator')
-    for number in (3, 4):
-        expect('a voter', machines.join(number, first, '--coordinator', '--auth', auth), 'with a coordinator')
+    with ThreadPoolExecutor() as at_once:
+        for out in at_once.map(lambda n: machines.join(n, first, '--coordinator', '--auth', auth), (3, 4)):
+            expect('a voter', out, 'with a coordinator')
     config = machines.on(2, 'zk', 'config', '--zk', machines.zk(1, by=2))
     if config.count(':participant;') != 3:
         raise Failed(f'not three voters:\n{config}')
+    keeps_its_quorum(machines, auth)
     with open(os.path.join(machines.folder(3), 'c1/zoo.cfg')) as f:
         written = f.read()
     expect('a voter that is told of others', machines.join(3, first), 'with a coordinator')

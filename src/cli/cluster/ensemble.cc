@@ -80,9 +80,11 @@ Result<std::vector<std::string>> Ensemble::children(const std::string& path) {
   return std::move(found.names);
 }
 
-Result<bool> Ensemble::change(const std::string& joining, const std::string& leaving) {
-  const auto answer = ask<zkclient::Data>(
-      [&](auto done) { connection_.client().reconfig(joining, leaving, "", -1, std::move(done)); });
+Result<bool> Ensemble::change(const std::string& joining, const std::string& leaving,
+                              std::int64_t version) {
+  const auto answer = ask<zkclient::Data>([&](auto done) {
+    connection_.client().reconfig(joining, leaving, "", version, std::move(done));
+  });
   if (!answer->has_value()) {
     return false;
   }
@@ -93,6 +95,7 @@ Result<bool> Ensemble::change(const std::string& joining, const std::string& lea
     case zkwire::Code::new_config_no_quorum:  // it has not caught up yet
     case zkwire::Code::unimplemented:         // a server has not yet told of which release it is
     case zkwire::Code::reconfig_in_progress:
+    case zkwire::Code::bad_version:
     case zkwire::Code::connection_loss: return false;
     case zkwire::Code::no_auth: return no_right();
     case zkwire::Code::reconfig_disabled:

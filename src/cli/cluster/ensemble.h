@@ -26,7 +26,9 @@ class Ensemble {
   Result<std::string> read(const std::string& path);
   Result<std::vector<std::string>> children(const std::string& path);
   // Takes in a server, by its line, or lets one go, by its number. False asks for another try.
-  Result<bool> change(const std::string& joining, const std::string& leaving);
+  // With a `version`, only if that is still the version of /zookeeper/config.
+  Result<bool> change(const std::string& joining, const std::string& leaving,
+                      std::int64_t version = -1);
   // Whether we may change the members. The ensemble judges that last, when a new one has caught up;
   // so it is asked for something that needs as much, and that the version forbids to all.
   Status check_right();

@@ -16,6 +16,7 @@
 #include "cli/client/word.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_key.h"
+#include "cli/cluster/join_member.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/join_start.h"
 #include "cli/cluster/stored_cluster.h"
@@ -39,7 +40,7 @@ namespace {
 
 constexpr std::uint16_t coordinator_port = 2181;
 constexpr Duration answer_patience = Duration::seconds(10);
-// For an ensemble to take in another voter, or a new cluster to stand.
+// For a new cluster to stand.
 constexpr Duration join_patience = Duration::seconds(60);
 constexpr Duration join_pause = Duration::millis(200);
 
@@ -91,17 +92,14 @@ class Join {
     if (!flags_.first) {
       SYNOD_TRY_ASSIGN(members, ask_members());
     }
-    const JoinPlan plan = plan_join(wishes_, members, own_path());
+    JoinPlan plan = plan_join(wishes_, members, own_path());
     const bool becomes_member = plan.coordinator && !flags_.first && !plan.is_member;
     if (becomes_member) {
       SYNOD_TRY(check_data(plan));
       SYNOD_TRY(check_right());
     }
     SYNOD_TRY(write_secrets(plan));
-    SYNOD_TRY(units_ ? start_units(session_, plan) : start_own(session_, plan));
-    if (becomes_member) {
-      SYNOD_TRY(become_member(plan));
-    }
+    SYNOD_TRY(becomes_member ? become_member(plan) : start(plan));
     SYNOD_TRY(await_agent(plan.agent));
     tell(plan);
     return {};
@@ -368,21 +366,26 @@ class Join {
     return right;
   }
 
-  Status become_member(const JoinPlan& plan) {
-    Ensemble ensemble(session_, zk_through(), login());
-    SYNOD_TRY(ensemble.connect());
-    const Instant deadline = session_.lane().now() + join_patience;
-    while (true) {
-      SYNOD_TRY_ASSIGN(const bool added, ensemble.change(plan.server_line, ""));
-      if (added) {
-        ensemble.leave();
-        return {};
-      }
-      if (session_.lane().now() > deadline || !session_.wait(join_pause)) {
-        return Error{ErrorCode::timed_out,
-                     "this coordinator did not catch up with the others; see its log"};
-      }
+  Status start(const JoinPlan& plan) {
+    return units_ ? start_units(session_, plan) : start_own(session_, plan);
+  }
+
+  // Another machine may have taken the number that was planned: the plan is replaced.
+  Status become_member(JoinPlan& plan) {
+    JoiningMember member(session_, zk_through(), login(),
+                         [this](const coordinator::ZooConfig& members) {
+                           return plan_join(wishes_, members, own_path());
+                         });
+    SYNOD_TRY_ASSIGN(plan, member.reserve());
+    Status started = plan.is_member ? Status() : check_data(plan);
+    if (started.ok()) {
+      started = start(plan);
     }
+    if (!started.ok()) {
+      (void)member.release();  // otherwise the next attempt uses the reservation
+      return started;
+    }
+    return member.promote(plan);
   }
 
   // Until a master leads and this machine's agent belongs to it.

@@ -16,6 +16,8 @@ struct UsualPorts {
   std::uint16_t client = 2181;
   std::uint16_t peer = 2888;
   std::uint16_t election = 3888;
+  // Nothing listens on an election port. This one tells a reservation from a real observer.
+  std::uint16_t reservation = 3889;
   std::uint16_t master = 5050;
   std::uint16_t agent = 5051;
   std::uint16_t services = 8080;
@@ -167,10 +169,15 @@ std::string registry_login(const std::string& super) {
   return "synod:" + password;
 }
 
-JoinPlan plan_join(JoinWishes wishes, const coordinator::ZooConfig& members,
-                   const std::string& program) {
+JoinPlan plan_join(JoinWishes wishes, coordinator::ZooConfig members, const std::string& program) {
   JoinPlan plan;
   const coordinator::ServerLine* own = own_line(wishes, members);
+  if (own != nullptr && own->observer && own->election_port == usual.reservation) {
+    plan.is_reserved = true;
+    wishes.server_id = own->id.value();
+    members.servers.erase(members.servers.begin() + (own - members.servers.data()));
+    own = nullptr;
+  }
   // A voter stays one, whatever was asked for.
   const bool stays = !wishes.own_zoo_config.empty() && (wishes.first || own != nullptr);
   if (stays) {
@@ -198,9 +205,13 @@ JoinPlan plan_join(JoinWishes wishes, const coordinator::ZooConfig& members,
     const std::string host = wishes.own_address.find(':') == std::string::npos
                                  ? wishes.own_address
                                  : "[" + wishes.own_address + "]";
-    plan.server_line =
-        fmt::format("server.{}={}:{}:{}:participant{}{}:{}", number, host, usual.peer,
-                    usual.election, wishes.closed ? ";;" : ";", host, usual.client);
+    const auto line = [&](std::uint16_t election, const char* role) {
+      return fmt::format("server.{}={}:{}:{}:{}{}{}:{}", number, host, usual.peer, election, role,
+                         wishes.closed ? ";;" : ";", host, usual.client);
+    };
+    plan.number = number;
+    plan.server_line = line(usual.election, "participant");
+    plan.reservation = line(usual.reservation, "observer");
     if (!stays) {
       plan.zoo_config = zoo_config_text(wishes, members, number, plan.server_line);
     }

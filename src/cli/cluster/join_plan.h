@@ -42,7 +42,11 @@ struct JoinPlan {
   bool coordinator = false;  // one runs here, and a master and a scheduler
   std::string zoo_config;    // the content to be written; empty: none, or it is there
   std::string server_line;   // this machine's, for a reconfig
-  bool is_member = false;    // its line is there already
+  std::uint32_t number = 0;  // in that line
+  // An observer's line that holds the number until the server has caught up (decision 1721).
+  std::string reservation;
+  bool is_reserved = false;  // that line is there already
+  bool is_member = false;    // its own line is there already
   UpPlan own;                // the processes, if they are ours to keep
 };
 
@@ -51,7 +55,6 @@ struct JoinPlan {
 std::string registry_login(const std::string& super);
 
 // `program` is the path of this binary.
-JoinPlan plan_join(JoinWishes wishes, const coordinator::ZooConfig& members,
-                   const std::string& program);
+JoinPlan plan_join(JoinWishes wishes, coordinator::ZooConfig members, const std::string& program);
 
 }  // namespace synod::cli

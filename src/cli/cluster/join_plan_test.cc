@@ -38,6 +38,22 @@ TEST(JoinPlan, an_agent_knows_every_voter) {
   EXPECT_EQ(plan.own.processes[0].address, "10.0.0.9:5051");
 }
 
+TEST(JoinPlan, a_reserved_number_is_kept_and_is_no_membership_yet) {
+  const JoinWishes wishes{.through = {"10.0.0.1", 2181}, .coordinator = true};
+  const JoinPlan first = plan_for(wishes, ensemble);
+  EXPECT_FALSE(first.is_reserved);
+  const JoinPlan again = plan_for(wishes, first.reservation + "\n" + ensemble);
+  EXPECT_TRUE(again.is_reserved);
+  EXPECT_FALSE(again.is_member);
+  EXPECT_EQ(again.zoo_config, first.zoo_config);
+
+  JoinWishes other = wishes;
+  other.own_address = "10.0.0.8";
+  EXPECT_EQ(plan_for(other, first.reservation + "\n" + ensemble).number, 5U);
+  other.own_address = "10.0.0.4";
+  EXPECT_TRUE(plan_for(other, ensemble).is_member) << "an observer stays one";
+}
+
 TEST(JoinPlan, lines_without_a_clients_port_have_that_of_the_one_that_was_named) {
   const JoinPlan plan = plan_for({.through = {"10.0.0.1", 21810}},
                                  "server.1=10.0.0.1:2888:3888:participant\n"
