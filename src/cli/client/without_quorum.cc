@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <set>
 #include <vector>
@@ -44,6 +45,19 @@ Standing standing_of(const WordQuestion* question) {
 bool answers_without_vote(const std::unique_ptr<WordQuestion>& question) {
   return standing_of(question.get()) != Standing::silent &&
          lines_of_mntr(**question->answer())["zk_synod_votes"] == "0";
+}
+
+// Slow disks make elections slow. Empty if no server reports one.
+std::string slow_flushes(const std::vector<std::unique_ptr<WordQuestion>>& questions) {
+  constexpr std::int64_t slow_ms = 100;
+  std::int64_t slowest = 0;
+  for (const auto& question : questions) {
+    if (standing_of(question.get()) != Standing::silent) {
+      const std::string ms = lines_of_mntr(**question->answer())["zk_p99_fsynctime"];
+      slowest = std::max<std::int64_t>(slowest, std::strtoll(ms.c_str(), nullptr, 10));
+    }
+  }
+  return slowest < slow_ms ? "" : fmt::format(" (disk flushes take up to {} ms)", slowest);
 }
 
 // "web.1" of "web.1.5f3a1c22-7"; other frameworks' ids as they are.
@@ -115,7 +129,7 @@ std::optional<std::string> quorum_trouble(Session& session, const Target& target
                               std::ranges::count_if(questions, answers_without_vote)) == responding;
   return count + (none_votes ? ", but none votes. In an adopted cluster, that means that the "
                                "ensemble's members have no quorum"
-                             : ", but they have not formed a quorum");
+                             : ", but they have not formed a quorum" + slow_flushes(questions));
 }
 
 std::string tasks_of_agents(Session& session, const Target& target) {
