@@ -1,6 +1,6 @@
-// What is done beside a task by way of a master: commands, their input and output, files. While
-// rights are on the caller needs them where the task lies; the agent then holds the call to that
-// task's container.
+// What is done beside a task by way of a master: commands, their input and output, files. The agent
+// trusts its master, so every caller is checked here: all but owners need the permission where the
+// task lies, and the agent then holds the call to that task's container.
 
 #include <set>
 
@@ -33,6 +33,16 @@ access::Right right_needed(const http::Request& request) {
   }
   return access::right_at_task(mesos::v1::agent::Call::Type_Name(call.type()),
                                call.attach_container_output().container_id().has_parent());
+}
+
+// Of a request that names no task. What is not listed here needs at least `read` everywhere.
+access::Right right_at_agent(const http::Request& request) {
+  if (request.method != "GET" && request.method != "HEAD") {
+    return access::Right::own;
+  }
+  const std::string& path = request.params.at("rest");
+  const bool is_status = path == "metrics" || path == "metrics/snapshot" || path == "synod/v1/node";
+  return is_status && !request.in_pieces ? access::Right::see : right_needed(request);
 }
 
 // Tasks that share an executor share its container.
@@ -100,19 +110,15 @@ void ApiServer::ask_agent(const http::Request& request, http::Responder responde
     pass_to_agent(request, std::move(responder));
     return;
   }
-  if (!doors_.are_on() || request.pass.may_everywhere(access::Right::own)) {
+  // Also while access control is off: then other Unix users have only `see`.
+  if (request.pass.may_everywhere(access::Right::own)) {
     ask_agent_for_owner(request, {framework, id, right}, std::move(responder));
     return;
   }
   if (id.empty()) {
-    const bool only_reads = request.method == "GET" || request.method == "HEAD";
-    // Like the metrics of masters and app schedulers.
-    const bool is_metrics = path == "metrics" || path == "metrics/snapshot";
-    const access::Right to_read = is_metrics && !request.in_pieces ? access::Right::see : right;
-    const auto no = request.pass.judge(only_reads ? to_read : access::Right::own, "/");
-    if (no) {
-      responder.respond(http::text_response(
-          403, no->text + ". For a request about one task, add  ?task=ID&framework=ID"));
+    if (const auto no = request.pass.judge(right_at_agent(request), "/")) {
+      const char* hint = ". For a request about one task, add  ?task=ID&framework=ID";
+      responder.respond(http::text_response(403, no->text + (doors_.are_on() ? hint : "")));
     } else {
       pass_to_agent(request, std::move(responder));
     }
