@@ -37,6 +37,22 @@ bool mounts_volume(const core::Task& task, const std::string& name) {
          });
 }
 
+// The name of a command executor quotes its task's command. Only executors have a "source".
+Json without_executor_names(const Json& told) {
+  if (!told.is_array() && !told.is_object()) {
+    return told;
+  }
+  Json left = told.is_array() ? Json::array() : Json::object();
+  for (const Json& item : told.items()) {
+    left.push(without_executor_names(item));
+  }
+  for (const auto& [name, value] : told.members()) {
+    const bool is_name = (name == "name" || name == "executor_name") && told["source"].is_string();
+    left.append_member(name, is_name ? Json("") : without_executor_names(value));
+  }
+  return left;
+}
+
 }  // namespace
 
 Views::Views(Node& node)
@@ -151,8 +167,13 @@ void Views::add_routes() {
               });
   const auto tell = [this](const char* path, Where where, auto make) {
     router_.add("GET", path, {Right::see, where},
-                [make](const http::Request& request, http::Responder responder) {
-                  responder.respond(http::json_response(200, to_string(make(request))));
+                [this, make](const http::Request& request, http::Responder responder) {
+                  const bool only_sees = !operators_.is_from_master(request) &&
+                                         node_.options_.guests.name_in(request).empty() &&
+                                         node_.refuse_outsider(request, Right::read);
+                  const Json told = make(request);
+                  responder.respond(http::json_response(
+                      200, only_sees ? to_string(without_executor_names(told)) : to_string(told)));
                 });
   };
   tell("/version", Where::open, [this](const http::Request&) {
