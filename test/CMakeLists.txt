@@ -306,6 +306,9 @@ synod_system_test(system_task_hardening 240 ${system}
 synod_system_test(system_local_users 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/local_users.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_local_users PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_route_access 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/route_access.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_route_access PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_walls 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/walls.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_walls PROPERTIES SKIP_RETURN_CODE 77)
