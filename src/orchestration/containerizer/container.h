@@ -58,6 +58,7 @@ struct Mount {
   bool is_host_path = false;  // `confined_to` comes from the limits of a namespace
   bool is_anonymous = false;  // a volume that ends with its container
   std::optional<File> file = std::nullopt;
+  bool may_create = true;  // a missing source; not where the limits only allow reading
 
   friend bool operator==(const Mount&, const Mount&) = default;
 };

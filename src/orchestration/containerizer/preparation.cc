@@ -176,7 +176,7 @@ std::string confined_sources(const Container& container, const PreparationPlace&
     const std::string source =
         mount.source.starts_with('/') ? mount.source : place.sandbox + "/" + mount.source;
     // As docker does, and Mesos does not, for a path of the machine that is not there.
-    const bool creates = !mount.is_host_path || container.is_docker;
+    const bool creates = mount.may_create && (!mount.is_host_path || container.is_docker);
     lines += "must";
     for (const std::string& word : bind_arguments(
              place.program,
