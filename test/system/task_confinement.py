@@ -254,6 +254,16 @@ class Confinement(Company):
         demand('of shop' in said[0] and all('leads out of' in one for one in said[1:]), f'{said}')
         demand(not os.path.exists(f'{self.foreign}/made'), 'root has made a directory beyond the link')
 
+    def nothing_is_created_below_a_read_only_path(self) -> None:
+        said = self.in_image('missing', 'echo runs', self.boxed({**at(f'{self.image}/a/b'), 'mode': 'RO'}))
+        demand(not os.path.exists(f'{self.image}/a') and f'{self.image}/a/b' in said, f'root has made it: {said}')
+        said = self.in_image('created', 'echo runs', self.boxed({**at(f'{self.allowed}/a/b'), 'mode': 'RO'}))
+        demand('runs' in said and os.path.isdir(f'{self.allowed}/a/b'), f'below a writable path: {said}')
+
+    def the_shared_memory_of_the_machine_needs_a_limit(self) -> None:
+        said = self.in_image('ipc', 'echo runs', self.boxed(ipc='host'))
+        demand('privileged=yes' in said, said)
+
     def an_image_file_leads_through_no_link(self) -> None:
         shutil.copytree(self.image, f'{self.foreign}/image')
         os.symlink(f'{self.foreign}/image', f'{self.allowed}/image')

@@ -68,6 +68,8 @@ void confine_host_paths(const access::Walls& walls, Container* container) {
       mount.source = access::place_of_app(mount.source);  // as the limits have judged it: no ".."
       mount.confined_to = allowed_directory(walls, mount.source, mount.read_only);
       mount.is_host_path = true;
+      // A link may lead anywhere below that directory, so all of it must be writable.
+      mount.may_create = access::covers(walls.host_paths, mount.confined_to, false);
     }
   }
 }

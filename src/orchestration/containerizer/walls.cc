@@ -84,6 +84,9 @@ std::optional<std::string> hardening_beyond(const Walls& walls, const Container&
   if (container.share_pid) {
     return beyond_walls(walls, "may not see the processes of the machine", "privileged=yes");
   }
+  if (container.share_ipc) {
+    return beyond_walls(walls, "may not use the shared memory of the machine", "privileged=yes");
+  }
   // The runtime sets limits as root, and these two would let it starve other tasks.
   for (const ProcessLimit& limit : container.limits) {
     if ((limit.type == "RLIMIT_RTPRIO" || limit.type == "RLIMIT_NICE") && limit.hard > 0 &&

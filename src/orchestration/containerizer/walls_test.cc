@@ -45,11 +45,13 @@ TEST(Walls, TakingHardeningBackNeedsALimit) {
   unconfined.seccomp = Container::Seccomp::off;
   Container with_pids;
   with_pids.share_pid = true;
+  Container with_ipc;
+  with_ipc.share_ipc = true;
   Container real_time;
   real_time.limits = {{"RLIMIT_RTPRIO", 99, 99}};
   access::Walls privileged = shop();
   privileged.privileged = true;
-  for (const Container* container : {&unconfined, &with_pids, &real_time}) {
+  for (const Container* container : {&unconfined, &with_pids, &with_ipc, &real_time}) {
     EXPECT_TRUE(why_beyond(shop(), "", container));
     EXPECT_FALSE(why_beyond(privileged, "", container));
     EXPECT_FALSE(why_beyond(shop(), "", container, false)) << "as an earlier release did";
