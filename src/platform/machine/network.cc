@@ -8,6 +8,7 @@
 #include <map>
 
 #include "platform/base/check.h"
+#include "platform/machine/crypto/open_connections.h"
 #include "platform/machine/lane.h"
 #include "platform/machine/posix/socket_address.h"
 #include "platform/machine/resolver.h"
@@ -140,6 +141,8 @@ class Opening {
       case IoResult::Kind::done:
         peer_.certificate_subject = transport_->peer_subject();
         peer_.has_node_certificate = transport_->peer_is_node();
+        peer_.certificate_issued_s = transport_->peer_issued_s();
+        peer_.certificate_expires_s = transport_->peer_expires_s();
         waiter_.release();
         succeed(std::move(transport_));
         return;
@@ -214,12 +217,16 @@ class TcpListener final : public ports::Listener {
         waiter_(lane) {
     waiter_.assign(socket_.get());
     arm();
+    if (tls_ != nullptr) {
+      check_revocations();
+    }
   }
 
   ~TcpListener() override {
     *alive_ = false;
     waiter_.release();
     lane_.cancel(pause_);
+    lane_.cancel(revocation_check_);
   }
 
   ports::Address address() const override { return address_; }
@@ -293,6 +300,16 @@ class TcpListener final : public ports::Listener {
     }
   }
 
+  // Of all connections of the process, also those that it has dialled.
+  void check_revocations() {
+    revocation_check_ = lane_.after(Duration::seconds(1), scope_.wrap([this] {
+      for (const std::string& name : close_revoked_connections()) {
+        lane_.log().info("tls", "closed a connection of {}: its certificate is revoked", name);
+      }
+      check_revocations();
+    }));
+  }
+
   // Out of descriptors: the connection stays in the backlog until some are free again.
   void rest(int number) {
     lane_.log().warning("network", "{}", to_string(error_of(number, "accept")));
@@ -306,6 +323,7 @@ class TcpListener final : public ports::Listener {
   ports::Network::Accepted accepted_;
   Waiter waiter_;
   ports::TimerId pause_;
+  ports::TimerId revocation_check_;
   std::map<std::uint64_t, std::unique_ptr<Opening>> openings_;
   std::uint64_t opening_last_ = 0;
   Instant refusal_said_;

@@ -417,7 +417,7 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
 };
 
 // There may be ten thousand idle ones; 16 bytes more stand before each (std::make_shared).
-static_assert(sizeof(Core) <= 176);
+static_assert(sizeof(Core) <= 184);
 
 class CoreStream final : public ports::Stream {
  public:

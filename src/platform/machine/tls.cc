@@ -9,9 +9,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <optional>
 #include <tuple>
 
 #include "platform/machine/crypto/key_store.h"
+#include "platform/machine/crypto/open_connections.h"
 #include "platform/machine/crypto/revocations.h"
 #include "platform/machine/crypto/subject.h"
 #include "platform/machine/crypto/tls_folder.h"
@@ -21,7 +23,11 @@ namespace synod::machine {
 class TlsContext {
  public:
   TlsContext(SSL_CTX* context, TlsRole role, const ports::Tls& tls)
-      : context_(context), role_(role), peer_host_(tls.peer_host), peer_hosts_(tls.peer_hosts) {
+      : context_(context),
+        role_(role),
+        peer_host_(tls.peer_host),
+        peer_hosts_(tls.peer_hosts),
+        revocations_path_(tls.reload ? tls.authority_path : "") {
     for (const std::string& protocol : tls.protocols) {
       protocols_.append(1, static_cast<char>(protocol.size())).append(protocol);
     }
@@ -34,6 +40,8 @@ class TlsContext {
   TlsRole role() const { return role_; }
   const std::string& peer_host() const { return peer_host_; }
   const std::function<std::vector<std::string>()>& peer_hosts() const { return peer_hosts_; }
+  // Where later revocations appear; "": they do not count.
+  const std::string& revocations_path() const { return revocations_path_; }
   // As ALPN lists them: each name after its length.
   const std::string& protocols() const { return protocols_; }
   // Of a server: with certificates for other hosts.
@@ -47,6 +55,7 @@ class TlsContext {
   const TlsRole role_;
   const std::string peer_host_;
   const std::function<std::vector<std::string>()> peer_hosts_;
+  const std::string revocations_path_;
 };
 
 namespace {
@@ -213,6 +222,11 @@ bool names_an_address(X509* certificate) {
   return found;
 }
 
+// Times after the year 2106 count as that year.
+std::uint32_t unsigned_seconds(WallTime time) {
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(time.millis / 1000, 0, UINT32_MAX));
+}
+
 class OpenSslTransport final : public TlsTransport {
  public:
   OpenSslTransport(std::shared_ptr<TlsContext> context, Descriptor socket)
@@ -241,6 +255,7 @@ class OpenSslTransport final : public TlsTransport {
     if (result != 1) {
       return outcome(result, "TLS handshake");
     }
+    note_peer_certificate();
     const auto& hosts = context_->peer_hosts();
     return hosts ? check_peer(peer, hosts()) : IoResult{};
   }
@@ -257,6 +272,9 @@ class OpenSslTransport final : public TlsTransport {
     X509* certificate = SSL_get0_peer_certificate(ssl_);
     return !peer_subject().empty() && may_serve(certificate) && names_an_address(certificate);
   }
+
+  std::uint32_t peer_issued_s() const override { return peer_issued_s_; }
+  std::uint32_t peer_expires_s() const override { return peer_expires_s_; }
 
   IoResult read(char* target, std::size_t size) override {
     clear_tls_errors();
@@ -286,6 +304,18 @@ class OpenSslTransport final : public TlsTransport {
   bool resets_on_close() const override { return true; }
 
  private:
+  void note_peer_certificate() {
+    if (peer_subject().empty()) {
+      return;
+    }
+    const CertificateFacts facts = facts_of(SSL_get0_peer_certificate(ssl_));
+    peer_issued_s_ = unsigned_seconds(facts.issued);
+    peer_expires_s_ = unsigned_seconds(facts.expires);
+    if (!context_->revocations_path().empty()) {
+      listed_.emplace(socket_.get(), context_->revocations_path(), facts.name, facts.issued);
+    }
+  }
+
   // Who dials may be one of those hosts only, or what its own address says.
   IoResult check_peer(const ports::Address& peer, const std::vector<std::string>& hosts) const {
     X509* certificate = SSL_get0_peer_certificate(ssl_);
@@ -328,7 +358,10 @@ class OpenSslTransport final : public TlsTransport {
 
   std::shared_ptr<TlsContext> context_;  // shared by all connections of one listener
   Descriptor socket_;
+  std::optional<OpenConnection> listed_;  // after the socket, so that it ends first
   SSL* ssl_;
+  std::uint32_t peer_issued_s_ = 0;
+  std::uint32_t peer_expires_s_ = 0;
   bool needs_input_ = false;  // the last read got nothing
 };
 

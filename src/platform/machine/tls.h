@@ -3,6 +3,7 @@
 // Threads  A TlsContext may be used by several threads at once; a transport and a TlsFiles by one.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -52,6 +53,9 @@ class TlsTransport : public Transport {
   virtual std::string peer_subject() const = 0;
   // After the handshake: the peer's verified certificate is a machine's (ports::Peer).
   virtual bool peer_is_node() const = 0;
+  // After the handshake: when that certificate was issued and when it expires (ports::Peer).
+  virtual std::uint32_t peer_issued_s() const = 0;
+  virtual std::uint32_t peer_expires_s() const = 0;
   bool by_tls() const final { return true; }
 };
 

@@ -42,6 +42,9 @@ struct Peer {
   std::string certificate_subject;
   // That certificate is a machine's, not a user's: valid for servers, and naming an IP address.
   bool has_node_certificate = false;
+  // When that certificate was issued and when it expires, in seconds since 1970.
+  std::uint32_t certificate_issued_s = 0;
+  std::uint32_t certificate_expires_s = 0;
 };
 
 class StreamHandler {

@@ -52,6 +52,11 @@ Revocations revocations_in(std::string_view pem) {
   return revoked;
 }
 
+Revocations read_revocations(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  return revocations_in(std::string(std::istreambuf_iterator<char>(file), {}));
+}
+
 std::string revocation_lines(const Revocations& revoked) {
   std::string lines;
   for (const auto& [name, second] : revoked) {
@@ -61,14 +66,16 @@ std::string revocation_lines(const Revocations& revoked) {
 }
 
 bool is_revoked(const Revocations& revoked, const CertificateFacts& certificate) {
-  const auto found = revoked.find(certificate.name);
-  return found != revoked.end() && certificate.issued.millis / 1000 <= found->second;
+  return is_revoked(revoked, certificate.name, certificate.issued);
+}
+
+bool is_revoked(const Revocations& revoked, const std::string& name, WallTime issued) {
+  const auto found = revoked.find(name);
+  return found != revoked.end() && issued.millis / 1000 <= found->second;
 }
 
 void reject_revoked(ssl_ctx_st* context, const std::string& authority_path) {
-  std::ifstream file(authority_path, std::ios::binary);
-  auto revoked = std::make_unique<Revocations>(
-      revocations_in(std::string(std::istreambuf_iterator<char>(file), {})));
+  auto revoked = std::make_unique<Revocations>(read_revocations(authority_path));
   if (revoked->empty()) {
     return;
   }

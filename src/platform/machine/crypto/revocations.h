@@ -24,8 +24,11 @@ namespace synod::machine {
 using Revocations = std::map<std::string, std::int64_t>;  // by name, in seconds since 1970
 
 Revocations revocations_in(std::string_view pem);
+// None if the file cannot be read.
+Revocations read_revocations(const std::string& path);
 std::string revocation_lines(const Revocations& revoked);
 bool is_revoked(const Revocations& revoked, const CertificateFacts& certificate);
+bool is_revoked(const Revocations& revoked, const std::string& name, WallTime issued);
 
 // Handshakes of the context fail for the peers that the file lists.
 void reject_revoked(ssl_ctx_st* context, const std::string& authority_path);
