@@ -4,6 +4,7 @@
 #include <cstring>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "cli/config/expiry.h"
 #include "cli/server/ca_record.h"
@@ -49,6 +50,7 @@ class ClusterCa final : public master::Extension {
       : lane_(host.lane),
         network_(network),
         read_(host.read),
+        revoke_tokens_(host.revoke_tokens),
         zk_(std::move(zk)),
         tls_(std::move(tls)) {
     using access::Right;
@@ -270,7 +272,27 @@ class ClusterCa final : public master::Extension {
       to->respond(ca_refusal(record.error()));
       return;
     }
-    const auto done = [this, to, trust = record->trust](const auto& answer) {
+    const auto version = stored == nullptr ? std::nullopt : std::optional(stored->stat.version);
+    const auto revoked = record->trust.revoked.find(std::string(wanted["revoke"].as_string()));
+    if (revoked == record->trust.revoked.end()) {
+      commit(*record, version, to);
+      return;
+    }
+    // Tokens first: after an interruption no certificate counts as revoked while its tokens work.
+    revoke_tokens_(revoked->first, revoked->second,
+                   scope_.wrap([this, record = *record, version, to](const Status& ended) {
+                     if (ended.ok()) {
+                       commit(record, version, to);
+                     } else {
+                       to->respond(http::error_response(503, ended.error().message));
+                     }
+                   }));
+  }
+
+  // `version`: of the stored record that this one replaces.
+  void commit(const CaRecord& record, std::optional<std::int32_t> version,
+              const SharedResponder& to) {
+    const auto done = [this, to, trust = record.trust](const auto& answer) {
       if (!answer.ok()) {
         to->respond(http::error_response(503, zkclient::to_string(answer.error())));
         return;
@@ -281,15 +303,14 @@ class ClusterCa final : public master::Extension {
       to->respond(http::json_response(
           200, json::to_string(json::Value::object({{"revision", trust.revision}}))));
     };
-    if (stored != nullptr) {
-      client_->set_data(record_path(), encode_ca_record(*record), stored->stat.version,
-                        scope_.wrap(done));
+    if (version) {
+      client_->set_data(record_path(), encode_ca_record(record), *version, scope_.wrap(done));
       return;
     }
     const zkwire::AclList acl = election::private_acl_for(zk_);
     client_->create_path(
         zk_.path + rights::records_path, [](const zkclient::Answer<void>&) {}, acl);
-    client_->create(record_path(), encode_ca_record(*record), zkclient::CreateMode::persistent,
+    client_->create(record_path(), encode_ca_record(record), zkclient::CreateMode::persistent,
                     scope_.wrap(done), acl);
   }
 
@@ -356,6 +377,7 @@ class ClusterCa final : public master::Extension {
   ports::Lane& lane_;
   ports::Network& network_;
   const decltype(master::ExtensionHost::read) read_;
+  const decltype(master::ExtensionHost::revoke_tokens) revoke_tokens_;
   const zkclient::ConnectString zk_;
   const ports::Tls tls_;
   std::map<std::string, NodeReport> nodes_;  // by the address of the agent

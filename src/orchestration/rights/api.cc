@@ -179,6 +179,11 @@ void Api::bind(const access::Person& person, std::function<void(Status)> bound) 
   });
 }
 
+void Api::revoke_certificates(std::string name, std::int64_t second,
+                              std::function<void(Status)> done) {
+  store(to_revoke_certificates(std::move(name), second), std::move(done));
+}
+
 bool Api::owns(const http::Request& request, const std::string& place) const {
   return book()->state == access::State::on ? request.pass.may(Right::own, place)
                                             : doors_.is_operator(request);

@@ -41,6 +41,8 @@ class Api {
   void asks_for_provider(std::function<Status()> why_not) { why_no_provider_ = std::move(why_not); }
   // To a change for somebody who has just logged in.
   void bind(const access::Person& person, std::function<void(Status)> bound);
+  // Before the CA revokes them: ends their tokens (plans.h). The caller has checked the permission.
+  void revoke_certificates(std::string name, std::int64_t second, std::function<void(Status)> done);
 
   // Who the caller is, and where they may do what: a member of /synod/v1/me.
   static void tell_who(const access::Pass& pass, const access::Book* book, std::int64_t now_ms,

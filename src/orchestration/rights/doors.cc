@@ -425,6 +425,12 @@ Result<Who, http::Response> Doors::who(const http::Request& request) const {
   }
   Who who = named(name_in_subject(request.peer.certificate_subject));
   who.proof = who.name.empty() ? "" : "certificate";
+  // Until then it proves nothing, and the first administrator's token has no parent.
+  if (!who.name.empty() && are_on()) {
+    who.authentication = {.since_ms = std::int64_t{request.peer.certificate_issued_s} * 1000,
+                          .until_ms = std::int64_t{request.peer.certificate_expires_s} * 1000,
+                          .certificate = who.name};
+  }
   return who;
 }
 

@@ -168,7 +168,8 @@ void Keeper::take_version(const zkclient::Data& version) {
   if (book_ == nullptr || serial_ < 0 || missing < 0 ||
       missing > static_cast<std::int64_t>(changed_.size())) {
     next_ = std::make_shared<access::Book>();
-    list(record_folders, {"state", key_node, access::limits_node, "provider"});
+    list(record_folders,
+         {"state", key_node, access::limits_node, "provider", access::revoked_certificates_node});
     return;
   }
   next_ = std::make_shared<access::Book>(*book_);

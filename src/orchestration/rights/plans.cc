@@ -610,6 +610,15 @@ Plan to_rotate_key(Bytes random, std::int64_t grace_ms, Asker asker) {
   };
 }
 
+Plan to_revoke_certificates(std::string name, std::int64_t second) {
+  return [=](const Book& book) -> Result<Writes> {
+    auto revoked = book.revoked_certificates;
+    revoked[name] = std::max(revoked[name], second);
+    return with_descendants(
+        book, {{access::revoked_certificates_node, access::record_of_revoked(revoked)}});
+  };
+}
+
 Plan to_end_token(std::string id, Asker asker) {
   return [=](const Book& book) -> Result<Writes> {
     const auto it = book.tokens.lower_bound(id);

@@ -51,6 +51,8 @@ Plan to_log_out(access::Authentication session, std::int64_t now_ms);
 Plan to_forget(std::string name, Asker asker);
 // It becomes a child of the asker's credential (platform/access/validity.h).
 Plan to_add_token(std::string hash, access::Token token, Asker asker);
+// Ends what certificates of this name, issued up to that second, have created or would create.
+Plan to_revoke_certificates(std::string name, std::int64_t second);
 // Whether it belongs to a service account within the asker's paths, who may list and revoke it.
 bool is_team_token(const Asker& asker, const access::Book& book, const access::Token& token);
 // Replaces Book::key (platform/access/cluster_key.h).

@@ -1,6 +1,6 @@
 // Which credential a caller has shown, without its secret: enough for any server to find out later
-// whether it is still valid (validity.h). Empty for certificates, for principals of a credentials
-// file, and for the cluster's own servers.
+// whether it is still valid (validity.h). Empty for principals of a credentials file, and for the
+// cluster's own servers.
 #pragma once
 
 #include <cstdint>
@@ -19,8 +19,9 @@ struct Authentication {
   std::int64_t generation = 0;  // Name::generation when the session began
   std::string framework = {};   // of a task's identity
   std::string task = {};
-  std::int64_t since_ms = 0;  // when the person logged in, or the identity was made
-  std::int64_t until_ms = 0;  // when the session or the identity expires; 0: there is none
+  std::int64_t since_ms = 0;  // when the person logged in, or the identity or certificate was made
+  std::int64_t until_ms = 0;  // when the session, identity or certificate expires; 0: there is none
+  std::string certificate = {};  // its common name
 
   friend bool operator==(const Authentication&, const Authentication&) = default;
 };

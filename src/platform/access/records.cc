@@ -15,6 +15,7 @@ constexpr std::pair<const char*, std::string Authentication::*> authentication_t
     {"token", &Authentication::token},
     {"account", &Authentication::account},
     {"fingerprint", &Authentication::fingerprint},
+    {"certificate", &Authentication::certificate},
     {"framework", &Authentication::framework},
     {"task", &Authentication::task}};
 constexpr std::pair<const char*, std::int64_t Authentication::*> authentication_numbers[] = {
@@ -209,6 +210,14 @@ std::string record_of(const Token& token) {
   return json::to_string(json);
 }
 
+std::string record_of_revoked(const std::map<std::string, std::int64_t>& certificates) {
+  json::Value names = json::Value::object({});
+  for (const auto& [name, second] : certificates) {
+    names.append_member(name, second);
+  }
+  return json::to_string(document().set("names", std::move(names)));
+}
+
 std::string record_of(const std::vector<Grant>& grants) {
   json::Value list = json::Value::array();
   for (const Grant& grant : grants) {
@@ -227,6 +236,8 @@ void drop_record(Book* book, std::string_view node) {
     book->limits = {};
   } else if (node == "provider") {
     book->provider.reset();
+  } else if (node == revoked_certificates_node) {
+    book->revoked_certificates.clear();
   } else if (node.starts_with(names_folder)) {
     book->names.erase(std::string(node.substr(names_folder.size())));
   } else if (node.starts_with(tokens_folder)) {
@@ -259,6 +270,10 @@ Status take_record(Book* book, std::string_view node, ByteView data) {
   SYNOD_TRY_ASSIGN(const json::Value json, read(node, data));
   if (node == "provider") {
     SYNOD_TRY_ASSIGN(book->provider, provider_from(json));
+  } else if (node == revoked_certificates_node) {
+    for (const auto& [name, second] : json["names"].members()) {
+      book->revoked_certificates[name] = second.as_int();
+    }
   } else if (node.starts_with(names_folder)) {
     book->names[std::string(node.substr(names_folder.size()))] = name_from(json);
   } else if (node.starts_with(tokens_folder)) {

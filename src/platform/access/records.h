@@ -28,6 +28,9 @@ std::string node_of_place(std::string_view place);
 std::string record_of_state(State state, const std::string& local);
 std::string record_of(const Name& name);
 std::string record_of(const Token& token);
+// Book::revoked_certificates.
+inline constexpr char revoked_certificates_node[] = "revoked_certificates";
+std::string record_of_revoked(const std::map<std::string, std::int64_t>& certificates);
 std::string record_of(const std::vector<Grant>& grants);
 
 // Takes what one node holds. If that cannot be read, what the book had there counts for nothing any

@@ -111,6 +111,8 @@ struct Book {
   Bytes key;                              // with which servers vouch for callers (seal.h)
   std::map<std::string, Secret> secrets;  // by place, without their values
   LimitsBook limits;
+  // By common name: certificates that were issued up to this second are revoked.
+  std::map<std::string, std::int64_t> revoked_certificates;
 
   // Whether anything is refused to them.
   bool judges(const Who& who) const;

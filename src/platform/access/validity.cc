@@ -30,6 +30,11 @@ bool is_account_valid(const Book& book, const Authentication& shown) {
                        [&name](const std::string& id) { return name.logouts.contains(id); }));
 }
 
+bool is_certificate_revoked(const Book& book, const Authentication& shown) {
+  const auto it = book.revoked_certificates.find(shown.certificate);
+  return it != book.revoked_certificates.end() && shown.since_ms / 1000 <= it->second;
+}
+
 std::optional<std::string> why_unusable(const Book& book, const Token& token, std::int64_t now_ms) {
   if (token.until_ms <= now_ms) {
     return "This token expired on " + text::utc_date(WallTime{token.until_ms}) +
@@ -56,7 +61,7 @@ bool is_revoked(const Book& book, const Authentication& shown) {
   const Authentication* link = &shown;
   // Bounded, since damaged records could form a cycle.
   for (std::size_t links = 0; links <= book.tokens.size(); ++links) {
-    if (!is_account_valid(book, *link)) {
+    if (!is_account_valid(book, *link) || is_certificate_revoked(book, *link)) {
       return true;
     }
     if (link->token.empty()) {
@@ -73,6 +78,10 @@ bool is_revoked(const Book& book, const Authentication& shown) {
 
 std::optional<std::string> why_invalid(const Book& book, const Authentication& shown,
                                        std::int64_t now_ms) {
+  // Handshakes check its expiry: a connection outlasts the renewal of a node's certificate.
+  if (!shown.certificate.empty()) {
+    return is_revoked(book, shown) ? std::optional("This certificate was revoked") : std::nullopt;
+  }
   const bool has_expired = shown.until_ms != 0 && shown.until_ms <= now_ms;
   std::optional<std::string> why;
   if (has_expired || is_revoked(book, shown)) {
@@ -113,6 +122,9 @@ std::string describe(const Book& book, const Authentication& shown) {
   }
   if (!shown.token.empty()) {
     return "token " + short_name_of_token(shown.token);
+  }
+  if (!shown.certificate.empty()) {
+    return "the certificate of " + shown.certificate;
   }
   const auto name = book.names.find(shown.account);
   return name == book.names.end()       ? ""

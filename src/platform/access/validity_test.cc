@@ -32,6 +32,20 @@ struct Validity : testing::Test {
   Authentication session;
 };
 
+TEST_F(Validity, a_certificate_is_the_parent_of_its_tokens) {
+  const Authentication first{.since_ms = 5000, .until_ms = session_end_ms, .certificate = "bob"};
+  const Authentication later{.since_ms = 7000, .until_ms = session_end_ms, .certificate = "bob"};
+  const Authentication child = create("a", first, login_ms);
+  const Authentication grandchild = create("b", child, login_ms);
+  const Authentication other = create("c", later, login_ms);
+  EXPECT_EQ(expiry_of(book, grandchild), session_end_ms);
+  EXPECT_FALSE(why_invalid(book, first, far_ms)) << "its connection outlasts a renewal";
+  ASSERT_TRUE(take_record(&book, revoked_certificates_node, record_of_revoked({{"bob", 6}})).ok());
+  EXPECT_TRUE(why_invalid(book, first, login_ms));
+  EXPECT_TRUE(why_invalid(book, grandchild, login_ms));
+  EXPECT_FALSE(why_invalid(book, other, login_ms)) << "issued after the revocation";
+}
+
 TEST_F(Validity, a_recent_login_creates_tokens_as_its_password_does) {
   const Authentication token = create("a", session, login_ms + recent_login_ms - 1);
   EXPECT_EQ(expiry_of(book, token), far_ms);

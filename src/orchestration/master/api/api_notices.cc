@@ -7,8 +7,11 @@
 namespace synod::master {
 
 void ApiServer::add_extensions(const rights::Secrets::Read& read) {
-  const ExtensionHost host{lane_, router_,
-                           [this](http::Handler work) { return to_leader(std::move(work)); }, read};
+  const ExtensionHost host{
+      lane_, router_, [this](http::Handler work) { return to_leader(std::move(work)); }, read,
+      [this](std::string name, std::int64_t second, std::function<void(Status)> done) {
+        rights_.revoke_certificates(std::move(name), second, std::move(done));
+      }};
   for (const auto& make : options_.extensions) {
     extensions_.push_back(make(host));
     notice_sources_.emplace_back([extension = extensions_.back().get()](const NoticeFacts& facts) {

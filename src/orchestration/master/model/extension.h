@@ -4,6 +4,7 @@
 // Threads  Confined to the Lane of the master's HTTP server.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -22,6 +23,9 @@ struct ExtensionHost {
   std::function<http::Handler(http::Handler)> on_leader;
   // Reads a node below the access control records. not_found if there is none.
   std::function<void(std::string node, std::function<void(Result<Bytes>)> done)> read;
+  // Ends the tokens of the certificates with this name that were issued up to that second.
+  std::function<void(std::string name, std::int64_t second, std::function<void(Status)> done)>
+      revoke_tokens;
 };
 
 class Extension {
