@@ -273,6 +273,8 @@ synod_system_test(system_secured 180 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/secured.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_secure_up 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/secure_up.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_certificate_revocation 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/certificate_revocation.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_rights 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/rights.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_secrets 360 ${system}

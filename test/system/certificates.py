@@ -159,7 +159,7 @@ def rotation(machines: Machines) -> None:
     wait_for('the machine to lose its access', lambda: s.admitted_by(node, (1, 2)) == 0)
     if any(name.startswith('secrets.key') for _, _, names in os.walk(machines.directory + '/3') for name in names):
         raise Failed('it keeps the secrets key')
-    s.offline('renew', 'h3')
+    s.offline('renew', 'h3', '--force')
     s.install(3)
     machines.join(3, s.first)
     print(' revoked certificates are rejected, and a machine returns with a new one', flush=True)

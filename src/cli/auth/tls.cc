@@ -160,13 +160,26 @@ Status renew_files(const TlsFlags& flags) {
   std::vector<std::string> names(std::next(flags.words.begin()), flags.words.end());
   for (const std::string& name : names) {
     SYNOD_TRY(check_name(name));
-    SYNOD_TRY(machine::read_certificates(certificates.path(name + ".pem")));
+    SYNOD_TRY_ASSIGN(const bool is_revoked, certificates.is_revoked(name));
+    if (is_revoked && !flags.force) {
+      return Error{ErrorCode::permission_denied,
+                   name +
+                       " is revoked. A new certificate would have all permissions of that name; to "
+                       "issue one: synod tls renew " +
+                       name + " --force"};
+    }
   }
   for (const std::string& name :
        flags.words.size() == 1 ? certificates.names() : std::vector<std::string>()) {
     SYNOD_TRY_ASSIGN(const auto inside,
                      machine::read_certificates(certificates.path(name + ".pem")));
-    if (expires_soon(inside.front(), wall_now())) {
+    if (!expires_soon(inside.front(), wall_now())) {
+      continue;
+    }
+    SYNOD_TRY_ASSIGN(const bool is_revoked, certificates.is_revoked(name));
+    if (is_revoked) {
+      std::printf("skipped  %s: it is revoked\n", certificates.path(name + ".pem").c_str());
+    } else {
       names.push_back(name);
     }
   }
@@ -198,6 +211,10 @@ Status run_in_cluster(TlsFlags flags) {
   if (verb == "rotate") {
     return flags.finish ? cluster.finish_rotation() : cluster.begin_rotation();
   }
+  if (verb == "renew") {
+    SYNOD_TRY(cluster.fetch_revocations());
+    return renew_files(flags);
+  }
   if (verb == "revoke") {
     return cluster.revoke(flags.words[1]);
   }
@@ -214,13 +231,16 @@ void declare_tls_flags(Flags& flags, TlsFlags* tls) {
                  "auto: validity of node certificates; 0 is as before, at first 30 days");
   flags.toggle("finish", &tls->finish,
                "rotate: the second step, after which the old CA is rejected");
-  flags.toggle("force", &tls->force, "revoke, rotate: even if a running server may be locked out");
-  flags.text("master=ADDRESS", &tls->target.master,
-             "ls, auto, revoke, rotate: a master (default: this machine's cluster, or SYNOD_DIR)");
-  flags.text("zk=URL", &tls->target.zk, "ls, auto, revoke, rotate: the coordinators");
+  flags.toggle("force", &tls->force,
+               "revoke, rotate: even if a running server may be locked out; renew NAME: even if it "
+               "is revoked");
   flags.text(
-      "tls=FILE", &tls->target.tls,
-      "ls, auto, revoke, rotate: your certificate (default: SYNOD_TLS, then DIR/client.pem)");
+      "master=ADDRESS", &tls->target.master,
+      "ls, renew, auto, revoke, rotate: a master (default: this machine's cluster, or SYNOD_DIR)");
+  flags.text("zk=URL", &tls->target.zk, "ls, renew, auto, revoke, rotate: the coordinators");
+  flags.text("tls=FILE", &tls->target.tls,
+             "ls, renew, auto, revoke, rotate: your certificate (default: SYNOD_TLS, then "
+             "DIR/client.pem)");
   flags.text("output=text|json", &tls->target.output, "ls: the output format");
 }
 
@@ -238,21 +258,22 @@ int tls_main(const std::vector<std::string>& arguments) {
     return refuse({ErrorCode::invalid_argument, fmt::format("--days: from 1 to {}", days_max)});
   }
   const std::string& verb = tls.words.front();
-  const bool is_offline = verb == "init" || verb == "client" || verb == "renew";
-  for (const auto& [flag, applies] : {std::pair{"days", is_offline || verb == "rotate"},
-                                      {"lifetime", verb == "auto"},
-                                      {"finish", verb == "rotate"},
-                                      {"force", verb == "revoke" || verb == "rotate"},
-                                      {"master", !is_offline},
-                                      {"zk", !is_offline},
-                                      {"tls", !is_offline},
-                                      {"output", verb == "ls"}}) {
+  const bool names_cluster = !tls.target.master.empty() || !tls.target.zk.empty();
+  const bool is_offline = verb == "init" || verb == "client" || (verb == "renew" && !names_cluster);
+  for (const auto& [flag, applies] :
+       {std::pair{"days", is_offline || verb == "renew" || verb == "rotate"},
+        {"lifetime", verb == "auto"},
+        {"finish", verb == "rotate"},
+        {"force", verb == "renew" || verb == "revoke" || verb == "rotate"},
+        {"master", !is_offline},
+        {"zk", !is_offline},
+        {"tls", !is_offline},
+        {"output", verb == "ls"}}) {
     if (!applies && flags.given().contains(flag)) {
       return refuse(
           {ErrorCode::invalid_argument, fmt::format("--{} does not apply to {}", flag, verb)});
     }
   }
-  const bool names_cluster = !tls.target.master.empty() || !tls.target.zk.empty();
   const bool has_authority = std::filesystem::exists(tls.directory + "/authority.pem");
   if (verb == "ls" && !names_cluster && has_authority) {
     const Status listed = list_directory(tls);

@@ -82,7 +82,35 @@ Result<json::Value> ClusterCertificates::ask(const json::Value& change) {
     return Error{ErrorCode::unsupported,
                  "the leading master does not use TLS, or runs an earlier release"};
   }
+  if (answer.ok() && change.is_null()) {
+    if (const Status kept = remember_revocations(*answer); !kept.ok()) {
+      std::fprintf(stderr, "synod tls: warning: %s\n", kept.error().message.c_str());
+    }
+  }
   return answer;
+}
+
+// For `synod tls renew`, which works offline. The directory may be absent, or another cluster's.
+Status ClusterCertificates::remember_revocations(const json::Value& state) const {
+  const std::string authority = read_content(files_.path("authority.pem")).value_or("");
+  const auto own = machine::read_certificates(target_.tls).value_or({});
+  std::string chain;
+  for (const machine::CertificateFacts& one : own) {
+    chain += one.pem;
+  }
+  if (!machine::verify_chain(chain, authority).ok()) {
+    return {};
+  }
+  machine::Revocations revoked;
+  for (const auto& [name, second] : state["revoked"].members()) {
+    revoked[name] = second.as_int();
+  }
+  return files_.remember(revoked);
+}
+
+Status ClusterCertificates::fetch_revocations() {
+  SYNOD_TRY_ASSIGN(const json::Value state, ask());
+  return remember_revocations(state);
 }
 
 Status ClusterCertificates::list() {
@@ -196,8 +224,9 @@ Status ClusterCertificates::revoke(const std::string& name) {
   wanted.revision = answer["revision"].as_int();
   SYNOD_TRY(await(wanted));
   std::printf(
-      " all certificates named %s that exist now are revoked: running nodes reject new connections "
-      "with them\n",
+      " all certificates named %s that exist now are revoked: running nodes close their "
+      "connections "
+      "and reject new ones, and the tokens that they created are revoked too\n",
       name.c_str());
   return check_agents_everywhere(
       "still accepts it. Copy the lines `Revoked:` from another node's file to its file");
@@ -263,7 +292,8 @@ Status ClusterCertificates::begin_rotation() {
     const json::Value* revoked_at = state["revoked"].find(inside.front().name);
     if (revoked_at != nullptr && inside.front().issued.millis / 1000 <= revoked_at->as_int()) {
       std::printf(
-          " %s is revoked and gets no new certificate; to give it one: synod tls renew %s\n",
+          " %s is revoked and gets no new certificate; to give it one: synod tls renew %s "
+          "--force\n",
           name.c_str(), name.c_str());
       continue;
     }

@@ -34,6 +34,8 @@ class ClusterCertificates {
         files_(flags.directory, static_cast<int>(flags.days)) {}
 
   Status list();
+  // Every verb also does this: it copies the cluster's revocations to the CA's directory.
+  Status fetch_revocations();
   Status automate();
   Status revoke(const std::string& name);
   Status begin_rotation();
@@ -49,6 +51,7 @@ class ClusterCertificates {
   };
 
   Result<json::Value> ask(const json::Value& change = {});
+  Status remember_revocations(const json::Value& state) const;
   Result<std::int64_t> install_intermediate();
   Status await(const Confirmation& wanted);
   Status check_agents_everywhere(std::string_view consequence);

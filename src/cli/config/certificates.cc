@@ -16,6 +16,8 @@
 namespace synod::cli {
 namespace {
 
+constexpr char revocations_file[] = "revoked.txt";
+
 std::optional<std::string> content_if_any(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   if (!file) {
@@ -135,6 +137,24 @@ Status Certificates::update_authority_in(const std::string& name) {
     text += one.is_root ? "" : one.pem;
   }
   return replace_private_file(file, text + authority_.certificate);
+}
+
+Status Certificates::remember(const machine::Revocations& revoked) const {
+  const std::string file = path(revocations_file);
+  const auto before = content_if_any(file);
+  const std::string known = before.value_or("");
+  const std::string all = machine::revocation_lines(
+      machine::revocations_in(known + "\n" + machine::revocation_lines(revoked)));
+  if (all == known) {
+    return {};
+  }
+  return before ? replace_private_file(file, all) : write_new_file(file, all, 0644);
+}
+
+Result<bool> Certificates::is_revoked(const std::string& name) const {
+  SYNOD_TRY_ASSIGN(const auto inside, machine::read_certificates(path(name + ".pem")));
+  return !inside.empty() &&
+         machine::is_revoked(machine::read_revocations(path(revocations_file)), inside.front());
 }
 
 std::string browser_password_in_words(const std::string& p12) {

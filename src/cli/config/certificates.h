@@ -3,7 +3,7 @@
 //
 //   authority.pem   whom servers and clients believe       authority.key   what signs
 //   NAME.pem        key, certificate and authority         NAME.p12        the same for browsers
-//                                                          NAME.p12.password   opens it
+//   revoked.txt     what the cluster has revoked           NAME.p12.password   opens it
 //
 // Errors  name the file. What is there is kept: it may be in use.
 #pragma once
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "platform/machine/crypto/authority.h"
+#include "platform/machine/crypto/revocations.h"
 
 namespace synod::cli {
 
@@ -39,6 +40,11 @@ class Certificates {
   Status renew(const std::string& name);
   // Keeps key and certificate of NAME.pem, and puts the current authority after them.
   Status update_authority_in(const std::string& name);
+
+  // Adds the cluster's revocations to those that the directory knows.
+  Status remember(const machine::Revocations& revoked) const;
+  // Whether the certificate in NAME.pem is among them.
+  Result<bool> is_revoked(const std::string& name) const;
 
  private:
   const std::filesystem::path directory_;
