@@ -32,10 +32,10 @@ std::string app_without_output(const std::string& row) {
   if (const Json* status = read->find("status")) {
     app.set("status", Json(*status).set("last_line", ""));
   }
-  if (const Json* why = read->find("why")) {
-    const std::string_view text = (*why)["text"].as_string();
-    Json left = *why;
-    app.set("why", left.set("text", text.substr(0, text.find("; it printed last: "))));
+  if (const Json& why = (*read)["why"]; why.is_object()) {
+    // App schedulers up to 0.5.0 send no summary, and their text may hold output.
+    const Json* summary = why.find("summary");
+    app.set("why", Json(why).set("text", summary != nullptr ? *summary : why["kind"]));
   }
   return json::to_string(app);
 }

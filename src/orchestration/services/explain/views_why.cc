@@ -129,20 +129,16 @@ Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::In
   return why;
 }
 
-// Masters cut the text off at these words for callers who may not read logs.
-std::string with_last_line(const std::string& text, const std::string& line) {
-  return line.empty() ? text : text + "; it printed last: " + line;
-}
-
 // How the last task of the place ended.
-std::string end_of(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
+Why why_ended(const char* kind, const Entry& entry, const core::Instance& instance,
+              const Surroundings& around, std::string next) {
   std::string text = instance.last.empty() ? "it ended" : instance.last;
   if (instance.failures > 1) {
     text += ", " + std::to_string(instance.failures) + " times in a row";
   }
   const PastRun* run = around.runs.last_failure(place_in(entry, instance));
   const std::string& lines = run == nullptr ? instance.crashes.last_line : run->last_lines;
-  return with_last_line(text, lines.substr(lines.rfind('\n') + 1));
+  return {kind, true, std::move(text), std::move(next), 0, {}, lines.substr(lines.rfind('\n') + 1)};
 }
 
 Why why_waiting(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
@@ -181,9 +177,9 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   }
   const std::vector<std::string> avoided = around.avoided_by(entry.app.name);
   if (!avoided.empty() && !instance.last.empty()) {
-    return {"fails", true, end_of(entry, instance, around),
-            "starts on another machine, or on " + names_in_words(avoided) +
-                " again if no other has capacity"};
+    return why_ended("fails", entry, instance, around,
+                     "starts on another machine, or on " + names_in_words(avoided) +
+                         " again if no other has capacity");
   }
   if (around.is_room_kept_from && around.is_room_kept_from(entry)) {
     return {"no_offer", false,
@@ -210,8 +206,8 @@ Why why_launching(const Entry& entry, const core::Instance& instance, const Surr
 // It serves, but what failed again and again is not taken to be well because it runs this moment.
 Why why_recovering(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
   const Duration span = core::recovers_after(entry.app, instance.failures);
-  Why why{"recovers", true, end_of(entry, instance, around) + "; it is running again",
-          "counts as healthy"};
+  Why why = why_ended("recovers", entry, instance, around, "counts as healthy");
+  why.text += "; it is running again";
   why.next_at_ms = around.wall_of(instance.since + span);
   return why;
 }
@@ -353,6 +349,20 @@ std::optional<Why> why_at_present(const Entry& entry, const Surroundings& around
   return Why{"changing", false, "a rolling update is in progress: " + far, why ? why->text : ""};
 }
 
+// Without "last_line": masters up to 0.5.0 would pass that member on to every caller.
+Json why_with_output(const Json& why) {
+  Json whole = Json::object();
+  for (const auto& [name, value] : why.members()) {
+    if (name != "last_line") {
+      whole.append_member(name, value);
+    }
+  }
+  const std::string text(why["text"].as_string());
+  const std::string line(why["last_line"].as_string());
+  return whole.set("summary", text)
+      .set("text", line.empty() ? text : text + "; it printed last: " + line);
+}
+
 }  // namespace
 
 Json to_json(const std::optional<Why>& why) {
@@ -368,7 +378,27 @@ Json to_json(const std::optional<Why>& why) {
                        {"text", why->text},
                        {"next", why->next},
                        {"next_at_ms", why->next_at_ms},
-                       {"links", links}});
+                       {"links", links},
+                       {"last_line", why->last_line}});
+}
+
+Json with_output(const Json& told) {
+  if (told.is_array()) {
+    Json items = Json::array();
+    for (const Json& item : told.items()) {
+      items.push(with_output(item));
+    }
+    return items;
+  }
+  if (!told.is_object()) {
+    return told;
+  }
+  Json whole = Json::object();
+  for (const auto& [name, value] : told.members()) {
+    const bool is_why = name == "why" && value.find("last_line") != nullptr;
+    whole.append_member(name, is_why ? why_with_output(value) : with_output(value));
+  }
+  return whole;
 }
 
 std::vector<std::string> Surroundings::avoided_by(const std::string& app) const {
@@ -410,7 +440,7 @@ std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
     case Phase::launching: why = why_launching(entry, instance, around); break;
     case Phase::running: why = why_running(entry, instance, around); break;
     case Phase::restarting:
-      why = Why{"fails", true, end_of(entry, instance, around), "is restarted"};
+      why = why_ended("fails", entry, instance, around, "is restarted");
       if (instance.until == Instant::max()) {
         why->next = "waits for its agent to return";
       } else {
@@ -428,8 +458,8 @@ std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
       break;
     case Phase::stopping: why = Why{"stopping", false, "it is stopping", ""}; break;
     case Phase::failed:
-      why = Why{"gave_up", true, end_of(entry, instance, around),
-                "is not restarted until you retry or change the app"};
+      why = why_ended("gave_up", entry, instance, around,
+                      "is not restarted until you retry or change the app");
       break;
     case Phase::resting:
     case Phase::finished: return std::nullopt;
@@ -448,18 +478,20 @@ std::optional<Why> why_of(const Entry& entry, const Surroundings& around) {
   }
   const core::Health health = core::health_of(entry, core::census_of(entry));
   const std::string& reason = health.cause.reason;
-  const std::string text = with_last_line(health.cause.message, health.last_line);
+  const auto by_health = [&health](const char* kind, bool is_bad, const char* next) {
+    return Why{kind, is_bad, health.cause.message, next, 0, {}, health.last_line};
+  };
   if (reason == core::reasons::crash_loop || reason == core::reasons::instance_failed) {
-    return Why{"recovers", true, text, ""};
+    return by_health("recovers", true, "");
   }
   if (reason == core::reasons::progress_deadline_exceeded) {
-    return Why{"stalled", true, text, "is retried until you roll back or apply a fix"};
+    return by_health("stalled", true, "is retried until you roll back or apply a fix");
   }
   if (!entry.beyond_quota.empty()) {
-    return Why{"quota", true, text, "starts there once usage drops or the quota is raised"};
+    return by_health("quota", true, "starts there once usage drops or the quota is raised");
   }
   if (!why && health.state == core::HealthState::progressing) {
-    return Why{"starting", false, text, ""};
+    return by_health("starting", false, "");
   }
   return why;
 }

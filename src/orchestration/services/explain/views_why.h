@@ -34,9 +34,13 @@ struct Why {
   std::string next;             // what comes by itself, or would help; may be empty
   std::int64_t next_at_ms = 0;  // when; 0: not known
   std::vector<Link> links = {};
+  std::string last_line = {};  // that a failed task printed; never part of `text`
 };
-// null if there is none.
+// null if there is none. Its text has no output of a task.
 json::Value to_json(const std::optional<Why>& why);
+// For a caller who may read logs: appends the task's last line to the text of every member "why".
+// The text without it stays in "summary", for masters that pass it on to other callers.
+json::Value with_output(const json::Value& told);
 
 // What an instance needs of one agent.
 struct Need {

@@ -105,9 +105,12 @@ TEST_F(WhyTest, a_failure_tells_how_often_what_it_said_and_when_it_is_tried_agai
   run.failed = true;
   run.last_lines = "opens the database\nno such table";
   around_.runs.add({"web", 2}, 3, run);
-  EXPECT_EQ(why(),
-            "fails: web.2: exit status 3, 4 times in a row; it printed last: no such table | is "
-            "restarted");
+  EXPECT_EQ(why(), "fails: web.2: exit status 3, 4 times in a row | is restarted");
+  const json::Value told = with_output(app_row(entry_, around_))["why"];
+  EXPECT_EQ(told["text"].as_string(),
+            "web.2: exit status 3, 4 times in a row; it printed last: no such table");
+  EXPECT_EQ(told["summary"].as_string(), "web.2: exit status 3, 4 times in a row");
+  EXPECT_EQ(told.find("last_line"), nullptr) << "an older master would show it to everybody";
   EXPECT_EQ(why_of(entry_, around_)->next_at_ms, 1'017'000);
   instance.phase = Phase::failed;
   EXPECT_EQ(why().substr(0, 15), "gave_up: web.2:");

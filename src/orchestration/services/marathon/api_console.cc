@@ -116,7 +116,7 @@ void Api::services(const http::Request& request, http::Responder responder) {
         return std::string();
       }
       const Json app = whole_app(entry, is_alone);
-      return json::to_string(reach.reads(entry) ? app : without_output(app));
+      return json::to_string(reach.reads(entry) ? with_output(app) : without_output(app));
     };
     std::string head =
         json::to_string(Json::object({{"leader", leader_status.leader},

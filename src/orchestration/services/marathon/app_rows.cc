@@ -66,7 +66,8 @@ bool AppRows::make_one(const Surroundings& around, json::Rows& to) {
   const json::Value row = app_row(app->second, around);
   row["why"].is_null() ? static_cast<void>(unsettled_.erase(name))
                        : static_cast<void>(unsettled_.insert(name));
-  to.put("apps", name, json::to_string(without_status_details(row)));
+  // Only callers who may read everything get these rows.
+  to.put("apps", name, json::to_string(with_output(without_status_details(row))));
   return true;
 }
 

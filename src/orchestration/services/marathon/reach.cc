@@ -141,10 +141,6 @@ Json without_output(const Json& told) {
   static const std::map<std::string_view, Json> emptied = {
       {"command", ""},   {"argv", Json::array()},       {"changes", Json::array()},
       {"last_line", ""}, {"last_lines", Json::array()}, {"last_words", Json()}};
-  if (told.is_string()) {
-    const std::string_view text = told.as_string();
-    return text.substr(0, text.find("; it printed last: "));
-  }
   if (told.is_array()) {
     Json items = Json::array();
     for (const Json& item : told.items()) {

@@ -363,8 +363,8 @@ Json queue_view(const core::Core& core, Instant now, std::int64_t now_ms, const 
       item.set("lastUnusedOffers", unused_offers(entry.tried));
     }
     if (parts.why) {
-      item.set("why", reads ? to_json(why_of(entry, around))
-                            : without_output(to_json(why_of(entry, around))));
+      const Json part = Json::object({{"why", to_json(why_of(entry, around))}});
+      item.set("why", (reads ? with_output(part) : without_output(part))["why"]);
     }
     queue.push(std::move(item));
   }
