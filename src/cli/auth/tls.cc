@@ -232,11 +232,10 @@ void declare_tls_flags(Flags& flags, TlsFlags* tls) {
   flags.toggle("finish", &tls->finish,
                "rotate: the second step, after which the old CA is rejected");
   flags.toggle("force", &tls->force,
-               "revoke, rotate: even if a running server may be locked out; renew NAME: even if it "
-               "is revoked");
-  flags.text(
-      "master=ADDRESS", &tls->target.master,
-      "ls, renew, auto, revoke, rotate: a master (default: this machine's cluster, or SYNOD_DIR)");
+               "renew, revoke, rotate: renew a revoked name, or risk locking a running server out");
+  flags.text("master=ADDRESS", &tls->target.master,
+             "ls, renew, auto, revoke, rotate: a master (default, except for renew: this machine's "
+             "cluster, or SYNOD_DIR)");
   flags.text("zk=URL", &tls->target.zk, "ls, renew, auto, revoke, rotate: the coordinators");
   flags.text("tls=FILE", &tls->target.tls,
              "ls, renew, auto, revoke, rotate: your certificate (default: SYNOD_TLS, then "
