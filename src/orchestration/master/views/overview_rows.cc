@@ -228,6 +228,7 @@ std::string OverviewRows::agent(const core::AgentView& agent) const {
   write_amounts(out, "total", agent.total);
   write_amounts(out, "offered", agent.offered);
   write_amounts(out, "allocated", agent.allocated);
+  write_amounts(out, "reserved", agent.total.reserved());
   out.key("used")
       .begin_object()
       .field("cpus", report == nullptr ? 0.0 : report->cpus_used)
@@ -266,7 +267,7 @@ std::string OverviewRows::lost_agent(const core::LostAgentRecord& lost) {
       .field("state", "unreachable")
       .field("note", "unresponsive since " + clock_text(lost.since));
   out.key("attributes").begin_object().end_object();
-  for (const char* name : {"total", "offered", "allocated"}) {
+  for (const char* name : {"total", "offered", "allocated", "reserved"}) {
     write_amounts(out, name, {});
   }
   out.key("used").begin_object().field("cpus", 0.0).field("mem", 0.0).field("disk", 0.0);
