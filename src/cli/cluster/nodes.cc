@@ -1,5 +1,6 @@
 // `synod nodes`: the agents, as the leading master reports them.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -12,6 +13,21 @@
 namespace synod::cli {
 namespace {
 
+// Reserved resources are not free for other apps, even while no task uses them.
+std::string node_note(const json::Value& agent) {
+  std::vector<std::string> parts = {std::string(agent["note"].as_string()),
+                                    std::string(agent["warning"].as_string())};
+  const double cpus = agent["reserved"]["cpus"].as_double();
+  const double mem = agent["reserved"]["mem"].as_double();
+  const double disk = agent["reserved"]["disk"].as_double();
+  if (cpus > 0 || mem > 0 || disk > 0) {
+    parts.push_back(fmt::format("reserved: {} CPUs, {:.0f} MiB memory, {:.0f} MiB disk",
+                                number_in_words(cpus), mem, disk));
+  }
+  std::erase(parts, "");
+  return fmt::format("{}", fmt::join(parts, "; "));
+}
+
 std::vector<std::string> node_row(const json::Value& agent, const ClusterView& view) {
   const auto& tasks = view.json["tasks"].items();
   const auto count = std::count_if(tasks.begin(), tasks.end(), [&agent](const json::Value& task) {
@@ -19,8 +35,6 @@ std::vector<std::string> node_row(const json::Value& agent, const ClusterView& v
   });
   const json::Value& allocated = agent["allocated"];
   const json::Value& total = agent["total"];
-  const std::string_view note = agent["note"].as_string();
-  const std::string_view warning = agent["warning"].as_string();
   return {std::string(agent["name"].as_string()),
           std::string(agent["state"].as_string()),
           std::string(agent["address"].as_string()),
@@ -28,7 +42,7 @@ std::vector<std::string> node_row(const json::Value& agent, const ClusterView& v
           number_in_words(allocated["cpus"].as_double()) + "/" +
               number_in_words(total["cpus"].as_double()),
           fmt::format("{:.0f}/{:.0f} MiB", allocated["mem"].as_double(), total["mem"].as_double()),
-          fmt::format("{}{}{}", note, note.empty() || warning.empty() ? "" : "; ", warning)};
+          node_note(agent)};
 }
 
 }  // namespace
