@@ -475,6 +475,7 @@ void check_rules(const core::App& app, Faults* faults) {
   check_upgrade_policy(app, faults);
   check_secrets(app, faults);
   check_setup(app, faults);
+  check_volume_names(app, faults);
   for (const auto& [name, most, least] : {std::tuple("cpus", app.cpus_max_milli, app.cpus_milli),
                                           {"mem", app.mem_max_milli, app.mem_milli}}) {
     if (most != 0 && most < least) {

@@ -138,6 +138,26 @@ Json without_volumes(const Json& container) {
   return says_more ? rest : Json();
 }
 
+void check_volume_names(const core::App& app, Faults* faults) {
+  // A volume's id is APP.INSTANCE.LAUNCH.NAME, and masters require it to be a file name.
+  constexpr std::size_t id_size_max = 255;
+  constexpr std::size_t id_rest_size_max = 24;
+  const auto is_forbidden = [](char c) {
+    return c == '\\' || static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
+  };
+  const char* where = app.pod.empty() ? "/container/volumes" : "/volumes";
+  for (const core::Volume& volume : app.volumes) {
+    if (std::ranges::any_of(volume.path, is_forbidden)) {
+      faults->push_back(
+          {where, "must not name a persistent volume with a backslash or a control character"});
+    } else if (app.name.size() + volume.path.size() > id_size_max - id_rest_size_max) {
+      faults->push_back(
+          {where, "has a persistent volume whose name, together with the id, is longer than " +
+                      std::to_string(id_size_max - id_rest_size_max) + " bytes"});
+    }
+  }
+}
+
 void check_residency(const Json& residency, const core::App& app, Faults* faults) {
   if (app.volumes.empty()) {
     faults->push_back({"/residency", "is valid only with persistent volumes"});

@@ -27,4 +27,7 @@ void check_residency(const json::Value& residency, const core::App& app, Faults*
 // Adds them to `container`, and `residency`.
 void write_volumes(const core::App& app, json::Value* json);
 
+// Rejects what a master would not create. Stored apps are read without this check.
+void check_volume_names(const core::App& app, Faults* faults);
+
 }  // namespace synod::services

@@ -37,6 +37,23 @@ TEST(Volumes, an_image_may_have_them_beside_others) {
   EXPECT_EQ(*app_from_json(app_to_json(*app)), *app);
 }
 
+TEST(Volumes, names_that_a_master_rejects_are_rejected_but_stored_ones_are_read) {
+  const auto with = [](const std::string& name) {
+    return R"({"id": "/db", "cmd": "x", "container": {"type": "MESOS", "volumes": [
+      {"persistent": {"size": 1}, "containerPath": ")" +
+           name + R"("}]}})";
+  };
+  for (const std::string& name : std::vector<std::string>{R"(a\\b)", R"(data\n)", R"(a\u0000)",
+                                                          R"(a\u007f)", std::string(230, 'x')}) {
+    EXPECT_FALSE(read(with(name)).ok()) << name;
+    Faults faults;
+    restored_from(new_app(), json::parse(with(name)).value(), &faults);
+    EXPECT_EQ(in_words(faults), "");
+  }
+  EXPECT_TRUE(read(with("my data.é")).ok());
+  EXPECT_TRUE(read(with(std::string(229, 'x'))).ok());
+}
+
 TEST(Volumes, what_is_not_supported_is_named) {
   const auto why = [](const std::string& volume, const std::string& more = "") {
     const auto app =
