@@ -132,6 +132,17 @@ void release(const core::Kept& kept, v1::scheduler::Call::Accept* accept) {
   *accept->add_operations() = std::move(unreserve);
 }
 
+void release_all_but_volumes(const core::Kept& kept, v1::scheduler::Call::Accept* accept) {
+  v1::Offer::Operation& unreserve = *accept->add_operations();
+  unreserve.set_type(v1::Offer::Operation::UNRESERVE);
+  const Bag bag = read(kept.resources);
+  for (const v1::Resource& resource : bag.resources()) {
+    if (!resource.disk().has_persistence()) {
+      *unreserve.mutable_unreserve()->add_resources() = resource;
+    }
+  }
+}
+
 }  // namespace
 
 std::map<std::string, core::Kept> kept_in(const v1::Offer& offer) {
@@ -151,14 +162,12 @@ std::map<std::string, core::Kept> kept_in(const v1::Offer& offer) {
     *held = resource;
     held->clear_allocation_info();  // as with all else that is asked for: the offer says it
   }
-  // A pod's tasks return their part before its executor returns the volumes. That part alone would
-  // start the next instance without them.
-  std::erase_if(all, [&bags](const auto& one) {
-    return std::ranges::none_of(bags[one.first].resources(), [](const v1::Resource& resource) {
-      return resource.disk().has_persistence();
-    });
-  });
   for (auto& [instance, kept] : all) {
+    // A pod's tasks return their part before its executor returns the volumes. That part alone
+    // would start the next instance without them.
+    kept.has_volumes = std::ranges::any_of(bags[instance].resources(), [](const v1::Resource& one) {
+      return one.disk().has_persistence();
+    });
     kept.resources = mesos::encode_protobuf(bags[instance]);
   }
   return all;
@@ -210,6 +219,9 @@ void fill_amounts(const core::App& app, const core::TaskLaunch& launch, v1::Task
 void add_operations(const core::Accept& effect, v1::scheduler::Call::Accept* accept) {
   for (const core::Kept& kept : effect.released) {
     release(kept, accept);
+  }
+  for (const core::Kept& kept : effect.set_aside) {
+    release_all_but_volumes(kept, accept);
   }
   v1::Offer::Operation reserve;
   v1::Offer::Operation create;

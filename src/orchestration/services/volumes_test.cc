@@ -63,6 +63,18 @@ TEST(Volumes, an_offer_brings_them_back) {
   const v1::scheduler::Call last = call_for(end);
   EXPECT_EQ(last.accept().operations(0).destroy().volumes_size(), 1);
   EXPECT_EQ(last.accept().operations(1).unreserve().resources_size(), 3);
+
+  core::Accept aside{"o", "a", {}};
+  aside.set_aside = {kept.at("shop/db.1")};
+  const v1::scheduler::Call kept_aside = call_for(aside);
+  for (const v1::Offer::Operation& operation : kept_aside.accept().operations()) {
+    EXPECT_NE(operation.type(), v1::Offer::Operation::DESTROY);
+  }
+  EXPECT_EQ(kept_aside.accept().operations(0).unreserve().resources_size(), 2);
+
+  EXPECT_TRUE(kept.at("shop/db.1").has_volumes);
+  offer.mutable_resources()->RemoveLast();
+  EXPECT_FALSE(kept_in(offer).at("shop/db.1").has_volumes);
 }
 
 }  // namespace

@@ -447,8 +447,10 @@ class Core {
   bool release(const Offer& offer, Effects& effects);
   void on(const Wipe& event, Effects& effects);
   void relocate(Entry& entry, const Wipe& event, Effects& effects);
-  void abandon_volumes(Entry& entry, Instance& instance);
-  void add_wiped(const Offer& offer, Accept* accept);
+  void abandon_volumes(Entry& entry, Instance& instance, bool sets_aside = false);
+  void add_unneeded(const Offer& offer, Accept* accept);
+  void add_superseded(Entry& entry, Instance& instance, const Kept& kept, bool is_wiped,
+                      Accept* accept);
   // Why the app cannot have the volumes that it names; "": it can.
   std::string why_not_these_volumes(const App& app) const;
 

@@ -199,7 +199,13 @@ class CoreScript : public script::Handler {
     }
     if (verb == "relocate") {
       const std::string agent = c.text("to");
-      return Wipe{now_, 14, c.word(0), {1}, c.number("at_ms", 5), std::pair(agent, agent)};
+      return Wipe{now_,
+                  14,
+                  c.word(0),
+                  {1},
+                  c.number("at_ms", 5),
+                  std::pair(agent, agent),
+                  !agent.empty() && !c.has("delete_old")};
     }
     if (verb == "end") {
       return EndTask{now_, 10, c.word(0)};
@@ -316,6 +322,12 @@ class CoreScript : public script::Handler {
       offer.may_reserve = c.has("role");  // role=1, and kept=db.1,db.2: what is reserved there
       for (const std::string& name : words_of(c.text("kept"))) {
         offer.kept[name] = Kept{100, 128'000, 0, "reserved for " + name};
+      }
+      for (const std::string& name : words_of(c.text("only_volumes"))) {
+        offer.kept[name] = Kept{0, 0, 0, "reserved for " + name};
+      }
+      for (const std::string& name : words_of(c.text("no_volumes"))) {
+        offer.kept[name] = Kept{100, 128'000, 0, "reserved for " + name, false};
       }
       if (c.has("rack")) {
         offer.traits["rack"] = c.text("rack");

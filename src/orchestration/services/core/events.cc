@@ -40,6 +40,9 @@ struct Print {
     for (const Kept& kept : e.released) {
       out << " releases what is " << kept.resources;
     }
+    for (const Kept& kept : e.set_aside) {
+      out << " keeps only the volumes of what is " << kept.resources;
+    }
   }
   void operator()(const Decline& e) const {
     out << "decline " << e.offer_id << " for=" << e.refuse.seconds() << "s";

@@ -137,6 +137,8 @@ struct Wipe {
   std::int64_t at_ms = 0;
   // Set: one instance without a task has its volumes, named ones too, on this agent from now on.
   std::optional<std::pair<std::string, std::string>> home = {};  // id and name; empty: any
+  // With `home`: its persistent volumes on another agent stay there, and are not destroyed.
+  bool sets_aside = false;
 };
 // What apps run on the agent is to run elsewhere: each instance ends once another one serves in its
 // place, as in a change. Single runs stay.
@@ -202,7 +204,8 @@ struct Accept {
   std::string offer_id;
   std::string agent_id;
   std::vector<AppLaunch> apps;
-  std::vector<Kept> released = {};  // and with them the files of their volumes
+  std::vector<Kept> released = {};   // and with them the files of their volumes
+  std::vector<Kept> set_aside = {};  // all but their volumes is unreserved
 };
 struct Decline {
   std::string offer_id;

@@ -109,17 +109,19 @@ void Core::on(const Offers& event, Effects& effects) {
 // What nobody is to come back to is given back; then the offer is used up.
 bool Core::release(const Offer& offer, Effects& effects) {
   Accept accept{offer.id, offer.agent_id, {}};
-  add_wiped(offer, &accept);
+  add_unneeded(offer, &accept);
   for (const Place& place : std::set<Place>(releasing_)) {
     Entry& entry = apps_.at(place.first);
-    const Kept own = kept_for(offer, entry.app, entry.instances.at(place.second));
-    if (!own.resources.empty()) {
+    const Instance& instance = entry.instances.at(place.second);
+    const Kept own = kept_for(offer, entry.app, instance);
+    // On another agent they are those of an earlier app of this name.
+    if (!own.resources.empty() && instance.home == offer.agent_id) {
       accept.released.push_back(own);
       erase(entry, place.second);
       unsettled_.insert({place.first, 0});
     }
   }
-  if (accept.released.empty()) {
+  if (accept.released.empty() && accept.set_aside.empty()) {
     return false;
   }
   effects.push_back(std::move(accept));

@@ -118,7 +118,7 @@ Kept kept_for(const Offer& offer, const App& app, const Instance& instance) {
   }
   const auto own = offer.kept.find(reservation_name(
       app.name + "." + std::to_string(place_of(instance.index)), instance.generation));
-  return own == offer.kept.end() ? Kept() : own->second;
+  return own == offer.kept.end() || !own->second.has_volumes ? Kept() : own->second;
 }
 
 Space::Space(const Offer& offer)

@@ -300,6 +300,14 @@ struct Allotment {
   friend bool operator==(const Allotment&, const Allotment&) = default;
 };
 
+// Persistent volumes of an instance that a user has asked to delete.
+struct WipedVolumes {
+  std::string agent_id;
+  std::int64_t generation = 0;
+
+  friend bool operator==(const WipedVolumes&, const WipedVolumes&) = default;
+};
+
 // Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
 struct Instance {
   std::uint32_t index = 0;  // from 1; of a next one N + next_place
@@ -330,11 +338,12 @@ struct Instance {
   std::string home;
   std::string home_name;
   bool home_is_new = false;
-  // Its reservation is named after this number; those with a lower one were wiped. It is a
-  // WallTime, so that records restored from a backup never take newer volumes for wiped ones.
+  // Its reservation is named after this number; those with a lower one were wiped or set aside. It
+  // is a WallTime, so that records restored from a backup never take newer volumes for older ones.
   std::int64_t generation = 0;
   std::int64_t next_generation = 0;  // its volumes are wiped once its task has ended; 0: no
   bool has_wiped_volumes = false;    // that no offer has brought yet
+  std::vector<WipedVolumes> wiped;   // the only ones that are destroyed while its app exists
   std::uint64_t queued = 0;          // waiting: its number among all that ever did
   bool proven = false;               // running, and for long enough to replace another one
   Instant alarm = Instant::max();    // under which the core has its timer
@@ -394,6 +403,7 @@ struct Kept {
   std::int64_t mem_milli = 0;
   std::int64_t disk_milli = 0;  // beside that of its volumes
   std::string resources;        // for the face alone; empty: nothing is reserved yet
+  bool has_volumes = true;      // else they were never created, or a task holds them
 };
 
 struct PortRange {

@@ -12,6 +12,8 @@ namespace {
 // An agent that does not offer what was reserved there, once its app is gone, is waited for so
 // long.
 constexpr Duration release_patience = Duration::seconds(600);
+// Of one instance. Wiped volumes that are forgotten before their agent returns are set aside.
+constexpr std::size_t wiped_max = 8;
 
 struct Reservation {
   std::string app;
@@ -39,6 +41,10 @@ std::optional<Reservation> parse_reservation(std::string_view name) {
   }
   parsed.app = std::string(name.substr(0, dot));
   return parsed;
+}
+
+bool is_only_volumes(const Kept& kept) {
+  return kept.cpus_milli == 0 && kept.mem_milli == 0 && kept.disk_milli == 0;
 }
 
 }  // namespace
@@ -121,7 +127,7 @@ void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
       if (instance.home.empty()) {
         instance.generation = std::exchange(instance.next_generation, 0);
       } else {
-        abandon_volumes(entry, instance);
+        abandon_volumes(entry, instance, event.sets_aside);
       }
     }
     lost_.erase(std::exchange(instance.lost_task, ""));
@@ -139,7 +145,13 @@ void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
 }
 
 // Precondition: it has no task. A task that returns with its agent is a stray from now on.
-void Core::abandon_volumes(Entry& entry, Instance& instance) {
+void Core::abandon_volumes(Entry& entry, Instance& instance, bool sets_aside) {
+  if (!sets_aside) {
+    if (instance.wiped.size() >= wiped_max) {
+      instance.wiped.erase(instance.wiped.begin());
+    }
+    instance.wiped.push_back({instance.home, instance.generation});
+  }
   instance.generation = std::exchange(instance.next_generation, 0);
   instance.has_wiped_volumes = true;
   instance.home.clear();
@@ -151,27 +163,61 @@ void Core::abandon_volumes(Entry& entry, Instance& instance) {
   store(entry);
 }
 
-// Decided by the stored generation alone, so that a DESTROY that was lost is sent again.
-void Core::add_wiped(const Offer& offer, Accept* accept) {
+// Decided by the offer and the stored records alone, so that an operation that was lost is sent
+// again. Volumes that no record explains are left as they are.
+void Core::add_unneeded(const Offer& offer, Accept* accept) {
   for (const auto& [name, kept] : offer.kept) {
     const auto reservation = parse_reservation(name);
-    const auto app = reservation ? apps_.find(reservation->app) : apps_.end();
-    if (app == apps_.end()) {
+    if (!reservation) {
+      continue;
+    }
+    const auto app = apps_.find(reservation->app);
+    if (app == apps_.end() || !app->second.instances.contains(reservation->index)) {
+      if (!kept.has_volumes) {
+        accept->released.push_back(kept);
+      }
       continue;
     }
     Entry& entry = app->second;
-    const auto found = entry.instances.find(reservation->index);
-    if (found == entry.instances.end() || reservation->generation >= found->second.generation) {
-      continue;
+    Instance& instance = entry.instances.at(reservation->index);
+    const bool is_current = reservation->generation == instance.generation;
+    const bool is_home = is_current && instance.home == offer.agent_id;
+    if (!kept.has_volumes) {
+      // At home a task may hold the volumes. If none has ever run, a launch has failed to create
+      // them, and the next one reserves again.
+      const bool has_failed = is_home && instance.home_is_new && instance.task_id.empty();
+      if (has_failed || (!is_home && !(is_current && instance.phase == Phase::storing))) {
+        accept->released.push_back(kept);
+      }
+      if (has_failed && releasing_.contains({app->first, instance.index})) {
+        erase(entry, reservation->index);
+        unsettled_.insert({app->first, 0});
+      }
+    } else if (reservation->generation < instance.generation) {
+      const WipedVolumes these{offer.agent_id, reservation->generation};
+      add_superseded(entry, instance, kept, std::ranges::count(instance.wiped, these) != 0, accept);
+    } else if (is_current && instance.home.empty() && instance.task_id.empty() &&
+               is_only_volumes(kept) && entry.app.cpus_milli + entry.app.mem_milli > 0) {
+      ++instance.generation;  // an earlier app of this name has set them aside
+      mark(entry, instance.index);
     }
-    accept->released.push_back(kept);
+  }
+  if (!accept->released.empty() || !accept->set_aside.empty()) {
     hopeful_ = true;  // the rest of the offer is unused
-    if (std::exchange(found->second.has_wiped_volumes, false)) {
-      wiping_.erase({app->first, found->first});
-      unsettled_.insert({app->first, found->first});
-      mark(entry, found->first);
-      store(entry);
-    }
+  }
+}
+
+void Core::add_superseded(Entry& entry, Instance& instance, const Kept& kept, bool is_wiped,
+                          Accept* accept) {
+  if (!is_wiped && is_only_volumes(kept)) {
+    return;
+  }
+  (is_wiped ? accept->released : accept->set_aside).push_back(kept);
+  if (std::exchange(instance.has_wiped_volumes, false)) {
+    wiping_.erase({entry.app.name, instance.index});
+    unsettled_.insert({entry.app.name, instance.index});
+    mark(entry, instance.index);
+    store(entry);
   }
 }
 

@@ -109,7 +109,9 @@ Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::In
                         Instant now) {
   const std::string& name = instance.home_name.empty() ? instance.home : instance.home_name;
   Why why{"no_room", true, "its volumes are on " + name + ", which is not accepting tasks",
-          "starts there once it does; if it never will, " + way_to_give_up(entry.app, instance)};
+          "starts there once it does; if it never will, make sure that its old task no longer runs "
+          "there (power the node off), then " +
+              way_to_give_up(entry.app, instance)};
   const auto last = entry.tried.last().find(instance.home);
   if (last != entry.tried.last().end()) {
     const core::Offer& offer = *last->second.offer;

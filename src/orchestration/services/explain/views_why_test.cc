@@ -280,7 +280,8 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
   around_.now = around_.now + Duration::seconds(60);
   EXPECT_EQ(why(),
             "no_room: its volumes are on a1, which is not accepting tasks | starts there once it "
-            "does; if it never will, start elsewhere from a backup: synod volume restore web.1 "
+            "does; if it never will, make sure that its old task no longer runs there (power the "
+            "node off), then start elsewhere from a backup: synod volume restore web.1 "
             "FILE, or discard the data: synod volume rm web.1 --yes");
   offered("S1", core::Misfit::cpus);
   EXPECT_EQ(why(),

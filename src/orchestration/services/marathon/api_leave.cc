@@ -23,14 +23,19 @@ json::Value volumes_row(const core::Core::Entry& entry) {
   json::Value persistent = json::Value::array();
   for (const core::Volume& volume : app.volumes) {
     persistent.push(
-        json::Value::object({{"path", volume.path}, {"size", volume.size_milli / 1000}}));
+        json::Value::object({{"path", volume.path},
+                             {"size", volume.size_milli / 1000},
+                             {"is_on_main_disk", volume.type == core::DiskType::root}}));
   }
   json::Value homes = json::Value::array();
   for (const auto& [index, instance] : entry.instances) {
-    homes.push(json::Value::object({{"instance", core::place_of(index)},
-                                    {"agent_id", instance.home},
-                                    {"agent", instance.home_name},
-                                    {"has_task", !instance.task_id.empty()}}));
+    const std::string name = app.name + "." + std::to_string(core::place_of(index));
+    homes.push(
+        json::Value::object({{"instance", core::place_of(index)},
+                             {"agent_id", instance.home},
+                             {"agent", instance.home_name},
+                             {"reservation", core::reservation_name(name, instance.generation)},
+                             {"has_task", !instance.task_id.empty()}}));
   }
   const json::Value container = json::parse(app.container).value_or({});
   return json::Value::object({{"app", app.name},
@@ -58,6 +63,7 @@ void Api::list_volumes(const http::Request& request, http::Responder responder) 
 }
 
 // {"instance": 1, "agent_id": "...", "agent": "a2"}; without an agent the volumes are given up.
+// With one, the persistent volumes on its former agent are set aside, unless "delete_old" is true.
 void Api::place_volumes(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
@@ -86,7 +92,8 @@ void Api::place_volumes(const http::Request& request, http::Responder responder)
                        {static_cast<std::uint32_t>(index)},
                        lane_.wall().millis,
                        std::pair(std::string((*json)["agent_id"].as_string()),
-                                 std::string((*json)["agent"].as_string()))});
+                                 std::string((*json)["agent"].as_string())),
+                       names_agent && !(*json)["delete_old"].as_bool()});
   }
 }
 

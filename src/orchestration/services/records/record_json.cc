@@ -44,6 +44,14 @@ Result<core::App> app_from(const Json& json, std::int64_t format) {
   return app;
 }
 
+Json wiped_to_json(const std::vector<core::WipedVolumes>& wiped) {
+  Json all = Json::array();
+  for (const core::WipedVolumes& one : wiped) {
+    all.push(Json::object({{"agent_id", one.agent_id}, {"generation", one.generation}}));
+  }
+  return all;
+}
+
 Json times_of(const core::App& app) {
   return Json::array().push(app.changed_ms).push(app.configured_ms).push(app.scaled_ms);
 }
@@ -116,6 +124,9 @@ Json instance_to_json(const core::Instance& instance) {
                                    {"next", instance.next_generation},
                                    {"left", instance.has_wiped_volumes}}));
   }
+  if (!instance.wiped.empty()) {
+    json.set("wiped", wiped_to_json(instance.wiped));
+  }
   if (instance.must_move) {
     json.set("must_move", true);
   }
@@ -159,6 +170,10 @@ core::Instance instance_from_json(const Json& json) {
   instance.generation = json["wipe"]["generation"].as_int();
   instance.next_generation = json["wipe"]["next"].as_int();
   instance.has_wiped_volumes = json["wipe"]["left"].as_bool();
+  for (const Json& one : json["wiped"].items()) {
+    instance.wiped.push_back(
+        {std::string(one["agent_id"].as_string()), one["generation"].as_int()});
+  }
   instance.must_move = json["must_move"].as_bool();
   instance.failures = static_cast<std::uint32_t>(json["failures"].as_int());
   instance.crashes = crashes_from_json(json["crashes"]);

@@ -37,6 +37,7 @@ TEST(RecordJson, what_is_stored_is_read_back) {
   instance.ports = {31000, 31001};
   instance.version = 7;
   instance.restarts = 4;
+  instance.wiped = {{"S1", 0}, {"S0", 5}};
   core::Instance over;
   over.index = 3;
   over.phase = core::Phase::finished;
