@@ -53,6 +53,14 @@ Json without_executor_names(const Json& told) {
   return left;
 }
 
+bool holds_volume(const core::Task& task, const std::string& id) {
+  v1::TaskInfo info;
+  return !core::is_terminal(task.state) && info.ParsePartialFromString(task.spec.info) &&
+         std::ranges::any_of(info.resources(), [&](const v1::Resource& resource) {
+           return resource.disk().persistence().id() == id;
+         });
+}
+
 }  // namespace
 
 Views::Views(Node& node)
@@ -231,6 +239,10 @@ void Views::add_volume_routes() {
   host.is_mounted = [this](const std::string& name) {
     return std::ranges::any_of(node_.core_->tasks(),
                                [&](const auto& task) { return mounts_volume(task.second, name); });
+  };
+  host.is_held = [this](const std::string& id) {
+    return std::ranges::any_of(node_.core_->tasks(),
+                               [&](const auto& task) { return holds_volume(task.second, id); });
   };
   volumes_ =
       std::make_shared<VolumeApi>(node_.ports_.lane, node_.ports_.processes, std::move(host));

@@ -15,6 +15,8 @@ namespace synod::containerizer {
 // Below an agent's work directory.
 inline constexpr std::string_view app_volumes_directory = "persistent/synod/";
 inline constexpr std::string_view seed_mark = ".@seed.";
+// Appended to a volume that another one has displaced. No task can mount such a named volume.
+inline constexpr std::string_view set_aside_mark = "@set-aside-";
 
 inline std::string seed_path(const std::string& instance, const std::string& path) {
   return std::string(app_volumes_directory) + instance + std::string(seed_mark) + path;

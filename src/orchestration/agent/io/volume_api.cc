@@ -21,8 +21,9 @@ constexpr Duration transfer_idle_max = Duration::seconds(std::int64_t{6} * 3600)
 constexpr char list_script[] = R"sh(
 for volume in volumes/* persistent/*/*; do
   [ -d "$volume" ] || continue
-  printf '%s\0%s\0%s\0' "$volume" "$(du -sxB1 -- "$volume" 2>/dev/null | cut -f1)" \
-    "$(cat "meta/volume_namespaces/${volume#volumes/}" 2>/dev/null)"
+  printf '%s\0%s\0%s\0%s\0' "$volume" "$(du -sxB1 -- "$volume" 2>/dev/null | cut -f1)" \
+    "$(cat "meta/volume_namespaces/${volume#volumes/}" 2>/dev/null)" \
+    "$(stat -L -c %u:%g -- "$volume" 2>/dev/null)"
 done
 )sh";
 
@@ -32,19 +33,37 @@ tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system
   --directory="$1" . || [ $? -le "$2" ]
 )sh";
 
-// $1 where it is unpacked, $2 set if no other upload can be there.
+// $1 where it is unpacked, $2 set if no other upload can be there, $3 the user who gets the files,
+// $4 set if that applies only to the files of the archive's own user. An agent that is not root
+// runs all tasks as itself.
 constexpr char upload_script[] = R"sh(
 [ -z "$2" ] || rm -rf --one-file-system volumes/.upload-* persistent/*/.upload-*
 (umask 066 && mkdir -p -- "${1%/*}") && mkdir -m 700 -- "$1" &&
   tar --extract --file=- --numeric-owner --preserve-permissions --xattrs --xattrs-include='*' \
-    --acls --directory="$1" && cat >/dev/null && sync -f -- "$1"
+    --acls --directory="$1" && cat >/dev/null || exit
+if [ -n "$3" ] && [ "$(id -u)" = 0 ]; then
+  case $3 in
+    *:*) user=${3%:*} group=${3#*:} ;;
+    *[!0-9]*) user=$(id -u -- "$3") && group=$(id -g -- "$3") || exit ;;
+    *) user=$3 group=$(id -g -- "$3" 2>/dev/null || echo "$3") ;;
+  esac
+  only=${4:+-uid $(stat -c %u -- "$1")}
+  find "$1" $only ! -uid "$user" -exec chown -h -- "+$user:+$group" {} + || exit
+fi
+sync -f -- "$1"
 )sh";
 
-// $1 the upload, $2 the volume, $3 the namespace of a named one.
+// $1 the upload, $2 the volume, $3 the namespace of a named one, $4 the name under which the
+// volume that it replaces is kept, if it is.
 constexpr char commit_script[] = R"sh(
 set -e
 old=${1%/*}/.replaced-${1##*/.upload-}
 [ -d "$1" ]
+if [ -n "$4" ] && [ -e "$2" ]; then
+  record=meta/volume_namespaces/${2#volumes/}
+  if [ -e "$record" ]; then cp -- "$record" "meta/volume_namespaces/${4#volumes/}"; fi
+  mv -T -- "$2" "$4"
+fi
 if [ -n "$3" ]; then
   mkdir -p meta/volume_namespaces
   printf '%s\n' "$3" >"meta/volume_namespaces/${2#volumes/}"
@@ -66,11 +85,13 @@ std::string upload_path(const std::string& volume, const std::string& id) {
 std::string volumes_document(const Bytes& output) {
   json::Value volumes = json::Value::array();
   const auto fields = text::split(output, '\0');
-  for (std::size_t i = 0; i + 2 < fields.size(); i += 3) {
+  for (std::size_t i = 0; i + 3 < fields.size(); i += 4) {
     std::int64_t size = 0;
     std::from_chars(fields[i + 1].data(), fields[i + 1].data() + fields[i + 1].size(), size);
-    volumes.push(json::Value::object(
-        {{"volume", fields[i]}, {"size_bytes", size}, {"namespace", fields[i + 2]}}));
+    volumes.push(json::Value::object({{"volume", fields[i]},
+                                      {"size_bytes", size},
+                                      {"namespace", fields[i + 2]},
+                                      {"owner", fields[i + 3]}}));
   }
   return json::to_string(json::Value::object({{"volumes", std::move(volumes)}}));
 }
@@ -150,9 +171,9 @@ void VolumeApi::run(const char* script, const std::vector<std::string>& argument
 }
 
 bool VolumeApi::refuse_if_mounted(const std::string& volume, http::Responder& responder) const {
-  const std::string name =
-      volume.starts_with(named_prefix) ? volume.substr(named_prefix.size()) : "";
-  const bool is_mounted = !name.empty() && host_.is_mounted(name);
+  const std::string name = volume.substr(volume.rfind('/') + 1);
+  const bool is_mounted =
+      volume.starts_with(named_prefix) ? host_.is_mounted(name) : host_.is_held(name);
   if (is_mounted) {
     responder.respond(http::text_response(409, "a running task uses the volume " + name));
   }
@@ -167,7 +188,8 @@ void VolumeApi::remove(const http::Request& request, http::Responder responder) 
   const std::string volume = query_value(request, "volume");
   if (!is_volume_path(volume)) {
     responder.respond(not_a_volume());
-  } else if (!volume.starts_with(named_prefix) && !containerizer::is_seed(volume)) {
+  } else if (!volume.starts_with(named_prefix) && !containerizer::is_seed(volume) &&
+             volume.find(containerizer::set_aside_mark) == std::string::npos) {
     responder.respond(
         http::text_response(409, "a persistent volume is deleted with its reservation"));
   } else if (!refuse_if_mounted(volume, responder)) {
@@ -197,8 +219,11 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   }
   const std::string id = to_string(lane_.entropy().uuid());
   const bool is_alone = transfers_.empty() && scripts_.empty();
+  const std::string owner = transfer.is_upload ? query_value(request, "owner") : "";
   auto program = transfer.is_upload
-                     ? start(upload_script, {upload_path(transfer.volume, id), is_alone ? "1" : ""},
+                     ? start(upload_script,
+                             {upload_path(transfer.volume, id), is_alone ? "1" : "", owner,
+                              query_value(request, "keep_other_users") == "true" ? "1" : ""},
                              PipedProgram::Direction::writes_input)
                      : start(download_script, {transfer.volume, mode == "live" ? "1" : "0"},
                              PipedProgram::Direction::reads_output);
@@ -210,7 +235,8 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   transfer.used_at = lane_.now();
   transfers_.emplace(id, std::move(transfer));
   expire_later(id);
-  responder.respond(http::json_response(200, json::to_string(json::Value::object({{"id", id}}))));
+  responder.respond(http::json_response(
+      200, json::to_string(json::Value::object({{"id", id}, {"owner", owner}}))));
 }
 
 void VolumeApi::expire_later(const std::string& id) {
@@ -277,9 +303,12 @@ void VolumeApi::commit(const http::Request& request, http::Responder responder) 
   }
   const std::string& id = request.params.at("id");
   const std::string& volume = transfer->volume;
+  const bool is_named = volume.starts_with(named_prefix);
+  const bool sets_aside =
+      (is_named || containerizer::is_seed(volume)) && query_value(request, "set_aside") == "true";
   run(commit_script,
-      {upload_path(volume, id), volume,
-       volume.starts_with(named_prefix) ? query_value(request, "namespace") : ""},
+      {upload_path(volume, id), volume, is_named ? query_value(request, "namespace") : "",
+       sets_aside ? volume + std::string(containerizer::set_aside_mark) + id.substr(0, 8) : ""},
       std::move(responder));
   transfers_.erase(id);
 }

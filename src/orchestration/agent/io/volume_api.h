@@ -32,6 +32,8 @@ class VolumeApi {
     std::function<std::optional<std::string>(const http::Request&)> refusal;
     // Whether a task that has not ended mounts the named volume.
     std::function<bool(const std::string& name)> is_mounted;
+    // Likewise of the persistent volume with this id.
+    std::function<bool(const std::string& id)> is_held;
   };
 
   VolumeApi(ports::Lane& lane, ports::Processes& processes, Host host)

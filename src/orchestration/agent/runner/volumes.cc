@@ -1,5 +1,7 @@
 #include "orchestration/agent/runner/volumes.h"
 
+#include <algorithm>
+
 #include "orchestration/agent/runner/sandboxes.h"
 #include "orchestration/containerizer/kept_volumes.h"
 #include "orchestration/containerizer/volume_seeds.h"
@@ -34,6 +36,17 @@ Status move_out(ports::Disk& disk, const std::string& path, const std::string& n
   return disk.sync_directory(path.substr(0, path.rfind('/')));
 }
 
+// Data that lies where a new volume is made is another volume's, which nobody has asked to delete.
+Status set_aside(ports::Disk& disk, const std::string& path, const std::string& name) {
+  SYNOD_TRY_ASSIGN(const bool there, disk.exists(path));
+  if (!there) {
+    return {};
+  }
+  SYNOD_TRY(
+      disk.rename(path, path + std::string(containerizer::set_aside_mark) + name.substr(0, 8)));
+  return disk.sync_directory(path.substr(0, path.rfind('/')));
+}
+
 // A new volume of an app begins with the data that was restored for it, if there is any.
 Status make_volume(ports::Disk& disk, const std::string& path) {
   const std::string parent = path.substr(0, path.rfind('/') + 1);
@@ -55,7 +68,10 @@ Arranged arrange_files(ports::Disk& disk, const core::ArrangeVolumes& order,
   Arranged arranged;
   for (std::size_t i = 0; i < order.remove.size(); ++i) {
     const std::string& path = order.remove[i];
-    note(arranged, path, move_out(disk, path, name + "." + std::to_string(i), arranged));
+    note(arranged, path,
+         std::ranges::count(order.make, path) != 0
+             ? set_aside(disk, path, name)
+             : move_out(disk, path, name + "." + std::to_string(i), arranged));
   }
   for (const std::string& path : order.make) {
     note(arranged, path, make_volume(disk, path));
