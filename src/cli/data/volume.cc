@@ -10,7 +10,9 @@
 #include "cli/client/waiting.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
+#include "cli/data/volume_reservations.h"
 #include "cli/data/volume_work.h"
+#include "orchestration/containerizer/volume_seeds.h"
 #include "platform/http/printable.h"
 
 namespace synod::cli {
@@ -45,12 +47,15 @@ class VolumeList {
       for (const auto& [instance, home] : app.homes) {
         if (!home.agent_id.empty() && (only.empty() || only == app.name)) {
           add_instance(app, instance, home);
+        } else if (!home.agent_id.empty()) {
+          hide_instance(app, instance, home);
         }
       }
     }
-    for (const json::Value& agent : only.empty() ? client_.agents() : json::Value::Array()) {
+    for (const json::Value& agent : client_.agents()) {
       add_others(
-          {std::string(agent["id"].as_string()), std::string(agent["name"].as_string()), false});
+          {std::string(agent["id"].as_string()), std::string(agent["name"].as_string()), false},
+          apps, only);
     }
     return rows_;
   }
@@ -81,7 +86,7 @@ class VolumeList {
     for (const AppVolume& volume : app.volumes) {
       const std::string path = volume_path(app, instance, volume);
       const auto found = std::ranges::find_if(
-          all, [&](const StoredVolume& one) { return is_volume_at(one, path); });
+          all, [&](const StoredVolume& one) { return is_volume_at(one, path, home.reservation); });
       const StoredVolume* stored = found == all.end() ? nullptr : &*found;
       listed_.emplace(home.agent_id, stored == nullptr ? "" : stored->path);
       rows_.push(volume_row(volume.name, volume.kind(), fmt::format("{}.{}", app.name, instance),
@@ -89,13 +94,28 @@ class VolumeList {
     }
   }
 
-  void add_others(const InstanceHome& agent) {
+  // Another app may have a named volume of the same name.
+  void hide_instance(const StatefulApp& app, std::int64_t instance, const InstanceHome& home) {
+    for (const AppVolume& volume : app.volumes) {
+      listed_.emplace(home.agent_id, volume_path(app, instance, volume));
+    }
+  }
+
+  void add_others(const InstanceHome& agent, const std::vector<StatefulApp>& apps,
+                  const std::string& only) {
     for (const StoredVolume& one :
          stored_on(agent.agent_id).value_or(std::vector<StoredVolume>())) {
-      if (!listed_.contains({agent.agent_id, one.path})) {
+      const bool has_app = std::ranges::any_of(apps, [&](const StatefulApp& app) {
+        return (only.empty() || only == app.name) && was_volume_of(one, app);
+      });
+      if (!listed_.contains({agent.agent_id, one.path}) && (only.empty() || has_app)) {
+        // A named volume may as well be that of a deleted app, so its name proves nothing.
+        const bool is_named = one.path.starts_with("volumes/");
+        const bool is_set_aside = (has_app && !is_named) ||
+                                  one.path.find(containerizer::set_aside_mark) != std::string::npos;
         rows_.push(volume_row(one.path.substr(one.path.rfind('/') + 1),
-                              one.path.starts_with("volumes/") ? "named" : "persistent", "", agent,
-                              "no app", &one));
+                              is_named ? "named" : "persistent", "", agent,
+                              is_set_aside ? "set aside" : "no app", &one));
       }
     }
   }
@@ -130,8 +150,9 @@ Status list_volumes(VolumeClient& client, const VolumeFlags& flags, const std::s
   return {};
 }
 
-// One that no app has, such as that of a deleted app.
-Status remove_by_name(VolumeClient& client, const VolumeFlags& flags, const std::string& name) {
+// One that no app has, such as that of a deleted app, or one that was set aside.
+Status remove_by_name(Session& session, const Target& target, VolumeClient& client,
+                      const VolumeFlags& flags, const std::string& name) {
   SYNOD_TRY_ASSIGN(const json::Value agent, client.named_agent(flags.agent));
   SYNOD_TRY_ASSIGN(const json::Value rows, VolumeList(client).rows(""));
   for (const json::Value& row : rows.items()) {
@@ -150,8 +171,11 @@ Status remove_by_name(VolumeClient& client, const VolumeFlags& flags, const std:
               "this deletes the data in {} on {}. Nothing was changed; pass --yes to proceed", name,
               flags.agent)};
     }
-    SYNOD_TRY(
-        client.remove(std::string(agent["id"].as_string()), std::string(row["path"].as_string())));
+    const std::string agent_id(agent["id"].as_string());
+    const std::string path(row["path"].as_string());
+    SYNOD_TRY_ASSIGN(const auto reserved, VolumeReservations::read(session, target, agent_id));
+    SYNOD_TRY(reserved.name_for(path).empty() ? client.remove(agent_id, path)
+                                              : reserved.destroy(session, target, path));
     std::printf(" removed the volume %s on %s\n", name.c_str(), flags.agent.c_str());
     return {};
   }
@@ -187,7 +211,7 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
     return list_volumes(client, flags, words.size() > 1 ? plain_name(words[1]) : "");
   }
   if (verb == "rm" && !flags.agent.empty()) {
-    return remove_by_name(client, flags, words[1]);
+    return remove_by_name(session, target, client, flags, words[1]);
   }
   SYNOD_TRY_ASSIGN(const auto chosen, app_and_instance(client, words[1]));
   if (chosen.first.is_pod && verb != "rm" && chosen.first.volumes.empty()) {

@@ -4,6 +4,7 @@
 
 #include "cli/client/services_client.h"
 #include "cli/cluster/drain.h"
+#include "cli/data/volume_reservations.h"
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/parameters.h"
 #include "orchestration/containerizer/volume_seeds.h"
@@ -24,7 +25,8 @@ StatefulApp stateful_app_from(const json::Value& row) {
                   {},
                   {}};
   for (const json::Value& one : row["persistent"].items()) {
-    app.volumes.push_back({false, std::string(one["path"].as_string()), one["size"].as_int()});
+    app.volumes.push_back({false, std::string(one["path"].as_string()), one["size"].as_int(),
+                           one["is_on_main_disk"].as_bool(true)});
   }
   containerizer::Container container;
   for (const json::Value& parameter : row["parameters"].items()) {
@@ -46,6 +48,7 @@ StatefulApp stateful_app_from(const json::Value& row) {
     if (home.agent_id.empty()) {
       home.agent_id = one["agent_id"].as_string();
       home.agent_name = one["agent"].as_string();
+      home.reservation = one["reservation"].as_string();
     }
   }
   return app;
@@ -60,8 +63,26 @@ std::string volume_path(const StatefulApp& app, std::int64_t instance, const App
                    services::core::as_word(app.name) + "." + std::to_string(instance), volume.name);
 }
 
-bool is_volume_at(const StoredVolume& stored, const std::string& path) {
-  return stored.path == path || containerizer::matches_seed(stored.path, path);
+bool is_volume_at(const StoredVolume& stored, const std::string& path,
+                  const std::string& reservation) {
+  return (stored.path == path || containerizer::matches_seed(stored.path, path)) &&
+         (stored.reservation.empty() || reservation.empty() || stored.reservation == reservation);
+}
+
+bool was_volume_of(const StoredVolume& stored, const StatefulApp& app) {
+  const std::string path = stored.path.substr(0, stored.path.rfind(containerizer::set_aside_mark));
+  return std::ranges::any_of(app.homes, [&](const auto& home) {
+    return std::ranges::any_of(app.volumes, [&](const AppVolume& volume) {
+      const std::string own = volume_path(app, home.first, volume);
+      return path == own || containerizer::matches_seed(path, own);
+    });
+  });
+}
+
+bool VolumeClient::is_cut_off(const std::string& id) const {
+  return reachable_agent(id).is_null() && std::ranges::any_of(agents(), [&](const auto& one) {
+           return one["id"].as_string() == id;
+         });
 }
 
 json::Value VolumeClient::reachable_agent(const std::string& id) const {
@@ -124,6 +145,7 @@ Result<StatefulApp> VolumeClient::app(const std::string& name) {
     SYNOD_TRY_ASSIGN(const json::Value whole,
                      ask_scheduler("GET", "/v2/apps/" + http::percent_encode(name), {}));
     app.constraints = whole["app"]["constraints"];
+    app.version = whole["app"]["version"].as_string();
   }
   return app;
 }
@@ -134,12 +156,13 @@ Status VolumeClient::scale(const std::string& app, std::int64_t instances) {
   return {};
 }
 
-Status VolumeClient::place(const std::string& app, std::int64_t instance,
-                           const InstanceHome& home) {
-  SYNOD_TRY(ask_scheduler(
-      "PUT", "/synod/v1/volumes/" + app,
-      json::Value::object(
-          {{"instance", instance}, {"agent_id", home.agent_id}, {"agent", home.agent_name}})));
+Status VolumeClient::place(const std::string& app, std::int64_t instance, const InstanceHome& home,
+                           bool deletes_old) {
+  SYNOD_TRY(ask_scheduler("PUT", "/synod/v1/volumes/" + app,
+                          json::Value::object({{"instance", instance},
+                                               {"agent_id", home.agent_id},
+                                               {"agent", home.agent_name},
+                                               {"delete_old", deletes_old}})));
   return {};
 }
 
@@ -168,19 +191,23 @@ Result<std::vector<StoredVolume>> VolumeClient::stored_on(const std::string& age
   if (!stored_.contains(agent_id)) {
     SYNOD_TRY_ASSIGN(const Bytes answer, ask_agent(agent_id, "GET", ""));
     SYNOD_TRY_ASSIGN(const json::Value listed, json::parse(answer));
+    SYNOD_TRY_ASSIGN(const auto reserved, VolumeReservations::read(session_, target_, agent_id));
     std::vector<StoredVolume>& all = stored_[agent_id];
     for (const json::Value& one : listed["volumes"].items()) {
-      all.push_back({std::string(one["volume"].as_string()), one["size_bytes"].as_int(),
-                     std::string(one["namespace"].as_string())});
+      const std::string path(one["volume"].as_string());
+      all.push_back({path, one["size_bytes"].as_int(), std::string(one["namespace"].as_string()),
+                     std::string(one["owner"].as_string()), reserved.name_for(path)});
     }
   }
   return stored_[agent_id];
 }
 
 Result<std::optional<StoredVolume>> VolumeClient::find(const std::string& agent_id,
-                                                       const std::string& path) {
+                                                       const std::string& path,
+                                                       const std::string& reservation) {
   SYNOD_TRY_ASSIGN(std::vector<StoredVolume> all, stored_on(agent_id));
-  std::erase_if(all, [&](const StoredVolume& one) { return !is_volume_at(one, path); });
+  std::erase_if(all,
+                [&](const StoredVolume& one) { return !is_volume_at(one, path, reservation); });
   if (all.size() > 1) {
     return Error{ErrorCode::busy,
                  "both " + all[0].path + " and " + all[1].path +
@@ -189,20 +216,22 @@ Result<std::optional<StoredVolume>> VolumeClient::find(const std::string& agent_
   return all.empty() ? std::nullopt : std::optional(all.front());
 }
 
-Result<std::string> VolumeClient::begin_transfer(const std::string& agent_id,
-                                                 const std::string& path, const char* mode) {
-  SYNOD_TRY_ASSIGN(const Bytes answer,
-                   ask_agent(agent_id, "POST",
-                             "/transfers?volume=" + http::percent_encode(path) + "&mode=" + mode));
-  std::string id(json::parse(answer).value_or({})["id"].as_string());
-  open_transfers_[id] = agent_id;
-  return id;
+Result<json::Value> VolumeClient::begin_transfer(const std::string& agent_id,
+                                                 const std::string& path,
+                                                 const std::string& query) {
+  SYNOD_TRY_ASSIGN(
+      const Bytes answer,
+      ask_agent(agent_id, "POST", "/transfers?volume=" + http::percent_encode(path) + "&" + query));
+  SYNOD_TRY_ASSIGN(json::Value transfer, json::parse(answer));
+  open_transfers_[std::string(transfer["id"].as_string())] = agent_id;
+  return transfer;
 }
 
 Result<PieceSource> VolumeClient::download(const std::string& agent_id, const std::string& path,
                                            bool is_live) {
-  SYNOD_TRY_ASSIGN(const std::string id,
-                   begin_transfer(agent_id, path, is_live ? "live" : "download"));
+  SYNOD_TRY_ASSIGN(const json::Value transfer,
+                   begin_transfer(agent_id, path, is_live ? "mode=live" : "mode=download"));
+  const std::string id(transfer["id"].as_string());
   return PieceSource([this, agent_id, id] {
     Result<Bytes> piece = ask_agent(agent_id, "POST", "/transfers/" + id);
     if (piece.ok() && piece->empty()) {
@@ -212,21 +241,31 @@ Result<PieceSource> VolumeClient::download(const std::string& agent_id, const st
   });
 }
 
-Result<Upload> VolumeClient::upload(const std::string& agent_id, const StoredVolume& as,
-                                    const PieceSource& source) {
-  SYNOD_TRY_ASSIGN(const std::string id, begin_transfer(agent_id, as.path, "upload"));
+Result<Upload> VolumeClient::upload(const std::string& agent_id, const std::string& path,
+                                    const VolumeOwner& owner, const PieceSource& source) {
+  SYNOD_TRY_ASSIGN(const json::Value transfer,
+                   begin_transfer(agent_id, path,
+                                  "mode=upload&owner=" + http::percent_encode(owner.user) +
+                                      (owner.keeps_other_users ? "&keep_other_users=true" : "")));
+  if (owner.is_required && transfer["owner"].as_string() != owner.user) {
+    return Error{ErrorCode::unsupported,
+                 "the agent runs an earlier release, which cannot give the data to the user of "
+                 "another namespace. Nothing was changed; upgrade it first"};
+  }
+  const std::string id(transfer["id"].as_string());
   for (bool more = true; more;) {
     SYNOD_TRY_ASSIGN(Bytes piece, source());
     more = !piece.empty();
     SYNOD_TRY(ask_agent(agent_id, "POST", "/transfers/" + id, std::move(piece)));
   }
-  return Upload{agent_id, id, as.owner_namespace};
+  return Upload{agent_id, id, owner.name_space};
 }
 
 Status VolumeClient::commit(const Upload& upload) {
-  SYNOD_TRY(ask_agent(
-      upload.agent_id, "PUT",
-      "/transfers/" + upload.id + "?namespace=" + http::percent_encode(upload.owner_namespace)));
+  SYNOD_TRY(ask_agent(upload.agent_id, "PUT",
+                      "/transfers/" + upload.id +
+                          "?namespace=" + http::percent_encode(upload.owner_namespace) +
+                          (upload.sets_aside ? "&set_aside=true" : "")));
   open_transfers_.erase(upload.id);
   return {};
 }

@@ -20,6 +20,7 @@ struct AppVolume {
   bool is_named = false;
   std::string name;  // of a persistent volume: its containerPath
   std::int64_t size_mib = 0;
+  bool is_on_main_disk = true;
 
   const char* kind() const { return is_named ? "named" : "persistent"; }
 };
@@ -28,6 +29,7 @@ struct InstanceHome {
   std::string agent_id;  // empty: it has no volumes yet
   std::string agent_name;
   bool has_task = false;
+  std::string reservation = {};  // of its persistent volumes; empty from a scheduler before 0.6.0
 };
 
 struct StatefulApp {
@@ -39,24 +41,40 @@ struct StatefulApp {
   std::vector<AppVolume> volumes;
   std::map<std::int64_t, InstanceHome> homes;  // by the number of the instance
   json::Value constraints = {};                // as in /v2/apps; only from VolumeClient::app
+  std::string version = {};                    // likewise; it changes when the app is scaled
 };
 
 struct StoredVolume {
   std::string path;  // below the agent's work directory
   std::int64_t size_bytes = 0;
-  std::string owner_namespace;  // of a named volume, with access control on
+  std::string owner_namespace;   // of a named volume, with access control on
+  std::string owner = {};        // "UID:GID" of its directory; empty from an agent before 0.6.0
+  std::string reservation = {};  // of a persistent volume of the app scheduler
+};
+
+// Who gets the data of an upload.
+struct VolumeOwner {
+  std::string name_space;          // of a named volume
+  std::string user = {};           // a name, a number or "UID:GID"; empty: as in the archive
+  bool keeps_other_users = false;  // only the files of the archive's own user change their owner
+  bool is_required = false;        // an agent that cannot change owners must not get the data
 };
 
 struct Upload {
   std::string agent_id;
   std::string id;
   std::string owner_namespace;
+  bool sets_aside = false;  // the volume that it replaces
 };
 
 // Where the volume lies on an agent; of a persistent one, where its seed would.
 std::string volume_path(const StatefulApp& app, std::int64_t instance, const AppVolume& volume);
-// Whether `stored` is the volume at that path, or has grown from that seed.
-bool is_volume_at(const StoredVolume& stored, const std::string& path);
+// Whether `stored` is the volume at that path, or has grown from that seed. A persistent one
+// must also have that reservation, if one is given.
+bool is_volume_at(const StoredVolume& stored, const std::string& path,
+                  const std::string& reservation = "");
+// Whether it was once a volume of the app, judged by its name. Precondition: no instance has it.
+bool was_volume_of(const StoredVolume& stored, const StatefulApp& app);
 
 class VolumeClient {
  public:
@@ -66,22 +84,27 @@ class VolumeClient {
   const json::Value::Array& agents() const { return view_.json["agents"].items(); }
   // Null unless the masters reach it.
   json::Value reachable_agent(const std::string& id) const;
+  // The masters have lost contact with it, and nobody has declared it gone: its tasks may run.
+  bool is_cut_off(const std::string& id) const;
   // By name, id, host or address.
   Result<json::Value> named_agent(const std::string& name) const;
 
   Result<std::vector<StatefulApp>> apps();
   Result<StatefulApp> app(const std::string& name);
   Status scale(const std::string& app, std::int64_t instances);
-  // An empty `home` gives the volumes up.
-  Status place(const std::string& app, std::int64_t instance, const InstanceHome& home);
+  // An empty `home` gives the volumes up. Another agent sets the persistent volumes on the
+  // former one aside, unless `deletes_old`.
+  Status place(const std::string& app, std::int64_t instance, const InstanceHome& home,
+               bool deletes_old = false);
 
   // Asks each agent once.
   Result<std::vector<StoredVolume>> stored_on(const std::string& agent_id);
-  Result<std::optional<StoredVolume>> find(const std::string& agent_id, const std::string& path);
+  Result<std::optional<StoredVolume>> find(const std::string& agent_id, const std::string& path,
+                                           const std::string& reservation = "");
   Result<PieceSource> download(const std::string& agent_id, const std::string& path, bool is_live);
   // Changes nothing until it is committed.
-  Result<Upload> upload(const std::string& agent_id, const StoredVolume& as,
-                        const PieceSource& source);
+  Result<Upload> upload(const std::string& agent_id, const std::string& path,
+                        const VolumeOwner& owner, const PieceSource& source);
   Status commit(const Upload& upload);
   Status remove(const std::string& agent_id, const std::string& path);
   // Ends the transfers that were neither finished nor committed.
@@ -90,8 +113,8 @@ class VolumeClient {
  private:
   Result<Bytes> ask_agent(const std::string& agent_id, const char* method, const std::string& rest,
                           Bytes body = {});
-  Result<std::string> begin_transfer(const std::string& agent_id, const std::string& path,
-                                     const char* mode);
+  Result<json::Value> begin_transfer(const std::string& agent_id, const std::string& path,
+                                     const std::string& query);
   Result<json::Value> ask_scheduler(const char* method, const std::string& target,
                                     const json::Value& body);
 

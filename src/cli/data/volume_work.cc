@@ -8,6 +8,7 @@
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
 #include "cli/config/typed.h"
+#include "cli/data/volume_owner.h"
 #include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/patterns.h"
 #include "platform/base/text/utc.h"
@@ -133,8 +134,9 @@ Result<StoredVolume> VolumeWork::stored(std::int64_t instance, const AppVolume& 
                  fmt::format("the volumes of {} are on {}, which is not available",
                              name_of(instance), home.agent_name)};
   }
-  SYNOD_TRY_ASSIGN(const auto found,
-                   client_.find(home.agent_id, volume_path(app_, instance, volume)));
+  SYNOD_TRY_ASSIGN(
+      const auto found,
+      client_.find(home.agent_id, volume_path(app_, instance, volume), home.reservation));
   if (!found) {
     return Error{ErrorCode::not_found,
                  fmt::format("{} does not have the volume {} of {}", home.agent_name, volume.name,
@@ -241,7 +243,7 @@ Result<std::string> VolumeWork::destination(const Change& change, const AppVolum
   }
   std::string result = path;
   for (const InstanceHome& home : affected) {
-    SYNOD_TRY_ASSIGN(const auto there, client_.find(home.agent_id, path));
+    SYNOD_TRY_ASSIGN(const auto there, client_.find(home.agent_id, path, own.reservation));
     if (there && !flags_.yes) {
       return needs_consent(fmt::format("this replaces the data in the volume {} on {}", volume.name,
                                        home.agent_name));
@@ -249,6 +251,20 @@ Result<std::string> VolumeWork::destination(const Change& change, const AppVolum
     result = there && home.agent_id == change.home.agent_id ? there->path : result;
   }
   return result;
+}
+
+// The data on an agent that is only cut off is newer than any backup.
+Status VolumeWork::check_consent_to_leave(std::int64_t instance) const {
+  const InstanceHome own = home_of(instance);
+  if (flags_.yes || !client_.is_cut_off(own.agent_id)) {
+    return {};
+  }
+  return needs_consent(fmt::format(
+      "{0} is unreachable, so {1} may still be running there and accepting writes. This starts a "
+      "second {1} from the backup. If {0} returns, the old one is stopped and its data is {2}",
+      own.agent_name, name_of(instance),
+      own.reservation.empty() ? "deleted, because the app scheduler runs an earlier release"
+                              : "set aside"));
 }
 
 // A named volume belongs to all instances that mount it on its agent.
@@ -302,6 +318,7 @@ Status VolumeWork::stop_for(const std::vector<std::int64_t>& instances) {
           SYNOD_TRY(client_.place(app_.name, instance, home));
         }
       }
+      stopped_version_ = now.version;
       return {};
     }
     waiting.tell(app_.name, "stopping", "its tasks may use their whole grace period");
@@ -309,13 +326,27 @@ Status VolumeWork::stop_for(const std::vector<std::int64_t>& instances) {
   return Error{ErrorCode::timed_out, app_.name + " has not stopped: " + waiting.how_it_ended()};
 }
 
+// A copy lacks what the app has written since it began.
+Status VolumeWork::check_stayed_stopped() {
+  SYNOD_TRY_ASSIGN(const StatefulApp now, client_.app(app_.name));
+  if (now.instances != 0 || now.version != stopped_version_ ||
+      std::ranges::any_of(now.homes, [](const auto& one) { return one.second.has_task; })) {
+    return Error{ErrorCode::busy, app_.name +
+                                      " was started or changed during the copy, so the copy "
+                                      "was discarded. Repeat the command"};
+  }
+  return {};
+}
+
 Status VolumeWork::apply(const std::vector<Change>& changes) {
   for (const Change& change : changes) {
-    for (const Upload& upload : change.uploads) {
+    for (Upload upload : change.uploads) {
+      // What lies there under this name on another agent is not the instance's data.
+      upload.sets_aside = upload.agent_id != home_of(change.instance).agent_id;
       is_half_changed_ = true;  // also if only the answer is lost
       SYNOD_TRY(client_.commit(upload));
     }
-    SYNOD_TRY(client_.place(app_.name, change.instance, change.home));
+    SYNOD_TRY(client_.place(app_.name, change.instance, change.home, change.is_move));
   }
   is_half_changed_ = false;
   has_changed_ = true;
@@ -361,6 +392,7 @@ Status VolumeWork::back_up(const std::string& path) {
     }
     all.push(json::Value::object({{"instance", instance}, {"volumes", std::move(volumes)}}));
   }
+  SYNOD_TRY(flags_.live ? Status() : check_stayed_stopped());
   Bytes manifest = json::to_pretty_string(json::Value::object({{"format", 1},
                                                                {"app", "/" + app_.name},
                                                                {"at", text::utc_seconds(now)},
@@ -378,9 +410,16 @@ Status VolumeWork::back_up(const std::string& path) {
   return {};
 }
 
-Status VolumeWork::upload_instance(ports::File& file, const json::Value& saved, Change* change) {
+Status VolumeWork::upload_instance(ports::File& file, const std::string& saved_app,
+                                   const json::Value& saved, Change* change) {
   SYNOD_TRY_ASSIGN(const auto members, list_members(file));
+  SYNOD_TRY_ASSIGN(const json::Value access_control,
+                   ask_master(session_, target_, "/synod/v1/rights"));
+  const InstanceHome own = home_of(change->instance);
   for (const AppVolume& volume : app_.volumes) {
+    if (!volume.is_on_main_disk) {
+      return Error{ErrorCode::unsupported, "a volume on a PATH or MOUNT disk cannot be restored"};
+    }
     const json::Value* one = saved_volume(saved, app_, volume);
     const auto member =
         one == nullptr ? members.end() : members.find(std::string((*one)["file"].as_string()));
@@ -390,10 +429,16 @@ Status VolumeWork::upload_instance(ports::File& file, const json::Value& saved, 
     }
     SYNOD_TRY_ASSIGN(const std::string path, destination(*change, volume, true));
     const auto checksum = static_cast<std::uint32_t>((*one)["crc32c"].as_unsigned());
-    SYNOD_TRY_ASSIGN(Upload upload,
-                     client_.upload(change->home.agent_id,
-                                    {path, 0, std::string((*one)["namespace"].as_string())},
-                                    read_member(file, member->second, checksum)));
+    std::optional<StoredVolume> current;
+    if (!client_.reachable_agent(own.agent_id).is_null()) {
+      SYNOD_TRY_ASSIGN(
+          current,
+          client_.find(own.agent_id, volume_path(app_, change->instance, volume), own.reservation));
+    }
+    SYNOD_TRY_ASSIGN(const VolumeOwner owner,
+                     owner_of_restored(access_control, "/" + app_.name, saved_app, current));
+    SYNOD_TRY_ASSIGN(Upload upload, client_.upload(change->home.agent_id, path, owner,
+                                                   read_member(file, member->second, checksum)));
     change->uploads.push_back(std::move(upload));
   }
   return {};
@@ -412,10 +457,12 @@ Status VolumeWork::restore(const std::string& path) {
     const std::int64_t instance =
         instance_ && saved.size() == 1 ? *instance_ : one["instance"].as_int();
     if (instance_.value_or(instance) == instance) {
+      SYNOD_TRY(check_consent_to_leave(instance));
       SYNOD_TRY_ASSIGN(const InstanceHome home, choose_home(instance, changes));
       changes.push_back({instance, home});
       instances.push_back(instance);
-      SYNOD_TRY(upload_instance(*file, one, &changes.back()));
+      SYNOD_TRY(upload_instance(*file, std::string((*manifest)["app"].as_string()), one,
+                                &changes.back()));
     }
   }
   if (changes.empty()) {
@@ -429,6 +476,14 @@ Status VolumeWork::restore(const std::string& path) {
                            (*manifest)["consistent"].as_bool()
                                ? ""
                                : ", from a copy that was made while the app ran"));
+    const InstanceHome old = home_of(change.instance);
+    if (old.agent_id != change.home.agent_id && !old.reservation.empty() &&
+        (client_.is_cut_off(old.agent_id) || !client_.reachable_agent(old.agent_id).is_null())) {
+      print_step(
+          fmt::format("its former data on {0} is set aside, and listed while {0} is "
+                      "reachable: synod volume ls {1}",
+                      old.agent_name, app_.name));
+    }
   }
   return {};
 }
@@ -446,7 +501,7 @@ Status VolumeWork::move(const std::string& agent) {
   SYNOD_TRY(check_unshared(instances));
   std::vector<Change> changes;
   for (const std::int64_t instance : instances) {
-    changes.push_back({instance, home_on(to)});
+    changes.push_back({instance, home_on(to), {}, true});
     for (const AppVolume& volume : app_.volumes) {
       if (volume.is_named && home_of(instance).agent_id != home_of(instances.front()).agent_id) {
         return Error{ErrorCode::busy, "one agent can have only one volume named " + volume.name};
@@ -462,10 +517,12 @@ Status VolumeWork::move(const std::string& agent) {
       SYNOD_TRY_ASSIGN(const PieceSource source,
                        client_.download(home_of(change.instance).agent_id, there.path, false));
       SYNOD_TRY_ASSIGN(there.path, destination(change, volume, false));
-      SYNOD_TRY_ASSIGN(Upload upload, client_.upload(change.home.agent_id, there, source));
+      SYNOD_TRY_ASSIGN(Upload upload, client_.upload(change.home.agent_id, there.path,
+                                                     {there.owner_namespace}, source));
       change.uploads.push_back(std::move(upload));
     }
   }
+  SYNOD_TRY(check_stayed_stopped());
   SYNOD_TRY(apply(changes));
   for (const std::int64_t instance : instances) {
     print_step(fmt::format("moved the volumes of {} from {} to {}", name_of(instance),

@@ -47,6 +47,7 @@ class VolumeWork {
     std::int64_t instance = 0;
     InstanceHome home;
     std::vector<Upload> uploads = {};
+    bool is_move = false;  // the uploads are a copy of its old volumes, which are deleted
   };
 
   std::string name_of(std::int64_t instance) const;
@@ -58,7 +59,10 @@ class VolumeWork {
   Result<std::string> destination(const Change& change, const AppVolume& volume, bool replaces_own);
   Status check_name_is_free(const InstanceHome& agent, const AppVolume& volume);
   Status check_unshared(const std::vector<std::int64_t>& instances);
-  Status upload_instance(ports::File& file, const json::Value& saved, Change* change);
+  Status check_consent_to_leave(std::int64_t instance) const;
+  Status check_stayed_stopped();
+  Status upload_instance(ports::File& file, const std::string& saved_app, const json::Value& saved,
+                         Change* change);
   Status stop_for(const std::vector<std::int64_t>& instances);
   Status apply(const std::vector<Change>& changes);
   Status remove_left_behind(std::int64_t instance);
@@ -70,6 +74,7 @@ class VolumeWork {
   const VolumeFlags& flags_;
   const StatefulApp app_;  // as it was before
   const std::optional<std::int64_t> instance_;
+  std::string stopped_version_;
   bool has_stopped_ = false;
   bool has_changed_ = false;
   bool is_half_changed_ = false;

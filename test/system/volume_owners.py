@@ -1,0 +1,74 @@
+#!/usr/bin/python3
+"""Restored data belongs to the namespace and the Unix user of the app that gets it. Needs root.
+
+    volume_owners.py --synod PROGRAM
+"""
+import argparse
+import json
+import os
+import sys
+
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from cluster import Cluster, wait_for, why_no_images  # noqa: E402
+from image_registry import Image, shell_files  # noqa: E402
+from joining import expect  # noqa: E402
+
+PERSISTENT = {'type': 'MESOS', 'volumes': [{'containerPath': 'data', 'mode': 'RW', 'persistent': {'size': 16}}]}
+
+
+def apply(cluster, name, container, **more):
+    path = os.path.join(cluster.directory, 'app.json')
+    with open(path, 'w') as file:
+        json.dump({'id': name, 'cmd': 'exec sleep 600', 'cpus': 0.05, 'mem': 32, 'container': container,
+                   'taskKillGracePeriodSeconds': 0, **more}, file)
+    cluster.run('apply', path)
+
+
+def is_usable_after_a_restore(cluster, source, target, data):
+    backup = os.path.join(cluster.directory, 'backup.tar')
+    cluster.run('exec', source, '--', 'sh', '-c', f'umask 077; echo saved >{data}/f')
+    cluster.run('volume', 'backup', source, backup, '--live')
+    cluster.run('volume', 'restore', target, backup, '--yes', '--timeout', '30s')
+    script = f'echo more >>{data}/f && echo new >{data}/g && read line <{data}/f && echo $line'
+    expect(target, cluster.run('exec', target, '--', 'sh', '-c', script).stdout, 'saved')
+    return backup
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    options = parser.parse_args()
+    if os.geteuid() != 0:
+        print('skipped: only root runs tasks as other users')
+        return 77
+    with Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
+        os.chmod(cluster.directory, 0o755)
+        image = '' if why_no_images(cluster.addresses('agent')) else os.path.join(cluster.directory, 'layout')
+        apply(cluster, '/one', PERSISTENT, user='daemon')
+        apply(cluster, '/other', PERSISTENT, user='nobody')
+        is_usable_after_a_restore(cluster, 'one', 'other', 'data')
+        cluster.run('delete', '--wipe', 'one', 'other')
+
+        os.environ['HOME'] = cluster.directory
+        said = cluster.run('acl', 'on', '--admin', 'olga').stdout
+        os.environ['SYNOD_TOKEN'] = expect('the token', said, r'synod_[\w-]{20,}')[0]
+        wait_for('access control', lambda: cluster.run('ps', check=False).returncode == 0)
+        for team in 'shop', 'pay':
+            apply(cluster, f'/{team}/db', PERSISTENT)
+        backup = is_usable_after_a_restore(cluster, 'shop/db', 'pay/db', 'data')
+        apply(cluster, '/new/db', PERSISTENT, instances=0)
+        cluster.run('acl', 'limit', '/new', 'root=yes')
+        expect('an unknown user', cluster.run('volume', 'restore', 'new/db', backup, check=False).stderr,
+               'Nothing was changed; start the app once')
+        if image:
+            Image({'Cmd': ['/bin/sh']}, [shell_files('sleep')]).write_layout(image)
+            for team in 'shop', 'pay':
+                cluster.run('acl', 'limit', '/' + team, f'host_paths={image}:ro')
+                volume = {'key': 'volume', 'value': f'{team}-files:/data'}
+                apply(cluster, f'/{team}/files', {'docker': {'image': image, 'parameters': [volume]}})
+            is_usable_after_a_restore(cluster, 'shop/files', 'pay/files', '/data')
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
