@@ -220,6 +220,11 @@ set_tests_properties(system_cluster_backup PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_volume_commands 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_commands.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_volume_commands PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_volume_safety 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_safety.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_volume_owners 180 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_owners.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_volume_owners PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_team_tokens 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/team_tokens.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_cluster_backup_joined 300 ${system}
