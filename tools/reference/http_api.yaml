@@ -363,8 +363,8 @@ groups:
       PUT /synod/v1/volumes/{id}:
         at: {scheduler: change}
         does: Assign the volumes of a stopped instance to an agent, or give them up
-        note: Naming an agent needs `own` on `/`.
-        body: {instance!: integer, agent_id: string, agent: string}
+        note: Naming an agent needs `own` on `/`. Persistent volumes on the former agent are set aside, unless `delete_old` is true.
+        body: {instance!: integer, agent_id: string, agent: string, delete_old: boolean}
       DELETE /synod/v1/volumes:
         {at: {agent: read /}, does: Delete a volume, note: This and the transfers need `own` on `/`., body: json}
       POST /synod/v1/volumes/transfers: {at: {agent: read /}, does: Begin a volume's download or upload, body: json}
