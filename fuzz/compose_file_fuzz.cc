@@ -1,7 +1,7 @@
 // Compose files from anywhere: compose.yaml, .env and other.yaml, separated by form feeds.
 #include "fuzz/fuzz.h"
 #include "orchestration/compose/build.h"
-#include "orchestration/compose/memory_files_for_tests.h"
+#include "orchestration/compose/project_for_tests.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/compose/translate.h"
 #include "platform/base/text/strings.h"
