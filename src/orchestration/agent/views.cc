@@ -9,6 +9,7 @@
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/mesos/v1.h"
+#include "orchestration/mesos/volume_labels.h"
 #include "orchestration/translate/amounts.h"
 #include "platform/http/members.h"
 #include "platform/http/own_address.h"
@@ -29,6 +30,9 @@ bool mounts_volume(const core::Task& task, const std::string& name) {
   v1::TaskInfo info;
   if (core::is_terminal(task.state) || !info.ParsePartialFromString(task.spec.info)) {
     return false;
+  }
+  if (mesos::volume_labels_of(info).is_anonymous(name)) {
+    return true;
   }
   const auto container = containerizer::container_from(
       info.has_container() ? info.container() : info.executor().container(), "docker.io");

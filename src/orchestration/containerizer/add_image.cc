@@ -53,8 +53,12 @@ std::map<std::string, std::string> told_to_executor(const Options& options, cons
 }
 
 // As docker does for a path that is not there; below the sandbox they are the task's own. What
-// a namespace claims, or what is confined, is made by the container's preparation.
-void make_sources(const Container& container, const std::string& bundle, Plan& plan) {
+// a namespace or a project claims, or what is confined, is made by the container's preparation.
+void make_sources(const Container& container, const std::string& bundle, bool has_owner,
+                  Plan& plan) {
+  for (const char* name : {"upper", "work", "rootfs"}) {
+    plan.directories.push_back(bundle + "/" + name);
+  }
   for (std::size_t i = 0; i < container.mounts.size(); ++i) {
     const Mount& mount = container.mounts[i];
     if (mount.file || mount.is_anonymous) {
@@ -67,7 +71,7 @@ void make_sources(const Container& container, const std::string& bundle, Plan& p
     } else if (mount.source.front() != '/') {
       plan.directories.push_back(plan.sandbox + "/" + mount.source);
     } else if (mount.is_named
-                   ? container.volumes_namespace.empty()
+                   ? container.volumes_namespace.empty() && !has_owner
                    : container.is_docker && mount.confined_to.empty() && !mount.is_persistent) {
       plan.wanted_directories.push_back(mount.source);
     }
@@ -249,9 +253,9 @@ void add_network(const Options& options, const Request& request, const std::stri
 
 // What the task asks for beyond Mesos' fields, and what its image declares.
 Status add_setup(const Options& options, const Request& request, const ImageFiles& image,
-                 const std::string& directory, Plan& plan) {
+                 const mesos::VolumeLabels& volumes, const std::string& directory, Plan& plan) {
   const json::Value whole = json::parse(image.config).value_or(json::Value());
-  SYNOD_TRY(add_anonymous_volumes(options, whole["config"], directory, plan));
+  SYNOD_TRY(add_anonymous_volumes(options, whole["config"], volumes, directory, plan));
   if (plan.setup.image_check) {
     SYNOD_TRY_ASSIGN(const v1::HealthCheck check,
                      image_health_check(whole["config"], *plan.setup.image_check));
@@ -310,7 +314,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   SYNOD_TRY(choose_user(options, request, host, plan, around));
   const v1::CommandInfo& command =
       is_command ? request.tasks.front().command() : request.executor.command();
-  SYNOD_TRY(add_setup(options, request, image, directory, plan));
+  const mesos::VolumeLabels volumes =
+      is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
+  SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   SYNOD_TRY_ASSIGN(const Bundle bundle, make_bundle(container, command, image, around));
   SYNOD_TRY(own_container_files(image, bundle.user, container));
   container.owns_persistent = !around.user;
@@ -318,10 +324,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
     container.persistent_owner =
         std::to_string(bundle.user.uid) + ":" + std::to_string(bundle.user.gid);
   }
-  for (const char* name : {"upper", "work", "rootfs"}) {
-    plan.directories.push_back(directory + "/" + name);
-  }
-  make_sources(container, directory, plan);
+  make_sources(container, directory, !volumes.app.empty(), plan);
   std::string images = image.id;
   for (const std::string& id : plan.volume_images) {
     images += "\n" + id;
@@ -333,7 +336,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       {directory + "/resolv.conf", resolv_text(container, host.resolv_conf, options.resolver)});
   add_config(directory, bundle.config, plan);
   const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
-                               options.program};
+                               options.program, volumes};
   if (const std::string text = preparation(container, place); !text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }

@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/shell_word.h"
+#include "platform/access/limits.h"
 
 namespace synod::containerizer {
 
@@ -41,6 +42,37 @@ claim() {
     refuse "the volume $name belongs to the user $user, not to ${4%:*}"
   fi
   exec 8<&-
+}
+)sh";
+
+// $1 the work directory. rename_former: $2 a volume, $3 its name in 0.5.0, $4 our namespace.
+// record_owner: $2 a volume, $3 its owner, $4 that one's namespace, $5 set if it also gets a volume
+// that exists without an owner.
+constexpr char owner_script[] = R"sh(
+rename_former() {
+  [ -d "$1/volumes" ] || return 0
+  exec 8<"$1/volumes" && flock 8
+  spaces=$1/meta/volume_namespaces
+  if [ ! -e "$1/volumes/$2" ] && [ -d "$1/volumes/$3" ] && [ ! -s "$1/meta/volume_owners/$3" ] &&
+    [ "$(cat "$spaces/$3" 2>/dev/null)" = "$4" ]; then
+    printf '%s\n' "$4" >"$spaces/$2" && sync -- "$spaces/$2" "$spaces" &&
+      mv -T -- "$1/volumes/$3" "$1/volumes/$2" && sync -- "$1/volumes" && rm -f -- "$spaces/$3" ||
+      refuse "the volume $3 cannot be renamed to $2"
+  fi
+  exec 8<&-
+}
+record_owner() {
+  record=$1/meta/volume_owners/$2
+  if [ -e "$1/volumes/$2" ]; then
+    space=$(cat "$1/meta/volume_namespaces/$2" 2>/dev/null)
+    [ -n "$5" ] && [ ! -s "$record" ] && [ "${space:-$4}" = "$4" ] || return 0
+  fi
+  mkdir -p -- "${record%/*}" && printf '%s\n' "$3" >"$record" && sync -- "$record" "${record%/*}" ||
+    refuse "the owner of the volume $2 cannot be recorded"
+}
+make_volume() {
+  (umask 066 && mkdir -p -- "${1%/*}") && mkdir -p -m 755 -- "$1" && sync -- "${1%/*}" ||
+    refuse "the volume ${1##*/} cannot be made"
 }
 )sh";
 
@@ -115,6 +147,30 @@ until [ "$(stat -f -c %T init)" = nsfs ]; do
   sleep 0.01
 done
 )sh";
+
+// The owner is recorded before the volume exists, so none is ever without one.
+std::string owned_volumes(const Container& container, const PreparationPlace& place) {
+  std::string lines;
+  for (const Mount& mount : container.mounts) {
+    if (!mount.is_named || place.volumes.app.empty()) {
+      continue;
+    }
+    const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
+    const std::string which = quoted(place.work_dir) + " " + quoted(name) + " ";
+    const auto former = place.volumes.former_names.find(name);
+    if (former != place.volumes.former_names.end() && !container.volumes_namespace.empty()) {
+      lines += "rename_former " + which + quoted(former->second) + " " +
+               quoted(container.volumes_namespace) + "\n";
+    }
+    lines += "record_owner " + which + quoted(place.volumes.owner_of(name)) + " " +
+             quoted(access::top_of(place.volumes.app)) +
+             (place.volumes.is_own_name(name) ? " 1\n" : " ''\n");
+    if (container.volumes_namespace.empty()) {  // else `claim` makes it
+      lines += "make_volume " + quoted(mount.source) + "\n";
+    }
+  }
+  return lines.empty() ? "" : owner_script + lines;
+}
 
 std::string filled_volumes(const Container& container, const PreparationPlace& place) {
   std::string lines;
@@ -198,7 +254,8 @@ std::string preparation(const Container& container, const PreparationPlace& plac
     devices += "device " + quoted(container.devices[i].source) + " " +
                device_mark(place.container_id, i, "") + "\n";
   }
-  std::string text = filled_volumes(container, place) + persistent_volumes(container);
+  std::string text = owned_volumes(container, place) + filled_volumes(container, place) +
+                     persistent_volumes(container);
   text.insert(0, text.empty() ? "" : in_image_script);
   const std::string files = own_files(container);
   const std::string sources = confined_sources(container, place);

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "orchestration/containerizer/container.h"
+#include "orchestration/mesos/volume_labels.h"
 
 namespace synod::containerizer {
 
@@ -16,6 +17,7 @@ struct PreparationPlace {
   std::string work_dir;
   std::string sandbox;
   std::string program;  // this binary: `PROGRAM bind`
+  mesos::VolumeLabels volumes = {};
 };
 
 // Empty: nothing is to be done.

@@ -178,7 +178,8 @@ Status own_container_files(const ImageFiles& image, const User& user, Container&
 }
 
 Status add_anonymous_volumes(const Options& options, const json::Value& config,
-                             const std::string& bundle, Plan& plan) {
+                             const mesos::VolumeLabels& labels, const std::string& bundle,
+                             Plan& plan) {
   Container& container = *plan.container;
   std::set<std::string> declared;
   for (const auto& [path, ignored] : config["Volumes"].members()) {
@@ -191,15 +192,24 @@ Status add_anonymous_volumes(const Options& options, const json::Value& config,
                                            std::to_string(anonymous_volumes_max) +
                                            " anonymous volumes, those of its image included"};
   }
+  const bool are_kept = !labels.instance.empty();
   for (const std::string& path : declared) {
     if (!is_in_a_mount(container, path) && !is_of_the_agent(options, path)) {
       container.anonymous_volumes.emplace_back().target = path;
-      std::string& unmounted = plan.process.env["SYNOD_IMAGE_VOLUMES"];
-      unmounted += (unmounted.empty() ? "" : ", ") + path;
+      if (!are_kept) {
+        std::string& unmounted = plan.process.env["SYNOD_IMAGE_VOLUMES"];
+        unmounted += (unmounted.empty() ? "" : ", ") + path;
+      }
     }
   }
   std::vector<Mount> volumes = std::exchange(container.anonymous_volumes, {});
   for (std::size_t i = 0; i < volumes.size(); ++i) {
+    if (are_kept) {
+      const std::string path = "/" + path_below("/", volumes[i].target).value_or("");
+      volumes[i].source = volume_directory(options.work_dir, labels.anonymous_name(path));
+      volumes[i].is_named = true;
+      continue;
+    }
     volumes[i].source = bundle + private_directory + "/volume-" + std::to_string(i);
     volumes[i].is_anonymous = true;
     plan.directories.push_back(volumes[i].source);

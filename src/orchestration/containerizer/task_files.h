@@ -12,6 +12,7 @@
 #include <string>
 
 #include "orchestration/containerizer/plan.h"
+#include "orchestration/mesos/volume_labels.h"
 #include "platform/json/value.h"
 
 namespace synod::containerizer {
@@ -30,6 +31,7 @@ Status own_container_files(const ImageFiles& image, const User& user, Container&
 // Those that the task asks for, and those of the image's VOLUME. `config`: the member "config" of
 // the image's configuration.
 Status add_anonymous_volumes(const Options& options, const json::Value& config,
-                             const std::string& bundle, Plan& plan);
+                             const mesos::VolumeLabels& labels, const std::string& bundle,
+                             Plan& plan);
 
 }  // namespace synod::containerizer

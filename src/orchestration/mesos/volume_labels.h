@@ -1,0 +1,38 @@
+// Labels by which a task of a Compose service tells its agent whose volumes it mounts. An agent of
+// 0.5.0 ignores them.
+//
+// Source   docs/decisions/1710-volumes-of-compose-projects.md.
+// Threads  plain functions.
+#pragma once
+
+#include <map>
+#include <string>
+
+namespace mesos::v1 {
+class TaskInfo;
+}
+
+namespace synod::mesos {
+
+struct VolumeLabels {
+  std::string app;      // "/shop/db"; empty: the task is no service of a project
+  std::string project;  // its name
+  // "shop_db.1", whose anonymous volumes are kept; empty: they end with the container.
+  std::string instance;
+  std::map<std::string, std::string> former_names;  // of volumes in 0.5.0, by their present names
+
+  bool is_anonymous(const std::string& volume) const;
+  // The name under which the instance's anonymous volume at that path of the container is kept.
+  std::string anonymous_name(const std::string& path) const;
+  // The project's group, "/shop". Of an anonymous volume, also the service: "/shop:db".
+  std::string owner_of(const std::string& volume) const;
+  // Whether the name is one that the project would have chosen itself.
+  bool is_own_name(const std::string& volume) const;
+};
+
+// The rest of VolumeLabels comes from the app's own labels.
+void add_volume_labels(const std::string& app, const std::string& instance,
+                       ::mesos::v1::TaskInfo* task);
+VolumeLabels volume_labels_of(const ::mesos::v1::TaskInfo& task);
+
+}  // namespace synod::mesos
