@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "orchestration/agent/io/volume_owners.h"
 #include "orchestration/containerizer/volume_seeds.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
@@ -24,6 +25,7 @@ for volume in volumes/* persistent/*/*; do
   printf '%s\0%s\0%s\0%s\0' "$volume" "$(du -sxB1 -- "$volume" 2>/dev/null | cut -f1)" \
     "$(cat "meta/volume_namespaces/${volume#volumes/}" 2>/dev/null)" \
     "$(stat -L -c %u:%g -- "$volume" 2>/dev/null)"
+  printf '%s\0' "$(cat "meta/volume_owners/${volume#volumes/}" 2>/dev/null)"
 done
 )sh";
 
@@ -85,13 +87,14 @@ std::string upload_path(const std::string& volume, const std::string& id) {
 std::string volumes_document(const Bytes& output) {
   json::Value volumes = json::Value::array();
   const auto fields = text::split(output, '\0');
-  for (std::size_t i = 0; i + 3 < fields.size(); i += 4) {
+  for (std::size_t i = 0; i + 4 < fields.size(); i += 5) {
     std::int64_t size = 0;
     std::from_chars(fields[i + 1].data(), fields[i + 1].data() + fields[i + 1].size(), size);
     volumes.push(json::Value::object({{"volume", fields[i]},
                                       {"size_bytes", size},
                                       {"namespace", fields[i + 2]},
-                                      {"owner", fields[i + 3]}}));
+                                      {"user", fields[i + 3]},
+                                      {"owner", fields[i + 4]}}));
   }
   return json::to_string(json::Value::object({{"volumes", std::move(volumes)}}));
 }
@@ -193,7 +196,11 @@ void VolumeApi::remove(const http::Request& request, http::Responder responder) 
     responder.respond(
         http::text_response(409, "a persistent volume is deleted with its reservation"));
   } else if (!refuse_if_mounted(volume, responder)) {
-    run(remove_script, {volume}, std::move(responder));
+    if (const std::string group = query_value(request, "group"); !group.empty()) {
+      run(remove_owned_script, {volume, group}, std::move(responder), owned_removal_document);
+    } else {
+      run(remove_script, {volume}, std::move(responder));
+    }
   }
 }
 
