@@ -8,6 +8,7 @@
 #include "orchestration/mesos/lease.h"
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
+#include "orchestration/mesos/volume_labels.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_secrets.h"
@@ -233,6 +234,12 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   fill_discovery(app, launch, task->mutable_discovery());
   if (!app.labels.empty()) {
     add_labels(app.labels, task->mutable_labels());
+  }
+  if (app.labels.contains("compose.project")) {
+    // An instance that runs beside its successor cannot hand its volumes over.
+    const std::string instance =
+        core::as_word(app.name) + "." + std::to_string(core::place_of(launch.index));
+    mesos::add_volume_labels("/" + app.name, core::replaces_in_turn(app) ? instance : "", task);
   }
   if (!app.keeps_all_output && !app.labels.contains(translate::output_label)) {
     add_labels({{translate::output_label, translate::output_as_usual}}, task->mutable_labels());

@@ -373,9 +373,10 @@ class AppReader {
   // A database needs longer than the usual grace period to shut down cleanly.
   void read_kept_data() {
     const bool had_volumes = app_.keeps == core::Keeps::volumes;
-    app_.keeps = app_.volumes.empty()
-                     ? std::max(kept_by(app_.container), kept_by(app_.plain_container))
-                     : core::Keeps::volumes;
+    const bool keeps_anonymous = app_.stops_first && app_.labels.contains("compose.project");
+    app_.keeps = app_.volumes.empty() ? std::max(kept_by(app_.container, keeps_anonymous),
+                                                 kept_by(app_.plain_container))
+                                      : core::Keeps::volumes;
     if (app_.keeps == core::Keeps::volumes && !had_volumes &&
         json_.find("taskKillGracePeriodSeconds") == nullptr) {
       app_.kill_grace = std::max(app_.kill_grace, stateful_kill_grace);

@@ -260,7 +260,7 @@ Status check_for_agents(const std::string& text, bool bridged) {
   return Error{ErrorCode::invalid_argument, why};
 }
 
-core::Keeps kept_by(const std::string& text) {
+core::Keeps kept_by(const std::string& text, bool keeps_anonymous) {
   const auto read = json::parse(text);
   const Json json = read.ok() ? *read : Json();
   core::Keeps keeps = core::Keeps::nothing;
@@ -281,6 +281,11 @@ core::Keeps kept_by(const std::string& text) {
   for (const containerizer::Mount& mount : container.mounts) {
     if (!mount.read_only) {
       writes_to(mount.is_named ? core::Keeps::volumes : core::Keeps::folders);
+    }
+  }
+  for (const containerizer::Mount& mount : container.anonymous_volumes) {
+    if (keeps_anonymous && !mount.read_only) {
+      writes_to(core::Keeps::volumes);
     }
   }
   return keeps;

@@ -36,7 +36,7 @@ Status check_for_agents(const std::string& text, bool bridged);
 
 // What the container writes to on its agent. Precondition: `text` was given by container_from_json,
 // or is "".
-core::Keeps kept_by(const std::string& text);
+core::Keeps kept_by(const std::string& text, bool keeps_anonymous = false);
 
 // Precondition: `text` was given by container_from_json.
 // The parameter `hostname` may name {{ instance }} and {{ node.hostname }}.
