@@ -271,7 +271,11 @@ class Story:
         advice = said[said.rindex('acl limit'):].split()
         expect('the advice', advice, ['acl', 'limit', '/team', 'root=yes', f'host_paths={site}', 'ports=80'])
         olga.run(*advice)
+        for agent in 'a1', 'a2':  # as 0.5.0 left it; ann may not list volumes
+            os.makedirs(f'{self.c.directory}/{agent}/volumes/site_v/rows')
+            self.hub.write(f'{self.c.directory}/{agent}/meta/volume_namespaces', {'site_v': '/team\n'})
         ann.run('apply', site, '--group=/team/site')
+        expect('its volume', olga.run('exec', 'team/site/web', '--', 'sh', '-c', 'ls /v').stdout.split(), ['rows'])
         wait_for('the published port', lambda: fetch('http://127.0.0.1') == 'web')
         ann.run('down', '-f', site, '--group=/team/site')
 

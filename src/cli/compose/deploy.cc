@@ -68,12 +68,18 @@ Json with_hidden_values(const OpenProject& open, Json planned) {
 
 class Deployer {
  public:
-  Deployer(Session& session, const Target& target, const OpenProject& open, bool as_json)
-      : session_(session), target_(target), open_(open), as_json_(as_json), site_(open.site()) {}
+  Deployer(Session& session, const Target& target, OpenProject open, bool as_json)
+      : session_(session),
+        target_(target),
+        open_(std::move(open)),
+        as_json_(as_json),
+        site_(open_.site()) {}
 
   // Changes nothing. Returns the scheduler's plan.
   Result<Json> check() {
     SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, open_));
+    site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
+                                                 compose::Unowned::adopt);
     SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
     for (const Json& app : survey_.apps) {
       if (is_of_project(app, open_)) {
@@ -282,7 +288,7 @@ class Deployer {
 
   Session& session_;
   const Target& target_;
-  const OpenProject& open_;
+  OpenProject open_;  // with the names that its volumes have in this cluster
   const bool as_json_;
   compose::Site site_;
   Survey survey_;

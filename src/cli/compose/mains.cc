@@ -139,7 +139,7 @@ int down_main(const std::vector<std::string>& arguments) {
   flags.text("dir=DIR", &options.directory,
              "the cluster's directory (default: SYNOD_DIR, then ./.synod)");
   add_project_flags(flags, "down", &project);
-  flags.toggle("volumes,-v", &removes_volumes, "also remove the project's named volumes");
+  flags.toggle("volumes,-v", &removes_volumes, "also remove the project's volumes");
   flags.text("zk=URL", &options.zk, "with --file, the cluster's coordinators");
   flags.text("master=HOST:PORT", &options.master, "with --file, one of the cluster's masters");
   flags.path("tls=FILE", &options.tls, "with --file, the certificate for a cluster with TLS");

@@ -163,9 +163,11 @@ std::vector<std::string> warnings_of(const OpenProject& open,
   }
   for (const compose::Node& service : open.project.model["services"].children) {
     for (const compose::Node& mount : service["volumes"].children) {
-      if (mount["type"].text == "volume" && mount["source"].text.empty()) {
+      if (mount["type"].text == "volume" && mount["source"].text.empty() &&
+          service["deploy"]["update_config"]["order"].text == "start-first") {
         warnings.push_back(fmt::format(
-            "{}: the anonymous volume {} is emptied at each restart; name it to keep its data",
+            "{}: with start-first, the anonymous volume {} may be emptied at each restart; name it "
+            "to keep its data",
             service.key, mount["target"].text));
       }
     }

@@ -9,8 +9,9 @@
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
 #include "cli/compose/builder.h"
+#include "cli/compose/project_volumes.h"
 #include "cli/compose/survey.h"
-#include "cli/data/volume_client.h"
+#include "orchestration/compose/service.h"
 
 namespace synod::cli {
 namespace {
@@ -77,33 +78,6 @@ Status remove_secrets(Session& session, const Target& target, const OpenProject&
   return {};
 }
 
-Status remove_volumes(Session& session, const Target& target, const OpenProject& open) {
-  SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
-  VolumeClient client(session, target, std::move(view));
-  std::vector<std::string> unreachable;
-  for (const json::Value& agent : client.agents()) {
-    const std::string id(agent["id"].as_string());
-    if (client.reachable_agent(id).is_null()) {
-      unreachable.emplace_back(agent["name"].as_string());
-      continue;
-    }
-    for (const compose::Node& volume : open.project.model["volumes"].children) {
-      const std::string path = "volumes/" + volume["name"].text;
-      SYNOD_TRY_ASSIGN(const auto stored, client.find(id, path));
-      if (stored && !compose::is_true(volume["external"])) {
-        SYNOD_TRY(client.remove(id, path));
-        fmt::print(" the volume {} was removed from {}\n", volume["name"].text,
-                   agent["name"].as_string());
-      }
-    }
-  }
-  return unreachable.empty()
-             ? Status()
-             : Error{ErrorCode::unreachable,
-                     fmt::format("volumes may be left on {}, which cannot be reached",
-                                 fmt::join(unreachable, ", "))};
-}
-
 // Another file may have the same project name, if only by its directory. True if there are any.
 bool spare_orphans(const OpenProject& open, json::Value::Array* apps) {
   const std::size_t before = apps->size();
@@ -150,7 +124,8 @@ Status delete_apps(Session& session, const Target& target, json::Value::Array ap
 
 Status remove_project(Session& session, const Target& target, OpenProject open, Duration limit,
                       bool removes_volumes) {
-  SYNOD_TRY_ASSIGN(json::Value::Array apps, list_apps(session, target));
+  SYNOD_TRY_ASSIGN(json::Value::Array deployed, list_apps(session, target));
+  json::Value::Array apps = deployed;
   std::erase_if(apps, [&open](const json::Value& app) { return !is_of_project(app, open); });
   for (const json::Value& app : apps) {
     compose::add_resources_of_disabled(
@@ -160,19 +135,25 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
     fmt::print(" the project {} has no apps in {}\n", open.project.name, open.group);
   }
   const bool keeps_some = !open.flags.removes_orphans && spare_orphans(open, &apps);
+  std::set<std::string> services;
+  for (const compose::Node& service : open.project.model["services"].children) {
+    services.insert(compose::id_of(service.key));
+  }
+  for (const json::Value& app : apps) {
+    services.emplace(app["id"].as_string().substr(open.group.size() + 1));
+  }
   SYNOD_TRY(delete_apps(session, target, std::move(apps), limit, false));
   if (!keeps_some) {  // else they may need these
     SYNOD_TRY(remove_secrets(session, target, open));
     remove_images_except(target, open, {});
   }
-  if (open.project.model["volumes"].children.empty()) {
-    return {};
+  if (removes_volumes) {
+    return remove_volumes(session, target, std::move(open), std::move(deployed), services);
   }
-  if (!removes_volumes) {
+  if (!open.project.model["volumes"].children.empty()) {
     fmt::print(" its named volumes are kept; --volumes removes them\n");
-    return {};
   }
-  return remove_volumes(session, target, open);
+  return {};
 }
 
 }  // namespace synod::cli

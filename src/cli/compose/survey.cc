@@ -5,6 +5,7 @@
 
 #include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
+#include "cli/compose/project_volumes.h"
 #include "cli/data/volume_client.h"
 #include "orchestration/compose/scalars.h"
 
@@ -53,12 +54,13 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
     if (open.project.model["volumes"].children.empty()) {
       continue;
     }
-    const auto stored = volumes.stored_on(id);
-    for (const StoredVolume& volume : stored.ok() ? *stored : std::vector<StoredVolume>()) {
-      if (volume.path.starts_with("volumes/")) {
-        agent.volumes.insert(volume.path.substr(volume.path.find('/') + 1));
-      }
+    const auto stored = volumes_held_by(session, view, id);
+    for (const compose::HeldVolume& volume :
+         stored.ok() ? *stored : std::vector<compose::HeldVolume>()) {
+      agent.volumes.insert(volume.name);
+      survey->volumes.held.push_back(volume);
     }
+    survey->volumes.is_complete = survey->volumes.is_complete && stored.ok();
     if (!stored.ok() && survey->facts.deployed.empty() && survey->facts.agents.size() > 1) {
       warnings.insert(
           "cannot list the agents' volumes, so data from before a `synod down -f` "
@@ -96,6 +98,7 @@ bool is_of_project(const Json& app, const OpenProject& open) {
 Result<Survey> survey_cluster(Session& session, const Target& target, const OpenProject& open) {
   Survey survey;
   SYNOD_TRY_ASSIGN(survey.apps, list_apps(session, target));
+  survey.volumes.apps = survey.apps;
   for (const Json& app : survey.apps) {
     if (!is_of_project(app, open)) {
       continue;

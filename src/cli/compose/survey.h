@@ -6,6 +6,7 @@
 
 #include "cli/client/session.h"
 #include "cli/compose/project.h"
+#include "orchestration/compose/volume_names.h"
 
 namespace synod::cli {
 
@@ -20,6 +21,7 @@ bool is_of_project(const json::Value& app, const OpenProject& open);
 struct Survey {
   json::Value::Array apps;  // of the cluster
   compose::ClusterFacts facts;
+  compose::VolumeFacts volumes;
   std::vector<std::string> warnings;
 };
 

@@ -97,6 +97,9 @@ void name_resources(Project* project) {
   for (const char* kind : {"networks", "volumes", "secrets", "configs"}) {
     for (Node& resource : project->model.member(kind).children) {
       if (resource["name"].text.empty()) {
+        if (std::string_view(kind) == "volumes" && !is_true(resource["external"])) {
+          project->prefixed_volumes.insert(resource.key);
+        }
         resource.set("name",
                      (is_true(resource["external"]) ? "" : project->name + "_") + resource.key);
       }

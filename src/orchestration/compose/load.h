@@ -6,6 +6,7 @@
 // Errors  invalid_argument, with file and line. A cycle of files or services is one.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,8 @@ struct Project {
   Node model;
   // The `services` that no chosen profile enables, and all `volumes` and `secrets`, used or not.
   Node disabled;
+  // The keys of the volumes that are called PROJECT_KEY because the file gives them no name.
+  std::set<std::string> prefixed_volumes;
   // The variables of the environment and of .env.
   Variables variables;
   // Those of them that were inserted somewhere.

@@ -2,10 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "orchestration/compose/draft.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
+#include "orchestration/compose/volume_names.h"
 #include "platform/base/text/base64.h"
 
 namespace synod::compose {
@@ -47,6 +49,12 @@ void add_volume(const Node& mount, Draft* draft) {
                                   (is_read_only ? ",readonly" : "") +
                                   (stays_empty ? ",volume-nocopy" : ""));
   } else {
+    if (const auto former = draft->site.former_volumes.find(source);
+        former != draft->site.former_volumes.end()) {
+      const std::string others(std::as_const(draft->labels)[former_volumes_label].as_string());
+      draft->labels.set(former_volumes_label,
+                        (others.empty() ? "" : others + ",") + source + "=" + former->second);
+    }
     draft->parameter("volume", source + ":" + mount["target"].text +
                                    (is_read_only ? ":ro" : ":rw") + (stays_empty ? ",nocopy" : ""));
   }

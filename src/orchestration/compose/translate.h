@@ -27,6 +27,7 @@ struct Site {
   Placement placement = {};
   std::map<std::string, std::string> built_images = {};      // by service
   std::map<std::string, std::string> secret_revisions = {};  // by path; not derived from values
+  std::map<std::string, std::string> former_volumes = {};    // as name_volumes returns them
 };
 
 struct ServiceApp {
