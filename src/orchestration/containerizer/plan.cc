@@ -11,6 +11,7 @@
 #include "orchestration/containerizer/kept_volumes.h"
 #include "orchestration/containerizer/seccomp.h"
 #include "orchestration/containerizer/walls.h"
+#include "orchestration/mesos/shutdown_grace.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/resources/resources.h"
 #include "orchestration/translate/amounts.h"
@@ -142,10 +143,12 @@ Result<std::string, Refusal> user_for(const Options& options, const Request& req
 
 void add_executor_environment(const Options& options, const Request& request,
                               const std::string& sandbox, std::map<std::string, std::string>& env) {
-  const Duration grace =
-      request.executor.has_shutdown_grace_period()
-          ? Duration::nanos(request.executor.shutdown_grace_period().nanoseconds())
-          : options.executor_shutdown_grace_period;
+  Duration grace = request.executor.has_shutdown_grace_period()
+                       ? Duration::nanos(request.executor.shutdown_grace_period().nanoseconds())
+                       : options.executor_shutdown_grace_period;
+  if (request.kind == RunKind::command && !request.tasks.empty()) {
+    grace = mesos::shutdown_grace_for(request.tasks.front(), grace);
+  }
   env["PATH"] = default_path;
   for (const auto& [name, value] : options.environment) {
     env[name] = value;

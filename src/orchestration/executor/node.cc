@@ -11,6 +11,7 @@
 #include "orchestration/mesos/lease.h"
 #include "orchestration/mesos/no_check.h"
 #include "orchestration/mesos/probe_labels.h"
+#include "orchestration/mesos/shutdown_grace.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/executor.pb.h"
 #include "platform/base/text/strings.h"
@@ -21,9 +22,6 @@ namespace synod::executor {
 namespace {
 
 namespace v1 = ::mesos::v1;
-
-// Of the agent's patience with a shutdown, what telling it takes.
-constexpr Duration shutdown_reserve = Duration::seconds(1);
 
 std::string words_of(const ports::ExitStatus& status) {
   if (status.code) {
@@ -383,7 +381,8 @@ void Node::shutdown() {
     case Phase::waiting: finish(0); return;
     case Phase::starting:
     case Phase::running:
-      kill(std::max(options_.shutdown_grace - shutdown_reserve, options_.shutdown_grace / 2));
+      kill(
+          std::max(options_.shutdown_grace - mesos::shutdown_reserve, options_.shutdown_grace / 2));
       return;
     case Phase::ended: finish_when_settled(); return;
   }

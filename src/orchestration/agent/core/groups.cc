@@ -91,7 +91,6 @@ void Core::doom_others(const Executor& executor, TaskState state) {
 }
 
 void Core::end_doomed() {
-  constexpr Duration grace = Duration::seconds(3);
   while (!doomed_.empty()) {
     const Uuid launch = doomed_.extract(doomed_.begin()).value();
     std::vector<TaskKey> tasks;
@@ -103,7 +102,7 @@ void Core::end_doomed() {
     for (const TaskKey& key : tasks) {
       const Task* task = find_task(key);
       if (task != nullptr && !is_terminal(task->state) && !task->kill) {
-        obey(Kill{key, grace, std::nullopt});
+        obey(Kill{key, std::nullopt, std::nullopt});  // with its own grace period
       }
     }
   }

@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/plan.h"
 #include "orchestration/mesos/encoding.h"
 #include "orchestration/mesos/internal.h"
+#include "orchestration/mesos/shutdown_grace.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/translate/framework.h"
 #include "orchestration/translate/resources.h"
@@ -89,6 +90,10 @@ core::Command launch_group_from(const MasterEvent::LaunchGroup& message) {
   launch.executor.walls = message.walls();
   for (const v1::TaskInfo& task : message.tasks()) {
     launch.tasks.push_back(task_from(launch.framework.id, task));
+    if (launch.executor.kind == core::ExecutorKind::command) {
+      launch.executor.shutdown_grace =
+          mesos::shutdown_grace_for(task, launch.executor.shutdown_grace);
+    }
   }
   return group;
 }
@@ -220,6 +225,7 @@ core::ExecutorSpec executor_for(const std::string& framework_id, const v1::TaskI
     spec.shutdown_grace = shutdown_grace_of(info);
   } else {
     spec.kind = core::ExecutorKind::command;
+    spec.shutdown_grace = mesos::shutdown_grace_for(task, spec.shutdown_grace);
     info.mutable_executor_id()->set_value(task.task_id().value());
     info.set_name("Command Executor (Task: " + task.task_id().value() +
                   ") (Command: " + command_words(task.command()) + ")");
