@@ -5,7 +5,10 @@
 
 Needs root; 77 without, or where images cannot be run.
 """
+import glob
+import json
 import os
+import re
 import sys
 
 from cluster import Cluster, wait_for, why_no_images
@@ -23,15 +26,78 @@ class Projects(Story):
         return self.synod('down', '-f', self.hub.write(name, {}), *flags)
 
 
-def anonymous_volumes_are_not_lost_silently(p: Projects) -> None:
+def anonymous_volumes_last_until_down_removes_them(p: Projects) -> None:
     # https://github.com/docker-archive/compose-cli/issues/1815
-    text = 'services: {db: {image: box, volumes: [/data]}}'
-    expect_in(p.apply('unnamed', text), 'anonymous volume', '/data')
+    # https://github.com/getodk/central/issues/373
+    text = 'services: {db: {image: database, volumes: [/more], scale: 2, environment: {V: %d}}}'
+    p.apply('unnamed', text % 1)
     # https://github.com/docker/compose/issues/12404
     before = p.tasks('unnamed_')
-    p.apply('unnamed', text)
+    p.apply('unnamed', text % 1)
     expect('tasks after the same file', p.tasks('unnamed_'), before)
+    for n in 1, 2:
+        p.inside(f'unnamed/db.{n}', f'touch /data/rows{n} /more/more{n}')
+
+    def files() -> list[list[str]]:
+        return [p.inside(f'unnamed/db.{n}', 'ls /data; ls /more') for n in (1, 2)]
+    written = files()
+    p.synod('restart', 'unnamed/db')
+    expect('after a restart', files(), written)
+    p.apply('unnamed', text % 2)
+    expect('after an update', files(), written)
+    names = [word for word in p.synod('volume', 'ls').split() if word.startswith('unnamed_db.')]
+    expect('volumes that are listed', len(names), 4)
+    expect_in(p.c.run('volume', 'rm', names[0], '--agent=a1', '--yes', check=False).stderr, 'a running task uses')
     p.down('unnamed')
+    p.apply('unnamed', text % 2)
+    expect('after down', files(), written)
+    expect('volumes that were removed', p.down('unnamed', '-v').count('was removed'), 4)
+    expect('what is left', 'unnamed_db.' in p.synod('volume', 'ls'), False)
+
+
+DATABASE = 'services: {db: {image: box, volumes: ["data:/data"]}}\nvolumes: {data: {%s}}'
+
+
+def projects_with_one_name_have_their_own_volumes(p: Projects) -> None:
+    # https://github.com/docker/compose/issues/8895
+    for group in '/docker', '/shop/site', '/pay/site':
+        p.apply('docker', DATABASE % '', f'--group={group}')
+        expect(f'the files of {group}', p.inside(f'{group}/db', 'ls /data; touch /data/rows'), [])
+        p.down('docker', f'--group={group}')
+    expect_in(p.down('docker', '--group=/pay/site', '-v'), 'pay_site.docker_data was removed')
+    p.hub.write('docker', {'compose.yaml': DATABASE % 'name: docker_data'})
+    expect_in(p.down('docker', '--group=/pay/site', '-v'), 'belongs to /docker and is kept')
+    p.apply('reader', DATABASE % 'name: docker_data, external: true')
+    p.synod('stop', 'reader/db')
+    expect_in(p.down('docker', '-v'), 'is kept for /reader/db')
+    p.down('reader', '-v')
+    for group in '/docker', '/shop/site':
+        p.apply('docker', DATABASE % '', f'--group={group}')
+        expect(f'the files of {group}', p.inside(f'{group}/db', 'ls /data'), ['rows'])
+        expect_in(p.down('docker', f'--group={group}', '-v'), 'docker_data was removed')
+
+
+def a_volume_without_an_owner_stays_with_its_project(p: Projects) -> None:
+    # As 0.5.0 left it.
+    os.makedirs(f'{p.c.directory}/a1/volumes/old_data/rows')
+    p.hub.write('old', {'compose.yaml': DATABASE % ''})
+    expect_in(p.down('old', '--group=/pay/old', '-v'), "may be another project's and is kept")
+    p.apply('old', DATABASE % '', '--group=/shop/old')
+    expect('its files', p.inside('shop/old/db', 'ls /data'), ['rows'])
+    expect_in(p.down('old', '--group=/shop/old', '-v'), 'old_data was removed')
+
+
+def the_cluster_stops_and_a_container_finishes_its_writes(p: Projects) -> None:
+    script = "trap 'echo term >>/data/log; sleep 6; echo done >>/data/log; exit' TERM; touch /data/log; sleep 99 & wait"
+    p.apply('slow', json.dumps({'services': {
+        'db': {'image': 'database', 'command': ['sh', '-c', script], 'stop_grace_period': '60s', 'restart': 'always'},
+        'deaf': {'image': 'box', 'command': ['sh', '-c', 'sleep 999 & wait'], 'stop_grace_period': '1s'}}}))
+    wait_for('its handler', lambda: p.inside('slow/db', 'ls /data') == ['log'])
+    said = p.synod('down')
+    expect('what was killed', re.findall(r'(\w+)\.\S+ did not stop in time', said), ['slow_deaf'])
+    log, = glob.glob(f'{p.c.directory}/a1/volumes/slow_db.1.*/log')
+    with open(log, encoding='utf-8') as f:
+        expect('its log', f.read().split(), ['term', 'done'])
 
 
 def a_changed_mount_takes_effect(p: Projects) -> None:
@@ -136,8 +202,10 @@ def a_stack_is_scaled_and_reconfigured(p: Projects) -> None:
     p.down('grown')
 
 
-COMPOSE = (anonymous_volumes_are_not_lost_silently, a_changed_mount_takes_effect, passwords_arrive_whole,
-           services_that_do_not_run_fail_nothing, two_files_share_a_project)
+COMPOSE = (anonymous_volumes_last_until_down_removes_them, a_changed_mount_takes_effect, passwords_arrive_whole,
+           services_that_do_not_run_fail_nothing, two_files_share_a_project,
+           projects_with_one_name_have_their_own_volumes, a_volume_without_an_owner_stays_with_its_project,
+           the_cluster_stops_and_a_container_finishes_its_writes)  # last: it ends the cluster
 SWARM = (start_first_ends_at_a_limit_per_node, start_first_ends_at_a_host_port, a_global_service_is_rolled_back,
          a_missing_image_is_rolled_back, a_stack_is_scaled_and_reconfigured)
 

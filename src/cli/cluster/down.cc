@@ -1,6 +1,7 @@
 // `synod down`: everything that carries SYNOD_CLUSTER=<dir> in its environment ends.
 #include "cli/cluster/down.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,10 +9,12 @@
 #include <cstdio>
 #include <functional>
 
+#include "cli/client/services_client.h"
 #include "cli/config/commands.h"
 #include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
 #include "orchestration/containerizer/network.h"
+#include "platform/base/text/duration.h"
 
 namespace synod::cli {
 namespace {
@@ -84,6 +87,14 @@ bool wait_until(Session& session, Duration patience, const std::function<bool()>
   return true;
 }
 
+// After Ctrl-C no wait of the session waits any more, until its lane has turned undisturbed.
+void clear_interrupt(Session& session) {
+  if (session.interrupted()) {
+    session.lane().after(Duration(), [&session] { session.machine().stop(); });
+    session.turn();
+  }
+}
+
 // What all bridged containers share goes with the last one, and no agent is left to see to that.
 void remove_container_rules(Session& session, int attempts) {
   ports::Processes& processes = session.machine().processes();
@@ -99,16 +110,124 @@ void remove_container_rules(Session& session, int attempts) {
   }
 }
 
+std::string variable_of(const RunningProcess& process, const char* name) {
+  const auto found = process.env.find(name);
+  return found == process.env.end() ? "" : found->second;
+}
+
+// It includes the grace period of its task.
+Duration shutdown_grace_of(const RunningProcess& executor) {
+  return text::parse_duration(variable_of(executor, "MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD"))
+      .value_or(task_patience);
+}
+
+// Null while its task runs (docs/formats/task-end.md).
+json::Value end_record_of(Session& session, const RunningProcess& executor) {
+  constexpr std::size_t size_max = 1 << 20;
+  const auto file =
+      session.machine().disk().open_beneath(variable_of(executor, "MESOS_SANDBOX"), ".synod/end");
+  return file.ok() ? json::parse((*file)->read_at(0, size_max).value_or("")).value_or({})
+                   : json::Value();
+}
+
+// Stops the tasks of built-in executors. Only its executor signals a task, and kills it after its
+// grace period. With no agent to report to, an executor outlives its task.
+class TaskStopper {
+ public:
+  TaskStopper(Session& session, const std::vector<RunningProcess>& all, const StopOrder& order)
+      : session_(session), order_(order) {
+    for (const RunningProcess& process : all) {
+      if (is_subcommand(process, "executor") && end_record_of(session, process).is_null()) {
+        const std::string own = variable_of(process, "SYNOD_EXECUTOR_ID");  // in a task group
+        const std::string id = own.empty() ? variable_of(process, "MESOS_EXECUTOR_ID") : own;
+        const auto app = order.apps.find(id);
+        running_.push_back({process, id, app == order.apps.end() ? "" : app->second});
+      }
+    }
+  }
+
+  // Returns the tasks that were killed, or are still to be after Ctrl-C.
+  std::set<std::string> run() {
+    Instant notice_at = session_.lane().now() + task_patience;
+    while (!running_.empty()) {
+      signal_unneeded();
+      if (!session_.wait(end_poll_interval)) {
+        break;
+      }
+      std::erase_if(running_, [this](const Task& task) { return has_ended(task); });
+      if (!running_.empty() && session_.lane().now() >= notice_at) {
+        notice_at = Instant::max();
+        fmt::print(stderr, " waiting for {} {} to stop; Ctrl-C kills {}\n", running_.size(),
+                   running_.size() == 1 ? "task" : "tasks", running_.size() == 1 ? "it" : "them");
+      }
+    }
+    for (const Task& task : running_) {
+      killed_.insert(task.id);
+    }
+    return killed_;
+  }
+
+ private:
+  struct Task {
+    RunningProcess executor;
+    std::string id;
+    std::string app;
+    std::optional<Instant> deadline = std::nullopt;  // once it was told to stop
+  };
+
+  void signal_unneeded() {
+    std::set<std::string> needed;
+    for (const Task& task : running_) {
+      if (const auto needs = order_.needs.find(task.app); needs != order_.needs.end()) {
+        needed.insert(needs->second.begin(), needs->second.end());
+      }
+    }
+    const auto is_needed = [&needed](const Task& task) { return needed.contains(task.app); };
+    const bool is_cycle = std::ranges::all_of(running_, is_needed);
+    for (Task& task : running_) {
+      if (!task.deadline && (is_cycle || !is_needed(task))) {
+        task.deadline = session_.lane().now() + shutdown_grace_of(task.executor) + task_patience;
+        signal_all(session_, {task.executor}, SIGTERM);
+      }
+    }
+  }
+
+  bool has_ended(const Task& task) {
+    const bool is_alive = session_.machine().processes().alive(task.executor.id);
+    const json::Value end = end_record_of(session_, task.executor);
+    const bool is_overdue =
+        end.is_null() && task.deadline && session_.lane().now() > *task.deadline;
+    if (is_overdue || end["exit_signal"].as_int() == SIGKILL) {
+      killed_.insert(task.id);
+    }
+    return is_overdue || !is_alive || !end.is_null();
+  }
+
+  Session& session_;
+  const StopOrder& order_;
+  std::vector<Task> running_;
+  std::set<std::string> killed_;
+};
+
 }  // namespace
 
-bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups) {
+bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups,
+               const StopOrder& order) {
   const auto before = left();
   cgroups.note(before);
-  // Executors end their task with its grace and note its exit status in a file. Then they would
-  // wait for an agent to tell; there is none any more.
-  // They come first: a task that ends before its executor knows why counts as failed.
-  auto outside_tasks = before;
+  // The data plane stays until they have stopped: they may need each other until then.
+  std::set<std::string> killed = TaskStopper(session, before, order).run();
+  // What is left: the executors of frameworks, and what tasks have left running.
+  auto outside_tasks = left();
   std::erase_if(outside_tasks, is_in_task);
+  Duration patience = task_patience;
+  std::set<std::string> custom_executors;
+  for (const RunningProcess& process : outside_tasks) {
+    if (is_subcommand(process, "shim")) {
+      patience = std::max(patience, shutdown_grace_of(process));
+      custom_executors.insert(variable_of(process, "MESOS_EXECUTOR_ID"));
+    }
+  }
   signal_all(session, outside_tasks, SIGTERM);
   const auto only_executors = [&] {
     const auto all = left();
@@ -119,9 +238,20 @@ bool end_tasks(Session& session, const FindProcesses& left, TaskCgroups cgroups)
     std::erase_if(in_tasks, std::not_fn(is_in_task));
     signal_all(session, in_tasks, SIGTERM);
   }
-  wait_until(session, task_patience, only_executors);
+  wait_until(session, patience, only_executors);
   wait_until(session, note_patience, [&] { return left().empty(); });
-  signal_all(session, left(), SIGKILL);
+  const auto remaining = left();
+  for (const RunningProcess& process : remaining) {
+    if (const std::string id = variable_of(process, "MESOS_EXECUTOR_ID");
+        custom_executors.contains(id)) {
+      killed.insert(id);
+    }
+  }
+  signal_all(session, remaining, SIGKILL);
+  for (const std::string& id : killed) {
+    fmt::print(stderr, " warning: {} did not stop in time and was killed\n", id);
+  }
+  clear_interrupt(session);
   if (!wait_until(session, task_patience, [&] { return left().empty(); })) {
     return false;
   }
@@ -166,9 +296,57 @@ void forget_secrets(Session& session, const Result<ClusterFile>& file,
   }
 }
 
+// A dependency names an app or a group. Those of apps without tasks count too: the order is kept
+// across a job that has completed.
+StopOrder stop_order_of(const json::Value::Array& apps) {
+  StopOrder order;
+  std::map<std::string, const json::Value*> by_id;
+  for (const json::Value& app : apps) {
+    by_id.emplace(app["id"].as_string(), &app);
+  }
+  for (const auto& [id, app] : by_id) {
+    for (const json::Value& task : (*app)["tasks"].items()) {
+      order.apps.emplace(task["id"].as_string(), id);
+    }
+    std::set<std::string>& needs = order.needs[id];
+    for (std::vector<const json::Value*> next{app}; !next.empty();) {
+      const json::Value& dependent = *next.back();
+      next.pop_back();
+      for (const json::Value& other : dependent["dependencies"].items()) {
+        const std::string name((other.is_string() ? other : other["id"]).as_string());
+        for (auto it = by_id.lower_bound(name); it != by_id.end() && it->first.starts_with(name);
+             ++it) {
+          if ((it->first + "/").starts_with(name + "/") && it->first != id &&
+              needs.insert(it->first).second) {
+            next.push_back(it->second);
+          }
+        }
+      }
+    }
+  }
+  return order;
+}
+
+Result<StopOrder> ask_stop_order(Session& session, const std::string& directory) {
+  TargetOptions options;
+  options.directory = directory;
+  SYNOD_TRY_ASSIGN(const Target target, find_target(session, options));
+  http::Request request;
+  request.method = "GET";
+  request.target = "/v2/apps?embed=apps.tasks";
+  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
+  if (answer.status != 200) {
+    return Error{ErrorCode::refused, message_of(answer)};
+  }
+  SYNOD_TRY_ASSIGN(const json::Value listed,
+                   json::parse(answer.body, {.size_bytes_max = SIZE_MAX, .values_max = SIZE_MAX}));
+  return stop_order_of(listed["apps"].items());
+}
+
 }  // namespace
 
 int take_down(Session& session, const std::string& directory) {
+  clear_interrupt(session);  // Ctrl-C may be what asked for this
   const auto file = read_cluster_file(session.machine().disk(), directory);
   const auto before = leftovers(session, directory);
   if (before.empty()) {
@@ -184,7 +362,17 @@ int take_down(Session& session, const std::string& directory) {
   ports::Processes& processes = session.machine().processes();
   TaskCgroups cgroups;
   cgroups.note(before);
+  StopOrder order;
   if (file.ok() && processes.alive(file->supervisor)) {
+    if (tasks > 1 && !file->of_role("services").empty()) {
+      auto asked = ask_stop_order(session, directory);
+      if (!asked.ok()) {
+        fmt::print(stderr,
+                   " warning: all tasks stop at once, as their dependencies are unknown: {}\n",
+                   asked.error().message);
+      }
+      order = std::move(asked).value_or({});
+    }
     const ports::ProcessId supervisor = file->supervisor;
     const Status sent = processes.signal(supervisor, SIGTERM);
     if (sent.ok()) {
@@ -193,7 +381,7 @@ int take_down(Session& session, const std::string& directory) {
   }
   end_servers(session, directory);
   if (!end_tasks(
-          session, [&] { return leftovers(session, directory); }, cgroups)) {
+          session, [&] { return leftovers(session, directory); }, cgroups, order)) {
     const auto left = leftovers(session, directory);
     std::fprintf(stderr, "synod down: %zu processes of %s did not exit (first pid %lld)\n",
                  left.size(), directory.c_str(),
