@@ -364,7 +364,8 @@ synod_system_test(system_stable_identity 240 ${system}
 set_tests_properties(system_stable_identity PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_without_root 200 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/without_root.py"
   --synod $<TARGET_FILE:synod>)
-foreach(name reported_etcd reported_ensembles reported_compose reused_numbers abandoned_agent)
+foreach(name reported_etcd reported_ensembles reported_compose grace_periods reused_numbers
+    abandoned_agent)
   synod_system_test(system_${name} 240 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
 endforeach()
