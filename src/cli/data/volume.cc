@@ -217,6 +217,10 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
   if (chosen.first.is_pod && verb != "rm" && chosen.first.volumes.empty()) {
     return Error{ErrorCode::unsupported, "the named volumes of pods cannot be copied"};
   }
+  if (verb != "rm" && chosen.first.volumes.empty()) {
+    return Error{ErrorCode::unsupported,
+                 chosen.first.name + " has no named or persistent volume; others cannot be copied"};
+  }
   VolumeWork work(session, target, client, flags, chosen.first, chosen.second);
   if (verb == "backup") {
     return work.finish(work.back_up(words[2]));
