@@ -60,6 +60,8 @@ class Story:
         self.image = os.path.join(machines.directory, 'image')
         image_of({**shell_files('nginx'), **busybox_files(machines.directory), '/var/lib/nginx/': '0:0:755'},
                  Cmd=['serve']).write_layout(self.image)
+        database = image_of(busybox_files(machines.directory), Cmd=['serve'], Volumes={'/data': {}})
+        database.write_layout(self.image + '-db')
 
     def synod(self, *words: str, on: int = 1) -> str:
         return self.machines.on(on, words[0], '--dir', self.machines.folder(on), *words[1:])
@@ -98,6 +100,16 @@ class Story:
                    ['web-1', 'web-2', 'web-3'])
             said = self.synod('down', '-f', laptop, *(['-v'] if len(runs) == 2 else []))
         expect_in(said, 'the volume laptop_data was removed')
+
+    def an_anonymous_volume_ties_its_service_to_a_machine(self) -> None:
+        kept = self.write('kept', 'services: {db: {image: $IMAGE-db, volumes: [/data]}, loose: {image: $IMAGE-db}}')
+        said = self.synod('apply', kept)
+        expect('the warnings', re.findall(r'(\w+) may restart on another machine', said), ['loose'])
+        self.synod('exec', 'kept/db', '--', 'sh', '-c', 'touch /data/rows')
+        for _ in range(3):
+            self.synod('restart', 'kept/db')
+            expect('its files', self.synod('exec', 'kept/db', '--', 'sh', '-c', 'ls /data').split(), ['rows'])
+        expect('volumes that were removed', self.synod('down', '-f', kept, '-v').count('was removed'), 2)
 
     def a_stack_spans_machines(self) -> str:
         stack = self.write('shop', STACK)
@@ -152,6 +164,7 @@ def main() -> int:
         story = Story(machines)
         story.a_bind_mount_keeps_a_project_here()
         story.a_project_without_local_files_spans_machines_and_finds_its_volume_again()
+        story.an_anonymous_volume_ties_its_service_to_a_machine()
         stack = story.a_stack_spans_machines()
         story.it_survives_the_loss_of_a_machine()
         story.synod('down', '-f', stack)

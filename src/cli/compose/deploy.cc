@@ -12,6 +12,7 @@
 #include "cli/compose/builder.h"
 #include "cli/compose/preflight.h"
 #include "cli/compose/project_secrets.h"
+#include "cli/compose/project_volumes.h"
 #include "cli/compose/remove.h"
 #include "cli/config/typed.h"
 #include "orchestration/compose/service.h"
@@ -188,6 +189,13 @@ class Deployer {
       }
     }
     remove_images_except(target_, open_, kept);
+    for (const std::string& service :
+         untied_services_with_data(session_, target_, open_, site_.placement)) {
+      fmt::print(stderr,
+                 " warning: {} may restart on another machine, without the data in its image's "
+                 "VOLUME; list that path under `volumes` to tie it to its agent\n",
+                 service);
+    }
     for (const compose::PublishedPort& port : translation_.ports) {
       say(fmt::format(
           "{} is published at {}:{}{}{}", port.service, address_of(port), port.port,

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "cli/client/rights_client.h"
 #include "cli/compose/survey.h"
 #include "cli/data/volume_client.h"
+#include "orchestration/compose/service.h"
 
 namespace synod::cli {
 namespace {
@@ -51,9 +53,9 @@ std::vector<std::string> apps_that_mount(const json::Value::Array& apps, const s
   return ids;
 }
 
-class VolumeRemover {
+class ClusterVolumes {
  public:
-  VolumeRemover(Session& session, const Target& target, const ClusterView& view)
+  ClusterVolumes(Session& session, const Target& target, const ClusterView& view)
       : session_(session), view_(view), client_(session, target, view) {}
 
   // The last failure, if an agent did not list its volumes.
@@ -119,12 +121,41 @@ Result<std::vector<compose::HeldVolume>> volumes_held_by(Session& session, const
   return held;
 }
 
+std::set<std::string> untied_services_with_data(Session& session, const Target& target,
+                                                const OpenProject& open,
+                                                const compose::Placement& placement) {
+  const auto ties = [](const compose::Node& mount) {
+    return mount["type"].text == "volume" && !compose::is_true(mount["read_only"]);
+  };
+  std::map<std::string, std::string> untied;  // by the owner of their anonymous volumes
+  for (const compose::Node& service : open.project.model["services"].children) {
+    if (!placement.pins.contains(service.key) && !compose::is_global(service) &&
+        std::ranges::none_of(compose::mounts_of(open.project, service), ties)) {
+      untied[open.group + ":" + compose::id_of(service.key)] = service.key;
+    }
+  }
+  std::set<std::string> found;
+  if (untied.empty()) {
+    return found;
+  }
+  compose::VolumeFacts facts;
+  if (const auto view = read_cluster_view(session, target); view.ok()) {
+    static_cast<void>(ClusterVolumes(session, target, *view).list(&facts));
+  }
+  for (const compose::HeldVolume& volume : facts.held) {
+    if (const auto service = untied.find(volume.owner); service != untied.end()) {
+      found.insert(service->second);
+    }
+  }
+  return found;
+}
+
 Status remove_volumes(Session& session, const Target& target, OpenProject open,
                       json::Value::Array deployed, const std::set<std::string>& services) {
   SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, target));
-  VolumeRemover remover(session, target, view);
+  ClusterVolumes volumes(session, target, view);
   compose::VolumeFacts facts{std::move(deployed), {}};
-  Status listed = remover.list(&facts);
+  Status listed = volumes.list(&facts);
   const std::set<std::string> plain_names = declared_volumes(open.project);
   compose::name_volumes(&open.project, open.group, facts, compose::Unowned::leave);
   const std::set<std::string> names = declared_volumes(open.project);
@@ -135,12 +166,12 @@ Status remove_volumes(Session& session, const Target& target, OpenProject open,
     if (!is_anonymous && !names.contains(volume.name)) {
       if (plain_names.contains(volume.name) && volume.owner.empty()) {
         fmt::print(" the volume {} on {} may be another project's and is kept\n", volume.name,
-                   remover.agent_of(volume));
+                   volumes.agent_of(volume));
       }
     } else if (const auto users = apps_that_mount(remaining, volume.name); !users.empty()) {
       fmt::print(" the volume {} is kept for {}\n", volume.name, fmt::join(users, ", "));
     } else {
-      SYNOD_TRY(remover.remove(volume, open.group));
+      SYNOD_TRY(volumes.remove(volume, open.group));
     }
   }
   if (!listed.ok() && open.project.model["volumes"].children.empty()) {
