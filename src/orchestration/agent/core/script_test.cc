@@ -6,7 +6,7 @@
 //   at ms=N | tick                    sets the time; sets it to next_wake() and ticks
 //   registered [id=a1]   from=EPOCH or LINEAGE.EPOCH with every master's word
 //   launch TASK [executor=e custom] [aware]    kill TASK [grace=ms]    ack TASK uN
-//   launch-group t1,t2 executor=e     their own executors are e/t1 and e/t2
+//   launch-group t1,t2 executor=e [grace=ms]    their own executors are e/t1 and e/t2
 //   reconcile t1,t2    ping    shutdown-executor e    shutdown-framework    shutdown
 //   update-framework                  the framework subscribed (again) at the master
 //   keep [v1,v2]                      the volumes from now on | removed v1,v2   their files are
@@ -108,7 +108,8 @@ class AgentScript : public script::Handler {
       group.launch.tasks.clear();
       for (const std::string& task : split(command.word(0), ',')) {
         const TaskKey key{group.launch.framework.id, task};
-        group.launch.tasks.push_back(TaskSpec{key, "info", Duration::seconds(3)});
+        group.launch.tasks.push_back(
+            TaskSpec{key, "info", Duration::millis(command.number("grace", 3000))});
       }
       return say(command, group);
     }
