@@ -196,7 +196,7 @@ Result<std::vector<StoredVolume>> VolumeClient::stored_on(const std::string& age
     for (const json::Value& one : listed["volumes"].items()) {
       const std::string path(one["volume"].as_string());
       all.push_back({path, one["size_bytes"].as_int(), std::string(one["namespace"].as_string()),
-                     std::string(one["owner"].as_string()), reserved.name_for(path)});
+                     std::string(one["user"].as_string()), reserved.name_for(path)});
     }
   }
   return stored_[agent_id];
