@@ -56,7 +56,8 @@ if(NOT SYNOD_SANITIZE)  # whose libraries a Java machine does not have
   synod_shared_part(platform/http client.cc framing.cc message.cc reader.cc wire.cc)
   synod_shared_part(platform/machine posix/descriptor.cc crypto/java_key_store.cc crypto/key_store.cc lane.cc log.cc
     network.cc resolver.cc posix/socket_address.cc step_watch.cc stream.cc crypto/subject.cc tls.cc
-    crypto/certificate_facts.cc crypto/revocations.cc crypto/tls_folder.cc transport.cc user_behind.cc watch.cc)
+    crypto/certificate_facts.cc crypto/open_connections.cc crypto/revocations.cc crypto/tls_folder.cc transport.cc
+    user_behind.cc watch.cc)
   target_sources(libmesos PRIVATE $<TARGET_OBJECTS:synod_jvm>)
 
   target_link_libraries(libmesos PRIVATE synod_options Threads::Threads OpenSSL::SSL Boost::json)
