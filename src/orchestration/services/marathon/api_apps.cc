@@ -3,7 +3,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
-#include "orchestration/services/core/rollback.h"
+#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/label_selector.h"
@@ -273,7 +273,7 @@ void Api::change_app(const http::Request& request, http::Responder responder) {
     }
     if (flag(request, "keepScaling", false)) {
       then->instances =
-          core::instances_after_rollback(core_.past().versions(name), there->app, *then);
+          instances_after_rollback(core_.past().versions(name), there->app, *then);
     }
     change.apps.push_back(*then);
   } else {

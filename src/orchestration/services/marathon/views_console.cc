@@ -6,7 +6,7 @@
 
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/past.h"
-#include "orchestration/services/core/rollback.h"
+#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/explain/differences.h"
 #include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/spec/app_json.h"
@@ -416,7 +416,7 @@ Json versions_view(const core::Core& core, const std::string& name, const Surrou
            {"changes", before ? changes_between(*before, *app) : Json::array()}}));
       if (exists) {
         versions.back().set("rollback_instances",
-                            core::instances_after_rollback(past, now->second.app, *app));
+                            instances_after_rollback(past, now->second.app, *app));
       }
       add_version_mark(mark, &versions.back());
     }

@@ -4,7 +4,7 @@
 #include <charconv>
 
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/core/rollback.h"
+#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
 
@@ -39,7 +39,7 @@ void drop_old(core::Versions* versions) {
   for (auto then = versions->rbegin(); then != versions->rend(); ++then) {
     definitions.push_back(then->app ? then->app->configured_ms : then->at_ms);
   }
-  const std::vector<bool> keep = core::versions_to_keep(definitions);
+  const std::vector<bool> keep = versions_to_keep(definitions);
   core::Versions kept;
   for (std::size_t i = 0; i < keep.size(); ++i) {
     if (keep[keep.size() - 1 - i]) {

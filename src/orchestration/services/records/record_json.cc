@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "orchestration/services/core/rollback.h"
+#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/records/status_json.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/canary.h"
@@ -543,7 +543,7 @@ void drop_old_versions(std::vector<Json>* newest_first) {
     const auto& times = version["times"].items();
     definitions.push_back((times.size() == 3 ? times[1] : version["at"]).as_int());
   }
-  const std::vector<bool> keep = core::versions_to_keep(definitions);
+  const std::vector<bool> keep = versions_to_keep(definitions);
   for (std::size_t i = keep.size(); i-- > 0;) {
     if (!keep[i]) {
       drop_version(i, newest_first);

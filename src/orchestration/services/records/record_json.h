@@ -44,7 +44,7 @@ json::Value steps_to_json(const core::Plan& plan);
 std::vector<std::vector<core::Action>> steps_from_json(const json::Value& json);
 
 // What an app was: the newest version whole, of each older one what differs from the next.
-// The text with more versions, the oldest of these first. core::versions_to_keep says which
+// The text with more versions, the oldest of these first. versions_to_keep says which
 // stay. Where they would not fit into `size_max` bytes, the oldest are left out, but never the
 // newest. `text` may be "" or of an earlier release.
 std::string past_with(const std::string& text, const core::Versions& more, std::size_t size_max);

@@ -1,8 +1,8 @@
-#include "orchestration/services/core/rollback.h"
+#include "orchestration/services/records/rollback.h"
 
 #include <gtest/gtest.h>
 
-namespace synod::services::core {
+namespace synod::services {
 namespace {
 
 struct RollbackStep {
@@ -11,8 +11,8 @@ struct RollbackStep {
 };
 
 std::uint32_t count_after(const std::vector<RollbackStep>& steps, std::size_t target) {
-  Versions versions;
-  App app;
+  core::Versions versions;
+  core::App app;
   for (const RollbackStep& step : steps) {
     ++app.changed_ms;
     app.configured_ms = step.defines ? app.changed_ms : app.configured_ms;
@@ -38,4 +38,4 @@ TEST(Rollback, neither_stops_nor_starts_an_app) {
 }
 
 }  // namespace
-}  // namespace synod::services::core
+}  // namespace synod::services
