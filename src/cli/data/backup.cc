@@ -21,7 +21,6 @@
 #include "cli/data/etcd_position.h"
 #include "cli/data/recover.h"
 #include "coordination/coordinator/config/tls_keys.h"
-#include "coordination/keyspace/store.h"
 #include "coordination/storage/snapshot_file.h"
 #include "platform/base/text/utc.h"
 #include "platform/machine/posix/descriptor.h"
@@ -114,11 +113,9 @@ Result<BackupEnd> ask_backup_end(Session& session, const coordinator::ZooConfig&
 
 // "4 znodes, 5 keys at revision 6"
 std::string contents_in_words(const znode::State& state) {
-  const keyspace::Store* keys = state.keys();
+  const auto keys = state.key_counts();
   return fmt::format("{} znodes", state.counts().nodes) +
-         (keys == nullptr ? ""
-                          : fmt::format(", {} keys at revision {}", keys->history().index().live(),
-                                        keys->history().revision()));
+         (keys ? fmt::format(", {} keys at revision {}", keys->keys, keys->revision) : "");
 }
 
 // Copies until the copy reaches that far: what was applied a moment ago may not be written yet.

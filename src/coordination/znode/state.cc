@@ -81,6 +81,13 @@ bool State::trim_keys(std::int64_t through, std::size_t budget) {
   return keys_ != nullptr && cursor_ == nullptr && keys_->trim(through, budget);
 }
 
+std::optional<State::KeyCounts> State::key_counts() const {
+  if (keys_ == nullptr) {
+    return std::nullopt;
+  }
+  return KeyCounts{keys_->history().index().live(), keys_->history().revision()};
+}
+
 std::unique_ptr<keyspace::Store> State::exchange_keys(std::unique_ptr<keyspace::Store> keys) {
   SYNOD_CHECK(cursor_ == nullptr);
   return std::exchange(keys_, std::move(keys));

@@ -164,6 +164,12 @@ class State {
   const keyspace::Store* keys() const { return keys_.get(); }
   // As apply() of a KeyCommand, with its outcome; compacted history is left to trim_keys().
   keyspace::Outcome apply_keys(const Command& command, bool answers);
+  struct KeyCounts {
+    std::uint64_t keys = 0;
+    std::int64_t revision = 0;
+  };
+  // Empty if the keyspace was never written.
+  std::optional<KeyCounts> key_counts() const;
   // As keyspace::Store::trim. Frees nothing while a snapshot is open.
   bool trim_keys(std::int64_t through, std::size_t budget);
   // For restore and import. Precondition: no snapshot is open.
