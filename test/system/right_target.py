@@ -104,8 +104,8 @@ def main():
     with Cluster(parser.parse_args().synod, coordinators=1, masters=1, agents=1, no_restart='true') as cluster, \
             tempfile.TemporaryDirectory() as directory:
         os.chdir(directory)
-        for check in (an_exact_name_selects_no_other_app, a_rollback_outlives_and_keeps_scaling, a_rollback_stops_no_app,
-                      flags_hold_for_one_run, a_new_command_keeps_the_rest_of_a_job):
+        for check in (an_exact_name_selects_no_other_app, a_rollback_outlives_and_keeps_scaling,
+                      a_rollback_stops_no_app, flags_hold_for_one_run, a_new_command_keeps_the_rest_of_a_job):
             try:
                 check(cluster)
                 print(f'ok {check.__name__}', flush=True)
