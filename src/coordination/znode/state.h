@@ -165,7 +165,7 @@ class State {
   // As apply() of a KeyCommand, with its outcome; compacted history is left to trim_keys().
   keyspace::Outcome apply_keys(const Command& command, bool answers);
   struct KeyCounts {
-    std::uint64_t keys = 0;
+    std::int64_t keys = 0;
     std::int64_t revision = 0;
   };
   // Empty if the keyspace was never written.
