@@ -7,6 +7,7 @@ import argparse
 import glob
 import json
 import os
+import pathlib
 import re
 import signal
 import sys
@@ -146,10 +147,15 @@ def is_removed_after_its_app(app: App) -> None:
     expect('a volume in use', refused.stderr, f'belongs to {app.name}.1')
     app.cluster.run('kill', app.name)
     wait_for('a volume without an app', lambda: 'no app' in app.cluster.run('volume', 'ls').stdout, interval=0.1)
+    owner = pathlib.Path(app.cluster.directory, agent, 'meta/volume_owners', app.name)
+    owner.parent.mkdir(exist_ok=True)
+    owner.write_text('/shop\n')
     app.volume('rm', '--agent', agent, code=2)
     app.volume('rm', '--agent', agent, '--yes')
     if app.folders(agent):
         raise Failed('the removed volume is still there')
+    if owner.exists():
+        raise Failed('the owner of the removed volume would own the next one of that name')
 
 
 def main() -> int:

@@ -64,6 +64,8 @@ old=${1%/*}/.replaced-${1##*/.upload-}
 if [ -n "$4" ] && [ -e "$2" ]; then
   record=meta/volume_namespaces/${2#volumes/}
   if [ -e "$record" ]; then cp -- "$record" "meta/volume_namespaces/${4#volumes/}"; fi
+  record=meta/volume_owners/${2#volumes/}
+  if [ -e "$record" ]; then mv -T -- "$record" "meta/volume_owners/${4#volumes/}"; fi
   mv -T -- "$2" "$4"
 fi
 if [ -n "$3" ]; then
@@ -77,7 +79,8 @@ rm -rf --one-file-system -- "$old" || true
 )sh";
 
 constexpr char remove_script[] = R"sh(
-rm -rf --one-file-system -- "$1" && rm -f -- "meta/volume_namespaces/${1#volumes/}"
+rm -rf --one-file-system -- "$1" &&
+  rm -f -- "meta/volume_namespaces/${1#volumes/}" "meta/volume_owners/${1#volumes/}"
 )sh";
 
 std::string upload_path(const std::string& volume, const std::string& id) {
