@@ -90,6 +90,8 @@ synod_system_test(system_app_commands 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_commands.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_right_target 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/right_target.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_escaped_output 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/escaped_output.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_completion 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/completion.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_marathon_details 120 ${system}

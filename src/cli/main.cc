@@ -4,7 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "cli/config/catalog.h"
 #include "cli/config/commands.h"
+#include "cli/config/escaped_output.h"
 #include "cli/config/typed.h"
 
 int main(int argc, char** argv) {
@@ -23,5 +25,8 @@ int main(int argc, char** argv) {
     return cli::unknown_command(name);
   }
   cli::set_typed_command(name);
+  if (cli::find_command(name) != nullptr) {  // internal commands speak to programs
+    cli::escape_standard_streams();
+  }
   return command({arguments.begin() + 1, arguments.end()});
 }

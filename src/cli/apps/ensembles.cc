@@ -490,6 +490,9 @@ int run_ensemble_command(const std::vector<std::string>& arguments,
   }
   options.has_members = flags.given().contains("members");
   Session session;
+  if (options.words.front() == "list" || options.words.front() == "show") {
+    session.display_as(options.target.output);
+  }
   const auto target = find_target(session, options.target);
   if (!target.ok()) {
     return fail("ensemble", target.error());

@@ -394,6 +394,7 @@ int explain_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   Session session;
+  session.display_as(options.output);
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("explain", target.error());

@@ -510,6 +510,10 @@ int job_main(const std::vector<std::string>& arguments) {
     return *error;
   }
   Session session;
+  if (const std::string& verb = job.words.front();
+      verb == "ls" || verb == "show" || verb == "history") {
+    session.display_as(job.target.output);
+  }
   const auto target = find_target(session, job.target);
   if (!target.ok()) {
     return fail("job", target.error());

@@ -169,6 +169,7 @@ int history_main(const std::vector<std::string>& arguments) {
     return fail("history", Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
   }
   Session session;
+  session.display_as(options.output);
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("history", target.error());

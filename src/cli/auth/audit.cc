@@ -97,6 +97,7 @@ int audit_main(const std::vector<std::string>& arguments) {
   }
   const std::string place = access::place_of_app(words.empty() ? "/" : words.front());
   Session session;
+  session.display_as(options.output);
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("audit", target.error());

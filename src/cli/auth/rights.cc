@@ -425,6 +425,9 @@ int rights_main(const std::vector<std::string>& arguments) {
     return *error;
   }
   Session session;
+  if (rights.words.empty() || rights.words.front() == "who") {
+    session.display_as(rights.target.output);
+  }
   const auto target = find_target(session, rights.target);
   if (!target.ok()) {
     return fail("rights", target.error());

@@ -1,4 +1,5 @@
 #include "cli/client/logs.h"
+#include "cli/config/escaped_output.h"
 #include "platform/base/text/strings.h"
 
 #include <fmt/format.h>
@@ -175,7 +176,7 @@ std::string LogTail::prefixed(const std::string& data) {
 
 void LogTail::finish_line(std::FILE* to) {
   const std::string line = unfinished_.empty() ? "" : prefixed("\n");
-  std::fwrite(line.data(), 1, line.size(), to);
+  print_verbatim(to, line);
 }
 
 Status LogTail::print_new(std::FILE* to) {
@@ -192,8 +193,7 @@ Status LogTail::print_new(std::FILE* to) {
     } else if (!prefix_.empty()) {
       piece.data = prefixed(piece.data);
     }
-    std::fwrite(piece.data.data(), 1, piece.data.size(), to);
-    std::fflush(to);
+    print_verbatim(to, piece.data);
     offset_ = piece.next_offset;
     over_ = !piece.running && (!any || offset_ >= piece.size);
     exit_code_ = over_ ? piece.exit_code : std::nullopt;

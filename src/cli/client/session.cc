@@ -16,6 +16,7 @@
 #include "cli/config/commands.h"
 #include "cli/config/content.h"
 #include "cli/config/coordinators_file.h"
+#include "cli/config/escaped_output.h"
 #include "cli/config/expiry.h"
 #include "cli/config/flags.h"
 #include "cli/config/installed.h"
@@ -119,6 +120,10 @@ Result<http::Response> Session::call(const std::string& host_port, http::Request
   constexpr int unauthorized = 401;
   if (answer->ok() && (*answer)->status == unauthorized) {
     return *denial_of(**answer, proof_);
+  }
+  if (displays_text_ && answer->ok() &&
+      (*answer)->headers.get("Content-Type").starts_with("application/json")) {
+    (*answer)->body = escape_json_strings((*answer)->body);
   }
   return std::move(*answer);
 }

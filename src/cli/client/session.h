@@ -40,6 +40,10 @@ class Session {
   Result<json::Value> get(const std::string& host_port, const std::string& target,
                           Duration timeout = Duration::seconds(2));
 
+  // For a command that only displays what it is told, unless `output` is json: the strings of JSON
+  // answers spell out their control characters, so that none begins a line of its own.
+  void display_as(const std::string& output) { displays_text_ = output != "json"; }
+
   // Turns the Lane until somebody stops the machine; false if a signal (Ctrl-C) came.
   bool turn();
   // Turns the Lane for a while; false if a signal (Ctrl-C) came.
@@ -68,6 +72,7 @@ class Session {
   machine::Machine machine_;
   std::unique_ptr<http::Client> client_;
   bool interrupted_ = false;
+  bool displays_text_ = false;
 };
 
 // What answers led to, where the caller named only --zk or --master. Forgotten when it falls

@@ -173,6 +173,7 @@ int ps_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   Session session;
+  session.display_as(options.output);
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("ps", target.error());

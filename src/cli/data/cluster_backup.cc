@@ -13,6 +13,7 @@
 #include "cli/cluster/stored_cluster.h"
 #include "cli/config/backup_order.h"
 #include "cli/config/commands.h"
+#include "cli/config/escaped_output.h"
 #include "cli/config/flags.h"
 #include "cli/config/installed.h"
 #include "cli/config/secret_file.h"
@@ -154,8 +155,7 @@ int serve_backup_order(const std::string& order) {
   Status done = write_local_backup(
       session, json::parse(order).value_or({}), backup_variable("SYNOD_CLUSTER"),
       [](ByteView bytes) {
-        const bool written = std::fwrite(bytes.data(), 1, bytes.size(), stdout) == bytes.size() &&
-                             std::fflush(stdout) == 0;
+        const bool written = print_verbatim(stdout, bytes);
         return written ? Status() : Error{ErrorCode::io, "the master has stopped reading"};
       });
   std::fputs(done.ok() ? "" : done.error().message.c_str(), stderr);

@@ -11,6 +11,7 @@
 
 #include "cli/client/task_agent.h"
 #include "cli/config/commands.h"
+#include "cli/config/escaped_output.h"
 #include "cli/config/flags.h"
 #include "orchestration/mesos/v1/agent.pb.h"
 #include "platform/machine/console.h"
@@ -141,7 +142,8 @@ int print_files(const std::vector<FileInfo>& files, bool as_json) {
                               {"group", file.gid()},
                               {"modified_at_ms", modified / 1'000'000}}));
     rows.push_back({mode_text(file.mode()), file.uid(), file.gid(), std::to_string(file.size()),
-                    time_text(modified), name + (is_of_kind(file, kind_directory) ? "/" : "")});
+                    time_text(modified),
+                    escape_to_one_line(name) + (is_of_kind(file, kind_directory) ? "/" : "")});
   }
   std::fputs(as_json ? (json::to_pretty_string(listed) + "\n").c_str() : table(rows).c_str(),
              stdout);

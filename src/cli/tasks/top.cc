@@ -8,6 +8,7 @@
 #include "cli/client/end_task.h"
 #include "cli/client/task_agent.h"
 #include "cli/config/commands.h"
+#include "cli/config/escaped_output.h"
 #include "cli/config/flags.h"
 #include "platform/machine/console.h"
 
@@ -117,6 +118,7 @@ int top_main(const std::vector<std::string>& arguments) {
     return fail("top", Error{ErrorCode::invalid_argument, "one task at a time"}, "synod top");
   }
   Session session;
+  session.display_as(options.output);
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail("top", target.error());
@@ -132,7 +134,8 @@ int top_main(const std::vector<std::string>& arguments) {
     if (!text.ok()) {
       return fail("top", text.error());
     }
-    std::fputs(((again ? clear_screen : "") + *text).c_str(), stdout);
+    print_verbatim(stdout, again ? clear_screen : "");
+    std::fputs(text->c_str(), stdout);
     std::fflush(stdout);
   } while (again && session.wait(refresh_interval));
   return exit_success;

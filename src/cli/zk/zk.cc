@@ -13,6 +13,7 @@
 #include "cli/client/zk_connection.h"
 #include "cli/config/commands.h"
 #include "cli/config/content.h"
+#include "cli/config/escaped_output.h"
 #include "cli/config/flags.h"
 #include "cli/zk/zk_ask.h"
 #include "cli/zk/zk_copy.h"
@@ -142,7 +143,7 @@ int ZkCommand::get() {
     std::printf("%s\n", json::to_string(node.set("stat", to_json(data->stat))).c_str());
     return exit_success;
   }
-  std::fwrite(data->data.data(), 1, data->data.size(), stdout);
+  print_verbatim(stdout, data->data);
   const bool ended = !data->data.empty() && data->data.back() == '\n';
   if (!ended && ::isatty(STDOUT_FILENO) != 0) {  // anybody else wants the bytes
     std::fputc('\n', stdout);
