@@ -20,7 +20,7 @@ def prepare(cluster):
     talk = 'printf "\\033[1mbold\\n"; touch "$NAME"; exec sleep 1000'
     write('apps.json', [{'id': 'web', 'cmd': talk, 'env': {'NAME': HOSTILE}, **SMALL},
                         {'id': 'stuck', 'cmd': 'true', 'constraints': [[HOSTILE, 'IS', HOSTILE]], **SMALL}])
-    expect(cluster, 'apply --detach apps.json')
+    expect(cluster, 'apply --atomic --timeout 1s apps.json', code=4)
     write('job.json', {'id': 'batch', 'description': HOSTILE, 'run': {'args': ['echo', HOSTILE], **SMALL}})
     expect(cluster, 'job apply job.json')
     wait_for('the file of web', lambda: 'FORGED' in cluster.run('files', 'web.1', check=False).stdout)

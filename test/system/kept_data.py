@@ -33,6 +33,7 @@ class Database:
 
     def put(self, edition: int) -> None:
         app = {'id': '/db', 'cmd': COUNT, 'cpus': 0.1, 'mem': 64, 'env': {'EDITION': str(edition)},
+               'taskKillGracePeriodSeconds': 1,  # as process 1 it ignores SIGTERM
                'container': {'docker': {'image': self.image, 'parameters': [{'key': 'volume', 'value': 'db:/data'}]}}}
         request = urllib.request.Request(
             f'http://{self.cluster.addresses("services")[0]}/v2/apps/db?force=true', method='PUT',
