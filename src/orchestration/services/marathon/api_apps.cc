@@ -3,10 +3,10 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
-#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/label_selector.h"
+#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/time_text.h"
 #include "platform/base/text/strings.h"
@@ -272,8 +272,7 @@ void Api::change_app(const http::Request& request, http::Responder responder) {
       return;
     }
     if (flag(request, "keepScaling", false)) {
-      then->instances =
-          instances_after_rollback(core_.past().versions(name), there->app, *then);
+      then->instances = instances_after_rollback(core_.past().versions(name), there->app, *then);
     }
     change.apps.push_back(*then);
   } else {

@@ -6,9 +6,9 @@
 
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/past.h"
-#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/explain/differences.h"
 #include "orchestration/services/explain/status_view.h"
+#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/pods.h"
 #include "orchestration/services/spec/time_text.h"

@@ -4,9 +4,9 @@
 #include <charconv>
 
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/records/rollback.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/records/record_store.h"
+#include "orchestration/services/records/rollback.h"
 
 namespace synod::services {
 namespace {
