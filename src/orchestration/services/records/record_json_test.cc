@@ -197,7 +197,7 @@ core::Versions some_versions(std::size_t count) {
   core::Versions versions;
   core::App app = an_app();
   for (std::size_t i = 0; i < count; ++i) {
-    app.changed_ms = static_cast<std::int64_t>(i) + 5;
+    app.changed_ms = app.configured_ms = static_cast<std::int64_t>(i) + 5;
     app.instances = 1 + static_cast<std::uint32_t>(i % 3);
     app.version += i % 2;
     app.changed_by = i % 4 == 0 ? "ann" : "";
