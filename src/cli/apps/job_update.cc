@@ -27,14 +27,12 @@ json::Value updated_job(json::Value stored, const json::Value& typed,
     if (name == "cmd" || name == "args" ||
         ((name == "cpus" || name == "mem") && given.contains(name))) {
       run.set(name, value);
-    } else if ((name == "env" && given.contains(name)) ||
-               (name == "restart" && given.contains("retry"))) {
-      run.set(name, merged_members(run[name], value));
     } else if (name == "docker" && run["ucr"].is_object()) {
       const json::Value image = json::Value::object({{"id", value["image"]}});
       json::Value ucr = run["ucr"];
       run.set("ucr", ucr.set("image", merged_members(run["ucr"]["image"], image)));
-    } else if (name == "docker") {
+    } else if (name == "docker" || (name == "env" && given.contains(name)) ||
+               (name == "restart" && given.contains("retry"))) {
       run.set(name, merged_members(run[name], value));
     }
   }
