@@ -218,6 +218,9 @@ void Applier::give_held() {
 void Applier::apply_commands(EntryReader& entry, Slot slot) {
   while (!entry.at_end()) {
     const ports::WriteHold hold(shared_.gate);
+    // Not left to the periodic update: a backup takes this as the bound of acknowledged writes.
+    shared_.view.applied = slot;
+    shared_.view.last = std::max(shared_.view.last, slot);
     const Instant began = lane_.now();
     for (std::size_t i = 0; i < commands_per_hold && !entry.at_end(); ++i) {
       const Result<const znode::Command*> command = entry.next();
