@@ -201,10 +201,10 @@ class Images:
 
 
 def says_what_is_missing(cluster, registry):
-    """A machine without skopeo: the agent knows it at its start, and the task hears of it."""
+    """A machine without skopeo: the agent knows it at its start, and the task hears of it. The next tries again."""
     programs = os.path.join(cluster.directory, 'programs')
     os.makedirs(programs)
-    for name in set(os.listdir('/usr/bin')) - {'skopeo'}:
+    for name in set(os.listdir('/usr/bin')) - {'skopeo', 'nsenter'}:
         os.symlink(os.path.join('/usr/bin', name), os.path.join(programs, name))
     path, os.environ['PATH'] = os.environ['PATH'], programs
     try:
@@ -216,6 +216,16 @@ def says_what_is_missing(cluster, registry):
             if out.returncode != 125 or 'images cannot be run on this agent: skopeo is not installed' not in out.stderr:
                 raise Failed(f'without skopeo: {out}')
             expect('a plain command', cluster.run('run', '--foreground', '--', 'echo plain').stdout, 'plain\n')
+            os.symlink('/usr/bin/skopeo', os.path.join(programs, 'skopeo'))
+            expect('once it is installed', images.once(images.name, 'echo boxed').stdout, 'boxed\n')
+            expect('networks', wait_for('their trial', lambda: images.agent()['networks']),
+                   "host and none; bridge is not possible: there is no program 'nsenter': install util-linux")
+            os.symlink('/usr/bin/nsenter', os.path.join(programs, 'nsenter'))
+            os.environ['PATH'] = path  # the image's programs are found by it
+            tasks = ImageTasks(cluster, registry)
+            tasks.framework.launch('bridged', tasks.image, 'x', docker={'network': 'BRIDGE'})
+            tasks.framework.hears('bridged', lambda s: s['state'] == 'TASK_RUNNING')
+            tasks.close()
     finally:
         os.environ['PATH'] = path
 

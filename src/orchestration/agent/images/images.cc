@@ -185,11 +185,20 @@ void Images::opened(const Opened& opened) {
       image.names.emplace(name.as_string());
     }
   }
+  is_open_ = true;
+  run_trial();
+}
+
+void Images::run_trial() {
+  if (trial_ != nullptr) {
+    return;
+  }
   ports::ProcessSpec spec;
   spec.argv = {"/bin/sh", "-c", trial_script, std::to_string(ports_.lane.entropy().next())};
   spec.env = options_.environment;
   spec.directory = options_.directory + "/trial";
   trial_ = std::make_unique<Program>(ports_, std::move(spec), [this](const ProgramEnd& end) {
+    const auto over = std::move(trial_);
     decide(end.well() ? "" : last_words(end.errors));
   });
 }
@@ -216,6 +225,15 @@ void Images::provide(const containerizer::ImageWish& wish, const std::string& co
     waiting_.push_back([this, wish, container, done] { provide(wish, container, done); });
     return;
   }
+  // The trial may have been killed, or what it missed may have been installed since.
+  if (!why_not_.empty() && is_open_) {
+    waiting_.push_back([this, wish, container, done] { answer(wish, container, done); });
+    return run_trial();
+  }
+  answer(wish, container, std::move(done));
+}
+
+void Images::answer(const containerizer::ImageWish& wish, const std::string& container, Done done) {
   if (!why_not_.empty()) {
     ports_.lane.after(Duration(), scope_.wrap([done, why = why_not_] {
       done(Error{ErrorCode::unsupported, "images cannot be run on this agent: " + why});

@@ -92,7 +92,9 @@ class Images {
   };
 
   void opened(const Opened& opened);
+  void run_trial();
   void decide(const std::string& why_not);
+  void answer(const containerizer::ImageWish& wish, const std::string& container, Done done);
   void pull(Asked asked, const std::string& name);
   void pulled(const std::string& key, const std::string& name, const Result<Pulled>& result);
   void refuse(const std::vector<Asked>& asked, const Error& why);
@@ -108,6 +110,7 @@ class Images {
   Removal& removal_;
   std::string why_not_;
   bool decided_ = false;
+  bool is_open_ = false;                        // the store was read, so a trial can run
   std::vector<std::function<void()>> waiting_;  // for the decision
   std::map<std::string, Image> index_;
   std::map<std::string, std::set<std::string>> containers_;  // and the images of each

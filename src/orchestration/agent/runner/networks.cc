@@ -44,13 +44,8 @@ void Networks::start(std::set<std::string> groups, std::set<std::string> running
             gone_.push_back(group);
           }
         }
-        // What follows an `exit` of the first would not run.
-        const std::string script = "(" + containerizer::disconnect_script("") + ")\n" +
-                                   containerizer::network_trial_script();
-        run(script, [this](const ProgramEnd& end) {
-          warning_ = end.output.substr(0, end.output.find('\n'));
-          decide(end.well() ? "" : last_words(end.errors));
-        });
+        is_open_ = true;
+        run_trial();
       });
   ports::submit(
       ports_.lane, ports_.journal_lane,
@@ -58,6 +53,16 @@ void Networks::start(std::set<std::string> groups, std::set<std::string> running
         return with_recorded(*disk, directory, groups);
       },
       back);
+}
+
+void Networks::run_trial() {
+  // What follows an `exit` of the first would not run.
+  const std::string script =
+      "(" + containerizer::disconnect_script("") + ")\n" + containerizer::network_trial_script();
+  run(script, [this](const ProgramEnd& end) {
+    warning_ = end.output.substr(0, end.output.find('\n'));
+    decide(end.well() ? "" : last_words(end.errors));
+  });
 }
 
 void Networks::run(const std::string& script, std::function<void(const ProgramEnd&)> then) {
@@ -108,6 +113,11 @@ void Networks::ask(std::function<void(const std::string&)> answer) {
     waiting_.push_back(std::move(answer));
     return;
   }
+  // The trial may have been killed, or what it missed may have been installed since.
+  if (!why_not_.empty() && is_open_) {
+    waiting_.push_back(std::move(answer));
+    return go_on();
+  }
   repair_later();
   ports_.lane.after(Duration(),
                     scope_.wrap([this, answer = std::move(answer)] { answer(why_not_); }));
@@ -130,6 +140,9 @@ void Networks::provide(const std::string& script, std::function<void(const Statu
 void Networks::go_on() {
   if (program_ != nullptr) {
     return;
+  }
+  if (decided_ && !waiting_.empty()) {
+    return run_trial();
   }
   if (!wishes_.empty()) {
     const Wish wish = std::move(wishes_.front());

@@ -45,6 +45,7 @@ class Networks {
 
  private:
   void run(const std::string& script, std::function<void(const ProgramEnd&)> then);
+  void run_trial();
   void decide(const std::string& why_not);
   void go_on();
   void repair_later();
@@ -52,6 +53,7 @@ class Networks {
   LauncherPorts ports_;
   NetworksOptions options_;
   bool decided_ = false;
+  bool is_open_ = false;    // its records were read, so a trial can run
   bool was_asked_ = false;  // a container may still be on its way
   bool is_repair_planned_ = false;
   bool is_repair_due_ = false;
