@@ -290,15 +290,23 @@ std::string complete_images(AgentFlags& given) {
   agent::Options& options = given.options;
   options.own_environment = own_environment();
   options.own_environment["PATH"] += more_places;
+  // systemd sets none, and credentials for registries are below it.
+  if (const passwd* entry = ::getpwuid(::geteuid()); entry != nullptr) {
+    options.own_environment.emplace("HOME", entry->pw_dir);
+  }
   options.capabilities = capabilities_bounding();
   options.docker_config = given.docker_config;
   if (!given.docker_config.empty() && given.docker_config.front() != '{') {
     std::ifstream file(given.docker_config);
     std::ostringstream text;
     text << file.rdbuf();
-    options.docker_config = text.str();
-    if (!file.is_open() || options.docker_config.empty()) {
+    if (!file.is_open() || text.str().empty()) {
       return "--docker_config: cannot read " + given.docker_config;
+    }
+    options.docker_config = text.str();
+    // A pipe can be read only once.
+    if (std::error_code error; std::filesystem::is_regular_file(given.docker_config, error)) {
+      options.docker_config_file = std::filesystem::absolute(given.docker_config, error);
     }
   }
   if (!given.seccomp_config_dir.empty()) {

@@ -314,6 +314,7 @@ ImagesOptions Node::images_options() const {
   made.is_root = options_.is_root;
   made.program = options_.program;
   made.credentials = options_.docker_config;
+  made.credentials_file = options_.docker_config_file;
   made.environment = options_.own_environment;
   made.unused_max = options_.image_unused_max;
   made.stall_timeout = options_.fetcher_stall_timeout;

@@ -37,7 +37,7 @@ ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Don
   }
   if (!is_remote()) {
     identify();
-  } else if (wish_.credentials.empty()) {
+  } else if (wish_.credentials.empty() || !wish_.credentials_file.empty()) {
     find_credentials();
   } else {
     use_credentials(wish_.credentials);
@@ -50,8 +50,14 @@ void ImagePull::find_credentials() {
       [this](const std::string& text) { text.empty() ? begin() : use_credentials(text); });
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, registry = wish_.reference.host, environment = wish_.environment] {
-        return usual_credentials(*disk, environment, registry);
+      [disk = &ports_.disk, wish = wish_] {
+        if (wish.credentials_file.empty()) {
+          return usual_credentials(*disk, wish.environment, wish.reference.host);
+        }
+        // Passwords expire, and a new login rewrites the file.
+        constexpr std::size_t size_max = 4 << 20;
+        const auto text = ports::read_file(*disk, wish.credentials_file, size_max);
+        return text.ok() && !text->empty() ? *text : wish.credentials;
       },
       back);
 }

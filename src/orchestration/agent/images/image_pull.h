@@ -38,8 +38,9 @@ struct PullWish {
   Duration stall_timeout;  // a registry that sends nothing for so long has failed
   // The credentials are the operator's: a helper that they name may run, as root.
   bool runs_helpers = true;
-  std::string confined_to = {};  // the directory that an image in a file must not leave
-  std::string program = {};      // this binary, which holds it there
+  std::string confined_to = {};       // the directory that an image in a file must not leave
+  std::string program = {};           // this binary, which holds it there
+  std::string credentials_file = {};  // replaces `credentials` if it can be read
 };
 
 struct Pulled {

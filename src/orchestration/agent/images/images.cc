@@ -275,6 +275,7 @@ void Images::pull(Asked asked, const std::string& name) {
                 asked.wish.credentials.empty() ? options_.credentials : asked.wish.credentials,
                 begun.directory, options_.environment, options_.stall_timeout};
   wish.runs_helpers = asked.wish.credentials.empty();
+  wish.credentials_file = asked.wish.credentials.empty() ? options_.credentials_file : "";
   wish.confined_to = asked.wish.confined_to;
   wish.program = options_.program;
   ports_.lane.log().info("agent", "pulling the image {}", asked.wish.image.name);

@@ -32,7 +32,8 @@ struct ImagesOptions {
   std::string runtime;    // program; empty: there is none
   std::string program;    // this binary
   bool is_root = false;
-  std::string credentials;  // docker config.json; empty: those where docker keeps them
+  std::string credentials;       // docker config.json; empty: those where docker keeps them
+  std::string credentials_file;  // may have newer ones
   std::map<std::string, std::string> environment;  // of skopeo and umoci
   Duration unused_max = Duration::seconds(7 * 24 * 3600);
   Duration stall_timeout = Duration::seconds(60);  // of a registry that says nothing

@@ -109,6 +109,7 @@ struct Options {
   std::map<std::string, std::string> seccomp_profiles;  // of --seccomp_config_dir, by name
   // Of containers that run an image.
   std::string docker_config;                   // docker config.json; empty: skopeo looks
+  std::string docker_config_file;              // where that was read; each pull reads it again
   std::string default_registry = "docker.io";  // of names without a host
   std::string sandbox_directory = "/mnt/mesos/sandbox";
   std::map<std::string, std::string> own_environment;  // for the programs that pull and fetch
