@@ -18,6 +18,7 @@ import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Cluster, Failed, wait_for, why_no_images  # noqa: E402
+import image_defaults  # noqa: E402
 import image_pulls  # noqa: E402
 import image_wishes  # noqa: E402
 from image_registry import Image, Registry, shell_files  # noqa: E402
@@ -339,7 +340,8 @@ def main():
             print(f' images: {more.__name__}', flush=True)
             more(one_agent(options), registry)
         for more in (image_pulls.a_silent_registry_is_not_waited_for, image_pulls.a_full_disk_leaves_nothing,
-                     image_wishes.a_program_sees_its_own_group):
+                     image_wishes.a_program_sees_its_own_group, image_defaults.a_new_login_is_used,
+                     image_defaults.a_bridged_container_has_dockers_defaults):
             print(f' images: {more.__name__}', flush=True)
             more(one_agent(options), registry, Images)
     finally:

@@ -10,6 +10,7 @@
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
 #include "platform/base/text/base64.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
 
@@ -78,12 +79,28 @@ void make_sources(const Container& container, const std::string& bundle, bool ha
   }
 }
 
+// In another network they would hide a service that is named like the machine.
+std::string without_loopback_names(const std::string& of_machine) {
+  std::string kept = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n";
+  for (const std::string_view line : text::split_trimmed(of_machine, '\n')) {
+    const std::string_view address = line.substr(0, line.find_first_of(" \t"));
+    if (!line.empty() && !address.starts_with("127.") && address != "::1") {
+      kept.append(line).append("\n");
+    }
+  }
+  return kept;
+}
+
 std::string hosts_text(const Container& container, const std::string& of_machine,
                        const std::string& network_prefix) {
   const std::string gateway =
       container.network == Container::Network::bridge ? network_prefix + ".0.1" : "127.0.0.1";
   const std::string wanted = std::string(host_gateway) + "\t";
-  std::string text = of_machine.empty() ? "127.0.0.1\tlocalhost\n::1\tlocalhost\n" : of_machine;
+  // One without a hostname has the machine's, and must resolve it.
+  const bool is_apart =
+      container.network == Container::Network::bridge && !container.hostname.empty();
+  std::string text =
+      is_apart || of_machine.empty() ? without_loopback_names(of_machine) : of_machine;
   text += text.ends_with('\n') ? "" : "\n";
   for (const std::string& line : container.hosts) {
     text += (line.starts_with(wanted) ? gateway + line.substr(wanted.size() - 1) : line) + "\n";
@@ -332,6 +349,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   plan.files.push_back({directory + "/image", images});
   plan.files.push_back(
       {directory + "/hosts", hosts_text(container, host.hosts, options.network_prefix)});
+  if (!container.hostname.empty()) {
+    plan.files.push_back({directory + "/hostname", container.hostname + "\n"});
+  }
   plan.files.push_back(
       {directory + "/resolv.conf", resolv_text(container, host.resolv_conf, options.resolver)});
   add_config(directory, bundle.config, plan);

@@ -298,6 +298,9 @@ Json mounts_of(const Container& container, const Surroundings& around) {
   for (const char* name : {"hosts", "resolv.conf"}) {
     mounts.push(bind_mount(around.bundle + "/" + name, std::string("/etc/") + name));
   }
+  if (!container.hostname.empty()) {
+    mounts.push(bind_mount(around.bundle + "/hostname", "/etc/hostname"));
+  }
   mounts.push(bind_mount(around.sandbox, around.sandbox_target));
   add_wished(container, around, mounts);
   return mounts;
@@ -382,9 +385,13 @@ Json linux_of(const Container& container, const Surroundings& around) {
   if (!devices.items().empty()) {
     made.set("devices", devices);
   }
-  if (!container.kernel_settings.empty()) {
+  auto kernel_settings = container.kernel_settings;
+  if (container.joined_network.empty() && container.network != Container::Network::host) {
+    kernel_settings.emplace("net.ipv4.ip_unprivileged_port_start", "0");  // as Docker does
+  }
+  if (!kernel_settings.empty()) {
     Json settings = Json::object();
-    for (const auto& [name, value] : container.kernel_settings) {
+    for (const auto& [name, value] : kernel_settings) {
       settings.set(name, value);
     }
     made.set("sysctl", settings);

@@ -160,7 +160,7 @@ INSTANTIATE_TEST_SUITE_P(
              "process.noNewPrivileges", "true"},
         Wish{"kernel_setting",
              R"(,"network":"NONE","parameters":[{"key":"sysctl","value":"net.a=1"}])", RUN, "{}",
-             "linux.sysctl", R"({"net.a":"1"})"},
+             "linux.sysctl", R"({"net.a":"1","net.ipv4.ip_unprivileged_port_start":"0"})"},
         Wish{"seccomp", "", RUN, "{}", "linux.seccomp.defaultAction", R"("SCMP_ACT_ERRNO")"},
         Wish{"unconfined", PARAMETER("security-opt", "seccomp=unconfined"), RUN, "{}",
              "linux.seccomp", ""},

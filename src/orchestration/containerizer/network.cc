@@ -76,6 +76,12 @@ others=$(grep -v '^[[:space:]]*nameserver' resolv.conf || true)
 printf 'nameserver %s\n%s\n' "$resolver" "$others" >resolv.conf
 )sh";
 
+// In another network they would hide a service that is named like the machine.
+constexpr char hosts_without_loopback_names[] =
+    R"sh(printf '127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n' >hosts
+grep -v -E '^[[:space:]]*(127\.|::1[[:space:]])' /etc/hosts >>hosts
+)sh";
+
 // Whoever changes what is there for all holds the network namespace.
 std::string locked(const std::string& script) {
   return "exec 9</proc/self/ns/net\nflock 9\n" + script;
@@ -139,7 +145,18 @@ std::string connect_script(const std::string& container_id, const NetworkAddress
   script += R"sh(case $pid in /*) at=$pid ;; *) at=/proc/$pid/ns/net ;; esac
 forward=/proc/sys/net/ipv4/ip_forward
 [ "$(cat $forward)" = 1 ] || echo 1 >$forward
-ip link add "$name" type veth peer name eth0 netns "$pid"
+# A network with smaller frames may drop larger ones without ICMP.
+mtu=1500 before=
+ways_out=$(ip -o -4 route show default 2>/dev/null | while read -r route; do
+  device=${route#* dev }
+  echo "$route"
+  ip -o link show dev "${device%% *}" 2>/dev/null || :
+done)
+for word in $ways_out; do
+  [ "$before" != mtu ] || [ "$word" = lock ] || [ "$word" -ge $mtu ] || mtu=$word
+  [ "$word" = lock ] || before=$word
+done
+ip link add "$name" mtu $mtu type veth peer name eth0 mtu $mtu netns "$pid"
 ip addr add "$net.0.1/32" dev "$name"
 ip link set "$name" up
 tries=0 range=$net.0.0/16
@@ -158,7 +175,11 @@ nsenter "--net=$at" /bin/sh -ec "ip link set lo up
   ip addr add $address/32 dev eth0
   ip link set eth0 up
   ip route add $net.0.1 dev eth0
-  ip route add default via $net.0.1"
+  ip route add default via $net.0.1
+  # As under Docker, unless the container has set it. A user namespace may refuse the range.
+  ping=/proc/sys/net/ipv4/ping_group_range
+  set -- \$(cat \$ping)
+  [ \$1 -le \$2 ] || (echo 0 2147483647 >\$ping) 2>/dev/null || :"
 )sh";
   script += addresses.resolver.empty() ? machines_name_servers
                                        : "resolver=" + addresses.resolver + "\n" + own_name_server;
@@ -184,8 +205,9 @@ mkdir -p "$directory" && cd "$directory" || exit 1
 [ ! -e "$file" ] || [ ! -s address ] || exit 0
 ip netns del "$name" 2>/dev/null
 ip netns add "$name" || exit 1
-cat /etc/hosts >hosts
-cat /etc/resolv.conf >resolv.conf
+nsenter "--net=$file" /bin/sh -c 'echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start' 2>/dev/null
+)sh" + std::string(hostname.empty() ? "cat /etc/hosts >hosts\n" : hosts_without_loopback_names) +
+                    R"sh(cat /etc/resolv.conf >resolv.conf
 cat >connect <<'END_OF_CONNECT'
 )sh" + connect_script(container_id, addresses, hostname) +
                     R"sh(END_OF_CONNECT
