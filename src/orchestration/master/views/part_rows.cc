@@ -36,7 +36,7 @@ std::string app_without_output(const std::string& row) {
     // App schedulers up to 0.5.0 send no summary, and their text may hold output.
     if (const Json* summary = why.find("summary"); summary == nullptr) {
       app.set("why", Json(why).set("text", why["kind"]));
-    } else if (summary->is_string()) {
+    } else if (!summary->as_string().empty()) {
       app.set("why", Json(why).set("text", *summary));
     }
   }

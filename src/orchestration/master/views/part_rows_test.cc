@@ -23,7 +23,7 @@ TEST(PartRows, output_is_for_readers_however_it_is_worded) {
 }
 
 TEST(PartRows, a_text_without_output_is_for_everybody) {
-  EXPECT_EQ(why_text_for("gil", R"({"kind":"fails","text":"exit 3","summary":null})"), "exit 3");
+  EXPECT_EQ(why_text_for("gil", R"({"kind":"fails","text":"exit 3","summary":""})"), "exit 3");
 }
 
 TEST(PartRows, the_text_of_an_older_scheduler_is_withheld) {
