@@ -120,7 +120,7 @@ set(SYNOD_PURE_FOLDERS
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/services/ensembles network/names/core network/names/dns
-  network/names/xds coordination/keyspace)
+  network/names/xds coordination/keyspace orchestration/services/placement)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -129,6 +129,7 @@ set(SYNOD_FOLDERS
   orchestration/translate orchestration/allocator coordination/zkclient
   platform/http orchestration/mesosclient orchestration/containerizer coordination/election
   orchestration/rights orchestration/master/core
+  orchestration/services/placement
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/services/ensembles
   network/names/core network/names/dns network/names/xds network/names/calls network/proxy network/names
   network/names/ads

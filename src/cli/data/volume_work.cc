@@ -9,7 +9,7 @@
 #include "cli/client/waiting.h"
 #include "cli/config/typed.h"
 #include "cli/data/volume_owner.h"
-#include "orchestration/services/core/constraints.h"
+#include "orchestration/services/placement/constraints.h"
 #include "orchestration/services/spec/patterns.h"
 #include "platform/base/text/utc.h"
 
@@ -35,7 +35,7 @@ double free_on(const json::Value& agent, const char* resource) {
 // Of those that this agent alone decides, with `coming` more instances.
 std::optional<std::string> broken_constraint(const StatefulApp& app, const json::Value& agent,
                                              std::size_t coming) {
-  using Operator = services::core::Constraint::Operator;
+  using Operator = services::placement::Constraint::Operator;
   services::Patterns patterns;
   const auto matches = [&patterns](const std::string& pattern, const std::string& value) {
     return patterns.match(pattern, value);
@@ -49,19 +49,19 @@ std::optional<std::string> broken_constraint(const StatefulApp& app, const json:
     }
     words.resize(3);
     const std::string& field = words[0];
-    const auto op = services::core::operator_from(words[1]);
+    const auto op = services::placement::operator_from(words[1]);
     const bool is_host = field == "hostname" || field == "@hostname";
     if (!op || op == Operator::group_by || (field.starts_with('@') && !is_host)) {
       continue;
     }
     const json::Value& given = is_host ? agent["hostname"] : agent["attributes"][field];
     const std::string value = given.is_string() ? std::string(given.as_string()) : to_string(given);
-    services::core::Spread spread;
+    services::placement::Spread spread;
     if (const std::size_t others = static_cast<std::size_t>(there) + coming - 1; others > 0) {
       spread[value] = static_cast<std::uint32_t>(others);
     }
-    if (!services::core::suits({field, *op, words[2]}, given.is_null() ? nullptr : &value, spread,
-                               matches)) {
+    if (!services::placement::suits({field, *op, words[2]}, given.is_null() ? nullptr : &value,
+                                    spread, matches)) {
       return to_string(constraint);
     }
   }

@@ -1,1 +1,1 @@
-synod_folder(services/core LINKS synod_base synod_resources)
+synod_folder(services/core LINKS synod_base synod_resources synod_services_placement)

@@ -45,7 +45,6 @@
 
 #include "orchestration/services/core/canary_answers.h"
 #include "orchestration/services/core/catalog.h"
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/deployment.h"
 #include "orchestration/services/core/events.h"
 #include "orchestration/services/core/machines.h"
@@ -146,6 +145,7 @@ class Core {
   const std::map<std::string, GroupVersions>& past_groups() const { return past_groups_; }
   const Catalog& catalog() const { return catalog_; }
   const Machines& machines() const { return machines_; }
+  const placement::Occupancy& occupancy() const { return occupancy_; }
   // The entry and instance of a task; null if it is of none.
   std::pair<const Entry*, const Instance*> look_up(const std::string& task_id) const;
   // The least that the next Deploy may have as at_ms.
@@ -425,14 +425,12 @@ class Core {
   void join(Round* round, Instant now, Reconcile* asked);
   static void ask_at_home(const Entry& entry, const Round& round, Reconcile* asked);
   void take_turn(Round* round, InLine in_line, Instant now);
-  std::optional<Misfit> misfit(const Entry& entry, const InLine& in_line, const Offer& offer,
-                               const Space& space) const;
   bool takes_offers_of(const Entry& entry, const std::string& role) const;
-  Node required_agent(const Entry& entry, const Instance& instance) const;
-  bool has_published_ports_free(const App& app, const Offer& offer) const;
-  std::size_t best_room(const Entry& entry, const InLine& in_line, Round* round, Instant now);
+  std::optional<std::size_t> best_room(const InLine& in_line, const placement::Query& query,
+                                       Round* round, Instant now);
   void note_misfits(Entry& entry, const InLine& in_line, Round* round);
-  void assign(Entry& entry, Instance& instance, Room& room, Instant now, std::int64_t at_ms);
+  void assign(Entry& entry, Instance& instance, Room& room, const placement::Allocation& allocation,
+              Instant now, std::int64_t at_ms);
   bool end_offers(Round* round, Effects& effects);
   void launch_ready(Instant now, Effects& effects);
   void launch(const Pending& pending, Instant now, Effects& effects);
@@ -461,8 +459,6 @@ class Core {
   std::map<std::string, std::set<std::string>> awaited_;
   std::set<std::string> deferred_;  // whose dependencies are checked once no change is half done
   std::set<std::string> globals_;
-  // The published ports that tasks hold: by host, then by task.
-  std::map<std::string, std::map<std::string, std::vector<Port>>> published_;
   bool has_reserved_roles_ = false;  // some app has named one
   const Past* past_;
   BlockSizes sizes_;
@@ -490,7 +486,7 @@ class Core {
   std::int64_t newest_ms_ = 0;             // of all versions
   std::int64_t wall_ahead_ms_ = 0;         // of the Lane's clock, by what was heard last
   std::map<std::string, Place> tasks_;     // by task id
-  std::map<std::string, std::set<std::string>> agents_;  // ids of the tasks on each
+  placement::Occupancy occupancy_;
   Machines machines_;
   std::map<std::string, Place> lost_;    // tasks given up whose instance has no other one yet
   std::set<std::string> hungry_;         // apps with instances that wait

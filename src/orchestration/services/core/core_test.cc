@@ -6,7 +6,6 @@
 #include <regex>
 #include <sstream>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/remembered_test.h"

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "orchestration/services/core/types.h"
+#include "orchestration/services/placement/rejection.h"
 
 namespace synod::services::core {
 
@@ -86,7 +87,7 @@ using GroupVersions = std::vector<GroupThen>;  // the oldest first, at most vers
 // What the group was then; nullopt: there was none.
 std::optional<std::vector<std::string>> at(const GroupVersions& versions, std::int64_t at_ms);
 
-// Why an offer did not suit an app, in the order in which it is looked at.
+// Marathon's kinds of rejections, in the order in which they are checked.
 enum class Misfit { constraint, cpus, mem, disk, ports };
 inline constexpr std::size_t misfits = 5;
 
@@ -94,7 +95,7 @@ inline constexpr std::size_t misfits = 5;
 struct Tried {
   struct Last {
     std::shared_ptr<const Offer> offer;
-    Misfit why = Misfit::cpus;
+    placement::Rejection rejection;
     std::int64_t at_ms = 0;
   };
   using Agents = std::map<std::string, Last>;

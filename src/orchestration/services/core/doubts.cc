@@ -80,9 +80,12 @@ void Core::on(const Disconnected& event, Effects& effects) {
 void Core::on(const AgentLost& event, Effects& effects) {
   machines_.lost(event.agent_id);
   lose_node(event.agent_id);
-  const auto agent = agents_.find(event.agent_id);
-  if (agent != agents_.end()) {
-    ask({agent->second.begin(), agent->second.end()}, event.now, effects);
+  std::vector<std::string> tasks;
+  for (const auto& [task, ports] : occupancy_.tasks_on(event.agent_id)) {
+    tasks.push_back(task);
+  }
+  if (!tasks.empty()) {
+    ask(std::move(tasks), event.now, effects);
   }
 }
 

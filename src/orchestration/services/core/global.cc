@@ -14,13 +14,6 @@ namespace {
 // From a revival or a subscription until the master has offered every agent.
 constexpr Duration discovery_time = Duration::seconds(2);
 
-bool matches_node(const App& app, const Offer& offer, const Matches& matches) {
-  return std::ranges::all_of(app.constraints, [&](const Constraint& constraint) {
-    const auto value = offer.traits.find(constraint.field);
-    return suits(constraint, value == offer.traits.end() ? nullptr : &value->second, {}, matches);
-  });
-}
-
 // The one whose volumes are on the agent, or whose task is still ending there; else an unused one.
 std::uint32_t place_for(const Core::Entry& entry, const std::string& agent_id) {
   if (entry.instances.size() > entry.nodes.size()) {
@@ -53,7 +46,7 @@ void Core::follow_nodes(const Offer& offer, Instant now) {
   for (const std::string& name : globals_) {
     Entry& entry = apps_.at(name);
     const bool has_resources = uses_unreserved(entry.app) || offer.reserved.cpus_milli > 0;
-    const bool matches = matches_node(entry.app, offer, matches_);
+    const bool matches = placement::meets(entry.app.constraints, offer.traits, matches_);
     const auto known = entry.place_on.find(offer.agent_id);
     if (known == entry.place_on.end()) {
       if (matches && has_resources && takes_offers_of(entry, offer.folder)) {

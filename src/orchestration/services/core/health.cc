@@ -1,9 +1,9 @@
 #include "orchestration/services/core/health.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 
+#include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -217,18 +217,7 @@ Census census_of(const Core::Entry& entry) {
 
 Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
   const App& app = Core::definition(entry, instance.index);
-  std::array<bool, misfits> found = {};
-  for (const auto& [agent, last] : entry.tried.last()) {
-    found.at(static_cast<std::size_t>(last.why)) = true;
-  }
-  const std::array<std::string, misfits> texts = {
-      instance.home.empty() ? "placement constraints are not met" : "its volumes are not available",
-      "not enough CPU", "not enough memory", "not enough disk",
-      demands_ports(app) ? required_ports_text(app) : "not enough free ports"};
-  std::string text;
-  for (std::size_t i = 0; i < misfits; ++i) {
-    text += !found.at(i) ? "" : (text.empty() ? "" : ", ") + texts.at(i);
-  }
+  std::string text = placement::summarize(rejected_offers(entry));
   const std::string name = instance_name(entry, instance);
   if (is_in_doubt(entry.app, instance)) {
     return {reasons::unschedulable, name + " may still run on " + instance.home_name +
@@ -250,17 +239,6 @@ Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
   return text.empty()
              ? Cause{reasons::waiting_for_offer, name + " is waiting for a node with capacity"}
              : Cause{reasons::unschedulable, name + " cannot be placed: " + text};
-}
-
-std::string required_ports_text(const App& app) {
-  std::string numbers;
-  std::size_t count = 0;
-  for (const Port& port : app.ports) {
-    if (const std::uint32_t number = demanded_port(app, port); number != 0) {
-      numbers += (count++ == 0 ? "" : ", ") + std::to_string(number);
-    }
-  }
-  return (count == 1 ? "no agent has port " : "no agent has ports ") + numbers + " free";
 }
 
 Cause waiting_for(const Core::Entry& entry, const Census& census) {

@@ -44,7 +44,4 @@ Cause waiting_for(const Core::Entry& entry, const Census& census);
 // Why an instance that waits has no offer that fits.
 Cause placement_cause(const Core::Entry& entry, const Instance& instance);
 
-// "no node has port 80 free"
-std::string required_ports_text(const App& app);
-
 }  // namespace synod::services::core

@@ -3,6 +3,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/check.h"
 
@@ -154,39 +155,24 @@ void Core::take_task(Entry& entry, Instance& instance) {
     count_wanted(entry.app, true);
   }
   tasks_[instance.task_id] = {entry.app.name, instance.index};
-  agents_[instance.agent_id].insert(instance.task_id);
   ++entry.tasks_on[instance.agent_id];
   if (is_in_doubt(entry.app, instance)) {
     instance.home.clear();  // its task is back
   }
   lost_.erase(instance.lost_task);
   instance.lost_task.clear();
-  const App& app = ran(entry, instance);
-  for (const Port& port : app.ports) {
-    if (holds_published(port, app)) {
-      Port& held = published_[instance.host][instance.task_id].emplace_back(port);
-      held.outside = demanded_port(app, port);
-    }
-  }
+  occupancy_.add(instance.task_id, instance.agent_id, instance.host, instance.ports,
+                 host_ports_of(ran(entry, instance)));
 }
 
 // Where it was stays known, for people and for one that comes back.
 void Core::drop_task(Entry& entry, Instance& instance) {
-  if (const auto host = published_.find(instance.host);
-      host != published_.end() && host->second.erase(instance.task_id) != 0) {
+  if (occupancy_.remove(instance.task_id, instance.agent_id, instance.host)) {
     hopeful_ = true;  // another one may wait for its ports
-    if (host->second.empty()) {
-      published_.erase(host);
-    }
   }
   tasks_.erase(instance.task_id);
   untold_.erase(instance.task_id);
   unanswered_.erase(instance.task_id);
-  const auto agent = agents_.find(instance.agent_id);
-  agent->second.erase(instance.task_id);
-  if (agent->second.empty()) {
-    agents_.erase(agent);
-  }
   const auto here = entry.tasks_on.find(instance.agent_id);
   if (--here->second == 0) {
     entry.tasks_on.erase(here);
@@ -684,7 +670,7 @@ Duration Core::patience_with(const App& app, const Instance& instance) {
 // machine can be tried. What the leader before launched may run unheard: it is left alone.
 void Core::wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects& effects) {
   // Machines that start much at once take their time.
-  const auto load = static_cast<std::int64_t>(agents_.at(instance.agent_id).size());
+  const auto load = static_cast<std::int64_t>(occupancy_.tasks_on(instance.agent_id).size());
   const Duration patience = patience_with(ran(entry, instance), instance) + Duration::seconds(load);
   const bool may_run = untold_.contains(instance.task_id) || !subscribed_;
   if (may_run || now - instance.since < patience) {
@@ -754,9 +740,8 @@ std::string Core::check() const {
       }
       ++tasks;
       const auto it = tasks_.find(instance.task_id);
-      const auto agent = agents_.find(instance.agent_id);
-      if (it == tasks_.end() || it->second != Place(name, index) || agent == agents_.end() ||
-          !agent->second.contains(instance.task_id)) {
+      if (it == tasks_.end() || it->second != Place(name, index) ||
+          !occupancy_.tasks_on(instance.agent_id).contains(instance.task_id)) {
         return "I2 task " + instance.task_id + " is not found by its id or agent";
       }
     }

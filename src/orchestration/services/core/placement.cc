@@ -5,9 +5,9 @@
 // steps. What is placed is the same as in one; who comes meanwhile has the next round.
 #include <algorithm>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/requests.h"
 
 namespace synod::services::core {
 
@@ -38,45 +38,20 @@ std::uint32_t next_waiting(const Core::Entry& entry, std::uint32_t index, const 
   return 0;
 }
 
-void count(const App& app, const std::map<std::string, std::string>& traits, InLine* in_line) {
-  for (std::size_t i = 0; i < app.constraints.size(); ++i) {
-    const auto value = traits.find(app.constraints[i].field);
-    if (value != traits.end()) {
-      ++in_line->spreads[i][value->second];
-    }
+// Counts where its instances of the version that is looked at are by now.
+void prepare_turn(const Apps& apps, const Core::Entry& entry, InLine* in_line) {
+  const App& app = Core::definition(entry, in_line->looked_at);
+  if (in_line->revision != entry.revision || in_line->version != app.version) {
+    in_line->revision = entry.revision;
+    in_line->version = app.version;
+    in_line->peers = peers_of(entry, app);
   }
-}
-
-// Where its instances of the version that is looked at are by now.
-void count_all(const Core::Entry& entry, const App& app, InLine* in_line) {
-  if (in_line->revision == entry.revision && in_line->version == app.version) {
-    return;
-  }
-  in_line->revision = entry.revision;
-  in_line->version = app.version;
-  in_line->spreads.assign(app.constraints.size(), {});
-  for (const auto& [index, instance] : entry.instances) {
-    if (app.constraints.empty()) {
-      return;
-    }
-    if (!instance.task_id.empty() && instance.version == app.version) {
-      count(app, instance.traits, in_line);
-    }
-  }
+  in_line->required = required_agent(apps, entry, entry.instances.at(in_line->looked_at));
 }
 
 // It stays without a task while it waits for its dependencies.
 bool is_held_back(const Core::Entry& entry) {
   return !entry.after.empty() && (entry.app.completes || (entry.app.global && !entry.former));
-}
-
-// Named volumes belong to an agent: two instances there would share them.
-bool has_others_volumes(const Core::Entry& entry, const Instance& instance, const Offer& offer) {
-  const bool has_named = entry.app.keeps == Keeps::volumes && entry.app.volumes.empty();
-  return entry.app.stable_identity && has_named && instance.home.empty() &&
-         (entry.tasks_on.contains(offer.agent_id) ||
-          std::ranges::any_of(entry.instances,
-                              [&](const auto& one) { return one.second.home == offer.agent_id; }));
 }
 
 // What came since the last round began is one with it: so the load is spread over more machines.
@@ -102,7 +77,7 @@ void Core::on(const Offers& event, Effects& effects) {
     Round& round = next_round(offer.folder, &rounds_);
     round.at_ms = event.at_ms;
     round.waits_max = queued_;
-    round.rooms.push_back(Room{std::make_shared<Offer>(offer), Space(offer), Space(offer)});
+    round.rooms.push_back(Room{std::make_shared<Offer>(offer)});
   }
 }
 
@@ -163,32 +138,27 @@ void Core::open(Round* round, Effects& effects) {
     return std::tie(a.offer->agent_name, a.offer->id) < std::tie(b.offer->agent_name, b.offer->id);
   });
   // Also of apps that seem to run: after a reboot, offers may come before the news of their ends.
-  const auto claims = std::make_shared<PortClaims>();
   for (const std::string& name : port_claimers_) {
     if (const Entry& entry = apps_.at(name); !entry.removed) {
-      claims->add(entry.app);
+      claim_ports(entry.app, &round->claims);
     }
   }
   for (std::size_t i = 0; i < rooms.size(); ++i) {
-    rooms[i].left.set_claims(claims);
-    const std::string& id = rooms[i].offer->agent_id;
-    const auto agent = agents_.find(id);
-    rooms[i].load = agent == agents_.end() ? 0 : agent->second.size();
-    rooms[i].next_port = machines_.next_port(id);
-    if (rooms[i].next_port == 0 && agent != agents_.end()) {
+    placement::Node& node = rooms[i].whole = node_of(rooms[i].offer);
+    const placement::Occupancy::Tasks& tasks = occupancy_.tasks_on(node.id);
+    node.next_port = machines_.next_port(node.id);
+    if (node.next_port == 0) {
       // The leader before may just have taken ports back: who goes on behind those in use lets them
       // rest, too.
-      for (const std::string& task : agent->second) {
-        const Instance* instance = look_up(task).second;
-        for (const std::uint32_t port :
-             instance == nullptr ? std::vector<std::uint32_t>() : instance->ports) {
-          rooms[i].next_port = std::max(rooms[i].next_port, port + 1);
+      for (const auto& [task, ports] : tasks) {
+        for (const std::uint32_t port : ports) {
+          node.next_port = std::max(node.next_port, port + 1);
         }
       }
     }
-    round->by_agent.emplace(id, i);
-    if (!rooms[i].is_gone) {
-      round->order.insert(round->rank(i));
+    round->nodes.add(node, tasks.size());
+    if (rooms[i].is_gone) {
+      round->nodes.close(i);
     }
   }
 }
@@ -250,71 +220,12 @@ bool Core::takes_offers_of(const Entry& entry, const std::string& role) const {
   return takes(entry.app) || (entry.former && takes(*entry.former));
 }
 
-// Of colocated apps the agent that has volumes of theirs; else one on which they run and may stay.
-Node Core::required_agent(const Entry& entry, const Instance& instance) const {
-  if (entry.app.global) {
-    const auto node = entry.nodes.find(instance.index);
-    return node == entry.nodes.end() ? Node{"-", "-"} : node->second;  // it is about to be erased
-  }
-  Node found;
-  if (!definition(entry, instance.index).colocated || !instance.home.empty()) {
-    return found;
-  }
-  const std::string group = group_of(entry.app.name);
-  for (auto it = begin_below(apps_, group), last = end_below(apps_, group); it != last; ++it) {
-    const Entry& other = it->second;
-    if (!other.app.colocated || other.removed || group_of(it->first) != group) {
-      continue;
-    }
-    for (const auto& [index, one] : other.instances) {
-      if (!one.home.empty() && other.app.keeps == Keeps::volumes) {
-        return {one.home, one.home_name};
-      }
-      // An old version whose constraints were others says nothing about the group's new agent.
-      const App& runs = ran(other, one);
-      const bool stays =
-          !one.must_move && runs.colocated && runs.constraints == other.app.constraints;
-      if (found.agent_id.empty() && !one.task_id.empty() && stays) {
-        found = {one.agent_id, one.agent_name};
-      }
-    }
-  }
-  return found;
-}
-
-// Offers do not say who holds a port that is none of their resources, so our own tasks are asked.
-bool Core::has_published_ports_free(const App& app, const Offer& offer) const {
-  static const std::map<std::string, std::vector<Port>> nobody;
-  const auto host = published_.find(offer.host);
-  const auto& holders = host == published_.end() ? nobody : host->second;
-  const auto agent = agents_.find(offer.agent_id);
-  for (Port wanted : app.ports) {
-    if (!holds_published(wanted, app)) {
-      continue;
-    }
-    wanted.outside = demanded_port(app, wanted);
-    const auto holds_it = [&](const auto& holder) {
-      return std::ranges::any_of(holder.second,
-                                 [&](const Port& port) { return collide(port, wanted); });
-    };
-    const auto was_offered_it = [&](const std::string& task) {
-      return !holders.contains(task) &&
-             std::ranges::count(look_up(task).second->ports, wanted.outside) != 0;
-    };
-    if (std::ranges::any_of(holders, holds_it) ||
-        (agent != agents_.end() && std::ranges::any_of(agent->second, was_offered_it))) {
-      return false;
-    }
-  }
-  return true;
-}
-
 // An agent that was given up offers room again, and may still run what writes to the volumes there:
 // nothing begins beside it before the master has said what became of it.
 void Core::ask_at_home(const Entry& entry, const Round& round, Reconcile* asked) {
   for (const std::uint32_t index : entry.waiting) {
     const Instance& instance = entry.instances.at(index);
-    if (!instance.lost_task.empty() && round.by_agent.contains(instance.home)) {
+    if (!instance.lost_task.empty() && round.nodes.find(instance.home)) {
       asked->tasks.emplace_back(instance.lost_task, instance.home);
     }
   }
@@ -331,22 +242,26 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
   in_line.looked_at = next_waiting(entry, in_line.looked_at, *round);  // others may have ended it
   if (in_line.looked_at != 0) {
     const App& app = definition(entry, in_line.looked_at);
-    count_all(entry, app, &in_line);
-    in_line.required = required_agent(entry, entry.instances.at(in_line.looked_at));
-    const std::size_t best = best_room(entry, in_line, round, now);
-    if (best != round->rooms.size()) {
-      Instance& instance = entry.instances.at(in_line.looked_at);
-      round->order.erase(round->rank(best));
-      assign(entry, instance, round->rooms[best], now, round->at_ms);
-      if (round->rooms[best].tasks.size() < launches_max) {
-        round->order.insert(round->rank(best));
+    prepare_turn(apps_, entry, &in_line);
+    Instance& instance = entry.instances.at(in_line.looked_at);
+    const placement::Request request = request_for(entry, instance, in_line.required.agent_id);
+    const placement::Query query{request, in_line.peers, occupancy_, matches_};
+    const std::optional<std::size_t> best = best_room(in_line, query, round, now);
+    if (best) {
+      Room& room = round->rooms[*best];
+      assign(entry, instance, room, round->nodes.take(*best, query, round->claims), now,
+             round->at_ms);
+      machines_.set_next_port(instance.agent_id, round->nodes.nodes()[*best].next_port);
+      if (room.tasks.size() >= launches_max) {
+        round->nodes.close(*best);
       }
-      count(app, instance.traits, &in_line);
+      in_line.peers.count_attributes(app.constraints, instance.traits);
+      ++in_line.peers.by_agent[instance.agent_id];
     }
     // Where one fits nowhere the others do not either, but for those that have their volumes
     // elsewhere.
-    bool goes_on = best != round->rooms.size() || is_bound_to_home(app) || app.global;
-    if (best != round->rooms.size() && ++in_line.begun == begun_max) {
+    bool goes_on = best || is_bound_to_home(app) || app.global;
+    if (best && ++in_line.begun == begun_max) {
       goes_on = false;
       hopeful_ = true;  // the others have the next round
     }
@@ -362,92 +277,33 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
   }
   in_line.looked_at = next_waiting(entry, 0, *round);
   if (in_line.looked_at != 0) {
-    count_all(entry, definition(entry, in_line.looked_at), &in_line);
-    in_line.required = required_agent(entry, entry.instances.at(in_line.looked_at));
+    prepare_turn(apps_, entry, &in_line);
     note_misfits(entry, in_line, round);
   }
 }
 
-std::optional<Misfit> Core::misfit(const Entry& entry, const InLine& in_line, const Offer& offer,
-                                   const Space& space) const {
-  const Instance& instance = entry.instances.at(in_line.looked_at);
-  const App& app = definition(entry, in_line.looked_at);
-  const bool is_home = instance.home.empty() || instance.home == offer.agent_id;
-  const bool is_required =
-      in_line.required.agent_id.empty() || in_line.required.agent_id == offer.agent_id;
-  // Without a home a lost task is one that its agent has reported as ended.
-  const bool may_run =
-      !instance.lost_task.empty() && (app.keeps == Keeps::volumes || !instance.home.empty());
-  if (!is_required || (is_bound_to_home(app) && (!is_home || may_run)) ||
-      has_others_volumes(entry, instance, offer)) {
-    return Misfit::constraint;
-  }
-  const Kept own = kept_for(offer, app, instance);
-  // Where it has run there are its volumes, or nothing begins.
-  const bool has_run = !instance.home.empty() && !instance.home_is_new;
-  if (!app.volumes.empty() && (!offer.may_reserve || (has_run && own.resources.empty()))) {
-    return Misfit::constraint;
-  }
-  for (std::size_t i = 0; i < app.constraints.size(); ++i) {
-    const auto value = offer.traits.find(app.constraints[i].field);
-    if (!suits(app.constraints[i], value == offer.traits.end() ? nullptr : &value->second,
-               in_line.spreads[i], matches_)) {
-      return Misfit::constraint;
-    }
-  }
-  const auto missing = space.misses(app, own, matches_);
-  return missing || !demands_ports(app) || has_published_ports_free(app, offer)
-             ? missing
-             : std::optional(Misfit::ports);
-}
-
-// An agent on which it has not just failed; of these the one with the fewest tasks of the app, then
-// of all apps, then the roomiest. rooms.size() if it fits nowhere.
-std::size_t Core::best_room(const Entry& entry, const InLine& in_line, Round* round, Instant now) {
-  const std::vector<Room>& rooms = round->rooms;
+// nullopt if it fits nowhere. Agents on which the app has just failed are the last choice.
+std::optional<std::size_t> Core::best_room(const InLine& in_line, const placement::Query& query,
+                                           Round* round, Instant now) {
+  const Entry& entry = apps_.at(in_line.app);
   const auto need = Need::of(definition(entry, in_line.looked_at));
   if (need && std::any_of(round->hopeless.begin(), round->hopeless.end(),
                           [&](const Need& other) { return need->is_at_least(other); })) {
-    return rooms.size();
+    return std::nullopt;
   }
-  if (!in_line.required.agent_id.empty()) {
-    const auto [first, last] = round->by_agent.equal_range(in_line.required.agent_id);
-    const auto fits = std::find_if(first, last, [&](const auto& one) {
-      return round->order.contains(round->rank(one.second)) &&
-             !misfit(entry, in_line, *rooms[one.second].offer, rooms[one.second].left);
-    });
-    return fits == last ? rooms.size() : fits->second;
-  }
+  const auto avoids = [&](const placement::Node& node) {
+    return machines_.avoids(in_line.app, node.id, now);
+  };
   const bool stays = !entry.instances.at(in_line.looked_at).home.empty();
-  std::size_t found = rooms.size();
-  std::pair<bool, std::uint32_t> found_rank;
-  bool waits_for_better = false;
-  for (const auto& [load, cpus, i] : round->order) {
-    --work_left_;
-    const Offer& offer = *rooms[i].offer;
-    if (misfit(entry, in_line, offer, rooms[i].left)) {
-      continue;
-    }
-    const bool avoided = machines_.avoids(in_line.app, offer.agent_id, now);
-    if (avoided && !in_line.takes_any && !stays) {
-      waits_for_better = true;
-      continue;
-    }
-    const auto there = entry.tasks_on.find(offer.agent_id);
-    const std::pair rank(avoided, there == entry.tasks_on.end() ? 0 : there->second);
-    if (found == rooms.size() || rank < found_rank) {
-      found = i;
-      found_rank = rank;
-    }
-    if (found_rank == std::pair<bool, std::uint32_t>()) {
-      break;  // what follows is no better
-    }
-  }
+  const placement::Selection selection =
+      round->nodes.select(query, {avoids, !in_line.takes_any && !stays});
+  work_left_ -= selection.examined;
   constexpr std::size_t hopeless_max = 8;
-  if (found == rooms.size() && need && !waits_for_better && round->hopeless.size() < hopeless_max) {
+  if (!selection.node && need && !selection.skipped_avoided &&
+      query.request.required_agent.empty() && round->hopeless.size() < hopeless_max) {
     round->hopeless.push_back(*need);
   }
-  return found;
+  return selection.node;
 }
 
 // Why its next instance is not started on what was offered, for whoever asks.
@@ -461,11 +317,13 @@ void Core::note_misfits(Entry& entry, const InLine& in_line, Round* round) {
     const std::string& required = in_line.required.agent_id;
     std::erase_if(agents,
                   [&](const auto& one) { return !required.empty() && one.first != required; });
+    const placement::Request request =
+        request_for(entry, entry.instances.at(in_line.looked_at), required);
     for (const Room& room : round->rooms) {
       if (!required.empty() && room.offer->agent_id != required) {
         continue;
       }
-      const auto why = misfit(entry, in_line, *room.offer, room.whole);
+      const auto why = placement::check({request, in_line.peers, occupancy_, matches_}, room.whole);
       --work_left_;
       ++told.tried.processed;
       if (!why) {
@@ -473,7 +331,7 @@ void Core::note_misfits(Entry& entry, const InLine& in_line, Round* round) {
         continue;
       }
       ++told.tried.unused;
-      ++told.tried.why[static_cast<std::size_t>(*why)];
+      ++told.tried.why[static_cast<std::size_t>(misfit_of(*why))];
       if (agents.size() < agents_kept_max || agents.contains(room.offer->agent_id)) {
         agents[room.offer->agent_id] = {room.offer, *why, round->at_ms};
       }
@@ -541,7 +399,8 @@ void Core::launch_ready(Instant now, Effects& effects) {
   }
 }
 
-void Core::assign(Entry& entry, Instance& instance, Room& room, Instant now, std::int64_t at_ms) {
+void Core::assign(Entry& entry, Instance& instance, Room& room,
+                  const placement::Allocation& allocation, Instant now, std::int64_t at_ms) {
   work_left_ -= assign_cost;
   const App& app = definition(entry, instance.index);
   instance.task_id = as_word(app.name) + "." + std::to_string(place_of(instance.index)) + "." +
@@ -550,11 +409,11 @@ void Core::assign(Entry& entry, Instance& instance, Room& room, Instant now, std
   instance.agent_name = room.offer->agent_name;
   instance.host = room.offer->host;
   const Kept own = kept_for(*room.offer, app, instance);
-  instance.ports = room.left.take(app, own, matches_, &room.next_port, &instance.allotment);
+  instance.ports = allocation.ports;
+  instance.allotment = allotment_of(allocation);
   if (!own.resources.empty()) {
     room.kept[instance.task_id] = own;
   }
-  machines_.set_next_port(instance.agent_id, room.next_port);
   instance.version = app.version;
   instance.staged_ms = at_ms;
   instance.started_ms = 0;
@@ -570,7 +429,6 @@ void Core::assign(Entry& entry, Instance& instance, Room& room, Instant now, std
   set_phase(entry, instance, Phase::storing, now);
   room.tasks.push_back(instance.task_id);
   room.apps.insert(entry.app.name);
-  ++room.load;
 }
 
 // The records name the tasks: now they may run, those that are still wanted as they were.
@@ -635,7 +493,9 @@ void Core::on(const Rescind& event, Effects& effects) {
     for (std::size_t i = round.ended; i < round.rooms.size(); ++i) {
       Room& room = round.rooms[i];
       if (room.offer->id == event.offer_id && !room.is_gone) {
-        round.order.erase(round.rank(i));
+        if (i < round.nodes.nodes().size()) {
+          round.nodes.close(i);
+        }
         room.is_gone = true;
         withdraw(std::exchange(room.tasks, {}), event.now);
       }

@@ -12,69 +12,20 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/deployment.h"
 #include "orchestration/services/core/types.h"
+#include "orchestration/services/placement/ranking.h"
 
 namespace synod::services::core {
-
-// False: it is not there.
-bool remove_port(std::uint32_t port, std::vector<PortRange>* ranges);
-
-// The ports that apps ask for by number.
-class PortClaims {
- public:
-  void add(const App& app);
-  bool has(const std::string& agent_id, std::uint32_t port) const;
-
- private:
-  std::set<std::uint32_t> anywhere_;
-  std::map<std::string, std::set<std::uint32_t>> by_agent_;  // of apps that are pinned to one
-};
-
-// How much there is of what instances take.
-class Space {
- public:
-  explicit Space(const Offer& offer);
-
-  std::int64_t cpus_milli() const { return free_.cpus_milli + reserved_.cpus_milli; }
-  // What the app misses in it, but for its constraints. `own`: what is reserved for the instance
-  // beside it.
-  std::optional<Misfit> misses(const App& app, const Kept& own, const Matches& matches) const;
-  // Takes the ports that the app names, for others those that are next from `next_port` on: one
-  // that is claimed only if no other is left.
-  // Precondition: it fits.
-  std::vector<std::uint32_t> take(const App& app, const Kept& own, const Matches& matches,
-                                  std::uint32_t* next_port, Allotment* allotment);
-  void set_claims(std::shared_ptr<const PortClaims> claims) { claims_ = std::move(claims); }
-
- private:
-  bool uses_reserved(const App& app) const { return !role_.empty() && reserved_role(app) == role_; }
-  bool has_ports(const App& app) const;
-  std::vector<std::uint32_t> take_ports(const App& app, std::uint32_t* next_port,
-                                        Allotment* allotment);
-  std::uint32_t take_dynamic_port(std::uint32_t* next_port, Pool* pool) const;
-
-  std::string agent_id_;
-  std::shared_ptr<const PortClaims> claims_;  // may be null
-  std::string role_;
-  Pool free_;
-  Pool reserved_;  // for `role_`
-  std::vector<Disk> disks_;
-};
 
 // An offer, and what becomes of it.
 struct Room {
   std::shared_ptr<const Offer> offer;
-  Space whole;
-  Space left;
-  std::uint32_t next_port = 0;  // others rest
-  std::size_t load = 0;         // tasks of ours on its agent
-  bool is_gone = false;         // the master took the offer back
+  placement::Node whole = {};  // before anything was taken of it
+  bool is_gone = false;        // the master took the offer back
   std::vector<std::string> tasks = {};
   std::set<std::string> apps = {};
   std::map<std::string, Kept> kept = {};  // of the tasks
@@ -113,10 +64,10 @@ struct InLine {
   std::uint32_t looked_at = 0;  // index of the instance whose turn it is
   std::uint32_t begun = 0;      // so many instances have got a place
   bool takes_any = true;        // also machines that the app avoids: nothing better came
-  std::uint64_t revision = 0;   // of the entry, when `spreads` were counted
+  std::uint64_t revision = 0;   // of the entry, when `peers` were counted
   std::uint64_t version = 0;    // of the app that they are of
   Node required;                // the only agent on which that instance may run; no id: any
-  std::vector<Spread> spreads;  // of each constraint, over instances of that version
+  placement::Peers peers;
 };
 
 struct Round {
@@ -126,10 +77,8 @@ struct Round {
   bool is_open = false;         // it has begun, and takes no more offers
   bool is_wanted = true;        // somebody waited then
   std::vector<Room> rooms;
-  // By tasks on their agents, then the roomiest first: where an app is nowhere yet, the first that
-  // fits is the best.
-  std::set<std::tuple<std::size_t, std::int64_t, std::size_t>> order;
-  std::multimap<std::string, std::size_t> by_agent;
+  placement::NodeSet nodes;  // what is left of each room, once the round is open and wanted
+  placement::PortClaims claims;
   std::string joined;  // the last app that had its first turn
   bool all_joined = false;
   std::deque<InLine> line;
@@ -137,10 +86,6 @@ struct Round {
   std::optional<Told> told;                     // of the last app that went away in want
   std::size_t ended = 0;                        // so many rooms are accepted or declined
   std::map<std::string, std::uint64_t> stored;  // by app, the record that names its new tasks
-
-  std::tuple<std::size_t, std::int64_t, std::size_t> rank(std::size_t room) const {
-    return {rooms[room].load, -rooms[room].left.cpus_milli(), room};
-  }
 };
 
 }  // namespace synod::services::core

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/placement/occupancy.h"
 #include "platform/base/input_limits.h"
 
 namespace synod::services::core {
@@ -40,15 +40,8 @@ bool demands_ports(const App& app) {
 }
 
 bool collide(const Port& a, const Port& b) {
-  const auto both = [&](const char* protocol) {
-    return a.protocol.find(protocol) != std::string::npos &&
-           b.protocol.find(protocol) != std::string::npos;
-  };
-  const auto is_any = [](const Port& port) {
-    return port.host_ip.empty() || port.host_ip == "0.0.0.0";
-  };
-  return a.outside != 0 && a.outside == b.outside && (both("tcp") || both("udp")) &&
-         (is_any(a) || is_any(b) || a.host_ip == b.host_ip);
+  return placement::collide({a.outside, a.published, a.protocol, a.host_ip},
+                            {b.outside, b.published, b.protocol, b.host_ip});
 }
 
 const char* to_string(Condition condition) {

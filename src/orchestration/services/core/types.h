@@ -13,10 +13,21 @@
 
 #include "orchestration/resources/task_state.h"
 #include "orchestration/services/core/status.h"
+#include "orchestration/services/placement/node.h"
 #include "platform/base/instant.h"
 
 namespace synod::services::core {
 
+using placement::Constraint;
+using placement::Disk;
+using placement::DiskType;
+using placement::Matches;
+using placement::operator_from;
+using placement::PortRange;
+using placement::remove_port;
+using placement::to_string;
+using placement::Volume;
+using placement::wrong_with;
 using resources::TaskState;
 
 enum class RestartPolicy {
@@ -44,37 +55,12 @@ struct Port {
   friend bool operator==(const Port&, const Port&) = default;
 };
 
-// Where instances may run, by what their agents are and by where the others are.
-struct Constraint {
-  enum class Operator { unique, cluster, group_by, like, unlike, max_per, is };
-  std::string field;  // "hostname", "@region", "@zone", or an attribute
-  Operator op = Operator::unique;
-  std::string value;
-
-  friend bool operator==(const Constraint&, const Constraint&) = default;
-};
-
 // What an app writes to beyond the sandboxes of its tasks. Two instances that follow one another
 // never write at the same time.
 enum class Keeps {
   nothing,
   folders,  // of its agents; others may share them
   volumes,  // that have a name: they lie on one agent, and the instance stays with them
-};
-
-// An agent's main disk; a directory whose space volumes share; a file system that one takes whole.
-enum class DiskType { root, path, mount };
-
-// A folder that belongs to one instance, on the agent where that began. The disk that it may fill
-// is reserved, and so is what the instance needs to run there.
-struct Volume {
-  std::string path;  // a name in the sandbox
-  std::int64_t size_milli = 0;
-  DiskType type = DiskType::root;
-  std::int64_t size_max_milli = 0;           // of the mount that it takes; 0: any
-  std::vector<Constraint> constraints = {};  // on the path of its disk
-
-  friend bool operator==(const Volume&, const Volume&) = default;
 };
 
 // What every instance of a dependency must have reached.
@@ -271,15 +257,6 @@ struct CheckResults {
   friend bool operator==(const CheckResults&, const CheckResults&) = default;
 };
 
-// Unreserved space on a disk other than the main one.
-struct Disk {
-  DiskType type = DiskType::root;
-  std::string path;
-  std::int64_t size_milli = 0;
-
-  friend bool operator==(const Disk&, const Disk&) = default;
-};
-
 // The part of a task's resources that is statically reserved for a role.
 struct ReservedShare {
   std::string role;
@@ -404,11 +381,6 @@ struct Kept {
   std::int64_t disk_milli = 0;  // beside that of its volumes
   std::string resources;        // for the face alone; empty: nothing is reserved yet
   bool has_volumes = true;      // else they were never created, or a task holds them
-};
-
-struct PortRange {
-  std::uint32_t begin = 0;
-  std::uint32_t end = 0;  // inclusive, as Mesos has it
 };
 
 // Resources of an offer that are alike in who may use them.

@@ -2,97 +2,48 @@
 
 #include <algorithm>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services {
 namespace {
 
 using Json = json::Value;
-using core::Misfit;
 using core::Phase;
 using Entry = core::Core::Entry;
 
 constexpr Duration usual_offer_delay = Duration::seconds(5);
 
-// "a1, a2 and 5 more"
-std::string names_in_words(const std::vector<std::string>& names) {
-  constexpr std::size_t named_max = 3;
-  std::string text;
-  for (std::size_t i = 0; i < std::min(names.size(), named_max); ++i) {
-    text += (i == 0 ? "" : i + 1 == names.size() ? " and " : ", ") + names[i];
-  }
-  return names.size() <= named_max
-             ? text
-             : text + " and " + std::to_string(names.size() - named_max) + " more";
-}
-
-// "hostname UNIQUE"
-std::string in_words(const core::Constraint& constraint) {
-  return constraint.field + " " + core::to_string(constraint.op) +
-         (constraint.value.empty() ? "" : " " + constraint.value);
-}
-
-// The first of its constraints that the agent does not meet.
-const core::Constraint* unmet(const Entry& entry, const core::App& app, const core::Offer& offer,
-                              const core::Matches& matches) {
-  for (const core::Constraint& constraint : app.constraints) {
-    core::Spread spread;
-    for (const auto& [index, instance] : entry.instances) {
-      const auto value = instance.traits.find(constraint.field);
-      if (!instance.task_id.empty() && instance.version == app.version &&
-          value != instance.traits.end()) {
-        ++spread[value->second];
-      }
-    }
-    const auto value = offer.traits.find(constraint.field);
-    if (!core::suits(constraint, value == offer.traits.end() ? nullptr : &value->second, spread,
-                     matches)) {
-      return &constraint;
+// No agent fits. nullopt if none is known.
+std::optional<Why> why_rejected(const core::App& app,
+                                const std::vector<placement::RejectedNode>& nodes) {
+  constexpr std::size_t links_max = 3;
+  Why why{"excluded", true, placement::describe(nodes),
+          "starts once a suitable agent is available, or the app's requirements change"};
+  bool lacks_port = false;
+  for (const placement::RejectedNode& node : nodes) {
+    lacks_port = lacks_port || std::holds_alternative<placement::PortUnavailable>(node.rejection);
+    if (why.links.size() < links_max &&
+        !std::holds_alternative<placement::WrongAgent>(node.rejection)) {
+      why.links.push_back({"agent", node.id, node.name});
     }
   }
-  return nullptr;
-}
-
-// Agents that were offered, and that its own wishes exclude.
-std::optional<Why> excluded(const Entry& entry, const core::App& app,
-                            const core::Matches& matches) {
-  std::map<std::string, std::vector<std::string>> by_wish;
-  Why why;
-  for (const auto& [agent, last] : entry.tried.last()) {
-    std::string wish;
-    if (last.why == Misfit::constraint) {
-      const core::Constraint* constraint = unmet(entry, app, *last.offer, matches);
-      wish = constraint == nullptr ? "" : "its constraints (" + in_words(*constraint) + ")";
-    } else if (last.why == Misfit::ports && core::demands_ports(app)) {
-      wish = "the ports that it requires";
-    }
-    if (!wish.empty()) {
-      by_wish[wish].push_back(last.offer->agent_name);
-      why.links.push_back({"agent", agent, last.offer->agent_name});
-    }
-  }
-  if (by_wish.empty()) {
-    return std::nullopt;
-  }
-  for (const auto& [wish, agents] : by_wish) {
-    why.text += (why.text.empty() ? "" : "; ") + wish + " exclude " + names_in_words(agents);
-  }
-  if (by_wish.size() == 1 &&
-      std::all_of(entry.tried.last().begin(), entry.tried.last().end(),
-                  [](const auto& one) { return one.second.why == Misfit::ports; })) {
-    why.text = core::required_ports_text(app) + ": " + why.text;  // as `synod plan` says it
-  }
-  why.kind = "excluded";
-  why.next = "starts once a suitable agent is available, or the app's requirements change";
-  if (by_wish.contains("the ports that it requires") &&
-      std::ranges::none_of(app.ports, &core::Port::published)) {
+  if (lacks_port && std::ranges::none_of(app.ports, &core::Port::published)) {
     why.next += "; a port outside the agents' range needs `publish: true`";
   }
-  why.links.resize(std::min<std::size_t>(why.links.size(), 3));
-  return why;
+  return why.text.empty() ? std::nullopt : std::optional(why);
+}
+
+// Agents that were offered, and that its own requirements exclude.
+std::optional<Why> excluded(const Entry& entry, const core::App& app) {
+  std::vector<placement::RejectedNode> nodes = core::rejected_offers(entry);
+  const bool is_excluded = std::ranges::any_of(nodes, [](const placement::RejectedNode& node) {
+    return std::holds_alternative<placement::ConstraintUnmet>(node.rejection) ||
+           std::holds_alternative<placement::PortUnavailable>(node.rejection);
+  });
+  return is_excluded ? why_rejected(app, nodes) : std::nullopt;
 }
 
 // What makes the scheduler forget where the volumes are.
@@ -114,13 +65,9 @@ Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::In
               way_to_give_up(entry.app, instance)};
   const auto last = entry.tried.last().find(instance.home);
   if (last != entry.tried.last().end()) {
-    const core::Offer& offer = *last->second.offer;
-    const char* lacking = offer.cpus_milli < app.cpus_milli ? "cpus"
-                          : offer.mem_milli < app.mem_milli ? "memory"
-                          : offer.disk_milli < app.disk_milli
-                              ? "disk"
-                              : "free ports, or does not meet its constraints";
-    why.text = "its volumes are on " + name + ", which does not have enough " + lacking;
+    why.text = "its volumes are on " + name + ", and " +
+               placement::describe({{instance.home, name, last->second.rejection}},
+                                   placement::Scope::some_nodes);
     why.next = "starts there once there is capacity";
   } else if (now - instance.since < usual_offer_delay + app.kill_grace) {
     // The volumes are offered only a moment after the previous task has ended.
@@ -174,13 +121,13 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   if (room != around.rooms.end() && !room->second.is_somewhere) {
     return {"no_room", true, room->second.text, room->second.advice};
   }
-  if (auto why = excluded(entry, app, around.matches)) {
+  if (auto why = excluded(entry, app)) {
     return *why;
   }
   const std::vector<std::string> avoided = around.avoided_by(entry.app.name);
   if (!avoided.empty() && !instance.last.empty()) {
     return why_ended("fails", entry, instance, around,
-                     "starts on another machine, or on " + names_in_words(avoided) +
+                     "starts on another machine, or on " + placement::list_names(avoided) +
                          " again if no other has capacity");
   }
   if (around.is_room_kept_from && around.is_room_kept_from(entry)) {
@@ -307,7 +254,7 @@ std::optional<Why> why_at_present(const Entry& entry, const Surroundings& around
       others.push_back(other);
       waits.links.push_back({"app", other, other});
     }
-    waits.text = "it is waiting for " + names_in_words(others);
+    waits.text = "it is waiting for " + placement::list_names(others);
     if (!entry.failed_dependency.empty()) {
       waits.is_bad = true;
       waits.text = entry.failed_dependency;
@@ -450,7 +397,7 @@ std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
         const std::vector<std::string> avoided = around.avoided_by(entry.app.name);
         if (!avoided.empty() && instance.home.empty()) {
           why->next +=
-              " (on " + names_in_words(avoided) + " only if no other machine has capacity)";
+              " (on " + placement::list_names(avoided) + " only if no other machine has capacity)";
         }
       }
       break;

@@ -74,7 +74,6 @@ struct Surroundings {
   Fares fares = {};
   bool subscribed = true;          // a master takes the scheduler's calls
   std::int64_t wall_ahead_ms = 0;  // of the Lane's clock
-  core::Matches matches = {};      // of LIKE and UNLIKE
   Instant now = {};
   const core::Machines* machines = nullptr;  // on which starts have failed of late
   // Why a run waits for its folder's quota; "": it does not.

@@ -42,7 +42,7 @@ class WhyTest : public testing::Test {
     instance.task_id.clear();
     return instance;
   }
-  void offered(const std::string& agent, core::Misfit why) {
+  void offered(const std::string& agent, const placement::Rejection& why) {
     core::Offer offer;
     offer.agent_name = agent;
     offer.traits["hostname"] = agent;
@@ -79,10 +79,11 @@ TEST_F(WhyTest, whoever_is_excluded_is_named_and_for_what) {
   entry_.instances.at(2).traits["hostname"] = "a2";
   wait(1);
   around_.rooms[need_of(entry_.app)] = {true, "1 of 2 agents have it free", ""};
-  offered("a2", core::Misfit::constraint);
-  offered("a3", core::Misfit::cpus);
+  offered("a2", placement::ConstraintUnmet{entry_.app.constraints[0]});
+  offered("a3", placement::Insufficient{"cpus", 100, 50});
   EXPECT_EQ(why(),
-            "excluded: its constraints (hostname UNIQUE) exclude a2 | starts once a suitable agent "
+            "excluded: a3 does not have 0.1 cpus free (it has 0.05); its constraints (hostname "
+            "UNIQUE) exclude a2 | starts once a suitable agent "
             "is available, or the app's requirements change");
 }
 
@@ -91,7 +92,7 @@ TEST_F(WhyTest, a_host_port_that_no_agent_has_is_named) {
   entry_.app.ports.emplace_back().outside = 80;
   wait(1);
   around_.rooms[need_of(entry_.app)] = {true, "1 of 1 agents have it free", ""};
-  offered("a1", core::Misfit::ports);
+  offered("a1", placement::PortUnavailable{80});
   EXPECT_TRUE(why().starts_with("excluded: no agent has port 80 free")) << why();
 }
 
@@ -283,9 +284,10 @@ TEST_F(WhyTest, an_instance_waits_where_its_volumes_are) {
             "does; if it never will, make sure that its old task no longer runs there (power the "
             "node off), then start elsewhere from a backup: synod volume restore web.1 "
             "FILE, or discard the data: synod volume rm web.1 --yes");
-  offered("S1", core::Misfit::cpus);
+  offered("S1", placement::Insufficient{"cpus", 100, 50});
   EXPECT_EQ(why(),
-            "no_room: its volumes are on a1, which does not have enough cpus | starts there once "
+            "no_room: its volumes are on a1, and a1 does not have 0.1 cpus free (it has 0.05) | "
+            "starts there once "
             "there is capacity");
 }
 

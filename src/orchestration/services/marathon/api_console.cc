@@ -31,7 +31,6 @@ void Api::look_around(std::function<void()> then) {
     app_rows_.all_changed();
   }
   around_.subscribed = leader_status.subscribed;
-  around_.matches = core_.matches();
   around_.waits_for_quota = [this](const Entry& entry) { return core_.waits_for_quota(entry); };
   around_.is_room_kept_from = [this](const Entry& entry) { return core_.is_room_kept_from(entry); };
   around_.now = lane_.now();

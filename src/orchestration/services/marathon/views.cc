@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "orchestration/services/core/requests.h"
 #include "orchestration/services/records/record_json.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/readiness.h"
@@ -148,7 +149,7 @@ Json summary_of(const Whys& whys, std::uint64_t processed) {
 Json offers_view(const core::Tried& tried) {
   Whys last = {};
   for (const auto& [agent, one] : tried.last()) {
-    ++last[static_cast<std::size_t>(one.why)];
+    ++last[static_cast<std::size_t>(core::misfit_of(one.rejection))];
   }
   Json summary = Json::object(
       {{"processedOffersCount", tried.processed}, {"unusedOffersCount", tried.unused}});
@@ -185,7 +186,7 @@ Json unused_offers(const core::Tried& tried) {
                                                    .push(scalar("mem", offer.mem_milli))
                                                    .push(scalar("disk", offer.disk_milli))},
                                  {"attributes", attributes}})},
-         {"reason", Json::array().push(misfit_name(one.why))},
+         {"reason", Json::array().push(misfit_name(core::misfit_of(one.rejection)))},
          {"timestamp", time_text(one.at_ms)}}));
   }
   return offers;

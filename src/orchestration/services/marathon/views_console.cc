@@ -6,6 +6,7 @@
 
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/core/requests.h"
 #include "orchestration/services/explain/differences.h"
 #include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/records/rollback.h"
@@ -102,8 +103,8 @@ std::string misfits_in_words(const Entry& entry) {
   std::size_t constrained = 0;
   std::size_t without_ports = 0;
   for (const auto& [agent, last] : entry.tried.last()) {
-    constrained += last.why == core::Misfit::constraint ? 1 : 0;
-    without_ports += last.why == core::Misfit::ports ? 1 : 0;
+    constrained += core::misfit_of(last.rejection) == core::Misfit::constraint ? 1 : 0;
+    without_ports += core::misfit_of(last.rejection) == core::Misfit::ports ? 1 : 0;
   }
   std::string text;
   if (constrained != 0) {

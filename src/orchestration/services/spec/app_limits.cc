@@ -1,6 +1,5 @@
 #include "orchestration/services/spec/app_limits.h"
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/patterns.h"

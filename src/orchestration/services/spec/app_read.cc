@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_limits.h"

@@ -1,5 +1,4 @@
 // Writes apps, with the fields that a client of Marathon expects.
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_ports.h"
 #include "orchestration/services/spec/app_secrets.h"

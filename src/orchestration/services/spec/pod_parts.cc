@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/services/spec/volumes.h"

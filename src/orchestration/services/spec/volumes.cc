@@ -4,7 +4,6 @@
 #include <cmath>
 #include <set>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/unknown_fields.h"

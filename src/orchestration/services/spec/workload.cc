@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"

@@ -8,11 +8,22 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
+#include <string_view>
 
-#include "orchestration/services/core/types.h"
+namespace synod::services::placement {
 
-namespace synod::services::core {
+// Where instances may run, by what their agents are and by where the others are.
+struct Constraint {
+  enum class Operator { unique, cluster, group_by, like, unlike, max_per, is };
+  std::string field;  // "hostname", "@region", "@zone", or an attribute
+  Operator op = Operator::unique;
+  std::string value;
+
+  friend bool operator==(const Constraint&, const Constraint&) = default;
+};
+
+// Of an agent, by the names that constraints use.
+using Attributes = std::map<std::string, std::string>;
 
 const char* to_string(Constraint::Operator op);
 // In any case; nullopt if there is none of that name.
@@ -33,4 +44,4 @@ using Matches =
 bool suits(const Constraint& constraint, const std::string* value, const Spread& spread,
            const Matches& matches);
 
-}  // namespace synod::services::core
+}  // namespace synod::services::placement

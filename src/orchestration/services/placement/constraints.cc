@@ -1,11 +1,11 @@
-#include "orchestration/services/core/constraints.h"
+#include "orchestration/services/placement/constraints.h"
 #include "platform/base/text/strings.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-namespace synod::services::core {
+namespace synod::services::placement {
 namespace {
 
 using Operator = Constraint::Operator;
@@ -135,4 +135,4 @@ bool suits(const Constraint& constraint, const std::string* value, const Spread&
   return false;
 }
 
-}  // namespace synod::services::core
+}  // namespace synod::services::placement

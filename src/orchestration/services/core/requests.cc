@@ -1,0 +1,171 @@
+#include "orchestration/services/core/requests.h"
+
+#include <algorithm>
+
+#include "orchestration/services/core/names.h"
+
+namespace synod::services::core {
+
+std::vector<placement::HostPort> host_ports_of(const App& app) {
+  std::vector<placement::HostPort> ports;
+  ports.reserve(app.ports.size());
+  for (const Port& port : app.ports) {
+    ports.push_back({demanded_port(app, port), port.published, port.protocol, port.host_ip});
+  }
+  return ports;
+}
+
+placement::Request request_for(const App& app, const Instance& instance) {
+  placement::Request request;
+  request.resources = {{"cpus", app.cpus_milli}, {"mem", app.mem_milli}, {"disk", app.disk_milli}};
+  request.ports = host_ports_of(app);
+  request.volumes = app.volumes;
+  request.constraints = app.constraints;
+  request.uses_unreserved = uses_unreserved(app);
+  if (is_bound_to_home(app)) {
+    request.home = instance.home;
+    // Without a home a lost task is one that its agent has reported as ended.
+    request.has_lost_task =
+        !instance.lost_task.empty() && (app.keeps == Keeps::volumes || !instance.home.empty());
+  }
+  if (app.volumes.empty()) {
+    request.role = reserved_role(app);  // offers to that role allow no reservation of volumes
+  } else {
+    request.reservation = reservation_name(
+        app.name + "." + std::to_string(place_of(instance.index)), instance.generation);
+    request.has_data = !instance.home.empty() && !instance.home_is_new;
+  }
+  return request;
+}
+
+placement::Request request_for(const Core::Entry& entry, const Instance& instance,
+                               const std::string& required) {
+  placement::Request request = request_for(Core::definition(entry, instance.index), instance);
+  request.required_agent = required;
+  // Named volumes belong to an agent: two instances there would share them.
+  const bool has_named = entry.app.keeps == Keeps::volumes && entry.app.volumes.empty();
+  if (entry.app.stable_identity && has_named && instance.home.empty()) {
+    for (const auto& [index, other] : entry.instances) {
+      request.shares_volumes_on.insert(other.home);
+      request.shares_volumes_on.insert(other.task_id.empty() ? "" : other.agent_id);
+    }
+  }
+  return request;
+}
+
+Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& instance) {
+  if (entry.app.global) {
+    const auto node = entry.nodes.find(instance.index);
+    return node == entry.nodes.end() ? Node{"-", "-"} : node->second;  // it is about to be erased
+  }
+  return Core::definition(entry, instance.index).colocated && instance.home.empty()
+             ? agent_of_group(apps, group_of(entry.app.name))
+             : Node();
+}
+
+Node agent_of_group(const Apps& apps, const std::string& group) {
+  Node found;
+  for (auto it = begin_below(apps, group), last = end_below(apps, group); it != last; ++it) {
+    const Core::Entry& other = it->second;
+    if (!other.app.colocated || other.removed || group_of(it->first) != group) {
+      continue;
+    }
+    for (const auto& [index, one] : other.instances) {
+      if (!one.home.empty() && other.app.keeps == Keeps::volumes) {
+        return {one.home, one.home_name};
+      }
+      // An old version whose constraints were others says nothing about the group's new agent.
+      const App& runs = Core::ran(other, one);
+      const bool stays =
+          !one.must_move && runs.colocated && runs.constraints == other.app.constraints;
+      if (found.agent_id.empty() && !one.task_id.empty() && stays) {
+        found = {one.agent_id, one.agent_name};
+      }
+    }
+  }
+  return found;
+}
+
+placement::Peers peers_of(const Core::Entry& entry, const App& app) {
+  placement::Peers peers;
+  peers.by_agent = entry.tasks_on;
+  if (app.constraints.empty()) {
+    return peers;
+  }
+  for (const auto& [index, instance] : entry.instances) {
+    if (!instance.task_id.empty() && instance.version == app.version) {
+      peers.count_attributes(app.constraints, instance.traits);
+    }
+  }
+  return peers;
+}
+
+placement::Pool pool_of(const Pool& pool) {
+  return {{{"cpus", pool.cpus_milli}, {"mem", pool.mem_milli}, {"disk", pool.disk_milli}},
+          pool.ports};
+}
+
+placement::Node node_of(const std::shared_ptr<const Offer>& offer) {
+  placement::Node node;
+  node.id = offer->agent_id;
+  node.name = offer->agent_name;
+  node.host = offer->host;
+  node.attributes = {offer, &offer->traits};
+  node.may_reserve = offer->may_reserve;
+  node.unreserved = pool_of({offer->cpus_milli, offer->mem_milli, offer->disk_milli, offer->ports});
+  if (!offer->folder.empty()) {
+    node.reserved[offer->folder] = pool_of(offer->reserved);
+  }
+  node.disks = offer->disks;
+  for (const auto& [name, kept] : offer->kept) {
+    if (kept.has_volumes && !kept.resources.empty()) {
+      node.reservations[name] =
+          pool_of({kept.cpus_milli, kept.mem_milli, kept.disk_milli, {}}).scalars;
+    }
+  }
+  return node;
+}
+
+Allotment allotment_of(const placement::Allocation& allocation) {
+  const resources::Quantities& share = allocation.reserved;
+  return {allocation.unoffered_ports,
+          {allocation.role, share.of("cpus"), share.of("mem"), share.of("disk"),
+           allocation.reserved_ports},
+          allocation.disks};
+}
+
+void claim_ports(const App& app, placement::PortClaims* claims) {
+  const auto pin = std::ranges::find_if(app.constraints, [](const Constraint& one) {
+    return one.field == "@agent" && one.op == Constraint::Operator::is;
+  });
+  for (const Port& port : app.ports) {
+    if (const std::uint32_t number = demanded_port(app, port); number != 0) {
+      claims->add(pin == app.constraints.end() ? "" : pin->value, number);
+    }
+  }
+}
+
+Misfit misfit_of(const placement::Rejection& rejection) {
+  if (const auto* lack = std::get_if<placement::Insufficient>(&rejection)) {
+    return lack->resource == "cpus"  ? Misfit::cpus
+           : lack->resource == "mem" ? Misfit::mem
+                                     : Misfit::disk;
+  }
+  if (std::holds_alternative<placement::NoMatchingDisk>(rejection)) {
+    return Misfit::disk;
+  }
+  return std::holds_alternative<placement::PortUnavailable>(rejection) ||
+                 std::holds_alternative<placement::TooFewPorts>(rejection)
+             ? Misfit::ports
+             : Misfit::constraint;
+}
+
+std::vector<placement::RejectedNode> rejected_offers(const Core::Entry& entry) {
+  std::vector<placement::RejectedNode> nodes;
+  for (const auto& [agent, last] : entry.tried.last()) {
+    nodes.push_back({agent, last.offer->agent_name, last.rejection});
+  }
+  return nodes;
+}
+
+}  // namespace synod::services::core

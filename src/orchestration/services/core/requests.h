@@ -1,0 +1,44 @@
+// The only translation from apps, instances and offers to the values of placement/.
+//
+// Purity  Functions of their arguments.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "orchestration/services/core/core.h"
+#include "orchestration/services/placement/peers.h"
+
+namespace synod::services::core {
+
+using Apps = std::map<std::string, Core::Entry>;
+
+std::vector<placement::HostPort> host_ports_of(const App& app);
+
+// What the instance needs by itself. The request borrows from `app`.
+placement::Request request_for(const App& app, const Instance& instance);
+// The same, with what the other instances of its app rule out. `required`: its only agent, or "".
+placement::Request request_for(const Core::Entry& entry, const Instance& instance,
+                               const std::string& required);
+
+// The only agent on which the instance may run; without an ID: any.
+Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& instance);
+// Of the colocated apps of a group: the agent that has volumes of theirs; else one on which they
+// run and may stay.
+Node agent_of_group(const Apps& apps, const std::string& group);
+
+// Where the instances of that version of the app are.
+placement::Peers peers_of(const Core::Entry& entry, const App& app);
+
+placement::Pool pool_of(const Pool& pool);
+placement::Node node_of(const std::shared_ptr<const Offer>& offer);
+Allotment allotment_of(const placement::Allocation& allocation);
+void claim_ports(const App& app, placement::PortClaims* claims);
+// The reason that Marathon's API gives for it.
+Misfit misfit_of(const placement::Rejection& rejection);
+// The agents that were offered last, and did not fit.
+std::vector<placement::RejectedNode> rejected_offers(const Core::Entry& entry);
+
+}  // namespace synod::services::core

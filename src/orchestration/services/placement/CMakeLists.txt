@@ -1,0 +1,1 @@
+synod_folder(services/placement LINKS synod_base synod_resources)

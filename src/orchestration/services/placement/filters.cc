@@ -1,0 +1,128 @@
+#include "orchestration/services/placement/filters.h"
+
+#include <algorithm>
+#include <array>
+
+namespace synod::services::placement {
+namespace {
+
+using Verdict = std::optional<Rejection>;
+
+// Null if all are met.
+const Constraint* first_unmet(std::span<const Constraint> constraints, const Attributes& attributes,
+                              std::span<const Spread> spreads, const Matches& matches) {
+  static const Spread nowhere;
+  for (std::size_t i = 0; i < constraints.size(); ++i) {
+    const auto value = attributes.find(constraints[i].field);
+    if (!suits(constraints[i], value == attributes.end() ? nullptr : &value->second,
+               i < spreads.size() ? spreads[i] : nowhere, matches)) {
+      return &constraints[i];
+    }
+  }
+  return nullptr;
+}
+
+Verdict check_agent(const Query& query, const Node& node) {
+  const Request& request = query.request;
+  if ((!request.required_agent.empty() && request.required_agent != node.id) ||
+      (!request.home.empty() && request.home != node.id)) {
+    return WrongAgent{};
+  }
+  return node.availability == Availability::active ? Verdict() : Unavailable{node.availability};
+}
+
+Verdict check_volumes(const Query& query, const Node& node) {
+  const Request& request = query.request;
+  if (request.has_lost_task) {
+    return LostTaskMayRun{};
+  }
+  if (request.shares_volumes_on.contains(node.id)) {
+    return VolumesShared{};
+  }
+  if (request.volumes.empty()) {
+    return std::nullopt;
+  }
+  if (!node.may_reserve) {
+    return CannotReserve{};
+  }
+  if (request.has_data && node.reservation_of(request) == nullptr) {
+    return VolumesNotOffered{};
+  }
+  return std::nullopt;
+}
+
+Verdict check_constraints(const Query& query, const Node& node) {
+  const Constraint* unmet = first_unmet(query.request.constraints, *node.attributes,
+                                        query.peers.by_constraint, query.matches);
+  return unmet == nullptr ? Verdict() : ConstraintUnmet{*unmet};
+}
+
+Verdict check_resources(const Query& query, const Node& node) {
+  std::size_t passed = 0;
+  for (const resources::Quantity& resource : query.request.resources) {
+    const Milli needed = node.needed(query.request, resource);
+    const Milli available = node.available(query.request, resource.name);
+    if (available < needed) {
+      return Insufficient{resource.name, needed, available, passed};
+    }
+    ++passed;
+  }
+  return std::nullopt;
+}
+
+Verdict check_disks(const Query& query, const Node& node) {
+  const Volume* volume = node.volume_without_disk(query.request, query.matches);
+  return volume == nullptr ? Verdict() : NoMatchingDisk{*volume};
+}
+
+Verdict check_ports(const Query& query, const Node& node) {
+  const Request& request = query.request;
+  if (request.ports.empty()) {
+    return std::nullopt;
+  }
+  const Pool* reserved = node.reserved_for(request);
+  std::uint64_t needed = 0;
+  for (const HostPort& port : request.ports) {
+    if (port.number == 0) {
+      ++needed;
+      continue;
+    }
+    const bool is_unreserved = node.unreserved.has_port(port.number);
+    if ((is_unreserved && request.uses_unreserved) ||
+        (reserved != nullptr && reserved->has_port(port.number))) {
+      ++needed;
+    } else if (!port.published || is_unreserved ||
+               std::ranges::any_of(node.reserved, [&](const auto& role) {
+                 return role.second.has_port(port.number);
+               })) {
+      return PortUnavailable{port.number};
+    }
+    if (port.published && !query.occupancy.is_free(port, node.id, node.host)) {
+      return PortUnavailable{port.number};
+    }
+  }
+  const std::uint64_t available = (request.uses_unreserved ? node.unreserved.port_count() : 0) +
+                                  (reserved == nullptr ? 0 : reserved->port_count());
+  return needed <= available ? Verdict() : TooFewPorts{needed, available};
+}
+
+constexpr std::array filters = {check_agent,     check_volumes, check_constraints,
+                                check_resources, check_disks,   check_ports};
+
+}  // namespace
+
+std::optional<Rejection> check(const Query& query, const Node& node) {
+  for (const auto filter : filters) {
+    if (Verdict rejection = filter(query, node)) {
+      return rejection;
+    }
+  }
+  return std::nullopt;
+}
+
+bool meets(std::span<const Constraint> constraints, const Attributes& attributes,
+           const Matches& matches) {
+  return first_unmet(constraints, attributes, {}, matches) == nullptr;
+}
+
+}  // namespace synod::services::placement
