@@ -120,7 +120,8 @@ set(SYNOD_PURE_FOLDERS
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/services/ensembles network/names/core network/names/dns
-  network/names/xds coordination/keyspace orchestration/services/placement)
+  network/names/xds coordination/keyspace orchestration/services/placement
+  orchestration/services/forecast)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -133,6 +134,7 @@ set(SYNOD_FOLDERS
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/services/ensembles
   network/names/core network/names/dns network/names/xds network/names/calls network/proxy network/names
   network/names/ads
+  orchestration/services/forecast
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/marathon orchestration/services/metronome orchestration/compose
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services

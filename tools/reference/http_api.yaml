@@ -65,6 +65,7 @@ schemas:
         fields: [{path: string, before: any, after: any}]
         instances: {before: integer, after: integer}
         each: object The resources of one instance.
+        where: {text: string, rooms: [{agent: string, instances: integer}], unplaced: integer}
   Run:
     id!: string
     jobId!: string
@@ -360,6 +361,12 @@ groups:
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
       GET /synod/v1/volumes:
         {at: {scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
+      POST /synod/v1/volumes/{id}:
+        at: {scheduler: read}
+        does: Check whether instances could run on other agents with their volumes
+        note: It changes nothing. Without `agent_id`, the scheduler chooses the agent.
+        body: {instances!: [{instance!: integer, agent_id: string}]}
+        gives: {200: {instances!: [{agent_id!: string, agent!: string, reason: constraint|capacity, message: string}]}}
       PUT /synod/v1/volumes/{id}:
         at: {scheduler: change}
         does: Assign the volumes of a stopped instance to an agent, or give them up

@@ -30,7 +30,7 @@ Result<json::Value> ask_for_plan(Session& session, const Target& target,
                                  const std::vector<Spec>& apps, bool are_whole = false);
 // Prints that answer behind the entries of `apps`; `files` are what `apply` would need. The exit
 // code of `plan`.
-int show_plan(Session& session, const Target& target, const json::Value& planned, json::Value apps,
-              const std::vector<std::string>& files, bool as_json);
+int show_plan(const json::Value& planned, json::Value apps, const std::vector<std::string>& files,
+              bool as_json);
 
 }  // namespace synod::cli

@@ -2,17 +2,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
 #include <cstdio>
-#include <map>
 
 #include "cli/apps/documents.h"
 #include "cli/apps/ensembles.h"
 #include "cli/apps/file_commands.h"
 #include "cli/apps/redact.h"
 #include "cli/apps/validate.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
@@ -29,138 +25,6 @@ using Json = json::Value;
 constexpr int exit_unchanged = 0;
 constexpr int exit_error = 1;
 constexpr int exit_changes = 2;
-
-using Ranges = std::vector<std::pair<std::int64_t, std::int64_t>>;  // both ends inclusive
-
-// "[31000-31999,33000-33000]"
-Ranges ranges_of(std::string_view text) {
-  Ranges ranges;
-  const char* at = text.data();
-  const char* const end = text.data() + text.size();
-  while (at != end) {
-    std::pair<std::int64_t, std::int64_t> range;
-    const auto first = std::from_chars(at, end, range.first);
-    if (first.ec != std::errc()) {
-      ++at;
-      continue;
-    }
-    range.second = range.first;
-    at = first.ptr;
-    if (at != end && *at == '-') {
-      at = std::from_chars(at + 1, end, range.second).ptr;
-    }
-    ranges.push_back(range);
-  }
-  return ranges;
-}
-
-std::int64_t ports_in(const Ranges& ranges) {
-  std::int64_t size = 0;
-  for (const auto& [first, last] : ranges) {
-    size += last - first + 1;
-  }
-  return size;
-}
-
-bool holds_port(const Ranges& ranges, std::int64_t port) {
-  return std::any_of(ranges.begin(), ranges.end(), [port](const auto& range) {
-    return range.first <= port && port <= range.second;
-  });
-}
-
-// How many instances the agent's free ports are enough for: of a fixed port it has one.
-double most_by_ports(const Json& each, const Json& agent) {
-  const Ranges total = ranges_of(agent["total"]["ports"].as_string());
-  const Ranges used = ranges_of(agent["allocated"]["ports"].as_string());
-  const auto wanted = each["ports"].as_double();
-  double most =
-      wanted > 0 ? std::floor(static_cast<double>(ports_in(total) - ports_in(used)) / wanted) : 1e6;
-  for (const Json& port : each["fixed_ports"].items()) {
-    const bool free = holds_port(total, port.as_int()) && !holds_port(used, port.as_int());
-    most = std::min(most, free ? 1.0 : 0.0);
-  }
-  return most;
-}
-
-// How many such instances each agent has room for: [{"agent": "a1", "instances": 3}].
-Json rooms_for(const Json& each, const ClusterView& view) {
-  std::map<std::string, std::int64_t> found;
-  for (const Json& agent : view.json["agents"].items()) {
-    double most = agent["state"].as_string() == "active" ? most_by_ports(each, agent) : 0;
-    for (const char* name : {"cpus", "mem", "disk"}) {
-      const double wanted = each[name].as_double();
-      const double free = agent["total"][name].as_double() - agent["allocated"][name].as_double();
-      if (wanted > 0) {
-        most = std::min(most, std::floor(free / wanted + 1e-6));
-      }
-    }
-    if (most >= 1) {
-      found[std::string(agent["name"].as_string())] += static_cast<std::int64_t>(most);
-    }
-  }
-  Json rooms = Json::array();
-  for (const auto& [agent, count] : found) {
-    rooms.push(Json::object({{"agent", agent}, {"instances", count}}));
-  }
-  return rooms;
-}
-
-// "port 8080", "ports 80, 443"
-std::string ports_in_words(const Json& ports) {
-  std::string text = ports.items().size() == 1 ? "port" : "ports";
-  for (std::size_t i = 0; i < ports.items().size(); ++i) {
-    text += (i == 0 ? " " : ", ") + std::to_string(ports.items()[i].as_int());
-  }
-  return text;
-}
-
-// Where what the plan starts would go now: {"text": ..., "rooms": [...]}.
-Json where(Session& session, const Target& target, const Json& app, const ClusterView& view) {
-  const Json& each = app["each"];
-  const auto answer = ask_master(
-      session, target,
-      fmt::format("/synod/v1/explain?cpus={}&mem={}&disk={}&ports={}", each["cpus"].as_double(),
-                  each["mem"].as_double(), each["disk"].as_double(), each["ports"].as_int()));
-  if (!answer.ok()) {
-    return Json::object({{"text", answer.error().message}, {"rooms", Json::array()}});
-  }
-  if ((*answer)["fits"].as_int() == 0) {
-    return Json::object(
-        {{"text", "insufficient capacity: " + std::string((*answer)["text"].as_string())},
-         {"rooms", Json::array()}});
-  }
-  const Json rooms = rooms_for(each, view);
-  if (rooms.items().empty()) {
-    // All that it needs is free somewhere, and the ports that it names are not.
-    const std::string ports = ports_in_words(each["fixed_ports"]);
-    return Json::object(
-        {{"text", app["holds_ports"].as_bool()
-                      ? "no other agent has " + ports +
-                            " free: each old instance stops before its replacement starts"
-                      : "insufficient capacity: no agent has " + ports + " free"},
-         {"rooms", rooms}});
-  }
-  constexpr std::size_t named_max = 5;
-  std::string text;
-  std::int64_t sum = 0;
-  for (std::size_t i = 0; i < rooms.items().size(); ++i) {
-    sum += rooms.items()[i]["instances"].as_int();
-    if (i < named_max) {
-      text += (i == 0 ? "" : ", ") + std::string(rooms.items()[i]["agent"].as_string());
-    }
-  }
-  if (rooms.items().size() > named_max) {
-    text += fmt::format(" and {} more", rooms.items().size() - named_max);
-  }
-  text = "capacity on " + text;
-  if (sum < app["started"].as_int()) {
-    text += fmt::format(", for {} of {} at once", sum, app["started"].as_int());
-  }
-  if (app["constraints"].as_int() != 0) {
-    text += "; its constraints choose among them";
-  }
-  return Json::object({{"text", text}, {"rooms", rooms}});
-}
 
 std::string change_in_words(const Json& app) {
   if (app["kind"].as_string() == "ensemble" && app["action"].as_string() != "none") {
@@ -281,7 +145,7 @@ int plan(const TargetOptions& options, const std::vector<std::string>& files) {
   if (!planned.ok()) {
     return fail_to_plan(planned.error());
   }
-  return show_plan(session, *target, *planned, std::move(apps), files, options.output == "json");
+  return show_plan(*planned, std::move(apps), files, options.output == "json");
 }
 
 }  // namespace
@@ -306,16 +170,17 @@ Result<Json> ask_for_plan(Session& session, const Target& target, const std::vec
   return json::parse(response.body);
 }
 
-int show_plan(Session& session, const Target& target, const Json& planned, Json apps,
-              const std::vector<std::string>& files, bool as_json) {
+int show_plan(const Json& planned, Json apps, const std::vector<std::string>& files, bool as_json) {
   auto changes = std::ranges::count_if(
       apps.items(), [](const Json& one) { return one["action"].as_string() != "none"; });
-  const auto view = read_cluster_view(session, target);
   for (Json app : planned["apps"].items()) {
     changes += app["action"].as_string() == "none" ? 0 : 1;
     app.set("fields", for_others(app["fields"]));
-    if (app["started"].as_int() > 0 && view.ok()) {
-      app.set("where", where(session, target, app, *view));
+    if (app["started"].as_int() > 0 && app.find("where") == nullptr && !app["global"].as_bool()) {
+      app.set("where",
+              Json::object(
+                  {{"text", "capacity was not checked: the app scheduler runs an earlier release"},
+                   {"rooms", Json::array()}}));
     }
     apps.push(std::move(app));
   }

@@ -358,8 +358,7 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
       words.emplace_back(flag);
     }
   }
-  return show_plan(session, target, with_hidden_values(open, *planned), Json::array(), words,
-                   as_json);
+  return show_plan(with_hidden_values(open, *planned), Json::array(), words, as_json);
 }
 
 int validate_project(const ProjectFlags& flags, bool as_json) {

@@ -144,7 +144,6 @@ Result<StatefulApp> VolumeClient::app(const std::string& name) {
   if (!app.is_pod) {
     SYNOD_TRY_ASSIGN(const json::Value whole,
                      ask_scheduler("GET", "/v2/apps/" + http::percent_encode(name), {}));
-    app.constraints = whole["app"]["constraints"];
     app.version = whole["app"]["version"].as_string();
   }
   return app;
@@ -154,6 +153,38 @@ Status VolumeClient::scale(const std::string& app, std::int64_t instances) {
   SYNOD_TRY(ask_scheduler("PUT", "/v2/apps/" + http::percent_encode(app) + "?force=true",
                           json::Value::object({{"instances", instances}})));
   return {};
+}
+
+Result<std::optional<InstanceHome>> VolumeClient::dry_run(const std::string& app,
+                                                          const Targets& targets) {
+  json::Value instances = json::Value::array();
+  for (const auto& [instance, agent_id] : targets) {
+    instances.push(json::Value::object({{"instance", instance}, {"agent_id", agent_id}}));
+  }
+  http::Request request;
+  request.method = "POST";
+  request.target = "/synod/v1/volumes/" + app;
+  request.headers.set("content-type", "application/json");
+  request.body = json::to_string(json::Value::object({{"instances", std::move(instances)}}));
+  SYNOD_TRY_ASSIGN(const http::Response answer,
+                   call_services(session_, target_, std::move(request)));
+  std::optional<InstanceHome> last;
+  if (answer.status == 404 || answer.status == 405) {
+    return last;
+  }
+  if (answer.status != 200) {
+    return Error{ErrorCode::io, message_of(answer)};
+  }
+  SYNOD_TRY_ASSIGN(const json::Value placed, json::parse(answer.body));
+  for (const json::Value& one : placed["instances"].items()) {
+    if (one["agent_id"].as_string().empty()) {
+      return Error{
+          one["reason"].as_string() == "constraint" ? ErrorCode::invalid_argument : ErrorCode::full,
+          app + " could not run there: " + std::string(one["message"].as_string())};
+    }
+    last = {std::string(one["agent_id"].as_string()), std::string(one["agent"].as_string())};
+  }
+  return last;
 }
 
 Status VolumeClient::place(const std::string& app, std::int64_t instance, const InstanceHome& home,

@@ -40,8 +40,7 @@ struct StatefulApp {
   double mem = 0;
   std::vector<AppVolume> volumes;
   std::map<std::int64_t, InstanceHome> homes;  // by the number of the instance
-  json::Value constraints = {};                // as in /v2/apps; only from VolumeClient::app
-  std::string version = {};                    // likewise; it changes when the app is scaled
+  std::string version = {};  // only from VolumeClient::app; it changes when the app is scaled
 };
 
 struct StoredVolume {
@@ -92,6 +91,10 @@ class VolumeClient {
   Result<std::vector<StatefulApp>> apps();
   Result<StatefulApp> app(const std::string& name);
   Status scale(const std::string& app, std::int64_t instances);
+  // A dry run places these instances, each on the agent with that ID or, without one, on the best.
+  // Gives the agent of the last; an error if one does not fit; nullopt from an older scheduler.
+  using Targets = std::vector<std::pair<std::int64_t, std::string>>;
+  Result<std::optional<InstanceHome>> dry_run(const std::string& app, const Targets& targets);
   // An empty `home` gives the volumes up. Another agent sets the persistent volumes on the
   // former one aside, unless `deletes_old`.
   Status place(const std::string& app, std::int64_t instance, const InstanceHome& home,

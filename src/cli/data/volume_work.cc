@@ -9,8 +9,6 @@
 #include "cli/client/waiting.h"
 #include "cli/config/typed.h"
 #include "cli/data/volume_owner.h"
-#include "orchestration/services/placement/constraints.h"
-#include "orchestration/services/spec/patterns.h"
 #include "platform/base/text/utc.h"
 
 namespace synod::cli {
@@ -28,44 +26,8 @@ InstanceHome home_on(const json::Value& agent) {
   return {std::string(agent["id"].as_string()), std::string(agent["name"].as_string()), false};
 }
 
-double free_on(const json::Value& agent, const char* resource) {
-  return agent["total"][resource].as_double() - agent["allocated"][resource].as_double();
-}
-
-// Of those that this agent alone decides, with `coming` more instances.
-std::optional<std::string> broken_constraint(const StatefulApp& app, const json::Value& agent,
-                                             std::size_t coming) {
-  using Operator = services::placement::Constraint::Operator;
-  services::Patterns patterns;
-  const auto matches = [&patterns](const std::string& pattern, const std::string& value) {
-    return patterns.match(pattern, value);
-  };
-  const auto there = std::ranges::count_if(
-      app.homes, [&](const auto& one) { return one.second.agent_id == agent["id"].as_string(); });
-  for (const json::Value& constraint : app.constraints.items()) {
-    std::vector<std::string> words;
-    for (const json::Value& word : constraint.items()) {
-      words.emplace_back(word.as_string());
-    }
-    words.resize(3);
-    const std::string& field = words[0];
-    const auto op = services::placement::operator_from(words[1]);
-    const bool is_host = field == "hostname" || field == "@hostname";
-    if (!op || op == Operator::group_by || (field.starts_with('@') && !is_host)) {
-      continue;
-    }
-    const json::Value& given = is_host ? agent["hostname"] : agent["attributes"][field];
-    const std::string value = given.is_string() ? std::string(given.as_string()) : to_string(given);
-    services::placement::Spread spread;
-    if (const std::size_t others = static_cast<std::size_t>(there) + coming - 1; others > 0) {
-      spread[value] = static_cast<std::uint32_t>(others);
-    }
-    if (!services::placement::suits({field, *op, words[2]}, given.is_null() ? nullptr : &value,
-                                    spread, matches)) {
-      return to_string(constraint);
-    }
-  }
-  return std::nullopt;
+void warn_unchecked() {
+  print_step("capacity was not checked: the app scheduler runs an earlier release");
 }
 
 Error needs_consent(const std::string& what) {
@@ -145,65 +107,55 @@ Result<StoredVolume> VolumeWork::stored(std::int64_t instance, const AppVolume& 
   return *found;
 }
 
-Status VolumeWork::check_room(const json::Value& agent, std::size_t instances) const {
-  double disk = 0;
-  for (const AppVolume& volume : app_.volumes) {
-    disk += static_cast<double>(volume.size_mib);
-  }
+Status VolumeWork::check_target(const json::Value& agent,
+                                const VolumeClient::Targets& targets) const {
   const std::string name(agent["name"].as_string());
   if (agent["state"].as_string() != "active") {
     return Error{ErrorCode::busy, name + " accepts no tasks: synod drain --off " + name};
   }
-  if (const auto broken = broken_constraint(app_, agent, instances)) {
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("{} could not run on {}, because of its constraint {}", app_.name,
-                             name, *broken)};
-  }
-  for (const auto& [resource, amount] :
-       {std::pair{"cpus", app_.cpus}, {"mem", app_.mem}, {"disk", disk}}) {
-    constexpr double rounding = 0.0005;
-    if (free_on(agent, resource) + rounding < amount * static_cast<double>(instances)) {
-      return Error{ErrorCode::full, fmt::format("{} does not have enough free {} for {}", name,
-                                                resource, app_.name)};
-    }
+  SYNOD_TRY_ASSIGN(const auto placed, client_.dry_run(app_.name, targets));
+  if (!placed) {
+    warn_unchecked();
   }
   return {};
 }
 
-// --agent; else where it is; else the agent with the fewest of its siblings and the most memory.
+// --agent; else where it is; else where the scheduler would place it.
 Result<InstanceHome> VolumeWork::choose_home(std::int64_t instance,
                                              const std::vector<Change>& earlier) const {
   const InstanceHome own = home_of(instance);
-  const auto coming_to = [&earlier](const json::Value& agent) {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        earlier, [&](const Change& one) { return one.home.agent_id == agent["id"].as_string(); }));
-  };
+  VolumeClient::Targets targets;
+  for (const Change& change : earlier) {
+    if (change.home.agent_id != home_of(change.instance).agent_id) {
+      targets.emplace_back(change.instance, change.home.agent_id);
+    }
+  }
   if (!flags_.agent.empty()) {
     SYNOD_TRY_ASSIGN(const json::Value agent, client_.named_agent(flags_.agent));
-    SYNOD_TRY(agent["id"].as_string() == own.agent_id ? Status()
-                                                      : check_room(agent, coming_to(agent) + 1));
+    targets.emplace_back(instance, agent["id"].as_string());
+    SYNOD_TRY(agent["id"].as_string() == own.agent_id ? Status() : check_target(agent, targets));
     return home_on(agent);
   }
   if (!client_.reachable_agent(own.agent_id).is_null()) {
     return own;
   }
-  const json::Value* best = nullptr;
-  const auto rank = [&](const json::Value& agent) {
-    const auto siblings = std::ranges::count_if(app_.homes, [&](const auto& one) {
-      return one.second.agent_id == agent["id"].as_string();
-    });
-    return std::pair(static_cast<std::size_t>(siblings) + coming_to(agent), -free_on(agent, "mem"));
-  };
+  targets.emplace_back(instance, "");
+  SYNOD_TRY_ASSIGN(const auto placed, client_.dry_run(app_.name, targets));
+  if (placed) {
+    return *placed;
+  }
+  // An older scheduler cannot choose: the active agents take turns.
+  warn_unchecked();
+  std::vector<InstanceHome> active;
   for (const json::Value& agent : client_.agents()) {
-    if (check_room(agent, coming_to(agent) + 1).ok() &&
-        (best == nullptr || rank(agent) < rank(*best))) {
-      best = &agent;
+    if (agent["state"].as_string() == "active") {
+      active.push_back(home_on(agent));
     }
   }
-  if (best == nullptr) {
+  if (active.empty()) {
     return Error{ErrorCode::full, "no agent has room for " + name_of(instance)};
   }
-  return home_on(*best);
+  return active[earlier.size() % active.size()];
 }
 
 // --yes is no consent to replace the data of another app.
@@ -497,7 +449,11 @@ Status VolumeWork::move(const std::string& agent) {
     print_step("the volumes are on " + agent + " already");
     return {};
   }
-  SYNOD_TRY(check_room(to, instances.size()));
+  VolumeClient::Targets targets;
+  for (const std::int64_t instance : instances) {
+    targets.emplace_back(instance, to["id"].as_string());
+  }
+  SYNOD_TRY(check_target(to, targets));
   SYNOD_TRY(check_unshared(instances));
   std::vector<Change> changes;
   for (const std::int64_t instance : instances) {

@@ -55,7 +55,8 @@ class VolumeWork {
   Result<std::vector<std::int64_t>> chosen_instances() const;
   Result<StoredVolume> stored(std::int64_t instance, const AppVolume& volume);
   Result<InstanceHome> choose_home(std::int64_t instance, const std::vector<Change>& earlier) const;
-  Status check_room(const json::Value& agent, std::size_t instances) const;
+  // `targets`: the last ones go to `agent`.
+  Status check_target(const json::Value& agent, const VolumeClient::Targets& targets) const;
   Result<std::string> destination(const Change& change, const AppVolume& volume, bool replaces_own);
   Status check_name_is_free(const InstanceHome& agent, const AppVolume& volume);
   Status check_unshared(const std::vector<std::int64_t>& instances);

@@ -120,6 +120,8 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
            core_.look_up(shown.task).second == nullptr;
   });
   api_.vouch_by(doors_.voucher());
+  snapshots_.vouch_by(doors_.voucher());
+  api_.take_snapshots_by(std::bind_front(&AgentSnapshots::get, &snapshots_));
   names_.vouch_by(doors_.voucher());
   calls_.vouch_by(doors_.voucher());
   add_routes();

@@ -22,6 +22,7 @@
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/doors.h"
 #include "orchestration/rights/keeper.h"
+#include "orchestration/services/agent_snapshots.h"
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/ensemble_api.h"
@@ -129,6 +130,7 @@ class Node : public election::ElectionHandler {
   std::optional<ports::HostPort> master_address_;
   bool has_role_ = false;  // of its own, by which volumes are reserved
   bool silent_ = false;    // until the election confirms that this one leads
+  AgentSnapshots snapshots_{lane_, network_, options_.tls, [this] { return master_address_; }};
   Api api_;
   JobKeeper jobs_;
   JobApi job_api_;

@@ -15,6 +15,10 @@ std::vector<placement::HostPort> host_ports_of(const App& app) {
   return ports;
 }
 
+bool needs_own_agent(const App& app) {
+  return app.stable_identity && app.keeps == Keeps::volumes && app.volumes.empty();
+}
+
 placement::Request request_for(const App& app, const Instance& instance) {
   placement::Request request;
   request.resources = {{"cpus", app.cpus_milli}, {"mem", app.mem_milli}, {"disk", app.disk_milli}};
@@ -42,9 +46,7 @@ placement::Request request_for(const Core::Entry& entry, const Instance& instanc
                                const std::string& required) {
   placement::Request request = request_for(Core::definition(entry, instance.index), instance);
   request.required_agent = required;
-  // Named volumes belong to an agent: two instances there would share them.
-  const bool has_named = entry.app.keeps == Keeps::volumes && entry.app.volumes.empty();
-  if (entry.app.stable_identity && has_named && instance.home.empty()) {
+  if (needs_own_agent(entry.app) && instance.home.empty()) {
     for (const auto& [index, other] : entry.instances) {
       request.shares_volumes_on.insert(other.home);
       request.shares_volumes_on.insert(other.task_id.empty() ? "" : other.agent_id);

@@ -17,6 +17,9 @@ using Apps = std::map<std::string, Core::Entry>;
 
 std::vector<placement::HostPort> host_ports_of(const App& app);
 
+// Named volumes belong to an agent: two instances with stable identities would share them there.
+bool needs_own_agent(const App& app);
+
 // What the instance needs by itself. The request borrows from `app`.
 placement::Request request_for(const App& app, const Instance& instance);
 // The same, with what the other instances of its app rule out. `required`: its only agent, or "".

@@ -21,7 +21,8 @@ core::Health health_with_capacity(const core::Core::Entry& entry, const core::Ce
   const bool waits = health.cause.reason == core::reasons::unschedulable ||
                      health.cause.reason == core::reasons::waiting_for_offer;
   if (waits && census.waiting != nullptr && entry.beyond_quota.empty()) {
-    if (const auto why = why_of(entry, *census.waiting, around); why && why->kind == "no_room") {
+    if (const auto why = why_of(entry, *census.waiting, around);
+        why && (why->is_from_dry_run || why->kind == "no_room")) {
       health.cause = {core::reasons::unschedulable,
                       name_of(entry, *census.waiting) + " cannot be placed: " + why->text};
     }

@@ -90,6 +90,72 @@ Why why_ended(const char* kind, const Entry& entry, const core::Instance& instan
   return {kind, true, std::move(text), std::move(next), 0, {}, lines.substr(lines.rfind('\n') + 1)};
 }
 
+// The dry run has rejected the agent that has its volumes. nullopt: for no lasting reason.
+std::optional<Why> why_home_rejected(const Entry& entry, const core::Instance& instance,
+                                     const std::vector<placement::RejectedNode>& nodes) {
+  const auto home = std::ranges::find(nodes, instance.home, &placement::RejectedNode::id);
+  if (home == nodes.end() ||
+      std::holds_alternative<placement::VolumesNotOffered>(home->rejection) ||
+      std::holds_alternative<placement::LostTaskMayRun>(home->rejection)) {
+    return std::nullopt;
+  }
+  const auto* state = std::get_if<placement::Unavailable>(&home->rejection);
+  if (state != nullptr && state->availability != placement::Availability::drained) {
+    return std::nullopt;
+  }
+  const std::string move = "synod volume move " + name_of(entry, instance) + " AGENT";
+  Why why{"no_room", true, "its volumes are on " + home->name, ""};
+  if (state != nullptr) {
+    why.text += ", which is drained";
+    why.next = "starts after `synod drain --off " + home->name + "`, or `" + move + "`";
+  } else {
+    why.text += ", and " + placement::describe({*home}, placement::Scope::some_nodes);
+    why.next = "starts there once that changes, or elsewhere after `" + move + "`";
+  }
+  why.links.push_back({"agent", home->id, home->name});
+  return why;
+}
+
+// nullopt if the instance fits somewhere, or if that is not known.
+std::optional<Why> why_by_dry_run(const Entry& entry, const core::Instance& instance,
+                                  const Surroundings& around) {
+  const auto* nodes = around.diagnoses == nullptr ? nullptr : around.diagnoses->of(entry, instance);
+  const core::App& app = core::Core::definition(entry, instance.index);
+  if (nodes == nullptr || core::is_in_doubt(entry.app, instance)) {
+    return std::nullopt;
+  }
+  if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
+    return why_home_rejected(entry, instance, *nodes);
+  }
+  std::optional<Why> why = why_rejected(app, *nodes);
+  if (!why) {
+    return std::nullopt;
+  }
+  const auto closest = std::ranges::max_element(
+      *nodes, {}, [](const placement::RejectedNode& node) { return node.rejection.index(); });
+  if (placement::is_lack_of_capacity(closest->rejection)) {
+    why->kind = "no_room";
+    // For plain resources the master also knows how large the agents are, and what would fit.
+    const auto room = around.rooms.find(need_of(app));
+    if (core::Need::of(app) && room != around.rooms.end() && !room->second.is_somewhere) {
+      return Why{"no_room", true, room->second.text, room->second.advice};
+    }
+  }
+  if (app.colocated && !entry.tried.required_agent.empty()) {
+    why->text = "its group runs on " + entry.tried.required_agent + ", and " + why->text;
+  }
+  if (!core::uses_unreserved(app)) {
+    why->text += "; it uses only resources reserved for the role " + core::reserved_role(app);
+  }
+  const auto* unmet = std::get_if<placement::ConstraintUnmet>(&closest->rejection);
+  if (unmet != nullptr && unmet->constraint.field == "@agent" &&
+      unmet->constraint.op == core::Constraint::Operator::unlike &&
+      !core::ensemble_of(app).empty()) {
+    why->text = "it needs one more agent: each member of an ensemble runs on its own";
+  }
+  return why;
+}
+
 Why why_waiting(const Entry& entry, const core::Instance& instance, const Surroundings& around) {
   if (!around.subscribed) {
     return {"no_scheduler", true, "the app scheduler is not connected to a master",
@@ -98,6 +164,10 @@ Why why_waiting(const Entry& entry, const core::Instance& instance, const Surrou
   if (const std::string why = around.waits_for_quota ? around.waits_for_quota(entry) : "";
       !why.empty()) {
     return {"quota", true, why, "starts once usage drops or the quota is raised"};
+  }
+  if (std::optional<Why> why = why_by_dry_run(entry, instance, around)) {
+    why->is_from_dry_run = true;
+    return *why;
   }
   const core::App& app = core::Core::definition(entry, instance.index);
   if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/explain/diagnoses.h"
 #include "orchestration/services/explain/fares.h"
 #include "orchestration/services/explain/past_runs.h"
 #include "platform/json/value.h"
@@ -35,6 +36,7 @@ struct Why {
   std::int64_t next_at_ms = 0;  // when; 0: not known
   std::vector<Link> links = {};
   std::string last_line = {};  // that a failed task printed; never part of `text`
+  bool is_from_dry_run = false;
 };
 // null if there is none. Its text has no output of a task.
 json::Value to_json(const std::optional<Why>& why);
@@ -74,6 +76,7 @@ struct Surroundings {
   Fares fares = {};
   bool subscribed = true;          // a master takes the scheduler's calls
   std::int64_t wall_ahead_ms = 0;  // of the Lane's clock
+  Diagnoses* diagnoses = nullptr;
   Instant now = {};
   const core::Machines* machines = nullptr;  // on which starts have failed of late
   // Why a run waits for its folder's quota; "": it does not.

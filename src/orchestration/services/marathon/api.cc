@@ -166,6 +166,8 @@ void Api::serve(http::Router& router,
   on("POST", "/synod/v1/leave", {Right::change, Where::root}, &Api::leave);
   on("GET", "/synod/v1/volumes", {Right::read, Where::behind}, &Api::list_volumes);
   on("PUT", "/synod/v1/volumes/{id...}", {Right::change, Where::app}, &Api::place_volumes);
+  on("POST", "/synod/v1/volumes/{id...}", {Right::read, Where::app}, &Api::check_volumes);
+  router.describe("POST", "/synod/v1/volumes/{id...}", http::read_only);
   on("POST", "/synod/v1/plan", {Right::read, Where::behind}, &Api::plan_if_read);
   on("GET", "/synod/v1/deployments", sees, &Api::deployment_status);
   on("GET", "/synod/v1/deployments/{id}", sees, &Api::deployment_status);

@@ -33,6 +33,7 @@
 #include "orchestration/services/explain/api_rooms.h"
 #include "orchestration/services/explain/notes.h"
 #include "orchestration/services/explain/views_why.h"
+#include "orchestration/services/forecast/change_forecast.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/app_rows.h"
 #include "orchestration/services/marathon/app_texts.h"
@@ -94,6 +95,7 @@ class Api {
   // Why the app cannot have the secrets that it names; "": it can.
   using WhyNoSecrets = std::function<std::string(const core::App&, const std::string& place)>;
   void look_for_secrets_by(WhyNoSecrets why_no) { why_no_secrets_ = std::move(why_no); }
+  void take_snapshots_by(forecast::SnapshotSource source) { snapshots_ = std::move(source); }
   void ask_again_by(http::Handler handler) { forward_.ask_again_by(std::move(handler)); }
   // Who knows what the containers of pods do; outlives it.
   void show_pods_by(const Pods& pods) { pods_ = &pods; }
@@ -259,6 +261,7 @@ class Api {
   // api_leave.cc
   void leave(const http::Request& request, http::Responder responder);
   void list_volumes(const http::Request& request, http::Responder responder);
+  void check_volumes(const http::Request& request, http::Responder responder);
   void place_volumes(const http::Request& request, http::Responder responder);
 
   // api_plan.cc
@@ -266,6 +269,9 @@ class Api {
   // What the change would do, without doing it; or it is refused.
   void draft(const std::shared_ptr<Reading>& reading, std::function<void(core::Draft&)> then);
   void tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft);
+  // `forecast`: null if no master has answered.
+  void answer_plan(const std::shared_ptr<Reading>& reading, const std::string& steps,
+                   const std::shared_ptr<const forecast::ChangeForecast>& forecast);
   void plan_if_read(const http::Request& request, http::Responder responder);
 
   // api_quotas.cc
@@ -300,6 +306,8 @@ class Api {
   Failures failures_;
   Surroundings around_;
   Rooms rooms_;
+  forecast::SnapshotSource snapshots_ = [](auto, const auto& done) { done(nullptr); };
+  Diagnoses diagnoses_{core_};
   std::map<std::string, std::function<json::Rows::Texts()>> others_;  // by kind
   std::function<void(http::MetricsWriter&)> other_metrics_;
   std::optional<json::Rows> rows_;  // since somebody follows

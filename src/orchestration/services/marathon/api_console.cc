@@ -45,9 +45,21 @@ void Api::look_around(std::function<void()> then) {
       needs.insert(need_of(core::Core::definition(entry, *entry.waiting.begin())));
     }
   }
-  rooms_.look(leader_status.master, needs, [this, then = std::move(then)] {
+  around_.diagnoses = &diagnoses_;
+  // Both are asked at once; the later answer calls back.
+  const auto answered = [left = std::make_shared<int>(2), then = std::move(then)] {
+    if (--*left == 0) {
+      then();
+    }
+  };
+  const auto use_snapshot = [this, answered](const forecast::SnapshotPtr& snapshot) {
+    diagnoses_.use(snapshot);
+    answered();
+  };
+  needs.empty() ? use_snapshot(nullptr) : snapshots_(forecast::Freshness::recent, use_snapshot);
+  rooms_.look(leader_status.master, needs, [this, answered] {
     around_.rooms = rooms_.known();
-    then();
+    answered();
   });
 }
 

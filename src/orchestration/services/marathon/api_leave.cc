@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/forecast/volume_forecast.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/reach.h"
@@ -48,7 +49,59 @@ json::Value volumes_row(const core::Core::Entry& entry) {
                               {"homes", std::move(homes)}});
 }
 
+json::Value relocation_row(const forecast::RelocationForecast& one) {
+  const auto has = [&one](auto kind) {
+    return std::ranges::any_of(one.rejections, [](const placement::RejectedNode& node) {
+      return std::holds_alternative<decltype(kind)>(node.rejection);
+    });
+  };
+  json::Value row = json::Value::object({{"agent_id", one.agent_id}, {"agent", one.agent_name}});
+  if (one.agent_id.empty()) {
+    const std::string text = placement::describe(one.rejections);
+    row.set("message", text.empty() ? "no such agent is offered to the app scheduler" : text);
+    row.set("reason", has(placement::ConstraintUnmet()) ? "constraint" : "capacity");
+  }
+  return row;
+}
+
 }  // namespace
+
+// {"instances": [{"instance": 1, "agent_id": "..."}]}; without an agent the best one is chosen.
+void Api::check_volumes(const http::Request& request, http::Responder responder) {
+  constexpr std::size_t relocations_max = 1000;
+  http::Response refused;
+  const auto json = body_of(request, &refused);
+  if (!json.ok()) {
+    responder.respond(std::move(refused));
+    return;
+  }
+  std::vector<forecast::Relocation> relocations;
+  for (const json::Value& one : (*json)["instances"].items()) {
+    const std::int64_t index = one["instance"].as_int();
+    if (index < 1 || index >= core::next_place || relocations.size() == relocations_max) {
+      responder.respond(refusal(Faults{{"/instances", "must name up to 1000 instances", true}}));
+      return;
+    }
+    relocations.push_back(
+        {static_cast<std::uint32_t>(index), std::string(one["agent_id"].as_string())});
+  }
+  const std::string name = access::place_of_app(request.params.at("id")).substr(1);
+  const auto to = std::make_shared<http::Responder>(std::move(responder));
+  snapshots_(forecast::Freshness::current, [this, name, relocations,
+                                            to](const forecast::SnapshotPtr& snapshot) {
+    const Entry* entry = find(name);
+    if (entry == nullptr || snapshot == nullptr) {
+      to->respond(entry == nullptr ? refusal(404, "App '/" + name + "' does not exist")
+                                   : refusal(503, "no master has answered"));
+      return;
+    }
+    json::Value rows = json::Value::array();
+    for (const auto& one : forecast::forecast_relocations(core_, *snapshot, *entry, relocations)) {
+      rows.push(relocation_row(one));
+    }
+    to->respond(answer(200, json::Value::object({{"instances", std::move(rows)}})));
+  });
+}
 
 void Api::list_volumes(const http::Request& request, http::Responder responder) {
   json::Value apps = json::Value::array();

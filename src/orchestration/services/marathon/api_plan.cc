@@ -91,6 +91,20 @@ Json planned(const core::Core::Entry* there, const core::App& app) {
                               {"fixed_ports", fixed_ports}})}});
 }
 
+// `forecast`: null if no master has answered.
+Json where_of(const forecast::AppForecast* forecast) {
+  Json rooms = Json::array();
+  if (forecast == nullptr) {
+    return Json::object(
+        {{"text", "capacity was not checked: no master has answered"}, {"rooms", rooms}});
+  }
+  for (const auto& [agent, count] : forecast->placed) {
+    rooms.push(Json::object({{"agent", agent}, {"instances", count}}));
+  }
+  return Json::object(
+      {{"text", to_text(*forecast)}, {"rooms", rooms}, {"unplaced", forecast->unplaced}});
+}
+
 }  // namespace
 
 // The body is a list of apps, each as PUT /v2/apps/ID takes it.
@@ -140,8 +154,30 @@ void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft)
     return;
   }
   const std::string steps = json::to_string(steps_to_json(draft.plan()));
+  reading->change = std::move(draft.change());
+  snapshots_(
+      forecast::Freshness::current, [this, reading, steps](const forecast::SnapshotPtr& snapshot) {
+        if (snapshot == nullptr) {
+          answer_plan(reading, steps, nullptr);
+          return;
+        }
+        const auto run =
+            std::make_shared<forecast::ChangeForecast>(core_, *snapshot, reading->change.apps);
+        turns_.run([this, reading, steps, run] {
+          lane_.working_on("the dry run of a change");
+          if (run->step()) {
+            return true;
+          }
+          answer_plan(reading, steps, run);
+          return false;
+        });
+      });
+}
+
+void Api::answer_plan(const std::shared_ptr<Reading>& reading, const std::string& steps,
+                      const std::shared_ptr<const forecast::ChangeForecast>& forecast) {
   http::answer_at_length(turns_, http::json_response(200, ""), std::move(reading->responder),
-                         [this, steps, apps = std::move(draft.change().apps),
+                         [this, steps, forecast, apps = std::move(reading->change.apps),
                           next = std::size_t{0}](Bytes& text) mutable {
                            text += next == 0 ? "{\"steps\":" + steps + ",\"apps\":[" : "";
                            if (next < apps.size()) {
@@ -151,6 +187,11 @@ void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft)
                                warnings.push(warning);
                              }
                              Json one = planned(find(app.name), app);
+                             if (one["started"].as_int() > 0 &&
+                                 (!app.global || one["action"].as_string() != "scale")) {
+                               one.set("where",
+                                       where_of(forecast ? forecast->of(app.name) : nullptr));
+                             }
                              one.set("warnings", std::move(warnings));
                              text += (next == 0 ? "" : ",") + json::to_string(one);
                              ++next;

@@ -1,0 +1,41 @@
+#include "orchestration/services/explain/diagnoses.h"
+
+#include <utility>
+
+#include "orchestration/services/core/requests.h"
+
+namespace synod::services {
+
+void Diagnoses::use(const forecast::SnapshotPtr& snapshot) {
+  if (snapshot != snapshot_) {
+    snapshot_ = snapshot;
+    known_.clear();
+  }
+}
+
+const std::vector<placement::RejectedNode>* Diagnoses::of(const core::Core::Entry& entry,
+                                                          const core::Instance& instance) {
+  constexpr std::size_t checks_max = 50'000;
+  // The master's view is up to 100 ms old, and may still count the instance's last task.
+  constexpr Duration view_lag = Duration::millis(200);
+  if (snapshot_ == nullptr || snapshot_->asked_at - instance.since < view_lag) {
+    return nullptr;
+  }
+  const core::App& app = core::Core::definition(entry, instance.index);
+  const bool is_alike = !app.global && !core::is_bound_to_home(app);
+  Key key(app.name, entry.revision, app.version, is_alike ? 0 : instance.index);
+  auto found = known_.find(key);
+  if (found == known_.end()) {
+    if (known_.size() * snapshot_->nodes.size() > checks_max) {
+      return nullptr;
+    }
+    const placement::Request request = core::request_for(
+        entry, instance, core::required_agent(core_.apps(), entry, instance).agent_id);
+    const placement::Peers peers = core::peers_of(entry, app);
+    const placement::Query query{request, peers, core_.occupancy(), core_.matches()};
+    found = known_.emplace(std::move(key), placement::diagnose(query, snapshot_->nodes)).first;
+  }
+  return found->second ? &*found->second : nullptr;
+}
+
+}  // namespace synod::services

@@ -1,0 +1,1 @@
+synod_folder(services/forecast LINKS synod_base synod_services_core synod_services_placement)
