@@ -19,6 +19,19 @@ std::string who_is(const std::string& app) {
 
 }  // namespace
 
+void Machines::offered(const Offer& offer) {
+  Machine& machine = machines_[offer.agent_id];
+  machine.name = offer.agent_name;
+  const auto zone = offer.traits.find("@zone");
+  machine.zone = zone == offer.traits.end() ? "" : zone->second;
+  has_zones_ = has_zones_ || !machine.zone.empty();
+}
+
+std::string Machines::zone_of(const std::string& agent) const {
+  const auto machine = machines_.find(agent);
+  return machine == machines_.end() ? "" : machine->second.zone;
+}
+
 void Machines::failed(const std::string& agent, const std::string& app, bool had_begun,
                       Instant now) {
   const auto found = machines_.find(agent);

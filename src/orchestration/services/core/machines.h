@@ -22,7 +22,7 @@ namespace synod::services::core {
 
 class Machines {
  public:
-  void offered(const Offer& offer) { machines_[offer.agent_id].name = offer.agent_name; }
+  void offered(const Offer& offer);
   void lost(const std::string& agent) {
     machines_.erase(agent);
     blamed_.erase(agent);
@@ -41,6 +41,10 @@ class Machines {
   // Whether one is known that the app does not avoid.
   bool has_other(const std::string& app, Instant now) const;
 
+  // "" if it has none, or has not been offered.
+  std::string zone_of(const std::string& agent) const;
+  bool has_zones() const { return has_zones_; }
+
   // Ports are given out in turn, from here on upwards: one that was given up rests, and one that a
   // stranger holds is not tried again and again.
   std::uint32_t next_port(const std::string& agent) const;
@@ -56,6 +60,7 @@ class Machines {
   };
   struct Machine {
     std::string name;
+    std::string zone;
     std::map<std::string, Failure> failures;  // by app
     Instant avoided_by_all;                   // until then
     std::uint32_t next_port = 0;
@@ -65,6 +70,7 @@ class Machines {
 
   std::map<std::string, Machine> machines_;  // by the agent's id
   std::set<std::string> blamed_;             // those on which something ever failed
+  bool has_zones_ = false;
 };
 
 }  // namespace synod::services::core

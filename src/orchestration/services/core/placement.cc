@@ -39,14 +39,14 @@ std::uint32_t next_waiting(const Core::Entry& entry, std::uint32_t index, const 
 }
 
 // Counts where its instances of the version that is looked at are by now.
-void prepare_turn(const Apps& apps, const Core::Entry& entry, InLine* in_line) {
+void prepare_turn(const Core& core, const Core::Entry& entry, InLine* in_line) {
   const App& app = Core::definition(entry, in_line->looked_at);
   if (in_line->revision != entry.revision || in_line->version != app.version) {
     in_line->revision = entry.revision;
     in_line->version = app.version;
-    in_line->peers = peers_of(entry, app);
+    in_line->peers = peers_of(entry, app, core.machines());
   }
-  in_line->required = required_agent(apps, entry, entry.instances.at(in_line->looked_at));
+  in_line->required = required_agent(core.apps(), entry, entry.instances.at(in_line->looked_at));
 }
 
 // It stays without a task while it waits for its dependencies.
@@ -242,7 +242,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
   in_line.looked_at = next_waiting(entry, in_line.looked_at, *round);  // others may have ended it
   if (in_line.looked_at != 0) {
     const App& app = definition(entry, in_line.looked_at);
-    prepare_turn(apps_, entry, &in_line);
+    prepare_turn(*this, entry, &in_line);
     Instance& instance = entry.instances.at(in_line.looked_at);
     const placement::Request request = request_for(entry, instance, in_line.required.agent_id);
     const placement::Query query{request, in_line.peers, occupancy_, matches_};
@@ -255,8 +255,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
       if (room.tasks.size() >= launches_max) {
         round->nodes.close(*best);
       }
-      in_line.peers.count_attributes(app.constraints, instance.traits);
-      ++in_line.peers.by_agent[instance.agent_id];
+      in_line.peers.add(app.constraints, room.whole);
     }
     // Where one fits nowhere the others do not either, but for those that have their volumes
     // elsewhere.
@@ -277,7 +276,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
   }
   in_line.looked_at = next_waiting(entry, 0, *round);
   if (in_line.looked_at != 0) {
-    prepare_turn(apps_, entry, &in_line);
+    prepare_turn(*this, entry, &in_line);
     note_misfits(entry, in_line, round);
   }
 }

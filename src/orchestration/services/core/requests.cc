@@ -88,15 +88,23 @@ Node agent_of_group(const Apps& apps, const std::string& group) {
   return found;
 }
 
-placement::Peers peers_of(const Core::Entry& entry, const App& app) {
+placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machines& machines) {
   placement::Peers peers;
-  peers.by_agent = entry.tasks_on;
-  if (app.constraints.empty()) {
-    return peers;
+  if (!entry.former && app.constraints.empty()) {
+    peers.by_agent = entry.tasks_on;  // spares a look at each instance
+  } else {
+    for (const auto& [index, instance] : entry.instances) {
+      if (!instance.task_id.empty() && instance.version == app.version) {
+        peers.count_attributes(app.constraints, instance.traits);
+        ++peers.by_agent[instance.agent_id];
+      } else if (!instance.task_id.empty()) {
+        ++peers.outdated_by_agent[instance.agent_id];
+      }
+    }
   }
-  for (const auto& [index, instance] : entry.instances) {
-    if (!instance.task_id.empty() && instance.version == app.version) {
-      peers.count_attributes(app.constraints, instance.traits);
+  if (machines.has_zones()) {
+    for (const auto& [agent, count] : peers.by_agent) {
+      peers.by_zone[machines.zone_of(agent)] += count;
     }
   }
   return peers;

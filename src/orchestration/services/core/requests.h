@@ -33,7 +33,7 @@ Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& 
 Node agent_of_group(const Apps& apps, const std::string& group);
 
 // Where the instances of that version of the app are.
-placement::Peers peers_of(const Core::Entry& entry, const App& app);
+placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machines& machines);
 
 placement::Pool pool_of(const Pool& pool);
 placement::Node node_of(const std::shared_ptr<const Offer>& offer);

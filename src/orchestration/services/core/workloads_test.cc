@@ -496,6 +496,33 @@ TEST_F(Workloads, stable_identities_do_not_share_a_named_volume) {
   EXPECT_EQ(where("zk"), "1@a1 2@a2 3@a3");
 }
 
+TEST_F(Workloads, an_update_spreads_the_new_version_whatever_else_the_nodes_run) {
+  App other = app("other");
+  other.instances = 4;
+  App web = app("web");
+  web.instances = 2;
+  agents_.erase("a3");
+  deploy({other, web});
+  pass(2);
+  join("a3");
+  web.command = "ok 2";
+  deploy({web});
+  pass(20);
+  EXPECT_EQ(core_.apps().at("web").tasks_on.size(), 2U) << where("web");
+}
+
+TEST_F(Workloads, instances_spread_over_zones_before_nodes) {
+  agents_["a1"].traits["@zone"] = agents_["a2"].traits["@zone"] = "east";
+  agents_["a3"].traits["@zone"] = "west";
+  App web = app("web");
+  deploy({web});
+  pass(2);
+  web.instances = 2;
+  deploy({web});
+  pass(2);
+  EXPECT_EQ(where("web"), "1@a1 2@a3");
+}
+
 TEST_F(Workloads, a_published_port_is_exclusive_on_its_machine) {
   agents_.erase("a3");
   agents_["a2"].host = "a1";
