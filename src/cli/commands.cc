@@ -48,6 +48,7 @@ int plan_main(const std::vector<std::string>& arguments);
 int promote_main(const std::vector<std::string>& arguments);
 int ps_main(const std::vector<std::string>& arguments);
 int quota_main(const std::vector<std::string>& arguments);
+int rebalance_main(const std::vector<std::string>& arguments);
 int restart_main(const std::vector<std::string>& arguments);
 int restore_main(const std::vector<std::string>& arguments);
 int rights_main(const std::vector<std::string>& arguments);
@@ -118,6 +119,7 @@ constexpr Command all_commands[] = {
     {"promote", promote_main},
     {"ps", ps_main},
     {"quota", quota_main},
+    {"rebalance", rebalance_main},
     {"restart", restart_main},
     {"restore", restore_main},
     {"rights", rights_main},

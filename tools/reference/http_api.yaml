@@ -437,6 +437,14 @@ groups:
         note: With `data_on` instead of `agent_id`, it only lists the apps that have data there.
         body: {agent_id: string, data_on: string}
         gives: {200: {apps!: [string]}}
+      GET /synod/v1/rebalance:
+        at: {scheduler: read /}
+        does: Get the state of rebalancing
+        note: With `?dry_run=true` it also lists the moves that would spread the apps.
+        gives: {200: {automatic!: boolean, running!: boolean, finished!: [object], moves: [object], on_one_node: [object]}}
+      POST /synod/v1/rebalance: {at: {scheduler: change /}, does: Rebalance now}
+      PUT /synod/v1/rebalance:
+        {at: {scheduler: own /}, does: Turn automatic rebalancing on or off, body: {automatic!: boolean}}
       GET /v2/info: {at: {scheduler: none}, does: Get the scheduler's configuration}
       GET /v2/leader:
         {at: {scheduler: none}, does: Get the leading scheduler's address, gives: {200: {leader!: string}}}

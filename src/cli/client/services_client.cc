@@ -144,6 +144,25 @@ std::string message_of(const http::Response& response, const Json& sent) {
   return text.empty() ? sentence_of(response) : text;
 }
 
+Result<Json> ask_rebalancer(Session& session, const Target& target, const char* method,
+                            const std::string& query, const Json& body) {
+  http::Request request;
+  request.method = method;
+  request.target = "/synod/v1/rebalance" + query;
+  if (!body.is_null()) {
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(body);
+  }
+  SYNOD_TRY_ASSIGN(const http::Response answer, call_services(session, target, std::move(request)));
+  if (answer.status == 404) {
+    return Error{ErrorCode::unsupported, "the app scheduler runs an earlier release: upgrade it"};
+  }
+  if (answer.status != 200) {
+    return Error{ErrorCode::io, message_of(answer)};
+  }
+  return json::parse(answer.body);
+}
+
 std::string why_waiting(Session& session, const Target& target, const Json& app) {
   const auto& tasks = app["tasks"].items();
   const bool waits = std::any_of(tasks.begin(), tasks.end(), [](const Json& task) {

@@ -106,6 +106,8 @@ constexpr CommandInfo cluster_commands[] = {
     {"leave", "", "drain this machine and remove it from its cluster", "synod leave"},
     {"drain", "AGENT", "move tasks off an agent and cordon it, for maintenance",
      "synod drain a1\nsynod drain a1 --off"},
+    {"rebalance", "", "move instances so that apps are spread over zones and nodes",
+     "synod rebalance --dry-run\nsynod rebalance\nsynod rebalance --auto on"},
     {"cluster", "", "back up and restore the whole cluster", "synod cluster backup synod.backup",
      verbs_of_cluster},
     {"doctor", "", "check the cluster against the production checklist", "synod doctor"},

@@ -109,6 +109,7 @@ int serve(services::NodeOptions options, const std::string& work_dir, std::uint1
   machine::MachineOptions with;
   with.watches_steps = true;
   machine::Machine machine(with);
+  options.new_clusters_rebalance = true;
   options.passwords = &machine.start_lane("passwords");
   options.zk.roster = keep_coordinators(machine.main_lane(), work_dir, options.zk);
   int code = exit_success;

@@ -155,6 +155,7 @@ void Node::add_routes() {
   calls_.serve(router_);
   port_failures_.serve(router_);
   hosts_.serve(router_);
+  rebalancing_.serve(router_);
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
   serve_beyond(router_, core_, options_.user);
@@ -413,6 +414,9 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   ensembles_.lead(*store_, content.ensembles);
   names_.lead(leadership, unreadable);
   hosts_.lead(*store_, std::move(content.host_owners));
+  rebalancing_.lead(
+      *store_, content.rebalances,
+      options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
   calls_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});

@@ -34,6 +34,7 @@
 #include "orchestration/services/names_feed.h"
 #include "orchestration/services/port_failures.h"
 #include "orchestration/services/quota_feed.h"
+#include "orchestration/services/rebalance_keeper.h"
 #include "orchestration/services/records/history.h"
 #include "orchestration/services/records/record_move.h"
 #include "orchestration/services/records/record_store.h"
@@ -70,6 +71,7 @@ struct NodeOptions {
   ensembles::PlantedBug planted_ensemble_bug = ensembles::PlantedBug::none;
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
+  bool new_clusters_rebalance = false;
   PlantedTaskBug planted = PlantedTaskBug::none;
 };
 
@@ -132,6 +134,11 @@ class Node : public election::ElectionHandler {
   bool silent_ = false;    // until the election confirms that this one leads
   AgentSnapshots snapshots_{lane_, network_, options_.tls, [this] { return master_address_; }};
   Api api_;
+  RebalanceKeeper rebalancing_{
+      lane_,
+      core_,
+      {std::bind_front(&AgentSnapshots::get, &snapshots_),
+       [this](const core::Event& event) { submit(event); }, [this] { return leader_status(); }}};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleKeeper ensembles_{lane_, network_, core_, ensemble_callbacks()};

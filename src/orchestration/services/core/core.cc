@@ -115,6 +115,7 @@ void Core::take_in(const Record& record, Instant now) {
     port_claimers_.insert(entry.app.name);
   }
   entry.former = record.former;
+  entry.move = record.move;
   for (const App& app : record.overtaken) {
     entry.overtaken.emplace(app.version, app);
   }
@@ -337,6 +338,7 @@ Store Core::next_store(Entry& entry) {
   Record& record = store.record;
   record.app = entry.app;
   record.former = entry.former;
+  record.move = entry.move;
   for (const auto& [version, app] : entry.overtaken) {
     record.overtaken.push_back(app);
   }

@@ -91,6 +91,7 @@ class Core {
     std::optional<App> former;
     // Other versions that still run, since changes came before the last one was done.
     std::map<std::uint64_t, App> overtaken;
+    std::optional<Move> move;
     bool removed = false;
     // The change waits until these apps are there; so many instances run on meanwhile.
     std::set<std::string> after;
@@ -180,6 +181,12 @@ class Core {
   static std::optional<Condition> condition_on(const App& app, const std::string& other);
   // Whether it is to leave that agent when the agent is drained.
   static bool leaves(const Entry& entry, const std::string& agent_id);
+  // Whether instances of such an app are ever moved to spread it.
+  static bool is_movable(const App& app);
+  // And it is in no deployment, and all of them are ready.
+  static bool can_move_now(const Entry& entry);
+  // Instances are replaced by others of the same definition: for a drain or a move.
+  static bool is_relocating(const Entry& entry);
   // Whether its checks, if it has any, say that it serves.
   static bool passes(const App& app, const Instance& instance);
   // Whether it serves, as far as anybody can tell.
@@ -367,6 +374,8 @@ class Core {
   // rollout.cc: from one version of an app to the next, while it serves
   void take(const Leave& wish, Effects& effects);
   void change(Entry& entry, const App& app, const Deploy& event) const;
+  void on(const MoveInstance& event, Effects& effects);
+  bool carry_move(Entry& entry, Instant now, Effects& effects);
   bool rolls_out_later(Entry& entry, Instant now);
   void roll_out(Entry& entry, Instant now, Effects& effects);
   void begin_next(Entry& entry, std::uint32_t place, Instant now);

@@ -147,6 +147,15 @@ struct Leave {
   std::uint64_t request = 0;
   std::string agent_id;
 };
+// The instance is replaced by one on that agent, unless its app cannot move now. The old one stops
+// only once the new one is ready; otherwise it stays.
+struct MoveInstance {
+  Instant now;
+  std::string app;
+  std::uint32_t index = 0;
+  std::string agent_id;
+  std::string agent_name;
+};
 // What folders may want at most, by name; replaces what was set before. Nothing ends for it.
 struct SetQuotas {
   Instant now;
@@ -181,7 +190,7 @@ struct GoOn {
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn);
+             GoOn, MoveInstance);
 
 // --- effects
 

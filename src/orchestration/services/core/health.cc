@@ -284,8 +284,10 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
             progress + "; each must stay healthy for " + in_words(entry.app.min_healthy)};
   }
   if (entry.former) {
-    const bool drains = entry.former->configured_ms == entry.app.configured_ms;
-    return {drains ? reasons::draining : reasons::rolling_update, progress};
+    return {entry.move                   ? reasons::rebalancing
+            : Core::is_relocating(entry) ? reasons::draining
+                                         : reasons::rolling_update,
+            progress};
   }
   const bool scales = entry.app.scaled_ms > entry.app.configured_ms;
   return {scales ? reasons::scaling : reasons::starting,

@@ -242,8 +242,9 @@ bool Core::settle(Entry& entry, Instant now, Effects& effects) {
       settle(entry, instance->second, now, effects);
     }
   }
+  const bool is_moving = entry.move && carry_move(entry, now, effects);
   // While it is in the line nobody knows yet what it waits for in vain.
-  if (entry.former && !entry.in_line && !rolls_out_later(entry, now)) {
+  if (entry.former && !is_moving && !entry.in_line && !rolls_out_later(entry, now)) {
     work_left_ -= static_cast<std::int64_t>(entry.instances.size());
     roll_out(entry, now, effects);
   }

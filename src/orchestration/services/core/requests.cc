@@ -60,6 +60,10 @@ Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& 
     const auto node = entry.nodes.find(instance.index);
     return node == entry.nodes.end() ? Node{"-", "-"} : node->second;  // it is about to be erased
   }
+  if (entry.move && entry.move->version == entry.app.version &&
+      instance.index == entry.move->place + next_place) {
+    return {entry.move->agent_id, entry.move->agent_name};
+  }
   return Core::definition(entry, instance.index).colocated && instance.home.empty()
              ? agent_of_group(apps, group_of(entry.app.name))
              : Node();

@@ -81,6 +81,7 @@ bool runs_the_same(App a, const App& b) {
   a.keeps_result = b.keeps_result;
   a.completes = b.completes;
   a.stops_first = b.stops_first;
+  a.rebalances = b.rebalances;
   a.role = b.role;
   a.accepted_roles = b.accepted_roles;
   a.serving_min_milli = b.serving_min_milli;
@@ -213,6 +214,104 @@ void Core::take(const Leave& event, Effects& effects) {
   if (!unanswered_writes_.contains(event.request)) {
     effects.push_back(Reply{event.request, ""});  // nothing of ours is there
   }
+}
+
+bool Core::is_movable(const App& app) {
+  const bool allows_one_more = part_of(app.instances, app.surplus_max_milli, false) > 0 ||
+                               part_of(app.instances, app.serving_min_milli, true) == app.instances;
+  return app.instances > 1 && app.rebalances && allows_one_more && is_service(app) &&
+         !replaces_in_turn(app) && !app.colocated && !app.name.starts_with(run_prefix) &&
+         ensemble_of(app).empty();
+}
+
+bool Core::can_move_now(const Entry& entry) {
+  return is_movable(entry.app) && !entry.removed && !entry.former && entry.after.empty() &&
+         entry.deployment.empty() && !is_deploying(entry.status) &&
+         entry.instances.size() == entry.app.instances &&
+         std::ranges::all_of(entry.instances, [&](const auto& one) {
+           return is_good(entry, one.second) && one.second.version == entry.app.version &&
+                  !is_recovering(one.second);
+         });
+}
+
+bool Core::is_relocating(const Entry& entry) {
+  return entry.former && entry.former->configured_ms == entry.app.configured_ms;
+}
+
+// As for a drain, all instances but one are of the new version already.
+void Core::on(const MoveInstance& event, Effects& effects) {
+  const auto app = apps_.find(event.app);
+  if (app == apps_.end() || !can_move_now(app->second) ||
+      !app->second.instances.contains(event.index)) {
+    return;
+  }
+  Entry& entry = app->second;
+  entry.former = entry.app;
+  entry.canary_step = without_canary;
+  entry.move = Move{event.index, event.agent_id, event.agent_name, ++entry.app.version};
+  for (auto& [index, instance] : entry.instances) {
+    if (index != event.index) {
+      instance.version = entry.app.version;
+      instance.proven = true;
+      mark(entry, index);
+    }
+  }
+  store(entry);
+  effects.push_back(Note{event.app, event.index, "wanted",
+                         "moving to " + event.agent_name + " to spread the app", "", ""});
+  unsettled_.insert({event.app, 0});
+}
+
+// Unlike an update, a move never lowers the number of ready instances, and is given up if it does
+// not work. False: it is over, and roll_out() does the rest.
+bool Core::carry_move(Entry& entry, Instant now, Effects& effects) {
+  constexpr Duration offer_patience = Duration::seconds(30);
+  const Move move = *entry.move;
+  const auto next = entry.instances.find(move.place + next_place);
+  const bool has_next = next != entry.instances.end();
+  const auto end_move = [&] {
+    entry.move.reset();
+    store(entry);
+    return false;
+  };
+  if (!entry.former || move.version != entry.app.version || !entry.places.contains(move.place)) {
+    return end_move();
+  }
+  Instance& old = entry.instances.at(move.place);
+  if (old.task_id.empty()) {
+    if (has_next && next->second.task_id.empty()) {
+      erase(entry, next->first);  // it starts again wherever it fits
+    }
+    return end_move();
+  }
+  if (old.phase != Phase::running) {
+    return true;  // it is stopping, or no master has reported it yet
+  }
+  if (!has_next) {
+    begin_next(entry, move.place, now);
+    return true;
+  }
+  const Instance& successor = next->second;
+  if (serves(entry, successor) && count_serving(entry).instances > entry.places.size()) {
+    stop(entry, old, now, effects);
+    return true;
+  }
+  const Instant deadline =
+      successor.since +
+      (successor.phase == Phase::waiting ? offer_patience : progress_deadline_of(entry.app));
+  if (successor.last.empty() && now < deadline) {
+    due_.insert({deadline, entry.app.name});
+    return true;
+  }
+  old.version = entry.app.version;
+  old.proven = is_good(entry, old);
+  mark(entry, move.place);
+  effects.push_back(
+      Note{entry.app.name, move.place, "wanted",
+           "stays on " + old.agent_name + ": its replacement on " + move.agent_name +
+               (successor.last.empty() ? " was not ready in time" : " ended: " + successor.last),
+           "", ""});
+  return end_move();
 }
 
 // Looks at all instances, and that often takes long where there are thousands: then it is not done

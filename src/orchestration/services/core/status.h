@@ -38,6 +38,7 @@ inline constexpr char starting[] = "Starting";
 inline constexpr char rolling_update[] = "RollingUpdate";
 inline constexpr char scaling[] = "Scaling";
 inline constexpr char draining[] = "Draining";
+inline constexpr char rebalancing[] = "Rebalancing";
 inline constexpr char deleting[] = "Deleting";
 inline constexpr char pulling_image[] = "PullingImage";
 inline constexpr char min_healthy_time[] = "MinHealthyTime";

@@ -103,6 +103,7 @@ struct App {
   bool global = false;           // one instance on each matching agent; the core keeps `instances`
   bool stable_identity = false;  // two instances never run under one number
   bool colocated = false;        // on one agent with the other such apps of its group
+  bool rebalances = true;        // its instances may move to restore its spread
   bool stops_first = false;      // an old instance ends before its successor starts
   std::map<std::string, std::string> env;
   std::map<std::string, std::string> labels;
@@ -353,6 +354,14 @@ struct Node {
   Instant offered_at = {};  // not stored
 };
 
+// One instance is replaced by one on another agent, in a rolling update to the same definition.
+struct Move {
+  std::uint32_t place = 0;
+  std::string agent_id;
+  std::string agent_name;
+  std::uint64_t version = 0;  // that it leads to; a later one makes it void
+};
+
 // What is stored of an app: enough for the next leader to take over without a second launch.
 struct Record {
   App app;
@@ -372,6 +381,7 @@ struct Record {
   std::vector<App> overtaken;  // versions between `former` and `app` that still run
   AppStatus status;
   bool in_blocks = false;  // these are stored in blocks, each as it stands (BlockSizes)
+  std::optional<Move> move = {};
 };
 
 // What is reserved for one instance on an agent, as an offer brings it.

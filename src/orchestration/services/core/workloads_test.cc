@@ -523,6 +523,79 @@ TEST_F(Workloads, instances_spread_over_zones_before_nodes) {
   EXPECT_EQ(where("web"), "1@a1 2@a3");
 }
 
+class Moves : public Workloads {
+ protected:
+  // Both instances are on a1, and an update could stop either at once.
+  Moves() {
+    agents_.erase("a2");
+    agents_.erase("a3");
+    web_.instances = 2;
+    web_.serving_min_milli = 0;
+    deploy({web_});
+    pass(10);
+  }
+  void move() { step(MoveInstance{now_, "web", 2, "a2", "a2"}); }
+
+  App web_ = app("web");
+};
+
+TEST_F(Moves, the_old_instance_stops_once_the_new_one_is_ready_also_over_a_failover) {
+  join("a2").cpus_milli = 200;
+  join("a3");
+  move();
+  move();
+  fail_over();
+  pass(2);
+  EXPECT_EQ(where("web"), "1@a1 2@a1 2@a2");
+  EXPECT_EQ(state("web"), "Progressing Rebalancing");
+  pass(20);
+  EXPECT_EQ(where("web"), "1@a1 2@a2");
+  EXPECT_EQ(fewest_, 2U);
+  EXPECT_EQ(state("web"), "Healthy Ready");
+}
+
+TEST_F(Moves, it_is_given_up_if_the_target_has_no_capacity) {
+  join("a2").cpus_milli = 1;
+  move();
+  pass(40);
+  EXPECT_EQ(where("web"), "1@a1 2@a1");
+  EXPECT_EQ(launches_["web"].size(), 2U);
+  EXPECT_EQ(state("web"), "Healthy Ready");
+}
+
+TEST_F(Moves, it_is_given_up_if_the_target_is_lost) {
+  join("a2");
+  move();
+  pass(1);
+  lose("a2");
+  pass(1);
+  come_back("a2");
+  pass(400);
+  EXPECT_EQ(core_.apps().at("web").tasks_on, (std::map<std::string, std::uint32_t>{{"a1", 2}}));
+  EXPECT_EQ(state("web"), "Healthy Ready");
+}
+
+TEST_F(Moves, an_update_overtakes_it) {
+  move();
+  pass(1);
+  web_.command = "ok 2";
+  deploy({web_});
+  pass(20);
+  EXPECT_EQ(where("web"), "1@a1 2@a1");
+  EXPECT_EQ(outcome("web"), "succeeded");
+  EXPECT_FALSE(core_.apps().at("web").move);
+}
+
+TEST_F(Moves, an_app_opts_out_without_a_restart) {
+  join("a2");
+  web_.rebalances = false;
+  deploy({web_});
+  pass(10);
+  move();
+  pass(20);
+  EXPECT_EQ(launches_["web"].size(), 2U);
+}
+
 TEST_F(Workloads, a_published_port_is_exclusive_on_its_machine) {
   agents_.erase("a3");
   agents_["a2"].host = "a1";

@@ -1,5 +1,6 @@
 #include "orchestration/services/explain/diagnoses.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orchestration/services/core/requests.h"
@@ -11,6 +12,13 @@ void Diagnoses::use(const forecast::SnapshotPtr& snapshot) {
     snapshot_ = snapshot;
     known_.clear();
   }
+}
+
+std::size_t Diagnoses::active_agents() const {
+  return snapshot_ == nullptr ? 0
+                              : static_cast<std::size_t>(std::ranges::count(
+                                    snapshot_->nodes, placement::Availability::active,
+                                    &placement::Node::availability));
 }
 
 const std::vector<placement::RejectedNode>* Diagnoses::of(const core::Core::Entry& entry,

@@ -23,6 +23,8 @@ class Diagnoses {
 
   // May be null.
   void use(const forecast::SnapshotPtr& snapshot);
+  // 0 without a snapshot.
+  std::size_t active_agents() const;
   // Null if it fits somewhere, or if that is not known. Valid until the next use().
   const std::vector<placement::RejectedNode>* of(const core::Core::Entry& entry,
                                                  const core::Instance& instance);

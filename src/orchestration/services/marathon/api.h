@@ -175,7 +175,7 @@ class Api {
   void services(const http::Request& request, http::Responder responder);
   void changes(const http::Request& request, http::Responder responder);
   // Calls back once `around_` is up to date, also on room for what waits: soon, or at once.
-  void look_around(std::function<void()> then);
+  void look_around(std::function<void()> then, bool needs_snapshot = false);
   json::Value notes_of(const std::string& app) const;
   // `is_alone`: with what is too much for lists.
   json::Value whole_app(const Entry& entry, bool is_alone) const;

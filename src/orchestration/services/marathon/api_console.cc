@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/forecast/rebalance_plan.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/views_console.h"
@@ -25,7 +26,7 @@ constexpr std::int64_t clock_set_min_ms = 1000;
 
 }  // namespace
 
-void Api::look_around(std::function<void()> then) {
+void Api::look_around(std::function<void()> then, bool needs_snapshot) {
   const LeaderStatus leader_status = leader_status_();
   if (around_.subscribed != leader_status.subscribed) {
     app_rows_.all_changed();
@@ -56,7 +57,8 @@ void Api::look_around(std::function<void()> then) {
     diagnoses_.use(snapshot);
     answered();
   };
-  needs.empty() ? use_snapshot(nullptr) : snapshots_(forecast::Freshness::recent, use_snapshot);
+  needs.empty() && !needs_snapshot ? use_snapshot(nullptr)
+                                   : snapshots_(forecast::Freshness::recent, use_snapshot);
   rooms_.look(leader_status.master, needs, [this, answered] {
     around_.rooms = rooms_.known();
     answered();
@@ -109,6 +111,11 @@ Json Api::whole_app(const Entry& entry, bool is_alone) const {
         warnings.push(text);
       }
     }
+    if (const std::string node = forecast::only_node_of(entry);
+        !node.empty() && diagnoses_.active_agents() > 1 && core::Core::can_move_now(entry)) {
+      warnings.push("all instances of " + entry.app.name + " run on one node, " + node +
+                    "; `synod rebalance` spreads them where they fit");
+    }
     app.set("warnings", std::move(warnings));
   }
   return is_alone ? app.set("versions", versions_view(core_, entry.app.name, around_)) : app;
@@ -120,7 +127,7 @@ void Api::services(const http::Request& request, http::Responder responder) {
       query == request.query.end() ? std::nullopt : std::optional(query->second);
   // Shared because std::function wants to be copied; there is one user.
   auto to = std::make_shared<http::Responder>(std::move(responder));
-  look_around([this, only, to, pass = request.pass] {
+  const auto tell = [this, only, to, pass = request.pass] {
     const LeaderStatus leader_status = leader_status_();
     auto text_of = [this, reach = Reach(pass)](const Entry& entry, bool is_alone) mutable {
       if (!reach.sees(entry)) {
@@ -146,7 +153,9 @@ void Api::services(const http::Request& request, http::Responder responder) {
       head += text_of(app->second, true);
     }
     to->respond(http::json_response(200, head + "]}"));
-  });
+  };
+  const Entry* alone = only ? find(*only) : nullptr;
+  look_around(tell, alone != nullptr && !forecast::only_node_of(*alone).empty());
 }
 
 void Api::history(const http::Request& request, http::Responder responder) {

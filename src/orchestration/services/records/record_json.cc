@@ -276,6 +276,12 @@ std::string record_to_json(const core::Record& record, const std::vector<std::st
     json.set("former_times", times_of(*record.former));
     json.set("former_by", record.former->changed_by);
   }
+  if (const auto& move = record.move) {
+    json.set("move", Json::object({{"place", move->place},
+                                   {"agent_id", move->agent_id},
+                                   {"agent", move->agent_name},
+                                   {"version", move->version}}));
+  }
   write_upgrade_beside(record.app, "", &json);
   if (!record.app.canary.empty()) {
     json.set("canary_step", record.canary_step).set("canary_passed", record.canary_passed);
@@ -371,6 +377,11 @@ Result<core::Record> record_from_json(const std::string& text, std::vector<std::
   record.canary_passed = json["canary_passed"].as_bool();
   if (record.former) {
     read_upgrade_beside(json, "former_", &*record.former);
+  }
+  if (const Json* move = json.find("move")) {
+    record.move = {static_cast<std::uint32_t>((*move)["place"].as_int()),
+                   std::string((*move)["agent_id"].as_string()),
+                   std::string((*move)["agent"].as_string()), (*move)["version"].as_unsigned()};
   }
   record.removed = json["removed"].as_bool();
   record.after = words(json["after"]);

@@ -318,6 +318,9 @@ Status RecordStore::take_other(const std::string& node, const Bytes& data) {
     for (const auto& [host, owner] : json["hosts"].members()) {
       content_.host_owners[host] = owner.as_string();
     }
+  } else if (node == rebalancing_node) {
+    SYNOD_TRY_ASSIGN(const json::Value json, json::parse(data));
+    content_.rebalances = json["automatic"].as_bool();
   } else if (node == old_groups_node) {
     old_groups_ = data;
   } else {

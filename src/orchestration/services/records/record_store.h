@@ -52,6 +52,7 @@ struct StoreContent {
   std::vector<core::Intent> intents;
   std::vector<Bytes> ensembles;                    // their records: text to this folder
   std::map<std::string, std::string> host_owners;  // by host: a folder or an app
+  std::optional<bool> rebalances;                  // by itself
 };
 
 struct RecordStoreOptions {
@@ -96,6 +97,7 @@ class RecordStore {
   void set_framework_id(const std::string& id, std::function<void()> done);
   void store_host_owners(const std::map<std::string, std::string>& owners,
                          std::function<void()> done);
+  void store_rebalancing(bool is_automatic, std::function<void()> done);
   void store_ensemble(const std::string& name, Bytes record, std::function<void()> done);
   void erase_ensemble(const std::string& name);
   // In one order with those of apps.

@@ -113,6 +113,7 @@ void read_workload(const WorkloadFields& fields, core::App* app, Faults* faults)
   }
   read_switch(fields.stable_identity, "/stableIdentity", &app->stable_identity, faults);
   read_switch(fields.colocate, "/colocate", &app->colocated, faults);
+  read_switch(fields.rebalance, "/rebalance", &app->rebalances, faults);
   if (fields.restart != nullptr && !says_nothing(*fields.restart)) {
     read_restart(fields, app, faults);
   } else if (fields.has_restart_policy) {
@@ -194,6 +195,9 @@ void write_workload(const core::App& app, Json* json) {
   }
   if (app.colocated) {
     json->set("colocate", true);
+  }
+  if (!app.rebalances) {
+    json->set("rebalance", false);
   }
   const bool gives_up = app.restarts_max != core::restarts_without_end;
   if (app.keeps_result) {

@@ -18,6 +18,7 @@ struct WorkloadFields {
   const json::Value* restart = nullptr;
   const json::Value* stable_identity = nullptr;
   const json::Value* colocate = nullptr;
+  const json::Value* rebalance = nullptr;
   // The older form of `restart`; already read.
   bool has_restart_policy = false;
   bool has_restarts_max = false;

@@ -1,0 +1,114 @@
+#include "orchestration/services/forecast/rebalance_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orchestration/services/core/requests.h"
+
+namespace synod::services::forecast {
+
+std::string only_node_of(const core::Core::Entry& entry) {
+  if (entry.removed || entry.former || entry.app.colocated || !core::is_service(entry.app) ||
+      entry.tasks_on.size() != 1 || entry.tasks_on.begin()->second < 2) {
+    return "";
+  }
+  const auto running = std::ranges::find_if(
+      entry.instances, [](const auto& one) { return !one.second.task_id.empty(); });
+  return running->second.agent_name;
+}
+
+RebalancePlan::RebalancePlan(const core::Core& core, const Snapshot& snapshot,
+                             RebalanceLimits limits)
+    : core_(core), run_(dry_run_of(core, snapshot)), limits_(std::move(limits)) {}
+
+bool RebalancePlan::step() {
+  if (moves_.size() >= limits_.moves_max) {
+    return false;
+  }
+  if (moves_left_ > 0) {
+    const auto app = core_.apps().find(app_);
+    const bool has_moved =
+        app != core_.apps().end() && app->second.revision == revision_ && move_one(app->second);
+    moves_left_ = has_moved ? moves_left_ - 1 : 0;
+    return true;
+  }
+  const auto next = core_.apps().upper_bound(app_);
+  if (next == core_.apps().end()) {
+    return false;
+  }
+  app_ = next->first;
+  revision_ = next->second.revision;
+  moves_left_ = load(next->second) ? limits_.moves_per_app_max : 0;
+  return true;
+}
+
+// False: it stays as it is.
+bool RebalancePlan::load(const core::Core::Entry& entry) {
+  if (!core::Core::can_move_now(entry) || limits_.skipped_apps.contains(app_)) {
+    return false;
+  }
+  peers_ = {};
+  unmoved_.clear();
+  for (const auto& [index, instance] : entry.instances) {
+    const placement::Node* node = run_.find(instance.agent_id);
+    if (node == nullptr || node->availability == placement::Availability::disconnected) {
+      return false;
+    }
+    peers_.add(entry.app.constraints, *node);
+    unmoved_[node->id].push_back(index);
+  }
+  return true;
+}
+
+// The most crowded agent of each zone; the most crowded of these first.
+std::vector<const placement::Node*> RebalancePlan::sources() const {
+  const auto crowding = [this](const placement::Node* node) {
+    return placement::crowding_on(*node, peers_);
+  };
+  std::map<std::string, const placement::Node*> by_zone;
+  for (const auto& [agent, instances] : unmoved_) {
+    const placement::Node* node = run_.find(agent);
+    const placement::Node*& worst = by_zone[node->zone()];
+    worst = worst == nullptr || crowding(worst) < crowding(node) ? node : worst;
+  }
+  std::vector<const placement::Node*> nodes;
+  nodes.reserve(by_zone.size());
+  for (const auto& [zone, node] : by_zone) {
+    nodes.push_back(node);
+  }
+  std::ranges::stable_sort(nodes, [&](auto* a, auto* b) { return crowding(b) < crowding(a); });
+  return nodes;
+}
+
+bool RebalancePlan::move_one(const core::Core::Entry& entry) {
+  const auto is_skipped = [this](const placement::Node& node) {
+    return limits_.skipped_agents.contains(node.id);
+  };
+  for (const placement::Node* source : sources()) {
+    std::vector<std::uint32_t>& there = unmoved_.at(source->id);
+    const core::Instance& instance = entry.instances.at(there.back());
+    placement::Request request = core::request_for(entry.app, instance);
+    peers_.remove(request.constraints, *source);
+    const placement::Node* target = run_.select(request, peers_, {is_skipped, true});
+    if (target == nullptr ||
+        placement::crowding_on(*target, peers_) >= placement::crowding_on(*source, peers_)) {
+      peers_.add(request.constraints, *source);
+      continue;
+    }
+    request.required_agent = target->id;
+    run_.place(request, &peers_);
+    moves_.push_back({app_, instance.index, source->name, target->name, target->id});
+    // Moves of other apps run beside this one, so what it frees is not theirs yet.
+    if (limits_.moves_per_app_max > 1) {
+      stop_in(&run_, entry, instance);
+    }
+    there.pop_back();
+    if (there.empty()) {
+      unmoved_.erase(source->id);
+    }
+    return true;
+  }
+  return false;
+}
+
+}  // namespace synod::services::forecast

@@ -1,0 +1,91 @@
+#include "orchestration/services/forecast/rebalancer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace synod::services::forecast {
+
+void Rebalancer::request() {
+  if (!std::exchange(is_requested_, true)) {
+    paused_.clear();
+    outcomes_.clear();
+  }
+}
+
+bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) {
+  std::erase_if(paused_, [now](const auto& one) { return one.second <= now; });
+  std::erase_if(started_, [&](const auto& one) {
+    const PlannedMove& move = one.second;
+    const auto app = core.apps().find(move.app);
+    if (app == core.apps().end()) {
+      return true;
+    }
+    const core::Core::Entry& entry = app->second;
+    if (core::Core::is_relocating(entry)) {
+      return false;
+    }
+    const auto instance = entry.instances.find(move.index);
+    const bool succeeded =
+        instance != entry.instances.end() && instance->second.agent_id == move.to_id;
+    if (!succeeded) {
+      paused_[move.app] = now + retry_pause;
+    }
+    if (is_requested_) {
+      outcomes_.push_back({move, succeeded});
+    }
+    return true;
+  });
+  if (!is_automatic && !is_requested_) {
+    active_.clear();
+    return false;
+  }
+  moving_ = 0;
+  bool may_be_crowded = false;
+  for (const auto& [name, entry] : core.apps()) {
+    moving_ += entry.move || started_.contains(name) ? 1 : 0;
+    may_be_crowded = may_be_crowded ||
+                     (core::Core::is_movable(entry.app) &&
+                      (entry.tasks_on.size() < entry.places.size() || core.machines().has_zones()));
+  }
+  if (!may_be_crowded && !is_requested_) {
+    active_.clear();  // unwatched nodes are not known to be steady
+    return false;
+  }
+  return moving_ < concurrent_max;
+}
+
+RebalanceLimits Rebalancer::limits(const Snapshot& snapshot, Instant now) {
+  RebalanceLimits limits{concurrent_max - std::min(moving_, concurrent_max), 1};
+  std::map<std::string, Watch> active;
+  for (const placement::Node& node : snapshot.nodes) {
+    if (node.availability != placement::Availability::active) {
+      continue;
+    }
+    Watch watch{snapshot.registered_at.at(node.id), now};
+    if (const auto before = active_.find(node.id);
+        before != active_.end() && before->second.registered_at == watch.registered_at) {
+      watch = before->second;
+    }
+    active[node.id] = watch;
+    if (!is_requested_ && now - watch.since < steady_time) {
+      limits.skipped_agents.insert(node.id);
+    }
+  }
+  active_ = std::move(active);
+  for (const auto& [app, until] : paused_) {
+    limits.skipped_apps.insert(app);
+  }
+  for (const auto& [app, move] : started_) {
+    limits.skipped_apps.insert(app);
+  }
+  return limits;
+}
+
+void Rebalancer::started(const std::vector<PlannedMove>& moves) {
+  for (const PlannedMove& move : moves) {
+    started_[move.app] = move;
+  }
+  is_requested_ = is_requested_ && (!started_.empty() || moving_ != 0);
+}
+
+}  // namespace synod::services::forecast

@@ -1,0 +1,57 @@
+// When instances move: a few at a time, and by themselves only to nodes that have been steady.
+//
+// Nothing of this is stored. A move in progress is in its app's record, and the next leader
+// finishes it; that leader watches the nodes anew.
+//
+// Purity  Same calls, same answers.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "orchestration/services/forecast/rebalance_plan.h"
+
+namespace synod::services::forecast {
+
+class Rebalancer {
+ public:
+  static constexpr Duration steady_time = Duration::seconds(60);
+  static constexpr Duration retry_pause = Duration::seconds(600);
+  static constexpr std::size_t concurrent_max = 4;
+
+  struct Outcome {
+    PlannedMove move;
+    bool succeeded = false;
+  };
+
+  // Moves begin without a wait for steady nodes, until none is left. Asking twice changes nothing.
+  void request();
+  bool is_requested() const { return is_requested_; }
+  bool is_busy() const { return is_requested_ || !started_.empty(); }
+  // Since the last request.
+  const std::vector<Outcome>& outcomes() const { return outcomes_; }
+
+  // Notes the moves that have ended. True if a plan is worth a snapshot.
+  bool review(const core::Core& core, bool is_automatic, Instant now);
+  // For the next plan.
+  RebalanceLimits limits(const Snapshot& snapshot, Instant now);
+  // All moves of that plan were handed to the core.
+  void started(const std::vector<PlannedMove>& moves);
+
+ private:
+  struct Watch {
+    std::int64_t registered_at = 0;
+    Instant since;
+  };
+
+  bool is_requested_ = false;
+  std::size_t moving_ = 0;                      // apps, at the last review
+  std::map<std::string, PlannedMove> started_;  // by app
+  std::map<std::string, Instant> paused_;       // apps whose last move failed: until when
+  std::map<std::string, Watch> active_;         // by agent
+  std::vector<Outcome> outcomes_;
+};
+
+}  // namespace synod::services::forecast
