@@ -25,6 +25,18 @@ std::string_view view(const std::uint8_t* data, std::size_t size) {
   return {reinterpret_cast<const char*>(data), size};
 }
 
+bool accepts_any_authority(const ServerOptions& options) {
+  return std::ranges::count(options.names, any_authority) != 0;
+}
+
+// libnghttp2 checks all fields of a request or none: without its checks, these remain.
+bool is_valid_http2_field(std::string_view name, std::string_view value) {
+  const auto passes = [](auto check, std::string_view text) {
+    return check(reinterpret_cast<const std::uint8_t*>(text.data()), text.size()) != 0;
+  };
+  return passes(nghttp2_check_header_name, name) && passes(nghttp2_check_header_value, value);
+}
+
 }  // namespace
 
 // Called from within the session: they note what came, and call no handler.
@@ -41,9 +53,15 @@ struct Http2Connection::Callbacks {
     return 0;
   }
 
-  static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
-                       std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
-                       std::uint8_t, void* user) {
+  static int on_header(nghttp2_session* session, const nghttp2_frame* frame,
+                       const std::uint8_t* name, std::size_t name_size, const std::uint8_t* value,
+                       std::size_t value_size, std::uint8_t, void* user) {
+    if (accepts_any_authority(of(user).owner_.options) &&
+        !is_valid_http2_field(view(name, name_size), view(value, value_size))) {
+      nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
+                                NGHTTP2_PROTOCOL_ERROR);
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    }
     Exchange* const exchange = of(user).find(static_cast<std::uint64_t>(frame->hd.stream_id));
     if (exchange != nullptr && !exchange->has_head) {  // later ones are trailers: nobody reads them
       of(user).take_field(*exchange, view(name, name_size), view(value, value_size));
@@ -110,6 +128,7 @@ Http2Connection::Http2Connection(std::uint64_t id, const Owner& owner,
   nghttp2_option_set_no_auto_window_update(option, 1);
   // Else as many closed streams are kept as may be open, only for their priorities.
   nghttp2_option_set_no_closed_streams(option, 1);
+  nghttp2_option_set_no_http_messaging(option, accepts_any_authority(owner_.options) ? 1 : 0);
   SYNOD_CHECK(nghttp2_session_server_new2(&session_, callbacks, this, option) == 0);
   nghttp2_option_del(option);
   nghttp2_session_callbacks_del(callbacks);

@@ -26,6 +26,10 @@ struct nghttp2_session;
 
 namespace synod::http {
 
+// Among ServerOptions::names: programs may send any `:authority`, also one that is no host name.
+// Browsers are not affected.
+inline constexpr const char* any_authority = "(any authority)";
+
 // What every client of HTTP/2 says first.
 inline constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 

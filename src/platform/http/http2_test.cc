@@ -66,6 +66,24 @@ class Http2Test : public testing::Test {
   std::vector<std::unique_ptr<ResponseStream>> streams;
 };
 
+TEST_F(Http2Test, AnAuthorityThatIsNoHostIsAcceptedOnlyOnRequest) {
+  const auto ask = [this](const std::string& authority) {
+    Fields fields = post("/a");
+    fields.back().second = authority;
+    std::int32_t id = 0;
+    real.on_lane([&] { id = client->ask(fields, "body"); });
+    return answer_of(id);
+  };
+  serve(echo());
+  connect();
+  EXPECT_EQ(ask("http://h:2379").error, NGHTTP2_PROTOCOL_ERROR);
+  serve(echo(), {.names = {any_authority}});
+  connect();
+  EXPECT_EQ(ask("h\r\nx: y").error, NGHTTP2_PROTOCOL_ERROR);
+  EXPECT_EQ(ask("http://h:2379").body, "POST /a http://h:2379 body");
+  EXPECT_EQ(ask("#initially=[h]").body, "POST /a #initially=[h] body");
+}
+
 TEST_F(Http2Test, AnswersByTheSameHandlersAsHttp1) {
   serve(echo());
   connect();

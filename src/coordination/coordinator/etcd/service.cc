@@ -10,6 +10,7 @@
 #include "coordination/etcdwire/gateway.h"
 #include "platform/access/rights.h"
 #include "platform/http/grpc.h"
+#include "platform/http/http2.h"
 #include "platform/ports/period.h"
 
 namespace synod::coordinator::etcd {
@@ -33,6 +34,7 @@ http::ServerOptions server_options_of(const EtcdKeys& keys) {
   options.stream_unread_bytes_max = 512 << 20;
   options.http2_streams_max = 16384;  // Go's client queues calls behind open watches
   options.http2_queues_bodies = true;
+  options.names = {http::any_authority};  // Go's clients up to 3.5.0 send a URL, or a list of them
   options.asks_users = keys.local_users != access::for_everyone;
   options.in_pieces = [](const http::Request& head) {
     const etcdwire::Method* method = etcdwire::find_grpc_method(head.path);
