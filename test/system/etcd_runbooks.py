@@ -3,6 +3,9 @@
 
     etcd_runbooks.py --synod PROGRAM [--only NAME,...]
 """
+import time
+
+from etcd_api import refused
 from etcd_cluster import each_with_a_cluster
 from reported import parse_options, run_checks
 
@@ -14,8 +17,29 @@ def maintenance_calls_take_urls_as_endpoints(cluster):
         assert cluster.url(1) in cluster.etcdctl(1, *command.split(), '--cluster')
 
 
+def enable_authentication(cluster, n):
+    for command in ('user add root:secret', 'role add root', 'user grant-role root root', 'auth enable'):
+        cluster.etcdctl(n, *command.split())
+
+
+def a_token_lives_while_it_is_used(cluster):
+    # https://github.com/kragniz/python-etcd3/issues/1227
+    cluster.start([1], '--auth-token-ttl=4')
+    enable_authentication(cluster, 1)
+    idle, busy = (cluster.gateway(1, cluster.gateway(1).call('auth/authenticate', name='root', password='secret')
+                                  ['token']) for _ in range(2))
+    expired = time.monotonic() + 5
+    while time.monotonic() < expired:
+        assert busy.get('a') is None
+        time.sleep(0.1)
+    refused(16, 'invalid auth token', idle.get, 'a')
+    busy.call('auth/user/changepw', name='root', password='other')
+    refused(16, 'invalid auth token', busy.get, 'a')
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
         maintenance_calls_take_urls_as_endpoints,
+        a_token_lives_while_it_is_used,
     ))

@@ -44,6 +44,8 @@ constexpr EtcdFlag etcd_flags[] = {
     {"quota-backend-bytes", "synod.etcd.quota", "the memory for keys and their history"},
     {"max-request-bytes", "synod.etcd.maxRequestBytes", "the largest request"},
     {"max-txn-ops", "synod.etcd.maxTxnOps", "operations in a transaction"},
+    {"auth-token-ttl", "synod.etcd.tokenSeconds",
+     "seconds until an unused token expires (default: 3600)"},
     {"auto-compaction-retention", "", "how long history is kept: hours, or 30m (default: 1)"},
     {"watch-progress-notify-interval", "", "between notifications of an idle watch"},
 };

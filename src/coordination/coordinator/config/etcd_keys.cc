@@ -53,6 +53,9 @@ Status set_etcd_key(const Property& p, std::string_view name, EtcdKeys& keys) {
   if (name == "historySeconds") {
     return take_etcd_number(p, 0, std::uint64_t{366} * 24 * 3600, keys.history_seconds);
   }
+  if (name == "tokenSeconds") {
+    return take_etcd_number(p, 1, std::uint64_t{100} * 366 * 24 * 3600, keys.token_seconds);
+  }
   if (name == "progressIntervalMs") {
     return take_etcd_number(p, 100, std::uint64_t{24} * 3600 * 1000, keys.progress_interval_ms);
   }

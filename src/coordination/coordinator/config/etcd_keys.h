@@ -27,7 +27,8 @@ struct EtcdKeys {
   std::uint64_t txn_ops_max = 128;
   std::uint64_t history_seconds = 3600;  // 0: only clients compact
   std::uint64_t progress_interval_ms = 600'000;
-  bool named = false;  // by any key
+  std::uint64_t token_seconds = 3600;  // since its last use
+  bool named = false;                  // by any key
 };
 
 // False: another key.

@@ -57,7 +57,7 @@ constexpr KeyGroup obeyed_groups[] = {
      "synod.etcd.port synod.etcd.address synod.etcd.advertiseUrl synod.etcd.certFile "
      "synod.etcd.keyFile synod.etcd.trustedCaFile synod.etcd.localUsers synod.etcd.quota "
      "synod.etcd.maxRequestBytes synod.etcd.maxTxnOps synod.etcd.historySeconds "
-     "synod.etcd.progressIntervalMs"},
+     "synod.etcd.progressIntervalMs synod.etcd.tokenSeconds"},
 };
 
 constexpr KeyGroup other_groups[] = {

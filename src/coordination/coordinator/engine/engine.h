@@ -119,6 +119,8 @@ class Engine {
   void take(Submit&& m);
   void take(SyncRequest&& m);
   void take(Touch&& m);
+  // --- from the edges of etcd's API (etcd_requests.cc)
+  void take(const TokenUsed& m);
   // --- from the journal (recover.cc, engine.cc)
   void take(Opened&& r);
   void take(RepairNeeds&& r);

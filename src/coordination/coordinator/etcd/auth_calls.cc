@@ -106,7 +106,7 @@ void check_password(Context& context, const CallPtr& call, const std::string& na
         if (!matches) {
           return same->fail(keyspace::Failure::auth_failed);
         }
-        const std::string token = issue_token(key, caller, context.edge.lane().wall());
+        const std::string token = issue_token(key, caller, context.token_expiry());
         same->answer(etcdwire::respond(context.edge.header()).bytes(2, token).take());
       });
 }

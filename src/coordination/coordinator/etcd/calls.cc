@@ -39,6 +39,11 @@ OpenCall* Context::find(std::uint64_t id) const {
   return found == open.end() ? nullptr : found->second.get();
 }
 
+WallTime Context::token_expiry() const {
+  const auto lifetime = Duration::seconds(static_cast<std::int64_t>(options.token_seconds));
+  return WallTime{edge.lane().wall().millis + lifetime.millis()};
+}
+
 void Context::write_and_answer(const CallPtr& call, const keyspace::Command& command) {
   edge.write(command, [this, call](const keyspace::Outcome& outcome) {
     outcome.failure != keyspace::Failure::none

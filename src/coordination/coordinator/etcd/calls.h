@@ -50,6 +50,8 @@ struct Context {
   keyspace::Command command(const Call& call, Request request) const {
     return {call.caller, options.quota_bytes.value_or(0), std::move(request)};
   }
+  // Of a token that is issued or used now.
+  WallTime token_expiry() const;
   // Answers with the header alone.
   void write_and_answer(const CallPtr& call, const keyspace::Command& command);
   // Passes a barrier, then answers what `look` makes inside the gate.

@@ -17,7 +17,6 @@ namespace {
 
 constexpr unsigned long bcrypt_cost = 10;
 constexpr std::size_t bcrypt_password_size_max = 72;
-constexpr std::int64_t token_lifetime_ms = std::int64_t{3600} * 1000;
 constexpr std::size_t signature_size = 32;
 
 std::string run_crypt(const std::string& password, const char* setting) {
@@ -59,28 +58,28 @@ bool password_matches(const std::string& password, const std::string& hash) {
          equals_in_constant_time(run_crypt(password, hash.c_str()), hash);
 }
 
-std::string issue_token(ByteView key, const keyspace::Caller& caller, WallTime now) {
+std::string issue_token(ByteView key, const keyspace::Caller& caller, WallTime expires) {
   ByteWriter content;
-  content.i64(now.millis + token_lifetime_ms);
+  content.i64(expires.millis);
   content.u64(caller.password_stamp);
   content.sized(caller.user);
   return text::to_base64url(signature_of(key, content.bytes()) + content.bytes());
 }
 
-std::optional<keyspace::Caller> read_token(ByteView key, std::string_view token, WallTime now) {
+std::optional<Token> read_token(ByteView key, std::string_view token) {
   const Bytes bytes = text::from_base64url(token).value_or("");
   if (key.empty() || bytes.size() < signature_size) {
     return std::nullopt;
   }
   const ByteView content = ByteView(bytes).substr(signature_size);
   ByteReader in(content);
-  const std::int64_t ends_ms = in.i64();
-  keyspace::Caller caller;
-  caller.password_stamp = in.u64();
-  caller.user = in.sized();
-  const bool is_signed = equals_in_constant_time(ByteView(bytes).substr(0, signature_size),
-                                                 signature_of(key, content));
-  return is_signed && in.done() && now.millis < ends_ms ? std::optional(caller) : std::nullopt;
+  Token read;
+  read.signature = bytes.substr(0, signature_size);
+  read.expires = WallTime{in.i64()};
+  read.caller.password_stamp = in.u64();
+  read.caller.user = in.sized();
+  const bool is_signed = equals_in_constant_time(read.signature, signature_of(key, content));
+  return is_signed && in.done() ? std::optional(read) : std::nullopt;
 }
 
 std::string common_name_of(std::string_view subject) {

@@ -24,9 +24,14 @@ bool is_usable_password(std::string_view password);
 std::string hash_password(const std::string& password, ByteView salt);
 bool password_matches(const std::string& password, const std::string& hash);
 
-std::string issue_token(ByteView key, const keyspace::Caller& caller, WallTime now);
-// nullopt: forged, or expired.
-std::optional<keyspace::Caller> read_token(ByteView key, std::string_view token, WallTime now);
+struct Token {
+  keyspace::Caller caller;
+  WallTime expires;  // unless its use has extended it (messages/token_uses.h)
+  Bytes signature;
+};
+std::string issue_token(ByteView key, const keyspace::Caller& caller, WallTime expires);
+// nullopt: forged.
+std::optional<Token> read_token(ByteView key, std::string_view token);
 
 // Of a subject in RFC 2253 form; empty if there is none.
 std::string common_name_of(std::string_view subject);

@@ -201,12 +201,25 @@ TEST_F(EtcdGrpc, AStreamWhoseClientReadsNothingIsNotReadEither) {
   EXPECT_EQ(client->unsent(id), 0U);
 }
 
-TEST(EtcdCredentials, ATokenHoldsForItsKeyAndItsTime) {
-  const std::string token = issue_token("key", {"ann", 3}, WallTime{0});
-  EXPECT_EQ(read_token("key", token, WallTime{1000})->user, "ann");
-  EXPECT_FALSE(read_token("other", token, WallTime{1000}));
-  EXPECT_FALSE(read_token("key", token, WallTime{3'600'000}));
-  EXPECT_FALSE(read_token("", issue_token("", {"root", 1}, WallTime{0}), WallTime{0}));
+TEST(EtcdCredentials, ATokenHoldsForItsKey) {
+  const std::string token = issue_token("key", {"ann", 3}, WallTime{7});
+  EXPECT_EQ(read_token("key", token)->caller.user, "ann");
+  EXPECT_EQ(read_token("key", token)->expires.millis, 7);
+  EXPECT_FALSE(read_token("other", token));
+  EXPECT_FALSE(read_token("", issue_token("", {"root", 1}, WallTime{7})));
+}
+
+TEST(EtcdCredentials, ExtensionsOfTokensAreBounded) {
+  TokenUses uses(2);
+  uses.extend("a", WallTime{10}, WallTime{0});
+  uses.extend("b", WallTime{20}, WallTime{0});
+  uses.extend("a", WallTime{30}, WallTime{0});
+  uses.extend("a", WallTime{5}, WallTime{0});
+  uses.extend("c", WallTime{40}, WallTime{0});
+  EXPECT_EQ(uses.valid_until("a").millis, 30);
+  EXPECT_EQ(uses.valid_until("b").millis, 0);
+  uses.extend("c", WallTime{50}, WallTime{35});
+  EXPECT_EQ(uses.valid_until("a").millis, 0);
 }
 
 TEST(EtcdCredentials, TheCommonNameIsNotTakenFromAnotherAttribute) {

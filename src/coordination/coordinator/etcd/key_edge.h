@@ -57,6 +57,9 @@ class KeyEdge {
   // Proposes a setting of the ensemble, once. Every release can apply that.
   void propose_setting(const std::string& name, const std::string& value) const;
 
+  // False: the engine's queue is full, and the message is lost.
+  bool tell_engine(EdgeMessage message) const { return ports_.engine.try_send(std::move(message)); }
+
   // Empties the inbox.
   void pump();
   // Some times a second: timeouts and retries.

@@ -20,6 +20,7 @@ constexpr Duration service_tick = Duration::millis(100);
 constexpr Duration chores_interval = Duration::seconds(1);
 constexpr Duration service_drain_max = Duration::seconds(1);
 constexpr Duration drain_poll = Duration::millis(5);
+constexpr Duration token_extension_min = Duration::millis(250);  // spares a message for each call
 constexpr std::size_t grpc_overhead_bytes = 512 << 10;  // etcd's, above the largest request
 constexpr std::int64_t history_samples = 60;
 
@@ -164,9 +165,25 @@ class Service::Parts {
     }
     const Bytes key =
         context_.edge.read([](const keyspace::Store& store) { return store.users().token_key(); });
-    const std::optional<keyspace::Caller> named = read_token(key, token, lane().wall());
-    caller = named.value_or(keyspace::Caller());
-    return named.has_value() || (key.empty() && is_current);
+    const std::optional<Token> read = read_token(key, token);
+    const bool is_valid = read.has_value() && extend(*read);
+    caller = is_valid ? read->caller : keyspace::Caller();
+    return is_valid || (key.empty() && is_current);
+  }
+
+  // False: it has expired.
+  bool extend(const Token& token) const {
+    const WallTime extended = context_.edge.read_shared(
+        [&token](const Shared& shared) { return shared.token_uses.valid_until(token.signature); });
+    const std::int64_t expires_ms = std::max(token.expires.millis, extended.millis);
+    if (expires_ms <= lane().wall().millis) {
+      return false;
+    }
+    if (const WallTime next = context_.token_expiry();
+        next.millis - expires_ms >= token_extension_min.millis()) {
+      context_.edge.tell_engine(TokenUsed{token.signature, next});
+    }
+    return true;
   }
 
   // nullopt: the call has failed.

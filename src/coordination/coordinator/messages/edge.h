@@ -56,7 +56,12 @@ struct Touch {
   EdgeIndex edge = 0;
   std::vector<SessionId> sessions;
 };
-using EdgeMessage = std::variant<Submit, SyncRequest, Touch>;
+// For Shared::token_uses: the client's next connection may reach another edge.
+struct TokenUsed {
+  Bytes signature;
+  WallTime valid_until;
+};
+using EdgeMessage = std::variant<Submit, SyncRequest, Touch, TokenUsed>;
 
 // ---- Engine -> Edge
 

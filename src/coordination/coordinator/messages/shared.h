@@ -18,6 +18,7 @@
 #include "coordination/coordinator/messages/latency.h"
 #include "coordination/coordinator/messages/lease_clock.h"
 #include "coordination/coordinator/messages/planted_keys.h"
+#include "coordination/coordinator/messages/token_uses.h"
 #include "coordination/paxos/events.h"
 #include "coordination/znode/state.h"
 #include "platform/ports/gate.h"
@@ -86,6 +87,7 @@ struct Shared {
   ClusterView view;
   std::vector<Inbox> inboxes;  // one for each edge, by EdgeIndex
   LeaseClock lease_clock;
+  TokenUses token_uses;
   PlantedKeyBug planted_keys = PlantedKeyBug::none;
 };
 
