@@ -3,10 +3,13 @@
 
     etcd_runbooks.py --synod PROGRAM [--only NAME,...]
 """
+import select
+import socket
 import time
 
 from etcd_api import refused
 from etcd_cluster import each_with_a_cluster
+from etcd_servers import eventually
 from reported import parse_options, run_checks
 
 
@@ -37,9 +40,25 @@ def a_token_lives_while_it_is_used(cluster):
     refused(16, 'invalid auth token', busy.get, 'a')
 
 
+def systemd_is_notified_once_there_is_a_quorum(cluster):
+    with socket.socket(type=socket.SOCK_DGRAM, family=socket.AF_UNIX) as first, \
+            socket.socket(type=socket.SOCK_DGRAM, family=socket.AF_UNIX) as second:
+        first.bind(f'{cluster.directory}/notify')
+        second.bind(f'\0{cluster.directory}')
+        cluster.launch(1, *cluster.flags(1, [1, 2]), env={'NOTIFY_SOCKET': f'{cluster.directory}/notify'})
+        eventually('it listens', lambda: cluster.gateway(1).page('/version')[0] == 200)
+        assert not select.select([first], [], [], 0)[0]
+        cluster.launch(2, *cluster.flags(2, [1, 2]), env={'NOTIFY_SOCKET': f'@{cluster.directory}'})
+        for n, systemd in ((1, first), (2, second)):
+            systemd.settimeout(30)
+            assert systemd.recv(100) == b'READY=1'
+            assert cluster.gateway(n).page('/health')[0] == 200
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
         maintenance_calls_take_urls_as_endpoints,
         a_token_lives_while_it_is_used,
+        systemd_is_notified_once_there_is_a_quorum,
     ))

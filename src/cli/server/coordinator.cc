@@ -1,4 +1,6 @@
 // `synod coordinator zoo.cfg`: one server of the coordination service.
+#include "cli/server/coordinator.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -114,6 +116,17 @@ void use_files(machine::Machine& machine, const std::string& path,
   }
 }
 
+void describe_host(machine::Machine& machine, coordinator::NodeOptions& options) {
+  options.boot_id = machine.host().boot_id();
+  options.memory_bytes = machine.host().memory_bytes();
+  if (options.boot_id.empty()) {
+    options.boot_id = "unknown";
+    machine.log().warning("coordinator",
+                          "the kernel provides no boot ID: data lost by the disk in a power "
+                          "failure cannot be detected");
+  }
+}
+
 int end_at_start(const std::string& why, int code) {
   std::fputs(fmt::format("synod coordinator: {}\n", why).c_str(), stderr);
   return code;
@@ -178,8 +191,10 @@ std::vector<ports::Address> listening_addresses(const coordinator::ZooConfig& co
 }
 
 // The exit code; nothing if it is to serve again, with all that it knows read anew.
-std::optional<int> serve(const std::string& path, const std::string& log) {
-  machine::Machine machine({.log_path = log, .others = machine::Others::nothing});
+std::optional<int> serve(const CoordinatorRun& run) {
+  const std::string& path = run.config_path;
+  machine::Machine machine(
+      {.log_path = run.log_path, .log_level = run.log_level, .others = machine::Others::nothing});
   Result<coordinator::ZooConfig> config = read_zoo_config(machine.disk(), path);
   if (!config.ok()) {
     return end_at_start(path + ": " + config.error().message, exit_usage);
@@ -199,17 +214,10 @@ std::optional<int> serve(const std::string& path, const std::string& log) {
   std::optional<int> code = exit_success;
   coordinator::NodeOptions options;
   options.config = std::move(config).value();
-  options.boot_id = machine.host().boot_id();
-  options.memory_bytes = machine.host().memory_bytes();
+  describe_host(machine, options);
   options.version = zookeeper_version(build_info());
   use_files(machine, path, options);
   options.kerberos = kerberos->get();
-  if (options.boot_id.empty()) {
-    options.boot_id = "unknown";
-    machine.log().warning("coordinator",
-                          "the kernel provides no boot ID: data lost by the disk in a power "
-                          "failure cannot be detected");
-  }
   options.on_failed = [&](const Error& error) {
     std::fputs(fmt::format("synod coordinator: {}\n", to_string(error)).c_str(), stderr);
     code = exit_failed;
@@ -222,6 +230,9 @@ std::optional<int> serve(const std::string& path, const std::string& log) {
   options.on_listening = [&](const ports::Address& address) {
     machine.log().info("coordinator", "serving clients at {}", to_string(address));
   };
+  if (run.prepare) {
+    run.prepare(machine, options);
+  }
   std::unique_ptr<coordinator::Node> node;
   machine.call(*lanes.engine, [&] {
     node = std::make_unique<coordinator::Node>(
@@ -242,6 +253,14 @@ std::optional<int> serve(const std::string& path, const std::string& log) {
 
 }  // namespace
 
+int run_coordinator(const CoordinatorRun& run) {
+  std::optional<int> code;
+  while (!code.has_value()) {
+    code = serve(run);
+  }
+  return *code;
+}
+
 int coordinator_main(const std::vector<std::string>& arguments) {
   std::string path;
   std::vector<std::string> files;
@@ -258,11 +277,7 @@ int coordinator_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   path = files.empty() ? path : files.front();
-  std::optional<int> code;
-  while (!code.has_value()) {
-    code = serve(path, log);
-  }
-  return *code;
+  return run_coordinator({path, log});
 }
 
 }  // namespace synod::cli

@@ -9,14 +9,15 @@
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
+#include "cli/server/coordinator.h"
 #include "coordination/coordinator/config/properties.h"
+#include "coordination/coordinator/node.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/client.h"
 #include "platform/machine/disk.h"
+#include "platform/machine/posix/service_notify.h"
 
 namespace synod::cli {
-
-int coordinator_main(const std::vector<std::string>& arguments);
 
 namespace {
 
@@ -241,6 +242,15 @@ Result<std::string> write_etcd_config(EtcdTranslation& translation) {
   return path;
 }
 
+// Published units have Type=notify: systemd kills a server that stays silent.
+void notify_when_ready(machine::Machine& machine, coordinator::NodeOptions& options) {
+  options.on_etcd_ready = [&log = machine.log(), socket = own_environment()["NOTIFY_SOCKET"]] {
+    if (const Status told = socket.empty() ? Status() : machine::notify_ready(socket); !told.ok()) {
+      log.warning("etcd", "systemd was not notified: {}", told.error().message);
+    }
+  };
+}
+
 }  // namespace
 
 int etcd_main(const std::vector<std::string>& arguments) {
@@ -256,7 +266,7 @@ int etcd_main(const std::vector<std::string>& arguments) {
                stderr);
     return path.error().code == ErrorCode::invalid_argument ? exit_usage : exit_failed;
   }
-  return coordinator_main({*path});
+  return run_coordinator({.config_path = *path, .prepare = notify_when_ready});
 }
 
 }  // namespace synod::cli

@@ -263,6 +263,7 @@ struct Node::Parts {
       }
       listeners.push_back(std::move(listening).value());
       lanes.edges[0]->log().info("etcd", "serving etcd's API at {}", keys.advertise_url);
+      etcd_services[0]->when_caught_up(options.on_etcd_ready);
     });
     ports::resolve_own(lanes.network, *lanes.edges[0], {keys.address, *keys.port},
                        own_name_patience, resolved);

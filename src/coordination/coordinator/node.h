@@ -73,6 +73,8 @@ struct NodeOptions {
   std::function<void(const Error&)> on_quarantined;
   // On the packer's Lane: see EnginePorts. Empty: nobody writes it down.
   std::function<void(const std::string&)> on_members;
+  // On the first edge's Lane, once: etcd's ports are open, and this server has caught up.
+  std::function<void()> on_etcd_ready = [] {};
   std::function<void(const ports::Address&)> on_listening = [](const ports::Address&) {};
 };
 

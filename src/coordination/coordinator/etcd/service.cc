@@ -64,8 +64,13 @@ class Service::Parts {
     server_.adopt(std::move(stream), address == "localhost" || ports::is_loopback({address, 0}));
   }
 
+  void when_caught_up(std::function<void()> callback) { on_caught_up_ = std::move(callback); }
+
   void wake() {
     context_.edge.pump();
+    if (on_caught_up_ && context_.edge.has_caught_up()) {
+      std::exchange(on_caught_up_, nullptr)();
+    }
     context_.watches.run();
   }
 
@@ -377,6 +382,7 @@ class Service::Parts {
   Context context_;
   const bool does_chores_;
   Instant chores_at_;
+  std::function<void()> on_caught_up_;
   std::deque<std::pair<Instant, keyspace::Revision>> samples_;
   std::map<std::uint64_t, http::RequestBody> paused_;  // by the id of their OpenCall
   bool is_draining_ = false;
@@ -390,6 +396,10 @@ Service::Service(const ServicePorts& ports, EtcdKeys options, bool audits)
 Service::~Service() = default;
 
 void Service::accept(std::unique_ptr<ports::Stream> stream) { parts_->accept(std::move(stream)); }
+
+void Service::when_caught_up(std::function<void()> callback) {
+  parts_->when_caught_up(std::move(callback));
+}
 
 void Service::wake() { parts_->wake(); }
 

@@ -36,6 +36,8 @@ class Service {
   Service& operator=(const Service&) = delete;
 
   void accept(std::unique_ptr<ports::Stream> stream);
+  // Calls back once this replica has what a quorum had acknowledged when it started.
+  void when_caught_up(std::function<void()> callback);
   // The inbox has something.
   void wake();
   // Ends the streams and answers what is under way. Calls back within a second.
