@@ -5,11 +5,12 @@
 """
 import select
 import socket
+import subprocess
 import time
 
 from etcd_api import refused
 from etcd_cluster import each_with_a_cluster
-from etcd_servers import eventually
+from etcd_servers import Refused, b64, eventually
 from reported import parse_options, run_checks
 
 
@@ -55,10 +56,30 @@ def systemd_is_notified_once_there_is_a_quorum(cluster):
             assert cluster.gateway(n).page('/health')[0] == 200
 
 
+def an_import_drops_a_permission_that_covers_no_key(cluster):
+    cluster.processes[1] = subprocess.Popen(
+        ['etcd', *cluster.flags(1, [1]), '--advertise-client-urls', cluster.url(1), '--listen-peer-urls',
+         cluster.peer_url(1), '--initial-advertise-peer-urls', cluster.peer_url(1)], stderr=subprocess.DEVNULL)
+    eventually('etcd is healthy', lambda: cluster.gateway(1).page('/health')[0] == 200)
+    cluster.etcdctl(1, 'role', 'add', 'r')
+    cluster.etcdctl(1, 'role', 'grant-permission', 'r', 'read', 'kept')
+    try:
+        cluster.gateway(1).call('auth/role/grant', name='r', perm={'key': b64('/app/'), 'range_end': b64('/*')})
+    except Refused:
+        return print('this etcd rejects empty ranges itself')
+    cluster.etcdctl(1, 'snapshot', 'save', f'{cluster.directory}/db')
+    done = subprocess.run([cluster.synod, 'import', '--etcd', f'{cluster.directory}/db', '--to',
+                           f'{cluster.directory}/m2'], capture_output=True, text=True, timeout=60)
+    assert done.returncode == 0 and 'role "r": the permission from "/app/" to "/*"' in done.stderr, done
+    cluster.start([2])
+    assert cluster.gateway(2).call('auth/role/get', role='r')['perm'] == [{'key': b64('kept')}]
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
         maintenance_calls_take_urls_as_endpoints,
         a_token_lives_while_it_is_used,
         systemd_is_notified_once_there_is_a_quorum,
+        an_import_drops_a_permission_that_covers_no_key,
     ))

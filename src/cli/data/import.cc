@@ -37,9 +37,13 @@ Result<int> import_etcd(machine::Machine& machine, const ImportFlags& flags,
   for (int i = 0; i < 4; ++i) {
     token_key.u64(machine.main_lane().entropy().next());
   }
-  auto keys = etcdwire::read_snapshot(file, token_key.bytes());
+  std::vector<std::string> warnings;
+  auto keys = etcdwire::read_snapshot(file, token_key.bytes(), &warnings);
   if (!keys.ok()) {
     return with_context(flags.etcd, keys.error());
+  }
+  for (const std::string& warning : warnings) {
+    std::fprintf(stderr, "warning: %s\n", warning.c_str());
   }
   coordinator::Replayed replayed;
   replayed.state.exchange_keys(std::move(keys).value());

@@ -6,6 +6,7 @@
 
 #include "coordination/etcdwire/messages.h"
 #include "coordination/keyspace/snapshot.h"
+#include "platform/json/writer.h"
 
 namespace synod::etcdwire {
 namespace {
@@ -92,7 +93,41 @@ ByteView value_in(const BoltBuckets::mapped_type& bucket, ByteView key) {
   return found == bucket.end() ? ByteView() : found->second;
 }
 
-Result<keyspace::Users> read_users(BoltBuckets& buckets, const Bytes& token_key) {
+Error invalid_entry(const std::string& what, const std::string& name) {
+  return {ErrorCode::malformed, "it has an invalid " + what + " " + json::quote(name)};
+}
+
+// etcd 3.4 stores ranges that later versions reject.
+Status read_role(const std::string& role, const Message& message, keyspace::Users& users,
+                 std::vector<std::string>* warnings) {
+  bool is_sound = users.change({.kind = keyspace::AuthChange::Kind::add_role, .role = role}) ==
+                  keyspace::Failure::none;
+  message.each([&](const Field& field) {
+    if (field.number != 2) {
+      return;
+    }
+    auto grant = decode_permission(role, Message::parse(field.bytes));
+    if (!grant.has_value()) {
+      is_sound = false;
+      return;
+    }
+    const keyspace::KeyRange stored = grant->keys;
+    if (stored.key.empty() && !stored.is_single()) {
+      grant->keys.key = Bytes(1, '\0');  // the same keys: none is empty
+    }
+    if (!grant->keys.key.empty() && !grant->keys.is_empty()) {
+      is_sound = users.change(*grant) == keyspace::Failure::none && is_sound;
+    } else if (warnings != nullptr) {
+      warnings->push_back("role " + json::quote(role) + ": the permission from " +
+                          json::quote(stored.key) + " to " + json::quote(stored.end) +
+                          " covers no key and is dropped");
+    }
+  });
+  return is_sound ? Status() : Status(invalid_entry("role", role));
+}
+
+Result<keyspace::Users> read_users(BoltBuckets& buckets, const Bytes& token_key,
+                                   std::vector<std::string>* warnings) {
   using ChangeKind = keyspace::AuthChange::Kind;
   keyspace::Users users;
   bool is_sound = true;
@@ -100,15 +135,8 @@ Result<keyspace::Users> read_users(BoltBuckets& buckets, const Bytes& token_key)
     is_sound = users.change(c) == keyspace::Failure::none && is_sound;
   };
   for (const auto& [name, bytes] : buckets["authRoles"]) {
-    const std::string role(name);
-    change({.kind = ChangeKind::add_role, .role = role});
-    Message::parse(bytes).value_or(Message()).each([&](const Field& field) {
-      if (field.number == 2) {
-        const auto grant = decode_permission(role, Message::parse(field.bytes));
-        is_sound = is_sound && grant.has_value();
-        change(grant.value_or(keyspace::AuthChange()));
-      }
-    });
+    const Message role = Message::parse(bytes).value_or(Message());
+    SYNOD_TRY(read_role(std::string(name), role, users, warnings));
   }
   for (const auto& [name, bytes] : buckets["authUsers"]) {
     const std::string user(name);
@@ -120,12 +148,15 @@ Result<keyspace::Users> read_users(BoltBuckets& buckets, const Bytes& token_key)
         change({ChangeKind::grant_role, user, Bytes(field.bytes)});
       }
     });
+    if (!is_sound) {
+      return invalid_entry("user", user);
+    }
   }
   if (value_in(buckets["auth"], "authEnabled") == "\1") {
     change({.kind = ChangeKind::enable, .secret = token_key});
   }
   if (!is_sound) {
-    return Error{ErrorCode::malformed, "it has an invalid user, role or permission"};
+    return invalid_entry("user", keyspace::root_name);
   }
   return users;
 }
@@ -170,7 +201,8 @@ Bytes SnapshotWriter::next(std::size_t size) {
   return piece;
 }
 
-Result<std::unique_ptr<keyspace::Store>> read_snapshot(ByteView file, const Bytes& token_key) {
+Result<std::unique_ptr<keyspace::Store>> read_snapshot(ByteView file, const Bytes& token_key,
+                                                       std::vector<std::string>* warnings) {
   SYNOD_TRY_ASSIGN(const ByteView database, checked_database(file));
   SYNOD_TRY_ASSIGN(BoltBuckets buckets, read_bolt(database));
   const Error invalid{ErrorCode::malformed, "it does not contain a valid database of etcd 3"};
@@ -197,7 +229,7 @@ Result<std::unique_ptr<keyspace::Store>> read_snapshot(ByteView file, const Byte
   if (revision == INT64_MAX || !loader.begin(revision + 1, revision + 1)) {
     return invalid;
   }
-  SYNOD_TRY_ASSIGN(keyspace::Users users, read_users(buckets, token_key));
+  SYNOD_TRY_ASSIGN(keyspace::Users users, read_users(buckets, token_key, warnings));
   loader.set_users(std::move(users));
   for (const auto& [id, bytes] : buckets["lease"]) {
     const Message lease = Message::parse(bytes).value_or(Message());

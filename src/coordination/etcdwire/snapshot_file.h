@@ -38,7 +38,9 @@ class SnapshotWriter {
 
 // Also reads member/snap/db of a stopped etcd, which has no checksum. The store continues one
 // revision after the file's, compacted. `token_key`: for Users, if authentication is enabled.
+// Permissions that cover no key are dropped, each with a line in `warnings`.
 // Errors  Total: malformed, or corrupt if the checksum differs.
-Result<std::unique_ptr<keyspace::Store>> read_snapshot(ByteView file, const Bytes& token_key);
+Result<std::unique_ptr<keyspace::Store>> read_snapshot(
+    ByteView file, const Bytes& token_key, std::vector<std::string>* warnings = nullptr);
 
 }  // namespace synod::etcdwire
