@@ -3,6 +3,7 @@
 
     etcd_runbooks.py --synod PROGRAM [--only NAME,...]
 """
+import json
 import select
 import socket
 import subprocess
@@ -75,6 +76,19 @@ def an_import_drops_a_permission_that_covers_no_key(cluster):
     assert cluster.gateway(2).call('auth/role/get', role='r')['perm'] == [{'key': b64('kept')}]
 
 
+def the_gateway_reads_what_shell_scripts_send(cluster):
+    cluster.start([1])
+    gateway = cluster.gateway(1)
+    gateway.call('kv/put', key='YQ==\n', value='dmFs\r\ndWU=\n')
+    assert gateway.get('a') == 'value'
+    requests = [{'create_request': {'key': b64(key)}, 'note': '}"{\\'} for key in 'ab']
+    with gateway.send('POST', '/v3/watch', ''.join(json.dumps(one, indent=1) for one in requests)) as response:
+        assert response.status == 200, response.read()
+        assert [json.loads(response.readline())['result'].get('watch_id') for _ in requests] == [None, '1']
+    with gateway.send('POST', '/v3/watch', '{}}') as response:
+        assert response.status == 400
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
@@ -82,4 +96,5 @@ if __name__ == '__main__':
         a_token_lives_while_it_is_used,
         systemd_is_notified_once_there_is_a_quorum,
         an_import_drops_a_permission_that_covers_no_key,
+        the_gateway_reads_what_shell_scripts_send,
     ))

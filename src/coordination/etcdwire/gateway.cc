@@ -173,6 +173,32 @@ std::optional<std::uint64_t> integer_of(const FieldType& field, const json::Valu
   return field.type == "uint" ? read(std::uint64_t{}) : read(std::int64_t{});
 }
 
+// Go's decoder skips line breaks, which the base64 command inserts into long values.
+std::optional<Bytes> from_wrapped_base64(std::string_view given) {
+  std::string joined(given);
+  std::erase_if(joined, [](char c) { return c == '\n' || c == '\r'; });
+  return text::from_base64(joined);
+}
+
+// Up to the end of the first object; everything if it has none.
+std::string_view first_object(std::string_view body) {
+  std::size_t depth = 0;
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < body.size(); ++i) {
+    if (is_in_string) {
+      is_in_string = body[i] != '"';
+      i += body[i] == '\\' ? 1 : 0;
+    } else if (body[i] == '"') {
+      is_in_string = true;
+    } else if (body[i] == '{') {
+      ++depth;
+    } else if (body[i] == '}' && depth-- <= 1) {
+      return body.substr(0, i + 1);
+    }
+  }
+  return body;
+}
+
 Result<Bytes> read_json_message(std::string_view type, const json::Value& object);
 
 Status read_json_value(const FieldType& field, const json::Value& value, Writer& out) {
@@ -183,7 +209,7 @@ Status read_json_value(const FieldType& field, const json::Value& value, Writer&
   }
   if (field.type == "bytes" || field.type == "string") {
     const std::optional<Bytes> bytes =
-        field.type == "bytes" ? text::from_base64(value.as_string()) : Bytes(value.as_string());
+        field.type == "bytes" ? from_wrapped_base64(value.as_string()) : Bytes(value.as_string());
     if (value.is_string() && bytes.has_value()) {
       out.sized(field.number, *bytes);
       return {};
@@ -280,8 +306,10 @@ Result<std::vector<Bytes>> from_json(std::string_view type, std::string_view bod
     SYNOD_TRY_ASSIGN(messages.emplace_back(), read_json_message(type, *whole));
     return messages;
   }
-  for (const std::string_view line : text::fields(body, "\r\n")) {
-    const Result<json::Value> one = json::parse(line, limits);
+  for (std::string_view rest = text::trim(body); !rest.empty();) {
+    const std::string_view object = first_object(rest);
+    rest = text::trim(rest.substr(object.size()));
+    const Result<json::Value> one = json::parse(object, limits);
     if (!one.ok()) {
       return Error{ErrorCode::invalid_argument, whole.error().message};
     }

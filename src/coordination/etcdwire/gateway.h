@@ -16,7 +16,7 @@
 
 namespace synod::etcdwire {
 
-// The messages of a body: one document, or one on each line. An empty body is one empty message.
+// The messages of a body: JSON objects, one after the other. An empty body is one empty message.
 // Precondition of both: `type` is a request or response of methods.h.
 Result<std::vector<Bytes>> from_json(std::string_view type, std::string_view body);
 std::string to_json(std::string_view type, ByteView message);

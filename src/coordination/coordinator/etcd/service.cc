@@ -9,6 +9,7 @@
 #include "coordination/coordinator/etcd/pages.h"
 #include "coordination/etcdwire/gateway.h"
 #include "platform/access/rights.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/grpc.h"
 #include "platform/http/http2.h"
 #include "platform/ports/period.h"
@@ -106,6 +107,10 @@ class Service::Parts {
                                                 : fmt::format("{} is not supported: {}",
                                                               method->name(), method->refusal);
       return responder.respond(error_response({12, why}, is_json));
+    }
+    if (text::equals_ignoring_case(request.headers.get("upgrade"), "websocket")) {
+      return responder.respond(
+          error_response({12, "WebSocket is not supported: POST the request"}, is_json));
     }
     if (request.method != "POST") {
       return responder.respond(http::error_response(405, "etcd's calls use POST"));
