@@ -178,8 +178,13 @@ std::vector<ports::Address> listening_addresses(const coordinator::ZooConfig& co
       {config.secure_client_port_address, config.secure_client_port.value_or(0)},
       {admin, config.admin_enabled ? config.admin_port.value_or(0) : std::uint16_t{0}},
       {config.metrics_address.empty() ? admin : config.metrics_address,
-       config.metrics_port.value_or(0)},
-      {config.etcd.address, config.etcd.port.value_or(0)}};
+       config.metrics_port.value_or(0)}};
+  for (const coordinator::EtcdListener& listener : config.etcd.listeners()) {
+    all.push_back({listener.at.host, listener.at.port});
+  }
+  if (const auto& peer = config.etcd.peer_listen) {
+    all.push_back({peer->host, peer->port});
+  }
   for (const coordinator::ServerLine& server : config.servers) {
     for (const auto& at : {std::optional(server.peer), server.client, server.secure_client}) {
       if (at && server.id == config.my_id) {

@@ -61,7 +61,7 @@ EngineOptions engine_options(const ZooConfig& config) {
   }
   for (const ServerLine& server : config.servers) {
     if (server.id == options.self) {
-      options.peer_listen = server.peer;
+      options.peer_listen = config.etcd.peer_listen.value_or(server.peer);
       if (config.peers_reach_all_addresses) {
         options.peer_listen.host = "0.0.0.0";
       }
@@ -247,34 +247,44 @@ struct Node::Parts {
   }
 
   void listen_to_etcd_clients() {
-    const EtcdKeys& keys = options.config.etcd;
-    if (!keys.port.has_value()) {
-      return;
+    const std::vector<EtcdListener> all = options.config.etcd.listeners();
+    etcd_listeners_pending = all.size();
+    for (const EtcdListener& listener : all) {
+      listen_for_etcd(listener, &listener == &all.front());
     }
-    const auto resolved = scope.wrap([this, &keys](auto&& addresses) {
-      if (!addresses.ok()) {
-        return tell_failed(with_context("synod.etcd.address", addresses.error()));
-      }
-      auto listening = lanes.network.listen(
-          *lanes.edges[0], with_ipv6(addresses->front()), {etcd_backlog, keys.tls},
-          [this](std::unique_ptr<ports::Stream> stream) { accept_etcd(std::move(stream)); });
-      if (!listening.ok()) {
-        return tell_failed(with_context("synod.etcd.port", listening.error()));
-      }
-      listeners.push_back(std::move(listening).value());
-      lanes.edges[0]->log().info("etcd", "serving etcd's API at {}", keys.advertise_url);
-      etcd_services[0]->when_caught_up(options.on_etcd_ready);
-    });
-    ports::resolve_own(lanes.network, *lanes.edges[0], {keys.address, *keys.port},
-                       own_name_patience, resolved);
   }
 
-  void accept_etcd(std::unique_ptr<ports::Stream> stream) {
+  void listen_for_etcd(const EtcdListener& listener, bool is_main) {
+    const auto resolved = scope.wrap([this, listener, is_main](auto&& addresses) {
+      const EtcdKeys& keys = options.config.etcd;
+      const char* more = listener.serves_calls ? "synod.etcd.listenUrls" : "synod.etcd.metricsUrls";
+      if (!addresses.ok()) {
+        return tell_failed(with_context(is_main ? "synod.etcd.address" : more, addresses.error()));
+      }
+      auto listening =
+          lanes.network.listen(*lanes.edges[0], with_ipv6(addresses->front()),
+                               {etcd_backlog, listener.has_tls ? keys.tls : ports::Tls()},
+                               [this, listener](std::unique_ptr<ports::Stream> stream) {
+                                 accept_etcd(std::move(stream), listener);
+                               });
+      if (!listening.ok()) {
+        return tell_failed(with_context(is_main ? "synod.etcd.port" : more, listening.error()));
+      }
+      listeners.push_back(std::move(listening).value());
+      if (--etcd_listeners_pending == 0) {
+        lanes.edges[0]->log().info("etcd", "serving etcd's API at {}", keys.advertise_url);
+        etcd_services[0]->when_caught_up(options.on_etcd_ready);
+      }
+    });
+    ports::resolve_own(lanes.network, *lanes.edges[0], listener.at, own_name_patience, resolved);
+  }
+
+  void accept_etcd(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener) {
     const EdgeIndex to = next_etcd_service;
     next_etcd_service = static_cast<EdgeIndex>((to + 1) % edges.size());
-    lanes.edges[to]->post([this, to, stream = std::move(stream)]() mutable {
+    lanes.edges[to]->post([this, to, listener, stream = std::move(stream)]() mutable {
       if (etcd_services[to] != nullptr) {
-        etcd_services[to]->accept(std::move(stream));
+        etcd_services[to]->accept(std::move(stream), listener);
       }
     });
   }
@@ -465,6 +475,7 @@ struct Node::Parts {
   std::vector<std::unique_ptr<ZooKeeperDoor>> zookeeper_doors;  // one for each edge
   std::vector<std::unique_ptr<etcd::Service>> etcd_services;    // the same, or none
   EdgeIndex next_etcd_service = 0;
+  std::size_t etcd_listeners_pending = 0;
   std::vector<std::unique_ptr<ports::Listener>> listeners;
   bool failure_told = false;
   std::unique_ptr<Admin> admin;  // on the first edge's Lane; nullptr: none is configured

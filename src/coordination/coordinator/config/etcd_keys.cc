@@ -4,6 +4,7 @@
 
 #include "coordination/coordinator/config/keys.h"
 #include "coordination/coordinator/config/zoo_config.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::coordinator {
 namespace {
@@ -18,7 +19,6 @@ Status take_etcd_number(const Property& p, std::uint64_t low, std::uint64_t high
 
 std::string* etcd_text_of(std::string_view name, EtcdKeys& keys) {
   return name == "address"         ? &keys.address
-         : name == "advertiseUrl"  ? &keys.advertise_url
          : name == "certFile"      ? &keys.tls.certificate_path
          : name == "keyFile"       ? &keys.tls.key_path
          : name == "trustedCaFile" ? &keys.tls.authority_path
@@ -26,13 +26,101 @@ std::string* etcd_text_of(std::string_view name, EtcdKeys& keys) {
                                    : nullptr;
 }
 
+constexpr const char* etcd_url_form = "http://HOST:PORT or https://HOST:PORT";
+
+bool has_http_scheme(std::string_view url) {
+  return url.starts_with("http://") || url.starts_with("https://");
+}
+
+Status take_advertise_urls(const Property& p, EtcdKeys& keys) {
+  const std::vector<std::string> urls = text::to_strings(text::fields(p.value, ", "));
+  if (urls.empty() || !has_http_scheme(urls.front())) {
+    return unexpected(p, etcd_url_form);
+  }
+  keys.advertise_url = urls.front();
+  keys.more_advertise_urls.assign(urls.begin() + 1, urls.end());
+  return {};
+}
+
+Status take_etcd_listeners(const Property& p, bool serves_calls, EtcdKeys& keys) {
+  std::erase_if(keys.more_listeners, [serves_calls](const EtcdListener& earlier) {
+    return earlier.serves_calls == serves_calls;  // the last line of a key counts
+  });
+  for (const std::string_view url : text::fields(p.value, ", ")) {
+    const std::string_view rest = has_http_scheme(url) ? url.substr(url.find("//") + 2) : "";
+    const Result<ports::HostPort> at = ports::parse_host_port(std::string(rest), 0);
+    if (!at.ok() || at->port == 0) {
+      return unexpected(p, etcd_url_form);
+    }
+    keys.more_listeners.push_back({*at, url.starts_with("https"), serves_calls});
+  }
+  return {};
+}
+
+Status take_etcd_tls_versions(const Property& p, ports::Tls& tls) {
+  const std::vector<std::string_view> versions = text::fields(p.value, ", ");
+  tls.version_1_2 = std::ranges::count(versions, "TLSv1.2") != 0;
+  tls.version_1_3 = std::ranges::count(versions, "TLSv1.3") != 0;
+  const int known = int{tls.version_1_2} + int{tls.version_1_3};
+  return known != 0 && known == std::ssize(versions)
+             ? Status()
+             : Status(unexpected(p, "TLSv1.2, TLSv1.3 or both"));
+}
+
+// nullopt: another key.
+std::optional<Status> set_etcd_network_key(const Property& p, std::string_view name,
+                                           EtcdKeys& keys) {
+  if (name == "advertiseUrl") {
+    return take_advertise_urls(p, keys);
+  }
+  if (name == "listenUrls" || name == "metricsUrls") {
+    return take_etcd_listeners(p, name == "listenUrls", keys);
+  }
+  if (name == "tlsVersions") {
+    return take_etcd_tls_versions(p, keys.tls);
+  }
+  if (name == "cipherSuites") {
+    keys.tls.ciphers = text::to_strings(text::fields(p.value, ", "));
+    return Status();
+  }
+  if (name == "peerListenAddress") {
+    keys.peer_listen = ports::parse_host_port(p.value, 0).value_or(ports::HostPort{});
+    return keys.peer_listen->port != 0 ? Status() : Status(unexpected(p, "HOST:PORT"));
+  }
+  return std::nullopt;
+}
+
+Status check_etcd_listeners(ZooConfig& config) {
+  const bool checks_clients = config.etcd.tls.require_peer_certificate;
+  bool is_exposed = false;
+  for (const EtcdListener& listener : config.etcd.listeners()) {
+    if (listener.has_tls && !config.etcd.tls.enabled()) {
+      return Error{ErrorCode::invalid_argument, "synod.etcd.certFile is missing: https needs it"};
+    }
+    if (!listener.serves_calls || (listener.has_tls && checks_clients)) {
+      continue;
+    }
+    is_exposed = is_exposed || !listener.is_local();
+    if (checks_clients) {
+      config.warn(
+          fmt::format("clients of http://{} need no certificate", ports::to_string(listener.at)));
+    }
+  }
+  if (is_exposed) {
+    config.warn(
+        "etcd's API is reachable from other machines without a client certificate: set "
+        "synod.etcd.trustedCaFile, or enable etcd's authentication");
+  }
+  return {};
+}
+
 Status set_etcd_key(const Property& p, std::string_view name, EtcdKeys& keys) {
   if (std::string* text = etcd_text_of(name, keys)) {
     *text = p.value;
-    if (name == "advertiseUrl" && !text->starts_with("http://") && !text->starts_with("https://")) {
-      return unexpected(p, "http://HOST:PORT or https://HOST:PORT");
-    }
     return text->empty() ? Status(mistake(p, "the value is empty")) : Status();
+  }
+  if (const std::optional<Status> taken = set_etcd_network_key(p, name, keys)) {
+    return *taken;
   }
   if (name == "port") {
     std::uint64_t port = 0;
@@ -53,6 +141,9 @@ Status set_etcd_key(const Property& p, std::string_view name, EtcdKeys& keys) {
   if (name == "historySeconds") {
     return take_etcd_number(p, 0, std::uint64_t{366} * 24 * 3600, keys.history_seconds);
   }
+  if (name == "historyRevisions") {
+    return take_etcd_number(p, 0, INT64_MAX, keys.history_revisions);
+  }
   if (name == "tokenSeconds") {
     return take_etcd_number(p, 1, std::uint64_t{100} * 366 * 24 * 3600, keys.token_seconds);
   }
@@ -64,6 +155,15 @@ Status set_etcd_key(const Property& p, std::string_view name, EtcdKeys& keys) {
 }
 
 }  // namespace
+
+std::vector<EtcdListener> EtcdKeys::listeners() const {
+  if (!port.has_value()) {
+    return {};
+  }
+  std::vector<EtcdListener> all{{{address, *port}, tls.enabled(), true}};
+  all.insert(all.end(), more_listeners.begin(), more_listeners.end());
+  return all;
+}
 
 Result<bool> take_etcd_key(const Property& p, ZooConfig& config) {
   constexpr std::string_view prefix = "synod.etcd.";
@@ -90,12 +190,7 @@ Status check_etcd(ZooConfig& config) {
   }
   keys.tls.require_peer_certificate = !keys.tls.authority_path.empty();
   keys.tls.protocols = {"h2", "http/1.1"};
-  const bool is_local = keys.address == "localhost" || ports::is_loopback({keys.address, 0});
-  if (!is_local && !keys.tls.require_peer_certificate) {
-    config.warn(
-        "etcd's API is reachable from other machines without a client certificate: set "
-        "synod.etcd.trustedCaFile, or enable etcd's authentication");
-  }
+  SYNOD_TRY(check_etcd_listeners(config));
   if (keys.advertise_url.empty()) {
     const ServerLine* self = config.find_server(config.my_id.value_or(NodeId(1)));
     const bool is_any = keys.address == "0.0.0.0" || keys.address == "::";

@@ -57,7 +57,9 @@ constexpr KeyGroup obeyed_groups[] = {
      "synod.etcd.port synod.etcd.address synod.etcd.advertiseUrl synod.etcd.certFile "
      "synod.etcd.keyFile synod.etcd.trustedCaFile synod.etcd.localUsers synod.etcd.quota "
      "synod.etcd.maxRequestBytes synod.etcd.maxTxnOps synod.etcd.historySeconds "
-     "synod.etcd.progressIntervalMs synod.etcd.tokenSeconds"},
+     "synod.etcd.progressIntervalMs synod.etcd.tokenSeconds synod.etcd.listenUrls "
+     "synod.etcd.metricsUrls synod.etcd.peerListenAddress synod.etcd.cipherSuites "
+     "synod.etcd.tlsVersions synod.etcd.historyRevisions"},
 };
 
 constexpr KeyGroup other_groups[] = {

@@ -1,7 +1,5 @@
 #include "coordination/coordinator/etcd/calls.h"
 
-#include "coordination/coordinator/config/zoo_config.h"
-
 namespace synod::coordinator::etcd {
 
 Context::Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options, bool the_audit)
@@ -66,7 +64,5 @@ void Context::answer_from_here(const CallPtr& call, const Look& look) const {
   });
   failure != keyspace::Failure::none ? call->fail(failure) : call->answer(out.take());
 }
-
-std::string url_setting_of(NodeId server) { return "etcd." + std::to_string(number_of(server)); }
 
 }  // namespace synod::coordinator::etcd

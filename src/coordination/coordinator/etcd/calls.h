@@ -71,8 +71,9 @@ struct Context {
   ports::Scope scope;
 };
 
-// The name of the ensemble's setting in which a server publishes its client URL.
-std::string url_setting_of(NodeId server);
+// For the other servers' MemberList: some clients connect to the URLs that it names.
+void publish_member(Context& context);
+void list_members(Context& context, const CallPtr& call);
 
 void serve_kv(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_lease(Context& context, const CallPtr& call, const etcdwire::Message& request);

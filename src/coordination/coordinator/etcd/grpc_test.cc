@@ -17,14 +17,15 @@ using etcdwire::Writer;
 
 class EtcdGrpc : public testing::Test {
  protected:
-  EtcdGrpc() {
+  explicit EtcdGrpc(const std::string& more_keys = "") {
     sim::SimMachine& machine = world.add_machine({.name = "m", .address = "10.0.0.1"});
-    server = &machine.start("coordinator", [](sim::SimProcess& p) {
+    server = &machine.start("coordinator", [more_keys](sim::SimProcess& p) {
       NodeOptions options;
       options.config =
           parse_zoo_config(
               "dataDir=/data\nsynod.etcd.port=2379\nsynod.etcd.address=10.0.0.1\n"
-              "synod.etcd.maxRequestBytes=300000\nsynod.etcd.progressIntervalMs=60000\n")
+              "synod.etcd.maxRequestBytes=300000\nsynod.etcd.progressIntervalMs=60000\n" +
+              more_keys)
               .value();
       EXPECT_TRUE(complete_zoo_config(options.config, std::nullopt).ok());
       return std::make_shared<Node>(NodePorts{p.main_lane(),
@@ -201,6 +202,27 @@ TEST_F(EtcdGrpc, AStreamWhoseClientReadsNothingIsNotReadEither) {
   EXPECT_EQ(client->unsent(id), 0U);
 }
 
+class EtcdShortHistory : public EtcdGrpc {
+ protected:
+  EtcdShortHistory() : EtcdGrpc("synod.etcd.historyRevisions=2\n") {}
+};
+
+TEST_F(EtcdShortHistory, IsCompactedEveryFiveMinutes) {
+  const auto read_at = [this](std::int64_t revision) {
+    world.run_for(Duration::seconds(50));  // less than the connection may be idle
+    return call("KV/Range", Writer().bytes(1, "a").number(4, revision).take());
+  };
+  for (int revision = 2; revision <= 6; ++revision) {
+    ASSERT_EQ(call("KV/Put", Writer().bytes(1, "a").take()), "0");
+  }
+  for (int i = 0; i < 5; ++i) {
+    EXPECT_EQ(read_at(2), "0");
+  }
+  EXPECT_EQ(read_at(4), "0");
+  EXPECT_EQ(read_at(3), "11");
+  EXPECT_EQ(read_at(4), "0");
+}
+
 TEST(EtcdCredentials, ATokenHoldsForItsKey) {
   const std::string token = issue_token("key", {"ann", 3}, WallTime{7});
   EXPECT_EQ(read_token("key", token)->caller.user, "ann");
@@ -238,6 +260,10 @@ TEST(EtcdKeys, WhatIsNotEnforcedIsRejected) {
   EXPECT_EQ(error_of("synod.etcd.trustedCAFile=/ca"),
             "line 3: synod.etcd.trustedCAFile: not supported (synod.etcd.trustedCaFile?)");
   EXPECT_TRUE(error_of("synod.etcd.trustedCaFile=/ca").starts_with("synod.etcd.certFile is"));
+  EXPECT_EQ(error_of("synod.etcd.listenUrls=http://h:1, http://[::1]:2"), "");
+  EXPECT_NE(error_of("synod.etcd.listenUrls=h:1"), "");
+  EXPECT_NE(error_of("synod.etcd.tlsVersions=TLSv1.1,TLSv1.2"), "");
+  EXPECT_TRUE(error_of("synod.etcd.metricsUrls=https://h:1").starts_with("synod.etcd.certFile is"));
   EXPECT_TRUE(error_of("synod.etcd.address=0.0.0.0").starts_with("synod.etcd.advertiseUrl is"));
 }
 

@@ -1,7 +1,6 @@
 // MemberList, Status, Alarm, Hash, HashKV, Defragment, and gRPC's health check.
 #include <fmt/format.h>
 
-#include "coordination/coordinator/config/zoo_config.h"
 #include "coordination/coordinator/etcd/calls.h"
 
 namespace synod::coordinator::etcd {
@@ -10,33 +9,6 @@ namespace {
 constexpr std::int64_t alarm_no_space = 1;
 // The alarm is the ensemble's. etcd's tools pass this back when they clear it.
 constexpr std::int64_t alarm_member = 1;
-
-// Needs no login, as up to etcd 3.5: Patroni 3 asks before it logs in.
-void list_members(Context& context, const CallPtr& call) {
-  const auto settings =
-      context.edge.read_shared([](const Shared& shared) { return shared.state.settings(); });
-  const auto setting = [&settings](const std::string& name) {
-    const auto found = settings.find(name);
-    return found == settings.end() ? std::string() : found->second;
-  };
-  const NodeId self(static_cast<std::uint32_t>(context.edge.header().member));
-  std::vector<ServerLine> servers = parse_members(setting("config")).value_or({}).servers;
-  if (servers.empty()) {
-    servers.emplace_back().id = self;
-  }
-  etcdwire::Writer out = etcdwire::respond(context.edge.header(0));
-  for (const ServerLine& server : servers) {
-    etcdwire::Writer member;
-    member.number(1, server.id.value())
-        .bytes(2, fmt::format("server.{}", number_of(server.id)))
-        .bytes(3, server.peer.port == 0 ? "" : "tcp://" + ports::to_string(server.peer))
-        .bytes(4, server.id == self ? context.options.advertise_url
-                                    : setting(url_setting_of(server.id)))
-        .flag(5, server.observer);
-    out.sized(2, member.take());
-  }
-  call->answer(out.take());
-}
 
 void tell_status(Context& context, const CallPtr& call) {
   const ClusterView view = context.edge.read_shared([](const Shared& s) { return s.view; });

@@ -24,6 +24,7 @@ constexpr Duration drain_poll = Duration::millis(5);
 constexpr Duration token_extension_min = Duration::millis(250);  // spares a message for each call
 constexpr std::size_t grpc_overhead_bytes = 512 << 10;  // etcd's, above the largest request
 constexpr std::int64_t history_samples = 60;
+constexpr Duration history_count_interval = Duration::seconds(300);
 
 bool is_grpc(const http::Request& request) {
   return request.headers.get("content-type").starts_with("application/grpc");
@@ -56,13 +57,16 @@ class Service::Parts {
         server_(ports.lane, ports.network, server_options_of(context_.options),
                 [this](http::Request request, http::Responder responder) {
                   route(std::move(request), std::move(responder));
-                }) {
+                }),
+        pages_server_(ports.lane, ports.network, {},
+                      [this](const http::Request& request, http::Responder responder) {
+                        serve_page(context_, request, std::move(responder));
+                      }) {
     tick();
   }
 
-  void accept(std::unique_ptr<ports::Stream> stream) {
-    const std::string& address = context_.options.address;
-    server_.adopt(std::move(stream), address == "localhost" || ports::is_loopback({address, 0}));
+  void accept(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener) {
+    (listener.serves_calls ? server_ : pages_server_).adopt(std::move(stream), listener.is_local());
   }
 
   void when_caught_up(std::function<void()> callback) { on_caught_up_ = std::move(callback); }
@@ -321,8 +325,9 @@ class Service::Parts {
         context_.edge.barrier([](keyspace::Failure) {});
       }
       if (does_chores_) {
-        publish_url();
+        publish_member(context_);
         compact_old_history(now);
+        compact_surplus_history(now);
       }
     }
   }
@@ -336,20 +341,6 @@ class Service::Parts {
         it->second.resume();
         it = paused_.erase(it);
       }
-    }
-  }
-
-  // For the other servers' MemberList: some clients connect to the URLs that it names.
-  void publish_url() const {
-    const std::string name =
-        url_setting_of(NodeId(static_cast<std::uint32_t>(context_.edge.header().member)));
-    const std::string& url = context_.options.advertise_url;
-    const bool is_known = context_.edge.read_shared([&](const Shared& shared) {
-      const auto found = shared.state.settings().find(name);
-      return found != shared.state.settings().end() && found->second == url;
-    });
-    if (!is_known) {
-      context_.edge.propose_setting(name, url);
     }
   }
 
@@ -367,6 +358,19 @@ class Service::Parts {
     for (; !samples_.empty() && now - samples_.front().first >= kept; samples_.pop_front()) {
       old = samples_.front().second;
     }
+    compact(old);
+  }
+
+  // As seldom as etcd does it: watchers count on that time to catch up.
+  void compact_surplus_history(Instant now) {
+    const auto kept = static_cast<keyspace::Revision>(context_.options.history_revisions);
+    if (kept != 0 && now - counted_history_at_ >= history_count_interval) {
+      counted_history_at_ = now;
+      compact(context_.edge.header().revision - kept);
+    }
+  }
+
+  void compact(keyspace::Revision old) {
     if (old > 1 && context_.edge.read([old](const keyspace::Store& store) {
           return old > store.history().compacted();
         })) {
@@ -387,11 +391,13 @@ class Service::Parts {
   Context context_;
   const bool does_chores_;
   Instant chores_at_;
+  Instant counted_history_at_ = lane().now();
   std::function<void()> on_caught_up_;
   std::deque<std::pair<Instant, keyspace::Revision>> samples_;
   std::map<std::uint64_t, http::RequestBody> paused_;  // by the id of their OpenCall
   bool is_draining_ = false;
-  http::Server server_;  // goes before the calls, which then say nothing to their clients
+  http::Server server_;        // goes before the calls, which then say nothing to their clients
+  http::Server pages_server_;  // for synod.etcd.metricsUrls
   ports::Scope scope_;
 };
 
@@ -400,7 +406,9 @@ Service::Service(const ServicePorts& ports, EtcdKeys options, bool audits)
 
 Service::~Service() = default;
 
-void Service::accept(std::unique_ptr<ports::Stream> stream) { parts_->accept(std::move(stream)); }
+void Service::accept(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener) {
+  parts_->accept(std::move(stream), listener);
+}
 
 void Service::when_caught_up(std::function<void()> callback) {
   parts_->when_caught_up(std::move(callback));

@@ -1,7 +1,7 @@
 // etcd's v3 API on one edge's Lane: gRPC, the JSON gateway and the pages, on the same connections.
 //
 //   Service service(ports, options);
-//   service.accept(std::move(stream));                               // for each connection
+//   service.accept(std::move(stream), listener);                     // for each connection
 //   ports::Sender<Wake> waker(lane, [&](Wake) { service.wake(); });  // given to the Engine
 //
 // Threads  Confined to its Lane.
@@ -35,7 +35,7 @@ class Service {
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
 
-  void accept(std::unique_ptr<ports::Stream> stream);
+  void accept(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener);
   // Calls back once this replica has what a quorum had acknowledged when it started.
   void when_caught_up(std::function<void()> callback);
   // The inbox has something.

@@ -1,0 +1,31 @@
+// The members as etcd's API shows them, read from the ensemble's settings.
+//
+// Format  docs/formats/keyspace.md
+// Purity  Values in, values out.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "platform/base/ids.h"
+#include "platform/ports/address.h"
+
+namespace synod::coordinator {
+
+using EnsembleSettings = std::map<std::string, std::string>;
+
+struct EtcdMember {
+  NodeId id;
+  ports::HostPort peer = {};
+  bool observes = false;
+  std::string name = {};  // empty: it has published none
+  std::vector<std::string> client_urls = {};
+};
+
+// Empty for a server without server lines.
+std::vector<EtcdMember> etcd_members_in(const EnsembleSettings& settings);
+// The settings by which a member tells the others its name and client URLs.
+EnsembleSettings published_settings(const EtcdMember& member);
+
+}  // namespace synod::coordinator

@@ -1,0 +1,60 @@
+// MemberList, and what each server publishes for it.
+#include <fmt/format.h>
+
+#include "coordination/coordinator/config/etcd_members.h"
+#include "coordination/coordinator/config/zoo_config.h"
+#include "coordination/coordinator/etcd/calls.h"
+
+namespace synod::coordinator::etcd {
+namespace {
+
+EtcdMember own_member(const Context& context) {
+  EtcdMember self{NodeId(static_cast<std::uint32_t>(context.edge.header().member))};
+  self.client_urls = context.options.more_advertise_urls;
+  self.client_urls.insert(self.client_urls.begin(), context.options.advertise_url);
+  return self;
+}
+
+Bytes encode_member(const Context& context, const EtcdMember& member) {
+  const EtcdMember self = own_member(context);
+  const EtcdMember& published = member.id == self.id ? self : member;
+  etcdwire::Writer out;
+  out.number(1, member.id.value())
+      .bytes(2, fmt::format("server.{}", number_of(member.id)))
+      .bytes(3, member.peer.port == 0 ? "" : "tcp://" + ports::to_string(member.peer));
+  for (const std::string& url : published.client_urls) {
+    out.sized(4, url);
+  }
+  return out.flag(5, member.observes).take();
+}
+
+}  // namespace
+
+void publish_member(Context& context) {
+  EnsembleSettings changed = published_settings(own_member(context));
+  context.edge.read_shared([&changed](const Shared& shared) {
+    std::erase_if(changed, [&settings = shared.state.settings()](const auto& wanted) {
+      const auto found = settings.find(wanted.first);
+      return found == settings.end() ? wanted.second.empty() : found->second == wanted.second;
+    });
+  });
+  for (const auto& [name, value] : changed) {
+    context.edge.propose_setting(name, value);
+  }
+}
+
+// Needs no login, as up to etcd 3.5: Patroni 3 asks before it logs in.
+void list_members(Context& context, const CallPtr& call) {
+  std::vector<EtcdMember> members = context.edge.read_shared(
+      [](const Shared& shared) { return etcd_members_in(shared.state.settings()); });
+  if (members.empty()) {
+    members.push_back(own_member(context));
+  }
+  etcdwire::Writer out = etcdwire::respond(context.edge.header(0));
+  for (const EtcdMember& member : members) {
+    out.sized(2, encode_member(context, member));
+  }
+  call->answer(out.take());
+}
+
+}  // namespace synod::coordinator::etcd
