@@ -6,12 +6,13 @@
 import json
 import select
 import socket
+import ssl
 import subprocess
 import time
 
 from etcd_api import refused
 from etcd_cluster import each_with_a_cluster
-from etcd_servers import Refused, b64, eventually
+from etcd_servers import Certificates, Gateway, Refused, b64, eventually
 from reported import parse_options, run_checks
 
 
@@ -89,6 +90,66 @@ def the_gateway_reads_what_shell_scripts_send(cluster):
         assert response.status == 400
 
 
+def the_flags_of_kubeadm_and_kubespray_start_a_member(cluster):
+    certificates = Certificates(f'{cluster.directory}/tls')
+    certificate, key = certificates.issue('member')
+    secure = [cluster.url(n).replace('http', 'https') for n in (1, 2)]
+    cluster.launch(1, f'-listen-client-urls={cluster.url(3)},{",".join(secure)}', '-advertise-client-urls',
+                   ','.join(secure), '--listen-metrics-urls', cluster.url(4), f'--cert-file={certificate}',
+                   f'--key-file={key}', f'--trusted-ca-file={certificates.authority}', '--log-level=warn',
+                   '--experimental-initial-corrupt-check=true', '--experimental-watch-progress-notify-interval=5s',
+                   '--cipher-suites=TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305', '--max-request-bytes=33554432',
+                   env={'ETCD_CLIENT_CERT_AUTH': 'True', 'ETCD_METRICS': 'basic', 'ETCD_PROXY': 'off',
+                        'ETCD_ENABLE_V2': 'true', 'ETCD_UNSUPPORTED_ARCH': 'arm64'})
+    eventually('it is healthy', lambda: cluster.gateway(4).page('/health')[0] == 200)
+    tls = certificates.context((certificate, key))
+    Gateway(cluster.base + 1, tls=tls).put('a', 'b')
+    assert Gateway(cluster.base + 2, tls=tls).get('a') == cluster.gateway(3).get('a') == 'b'
+    assert cluster.gateway(3).call('cluster/member/list')['members'][0]['clientURLs'] == secure
+    assert Gateway(cluster.base + 2, tls=certificates.context(None)).page('/version')[0] == 0
+    refused(5, 'Not Found', cluster.gateway(4).get, 'a')
+    tls.maximum_version = ssl.TLSVersion.TLSv1_2
+    for suite, status in (('CHACHA20', 200), ('AESGCM', 0)):
+        tls.set_ciphers(suite)
+        assert Gateway(cluster.base + 1, tls=tls).page('/version')[0] == status, suite
+    log = cluster.log(1)
+    assert 'ETCD_METRICS' in log and 'need no certificate' in log and ' info ' not in log, log
+
+
+def a_configuration_file_replaces_the_flags(cluster):
+    with open(f'{cluster.directory}/etcd.yml', 'w', encoding='utf-8-sig', newline='\r\n') as f:
+        f.write(f"""name: 'one'\n\nwal-dir:\nlisten-client-urls: {cluster.url(1)}\nquota-backend-bytes: 0
+proxy: 'off'\ndiscovery:\nforce-new-cluster: false\nlog-outputs: [stderr]\nauto-compaction-mode: revision
+auto-compaction-retention: "1000"\nexperimental-watch-progress-notify-interval: 5000000000
+client-transport-security:\n  cert-file:\n  client-cert-auth: false\n  auto-tls: false\n""")
+    cluster.launch(1, '--config-file', 'etcd.yml', '--name=other')
+    cluster.wait(1)
+    with open(f'{cluster.directory}/one.etcd/etcd.zoo.cfg') as f:
+        assert {'synod.etcd.historyRevisions=1000', 'synod.etcd.progressIntervalMs=5000'} <= set(f.read().split())
+    assert '--name is ignored' in cluster.log(1)
+
+
+def members_listen_on_addresses_and_are_listed_by_names(cluster):
+    names = ','.join(f'm{n}={cluster.peer_url(n).replace("127.0.0.1", "localhost")}' for n in (1, 2))
+    for n in (1, 2):
+        cluster.launch(n, *cluster.flags(n, []), '--initial-cluster', names, '--listen-peer-urls', cluster.peer_url(n))
+    cluster.wait(1, 2)
+
+
+def all_problems_are_reported_at_once(cluster):
+    with open(f'{cluster.directory}/etcd.yml', 'w') as f:
+        f.write('log-level: loud\npeer-transport-security:\n  allowed-cn: [peer]\n')
+    for flags, expected in (
+            (['--data-dri=x', '--auto-tls', '--listen-client-urls=unix://a:1', '--max-txn-ops=many'],
+             ['did you mean --data-dir', '--auto-tls is not supported', 'unix://a:1', '--max-txn-ops']),
+            (['--config-file=etcd.yml'], ['etcd.yml:3: allowed-cn is not supported', 'etcd.yml:1: log-level']),
+            (['--config-file=absent.yml'], ['absent.yml'])):
+        done = subprocess.run([cluster.synod, 'etcd', *flags], env={}, capture_output=True, text=True, timeout=30,
+                              cwd=cluster.directory)
+        assert done.returncode == 2 and all(one in done.stderr for one in expected), done
+    assert subprocess.check_output([cluster.synod, 'etcd', '--version'], text=True).startswith('etcd Version: 3.')
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
@@ -97,4 +158,8 @@ if __name__ == '__main__':
         systemd_is_notified_once_there_is_a_quorum,
         an_import_drops_a_permission_that_covers_no_key,
         the_gateway_reads_what_shell_scripts_send,
+        the_flags_of_kubeadm_and_kubespray_start_a_member,
+        a_configuration_file_replaces_the_flags,
+        members_listen_on_addresses_and_are_listed_by_names,
+        all_problems_are_reported_at_once,
     ))

@@ -1,0 +1,117 @@
+#include "cli/etcd/peers.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cli/etcd/translation.h"
+#include "coordination/coordinator/config/zoo_config.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::cli {
+namespace {
+
+std::map<std::string, http::Url> initial_cluster(EtcdSettings& settings) {
+  const std::string value = settings.text("initial-cluster");
+  const std::string source = settings.source("initial-cluster");
+  std::map<std::string, http::Url> members;
+  for (const std::string_view member : text::fields(value, ", ")) {
+    const std::size_t sign = member.find('=');
+    const http::Url url = http::parse_url(std::string(member.substr(sign + 1))).value_or({});
+    if (!members.emplace(member.substr(0, sign), url).second) {
+      settings.problems.push_back(source + ": a member has one URL");
+    }
+  }
+  if (!members.empty() && !members.contains(settings.name())) {
+    settings.problems.push_back(source + " does not list --name " + settings.name());
+  }
+  return members;
+}
+
+std::string peer_tls_keys(EtcdSettings& settings) {
+  if (settings.text("peer-cert-file").empty()) {
+    if (settings.is_on("peer-client-cert-auth")) {
+      settings.problems.push_back(settings.source("peer-client-cert-auth") +
+                                  " requires --peer-cert-file");
+    }
+    return "";
+  }
+  const bool skips_hosts = settings.is_on("peer-skip-client-san-verification");
+  return "sslQuorum=true\n" +
+         zoo_line("ssl.quorum.keyStore.location", settings.text("peer-cert-file")) +
+         zoo_line("synod.peerKeyFile", settings.text("peer-key-file")) +
+         zoo_line("ssl.quorum.trustStore.location", settings.text("peer-trusted-ca-file")) +
+         zoo_line("ssl.quorum.ciphersuites", etcd_cipher_suites(settings)) +
+         zoo_line("ssl.quorum.enabledProtocols", etcd_tls_versions(settings)) +
+         zoo_line("ssl.quorum.clientHostnameVerification", skips_hosts ? "false" : "");
+}
+
+std::string peer_listen_key(EtcdSettings& settings) {
+  std::vector<http::Url> urls = settings.urls("listen-peer-urls");
+  if (urls.empty()) {
+    return "";
+  }
+  std::ranges::stable_partition(urls, [](const http::Url& url) {
+    return !coordinator::EtcdListener{url.endpoint}.is_local();
+  });
+  const std::string address = ports::to_string(urls.front().endpoint);
+  if (urls.front().tls == settings.text("peer-cert-file").empty()) {
+    settings.problems.push_back("--peer-cert-file and https in " +
+                                settings.source("listen-peer-urls") + " require each other");
+  }
+  if (urls.size() > 1) {
+    settings.warnings.push_back(settings.source("listen-peer-urls") + ": listening only on " +
+                                address);
+  }
+  return zoo_line("synod.etcd.peerListenAddress", address);
+}
+
+EtcdPeers numbered_peers(EtcdSettings& settings, const std::map<std::string, http::Url>& cluster) {
+  EtcdPeers peers;
+  const std::string source = settings.source("initial-cluster");
+  for (const auto& [name, url] : cluster) {
+    if (url.endpoint.port == 0) {
+      settings.problems.push_back(source + ": expected NAME=http://HOST:PORT for " + name);
+    } else if (url.tls == settings.text("peer-cert-file").empty()) {
+      settings.problems.push_back("--peer-cert-file and https in " + source +
+                                  " require each other");
+    }
+    const NodeId id(static_cast<std::uint32_t>(peers.members.size() + 1));
+    peers.members.push_back({.id = id, .peer = url.endpoint, .name = name});
+    if (name != settings.name()) {
+      continue;
+    }
+    peers.self = id;
+    for (const http::Url& advertised : settings.urls("initial-advertise-peer-urls")) {
+      if (advertised.endpoint != url.endpoint) {
+        settings.warnings.push_back(settings.source("initial-advertise-peer-urls") +
+                                    " differs from " + source + ", which takes precedence");
+      }
+    }
+  }
+  peers.transport_keys = peer_tls_keys(settings) + peer_listen_key(settings);
+  return peers;
+}
+
+}  // namespace
+
+EtcdPeers initial_etcd_peers(EtcdSettings& settings) {
+  const std::map<std::string, http::Url> cluster = initial_cluster(settings);
+  return cluster.size() < 2 ? EtcdPeers() : numbered_peers(settings, cluster);
+}
+
+std::string etcd_peer_keys(const EtcdPeers& peers) {
+  if (peers.members.empty()) {
+    return "";
+  }
+  std::string text = fmt::format("myid={}\n", coordinator::number_of(peers.self));
+  for (const coordinator::EtcdMember& member : peers.members) {
+    // The second port is never used.
+    text += fmt::format("server.{}={}:1\n", coordinator::number_of(member.id),
+                        ports::to_string(member.peer));
+  }
+  return text + peers.transport_keys;
+}
+
+}  // namespace synod::cli

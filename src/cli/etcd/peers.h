@@ -1,0 +1,22 @@
+// The keys of zoo.cfg about the members of a cluster that is configured by etcd's flags.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/etcd/settings.h"
+#include "coordination/coordinator/config/etcd_members.h"
+
+namespace synod::cli {
+
+struct EtcdPeers {
+  NodeId self{1};
+  std::vector<coordinator::EtcdMember> members;  // empty: a server without a peer port
+  std::string transport_keys;                    // where it listens, and TLS
+};
+
+// Members are numbered in the order of their names.
+EtcdPeers initial_etcd_peers(EtcdSettings& settings);
+std::string etcd_peer_keys(const EtcdPeers& peers);
+
+}  // namespace synod::cli
