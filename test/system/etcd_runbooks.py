@@ -150,6 +150,12 @@ def all_problems_are_reported_at_once(cluster):
     assert subprocess.check_output([cluster.synod, 'etcd', '--version'], text=True).startswith('etcd Version: 3.')
 
 
+def the_member_list_has_the_configured_names_and_urls(cluster):
+    cluster.start([1, 2, 3])
+    expected = [f'{n}, started, m{n}, {cluster.peer_url(n)}, {cluster.url(n)}, false' for n in (1, 2, 3)]
+    eventually('all are listed', lambda: cluster.etcdctl(2, 'member', 'list').splitlines() == expected)
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
@@ -162,4 +168,5 @@ if __name__ == '__main__':
         a_configuration_file_replaces_the_flags,
         members_listen_on_addresses_and_are_listed_by_names,
         all_problems_are_reported_at_once,
+        the_member_list_has_the_configured_names_and_urls,
     ))

@@ -139,7 +139,7 @@ std::string etcd_tls_versions(EtcdSettings& settings) {
 }
 
 std::string etcd_server_keys(EtcdSettings& settings) {
-  std::string text = "tickTime=1000\n";
+  std::string text = "tickTime=1000\n" + zoo_line("synod.etcd.name", settings.name());
   for (const EtcdFlag& flag : listed_etcd_flags()) {
     text += flag.key.empty() ? "" : zoo_line(flag.key, settings.text(std::string(flag.name)));
   }

@@ -19,6 +19,7 @@ Status take_etcd_number(const Property& p, std::uint64_t low, std::uint64_t high
 
 std::string* etcd_text_of(std::string_view name, EtcdKeys& keys) {
   return name == "address"         ? &keys.address
+         : name == "name"          ? &keys.name
          : name == "certFile"      ? &keys.tls.certificate_path
          : name == "keyFile"       ? &keys.tls.key_path
          : name == "trustedCaFile" ? &keys.tls.authority_path
@@ -189,6 +190,7 @@ Status check_etcd(ZooConfig& config) {
                  "synod.etcd.certFile is missing: keyFile and trustedCaFile need TLS"};
   }
   keys.tls.require_peer_certificate = !keys.tls.authority_path.empty();
+  keys.peers_have_tls = config.peers_speak_tls;
   keys.tls.protocols = {"h2", "http/1.1"};
   SYNOD_TRY(check_etcd_listeners(config));
   if (keys.advertise_url.empty()) {

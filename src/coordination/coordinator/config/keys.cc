@@ -59,7 +59,7 @@ constexpr KeyGroup obeyed_groups[] = {
      "synod.etcd.maxRequestBytes synod.etcd.maxTxnOps synod.etcd.historySeconds "
      "synod.etcd.progressIntervalMs synod.etcd.tokenSeconds synod.etcd.listenUrls "
      "synod.etcd.metricsUrls synod.etcd.peerListenAddress synod.etcd.cipherSuites "
-     "synod.etcd.tlsVersions synod.etcd.historyRevisions"},
+     "synod.etcd.tlsVersions synod.etcd.historyRevisions synod.etcd.name"},
 };
 
 constexpr KeyGroup other_groups[] = {

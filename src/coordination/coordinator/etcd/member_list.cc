@@ -10,6 +10,7 @@ namespace {
 
 EtcdMember own_member(const Context& context) {
   EtcdMember self{NodeId(static_cast<std::uint32_t>(context.edge.header().member))};
+  self.name = context.options.name;
   self.client_urls = context.options.more_advertise_urls;
   self.client_urls.insert(self.client_urls.begin(), context.options.advertise_url);
   return self;
@@ -18,10 +19,18 @@ EtcdMember own_member(const Context& context) {
 Bytes encode_member(const Context& context, const EtcdMember& member) {
   const EtcdMember self = own_member(context);
   const EtcdMember& published = member.id == self.id ? self : member;
+  const bool has_names = !context.options.name.empty();
+  // etcd's tools take a member without a name for one that has not started.
+  const bool is_unstarted = has_names && published.client_urls.empty();
+  const char* scheme = !has_names ? "tcp" : context.options.peers_have_tls ? "https" : "http";
   etcdwire::Writer out;
   out.number(1, member.id.value())
-      .bytes(2, fmt::format("server.{}", number_of(member.id)))
-      .bytes(3, member.peer.port == 0 ? "" : "tcp://" + ports::to_string(member.peer));
+      .bytes(2, published.name.empty() && !is_unstarted
+                    ? fmt::format("server.{}", number_of(member.id))
+                    : published.name);
+  if (member.peer.port != 0) {
+    out.bytes(3, fmt::format("{}://{}", scheme, ports::to_string(member.peer)));
+  }
   for (const std::string& url : published.client_urls) {
     out.sized(4, url);
   }
