@@ -50,6 +50,13 @@ class EtcdCluster:
         with open(f'{self.directory}/m{n}.log') as log:
             return log.read()
 
+    def leader(self) -> int:
+        """Its ID, once all that run agree."""
+        def agreed() -> int:
+            seen = {self.gateway(n).call('maintenance/status').get('leader', '0') for n in self.processes}
+            return int(seen.pop()) if len(seen) == 1 else 0
+        return int(eventually('a leader', agreed))
+
     def kill(self, n: int) -> None:
         process = self.processes.pop(n)
         process.kill()

@@ -156,6 +156,23 @@ def the_member_list_has_the_configured_names_and_urls(cluster):
     eventually('all are listed', lambda: cluster.etcdctl(2, 'member', 'list').splitlines() == expected)
 
 
+def leadership_moves_to_the_member_that_is_named(cluster):
+    cluster.start([1, 2, 3])
+    for step in (1, 2, 2, 1):
+        leader = cluster.leader()
+        successor = (leader + step - 1) % 3 + 1
+        refused(9, 'not leader', cluster.gateway(successor).call, 'maintenance/transfer-leadership', targetID=leader)
+        cluster.etcdctl(leader, 'move-leader', str(successor))
+        assert cluster.leader() == successor
+    transfer = cluster.gateway(successor).call
+    refused(9, 'bad leader transferee', transfer, 'maintenance/transfer-leadership', targetID=9)
+    cluster.kill(leader)
+    cluster.gateway(successor).put('a', 'b')
+    term = transfer('maintenance/status')['raftTerm']
+    refused(14, 'timed out', transfer, 'maintenance/transfer-leadership', targetID=leader)
+    assert transfer('maintenance/status')['raftTerm'] == term
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
@@ -169,4 +186,5 @@ if __name__ == '__main__':
         members_listen_on_addresses_and_are_listed_by_names,
         all_problems_are_reported_at_once,
         the_member_list_has_the_configured_names_and_urls,
+        leadership_moves_to_the_member_that_is_named,
     ))

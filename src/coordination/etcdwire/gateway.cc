@@ -72,6 +72,7 @@ constexpr TypeText message_texts[] = {
     {"Alarm", "memberID:uint alarm:AlarmType"},
     {"HashResponse", "header:Header hash:uint32 compact_revision:int hash_revision:int"},
     {"SnapshotResponse", "header:Header remaining_bytes:uint blob:bytes version:string"},
+    {"MoveLeaderRequest", "targetID:uint"},
     {"AuthStatus", "header:Header enabled:bool authRevision:uint"},
     {"Login", "name:string password:string hashedPassword:string"},
     {"Token", "header:Header token:string"},

@@ -26,6 +26,7 @@ enum class MethodId : std::uint8_t {
   hash_kv,
   defragment,
   snapshot,
+  move_leader,
   health,
   auth_enable,
   auth_disable,

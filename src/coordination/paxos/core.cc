@@ -41,6 +41,16 @@ RulesVersion Core::agreed_rules() const {
 bool Core::all_know(RulesVersion rules) const {
   return replica_->leading().all_know(rules, replica_->acceptor());
 }
+bool Core::is_caught_up(Instant now, NodeId peer) const {
+  const Options& options = replica_->options();
+  const auto found = replica_->leading().peers().find(peer);
+  if (!replica_->leading().leads() || found == replica_->leading().peers().end()) {
+    return false;
+  }
+  const Progress& progress = found->second;
+  return progress.adopted && progress.heard_within(options.election_timeout, now) &&
+         progress.accepted.value() + options.slots_in_flight_max >= chosen().value();
+}
 bool Core::holds_lease(Instant now) const {
   return replica_->leading().holds_lease(replica_->options(), now, replica_->acceptor());
 }

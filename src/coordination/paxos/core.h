@@ -68,6 +68,8 @@ class Core {
   RulesVersion agreed_rules() const;
   // Leader only: whether no member has announced older ones than these.
   bool all_know(RulesVersion rules) const;
+  // Of a leader: that peer follows it, responds, and lacks no more than may be in flight.
+  bool is_caught_up(Instant now, NodeId peer) const;
   // Of a leader: reads need no round now (Options::lease).
   bool holds_lease(Instant now) const;
 

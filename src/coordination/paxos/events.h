@@ -173,8 +173,10 @@ struct Stand {
   Instant now;
 };
 // Leader: give up the ballot, preferably to the most advanced follower (slow disk, shutdown).
+// With a successor: to that one, and only if it votes.
 struct HandOver {
   Instant now;
+  NodeId successor = {};
 };
 
 SYNOD_ONE_OF(Event, Started, Tick, Received, Durable, LinkUp, LinkDown, Propose, ProposeChange,

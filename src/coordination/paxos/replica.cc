@@ -347,9 +347,17 @@ void Replica::on(Step& step, const Stand&) {
   stand(step);
 }
 
-void Replica::on(Step& step, const HandOver&) {
-  if (leading_.leads()) {
-    give_up(step, "leadership transfer", leading_.most_advanced(step, acceptor_));
+void Replica::on(Step& step, const HandOver& e) {
+  if (!leading_.leads()) {
+    return;
+  }
+  if (e.successor == NodeId()) {
+    return give_up(step, "leadership transfer", leading_.most_advanced(step, acceptor_));
+  }
+  const auto peer = leading_.peers().find(e.successor);
+  if (peer != leading_.peers().end() && e.successor != options_.self &&
+      acceptor_.history().membership().votes(e.successor, peer->second.incarnation)) {
+    give_up(step, "leadership transfer", e.successor);
   }
 }
 

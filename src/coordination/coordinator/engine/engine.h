@@ -121,6 +121,7 @@ class Engine {
   void take(Touch&& m);
   // --- from the edges of etcd's API (etcd_requests.cc)
   void take(const TokenUsed& m);
+  void take(const MoveLeader& m);
   // --- from the journal (recover.cc, engine.cc)
   void take(Opened&& r);
   void take(RepairNeeds&& r);

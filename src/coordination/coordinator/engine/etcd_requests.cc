@@ -8,4 +8,11 @@ void Engine::take(const TokenUsed& m) {
   shared_.token_uses.extend(m.signature, m.valid_until, lane_.wall());
 }
 
+void Engine::take(const MoveLeader& m) {
+  if (links_ != nullptr && links_->up(m.successor) &&
+      core_->is_caught_up(lane_.now(), m.successor)) {
+    step(paxos::HandOver{lane_.now(), m.successor});
+  }
+}
+
 }  // namespace synod::coordinator

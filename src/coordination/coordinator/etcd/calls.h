@@ -78,6 +78,7 @@ void list_members(Context& context, const CallPtr& call);
 void serve_kv(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_lease(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_maintenance(Context& context, const CallPtr& call, const etcdwire::Message& request);
+void serve_move_leader(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_snapshot(Context& context, const CallPtr& call);
 void serve_auth(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_election(Context& context, const CallPtr& call, const etcdwire::Message& request);

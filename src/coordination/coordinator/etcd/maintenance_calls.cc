@@ -87,6 +87,7 @@ void serve_maintenance(Context& context, const CallPtr& call, const etcdwire::Me
       return context.edge.barrier([&context, call](keyspace::Failure failure) {
         failure != keyspace::Failure::none ? call->fail(failure) : list_members(context, call);
       });
+    case MethodId::move_leader: return serve_move_leader(context, call, request);
     case MethodId::status: return tell_status(context, call);
     case MethodId::alarm: return serve_alarm(context, call, request);
     case MethodId::hash:

@@ -61,7 +61,11 @@ struct TokenUsed {
   Bytes signature;
   WallTime valid_until;
 };
-using EdgeMessage = std::variant<Submit, SyncRequest, Touch, TokenUsed>;
+// To the leader. Ignored unless the successor is connected, caught up and votes.
+struct MoveLeader {
+  NodeId successor;
+};
+using EdgeMessage = std::variant<Submit, SyncRequest, Touch, TokenUsed, MoveLeader>;
 
 // ---- Engine -> Edge
 
