@@ -173,6 +173,28 @@ def leadership_moves_to_the_member_that_is_named(cluster):
     assert transfer('maintenance/status')['raftTerm'] == term
 
 
+def the_series_of_etcds_alerts_move(cluster):
+    def metric(series):
+        lines = cluster.gateway(1).page('/metrics')[1].splitlines()
+        return sum(float(line.rpartition(' ')[2]) for line in lines if line.startswith(series))
+
+    def puts(code):
+        return metric(f'grpc_server_handled_total{{grpc_code="{code}",grpc_method="Put",'
+                      'grpc_service="etcdserverpb.KV",grpc_type="unary"}')
+    cluster.start([1, 2])
+    cluster.etcdctl(1, 'put', 'a', 'b')
+    cluster.etcdctl(1, 'put', 'a', 'b', '--lease=7', succeeds=False)
+    eventually('both calls are counted', lambda: (puts('OK'), puts('NotFound')) == (1, 1))
+    eventually('a round trip', lambda: metric('etcd_network_peer_round_trip_time_seconds_count{To="2"}'))
+    assert 1 << 20 < metric('process_resident_memory_bytes') < 1 << 32
+    failures = metric('etcd_network_peer_sent_failures_total{To="2"}')
+    cluster.kill(2)
+    refused(14, 'timed out', cluster.gateway(1).put, 'a', 'c')
+    eventually('the failure is counted',
+               lambda: (metric('etcd_server_proposals_failed_total'), puts('Unavailable')) == (1, 1))
+    assert metric('etcd_network_peer_sent_failures_total{To="2"}') > failures
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
@@ -187,4 +209,5 @@ if __name__ == '__main__':
         all_problems_are_reported_at_once,
         the_member_list_has_the_configured_names_and_urls,
         leadership_moves_to_the_member_that_is_named,
+        the_series_of_etcds_alerts_move,
     ))

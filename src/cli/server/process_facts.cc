@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 namespace synod::cli {
@@ -36,12 +37,19 @@ std::uint64_t size_of_files(const std::string& directory) {
   return size_bytes;
 }
 
+std::uint64_t resident_memory_bytes() {
+  std::uint64_t total_pages = 0;
+  std::uint64_t resident_pages = 0;
+  std::ifstream("/proc/self/statm") >> total_pages >> resident_pages;
+  return resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
 }  // namespace
 
 coordinator::MachineFacts machine_facts() {
   const passwd* entry = ::getpwuid(::geteuid());
   return {count_descriptors, size_of_files,
-          entry == nullptr ? std::to_string(::geteuid()) : entry->pw_name};
+          entry == nullptr ? std::to_string(::geteuid()) : entry->pw_name, resident_memory_bytes};
 }
 
 }  // namespace synod::cli

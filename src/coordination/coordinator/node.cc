@@ -138,7 +138,8 @@ struct Node::Parts {
         if (!etcd_services.empty()) {
           etcd_services[i] = std::make_unique<etcd::Service>(
               etcd::ServicePorts{*lanes.edges[i], lanes.packer, lanes.network, shared, to_engine,
-                                 static_cast<EdgeIndex>(edges.size() + i), i},
+                                 static_cast<EdgeIndex>(edges.size() + i), i,
+                                 options.machine.resident_bytes},
               options.config.etcd, options.config.audit);
         }
       });

@@ -30,6 +30,7 @@ struct MachineFacts {
   std::function<Descriptors()> descriptors;
   std::function<std::uint64_t(const std::string& directory)> size_bytes;  // of all files in it
   std::string user = "synod";                                             // whom it runs as
+  std::function<std::uint64_t()> resident_bytes = {};
 };
 
 struct EdgeOptions {

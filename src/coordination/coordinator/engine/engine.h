@@ -122,6 +122,9 @@ class Engine {
   // --- from the edges of etcd's API (etcd_requests.cc)
   void take(const TokenUsed& m);
   void take(const MoveLeader& m);
+  void take(CallsCounted&& m);
+  // nullopt: a connection has failed.
+  void count_for_peer(NodeId peer, std::optional<Duration> round_trip);
   // --- from the journal (recover.cc, engine.cc)
   void take(Opened&& r);
   void take(RepairNeeds&& r);

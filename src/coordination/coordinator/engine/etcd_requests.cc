@@ -15,4 +15,22 @@ void Engine::take(const MoveLeader& m) {
   }
 }
 
+void Engine::take(CallsCounted&& m) {
+  const ports::WriteHold hold(shared_.gate);
+  shared_.etcd_metrics.edges[m.edge] = std::move(m.counts);
+}
+
+void Engine::count_for_peer(NodeId peer, std::optional<Duration> round_trip) {
+  if (shared_.inboxes.empty() || !shared_.inboxes.back().of_keys) {
+    return;
+  }
+  const ports::WriteHold hold(shared_.gate);
+  PeerMetrics& metrics = shared_.etcd_metrics.peers[peer];
+  if (round_trip.has_value()) {
+    metrics.round_trips.add(*round_trip);
+  } else {
+    ++metrics.failures;
+  }
+}
+
 }  // namespace synod::coordinator

@@ -199,6 +199,7 @@ void Engine::open_links() {
     end_turn_soon();
   };
   events.on_down = [this](NodeId node, bool refused) {
+    count_for_peer(node, std::nullopt);
     step(paxos::LinkDown{lane_.now(), node, refused});
     leave_if_alone();
     end_turn_soon();
@@ -207,6 +208,7 @@ void Engine::open_links() {
     hear(from, std::move(message));
     end_turn_soon();
   };
+  events.on_round_trip = [this](NodeId node, Duration took) { count_for_peer(node, took); };
   events.on_silent = [this](NodeId node) {
     if (guests_.erase(node) != 0) {
       connect_peers_soon();

@@ -10,6 +10,7 @@ namespace synod::coordinator::etcd {
 namespace {
 
 constexpr std::size_t stream_high_water_bytes = 1 << 20;
+constexpr int grpc_cancelled = 1;
 
 // With the members of both etcd 3.4 and 3.7: clients read one or the other.
 std::string stream_error_json(etcdwire::WireError error) {
@@ -32,7 +33,26 @@ http::Response error_response(etcdwire::WireError error, bool is_json) {
   return http::json_response(etcdwire::http_status_of(error.code), out.take());
 }
 
+Call::Call(const etcdwire::Method& method, bool is_json, http::Responder responder,
+           std::shared_ptr<EtcdCallCounts> counts)
+    : method_(method),
+      is_json_(is_json),
+      responder_(std::move(responder)),
+      counts_(std::move(counts)) {
+  ++counts_->started[static_cast<int>(method_.id)];
+}
+
+Call::~Call() { count(grpc_cancelled); }
+
+// A client that has left is not a failure of the server: alerts count those.
+void Call::count(int code) {
+  if (const auto counts = std::exchange(counts_, nullptr)) {
+    ++counts->handled[{static_cast<int>(method_.id), is_open() ? code : grpc_cancelled}];
+  }
+}
+
 void Call::answer(ByteView message) {
+  count(0);
   http::Response response =
       is_json_ ? http::json_response(200, etcdwire::to_json(method_.response, message))
                : http::grpc_head();
@@ -69,12 +89,14 @@ void Call::begin_message(std::uint32_t size) {
 }
 
 void Call::finish() {
+  count(0);
   begin_stream();
   stream_->end();
   ended();
 }
 
 void Call::fail(etcdwire::WireError error) {
+  count(error.code);
   if (stream_ == nullptr) {
     responder_.respond(error_response(error, is_json_));
   } else if (is_json_) {

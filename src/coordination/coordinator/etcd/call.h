@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 
+#include "coordination/coordinator/messages/etcd_metrics.h"
 #include "coordination/etcdwire/errors.h"
 #include "coordination/etcdwire/methods.h"
 #include "coordination/keyspace/users.h"
@@ -18,8 +19,11 @@ namespace synod::coordinator::etcd {
 
 class Call {
  public:
-  Call(const etcdwire::Method& method, bool is_json, http::Responder responder)
-      : method_(method), is_json_(is_json), responder_(std::move(responder)) {}
+  Call(const etcdwire::Method& method, bool is_json, http::Responder responder,
+       std::shared_ptr<EtcdCallCounts> counts);
+  ~Call();
+  Call(const Call&) = delete;
+  Call& operator=(const Call&) = delete;
 
   const etcdwire::Method& method() const { return method_; }
   bool is_open() const { return stream_ != nullptr ? stream_->is_open() : responder_.is_open(); }
@@ -49,12 +53,14 @@ class Call {
 
  private:
   void ended();
+  void count(int code);
 
   const etcdwire::Method& method_;
   const bool is_json_;
   http::Responder responder_;
   std::unique_ptr<http::ResponseStream> stream_;
   std::function<void()> on_end_;
+  std::shared_ptr<EtcdCallCounts> counts_;  // until its end is counted
 };
 using CallPtr = std::shared_ptr<Call>;
 

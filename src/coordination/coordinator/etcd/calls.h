@@ -63,6 +63,8 @@ struct Context {
   const bool audits;
   ports::Lane& slow;  // hashes passwords
   std::size_t hashing = 0;
+  const std::shared_ptr<EtcdCallCounts> counts = std::make_shared<EtcdCallCounts>();
+  std::function<std::uint64_t()> resident_bytes;  // may be empty
   KeyEdge edge;
   Watches watches;
   std::map<std::uint64_t, std::unique_ptr<OpenCall>> open;

@@ -195,6 +195,7 @@ void KeyEdge::finish_first(const keyspace::Outcome& outcome) {
   ++first_;
   submitted_ -= submitted_ > 0 ? 1 : 0;
   if (finished.done) {
+    writes_failed_ += outcome.failure == Failure::timed_out ? 1 : 0;
     finished.done(outcome);
   }
 }
@@ -206,6 +207,7 @@ void KeyEdge::replace_writer(Failure why) {
   window_bytes_ = submitted_ = 0;
   for (Write& one : given_up) {
     if (one.done) {
+      ++writes_failed_;
       one.done(failed(why));
     }
   }
@@ -237,6 +239,7 @@ void KeyEdge::expire_writes(Instant now) {
     waiting_bytes_ -= waiting_.front().command.size();
     late.push_back(std::move(waiting_.front().done));
   }
+  writes_failed_ += late.size();
   for (Written& done : late) {
     done(failed(Failure::timed_out));
   }

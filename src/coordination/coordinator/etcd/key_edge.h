@@ -74,6 +74,9 @@ class KeyEdge {
   bool has_caught_up() const { return has_caught_up_; }
   // For longer than an election takes.
   bool lost_leader() const { return lost_leader_; }
+  EdgeIndex index() const { return ports_.inbox; }
+  // Those that timed out.
+  std::uint64_t writes_failed() const { return writes_failed_; }
   std::uint64_t leaders_seen() const { return leaders_seen_; }
 
  private:
@@ -125,6 +128,7 @@ class KeyEdge {
   Instant served_at_;
   NodeId leader_;
   std::uint64_t leaders_seen_ = 0;
+  std::uint64_t writes_failed_ = 0;
   ports::Scope scope_;
 };
 

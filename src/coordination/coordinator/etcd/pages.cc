@@ -7,16 +7,86 @@
 namespace synod::coordinator::etcd {
 namespace {
 
-void add_fsync_histogram(http::MetricsWriter& out, const Histogram& flushes) {
+void add_durations(http::MetricFamily& family, const http::MetricLabels& labels,
+                   const Histogram& durations) {
   std::vector<http::MetricValue> bounds;
   std::vector<std::uint64_t> counts;
   for (const std::int64_t bound : Histogram::bounds_us) {
-    counts.push_back(flushes.in_bucket(bounds.size()));
+    counts.push_back(durations.in_bucket(bounds.size()));
     bounds.emplace_back(Duration::micros(bound));
   }
-  counts.push_back(flushes.in_bucket(bounds.size()));
-  out.histogram("etcd_disk_wal_fsync_duration_seconds", "Time to flush the log.")
-      .add_histogram({}, bounds, counts, Duration::micros(flushes.sum_us()));
+  counts.push_back(durations.in_bucket(bounds.size()));
+  family.add_histogram(labels, bounds, counts, Duration::micros(durations.sum_us()));
+}
+
+void add_peer_metrics(http::MetricsWriter& out, const std::map<NodeId, PeerMetrics>& peers) {
+  const auto to = [](NodeId id) {
+    return http::MetricLabels{{"To", fmt::format("{:x}", id.value())}};
+  };
+  auto round_trips = out.histogram("etcd_network_peer_round_trip_time_seconds");
+  for (const auto& [id, peer] : peers) {
+    add_durations(round_trips, to(id), peer.round_trips);
+  }
+  auto failures = out.counter("etcd_network_peer_sent_failures_total",
+                              "Connections that broke or could not be made.");
+  for (const auto& [id, peer] : peers) {
+    failures.add(to(id), peer.failures);
+  }
+}
+
+http::MetricLabels grpc_labels(const etcdwire::Method& method) {
+  using etcdwire::MethodId;
+  const bool streams_responses = method.id == MethodId::snapshot || method.id == MethodId::observe;
+  const char* type = method.streams_requests() ? "bidi_stream"
+                     : streams_responses       ? "server_stream"
+                                               : "unary";
+  return {
+      {"grpc_method", std::string(method.name())},
+      {"grpc_service", std::string(method.grpc_path.substr(1, method.grpc_path.rfind('/') - 1))},
+      {"grpc_type", type}};
+}
+
+void add_call_metrics(http::MetricsWriter& out, EtcdCallCounts sum) {
+  static constexpr std::array code_names{
+      "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+      "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+      "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+      "DataLoss", "Unauthenticated"};
+  std::map<int, http::MetricLabels> labels;
+  auto started = out.counter("grpc_server_started_total", "Calls, those of the gateway too.");
+  for (const etcdwire::Method& method : etcdwire::all_methods()) {
+    if (const int id = static_cast<int>(method.id); method.id != etcdwire::MethodId::refused) {
+      started.add(labels[id] = grpc_labels(method), sum.started[id]);
+      // rate() does not see the first increase of a series that begins with it.
+      for (const int code : {0, 14}) {
+        sum.handled.try_emplace({id, code});
+      }
+    }
+  }
+  auto handled = out.counter("grpc_server_handled_total");
+  for (const auto& [key, count] : sum.handled) {
+    http::MetricLabels all = labels[key.first];
+    all.emplace(all.begin(), "grpc_code", code_names.at(static_cast<std::size_t>(key.second)));
+    handled.add(all, count);
+  }
+  out.counter("etcd_server_proposals_failed_total", "Writes that timed out.")
+      .add(sum.writes_failed);
+}
+
+// Of what the engine has, never this edge's newer counts: the next page may come from another edge,
+// and a counter must not fall.
+EtcdCallCounts sum_of_edges(const EtcdMetrics& metrics) {
+  EtcdCallCounts sum;
+  for (const auto& [edge, counts] : metrics.edges) {
+    for (const auto& [method, count] : counts.started) {
+      sum.started[method] += count;
+    }
+    for (const auto& [key, count] : counts.handled) {
+      sum.handled[key] += count;
+    }
+    sum.writes_failed += counts.writes_failed;
+  }
+  return sum;
 }
 
 std::string metrics_text(const Context& context) {
@@ -31,7 +101,15 @@ std::string metrics_text(const Context& context) {
   out.gauge("etcd_server_proposals_pending", "Slots that are not applied yet.")
       .add(view.last.value() - std::min(view.last, view.applied).value());
   out.gauge("etcd_server_quota_backend_bytes").add(context.options.quota_bytes.value_or(0));
-  add_fsync_histogram(out, view.stages.flush);
+  auto flushes = out.histogram("etcd_disk_wal_fsync_duration_seconds", "Time to flush the log.");
+  add_durations(flushes, {}, view.stages.flush);
+  const EtcdMetrics metrics =
+      context.edge.read_shared([](const Shared& shared) { return shared.etcd_metrics; });
+  add_peer_metrics(out, metrics.peers);
+  add_call_metrics(out, sum_of_edges(metrics));
+  if (context.resident_bytes) {
+    out.gauge("process_resident_memory_bytes").add(context.resident_bytes());
+  }
   context.edge.read([&out](const keyspace::Store& store) {
     out.gauge("etcd_mvcc_db_total_size_in_bytes").add(store.size_bytes());
     out.gauge("etcd_mvcc_db_total_size_in_use_in_bytes").add(store.size_bytes());

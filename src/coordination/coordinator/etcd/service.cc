@@ -62,6 +62,7 @@ class Service::Parts {
                       [this](const http::Request& request, http::Responder responder) {
                         serve_page(context_, request, std::move(responder));
                       }) {
+    context_.resident_bytes = ports.resident_bytes;
     tick();
   }
 
@@ -124,7 +125,7 @@ class Service::Parts {
           {7, "this port is not open to your Unix user (synod.etcd.localUsers)"}, is_json));
     }
     const http::RequestBody body = responder.body();
-    auto call = std::make_shared<Call>(*method, is_json, std::move(responder));
+    auto call = std::make_shared<Call>(*method, is_json, std::move(responder), context_.counts);
     call->requires_leader =
         request.headers.get(is_json ? "grpc-metadata-hasleader" : "hasleader") == "true";
     admit({std::move(call), std::move(request), body, is_json}, false);
@@ -312,6 +313,7 @@ class Service::Parts {
     wake();
     context_.edge.tick();
     resume_streams();
+    share_counts();
     for (const auto& [id, open] : context_.open) {
       if (open->call().requires_leader && context_.edge.lost_leader()) {
         open->call().fail(keyspace::Failure::no_leader);
@@ -329,6 +331,20 @@ class Service::Parts {
         compact_old_history(now);
         compact_surplus_history(now);
       }
+    }
+  }
+
+  void share_counts() {
+    EtcdCallCounts& counts = *context_.counts;
+    counts.writes_failed = context_.edge.writes_failed();
+    const EdgeIndex edge = context_.edge.index();
+    const bool is_known = context_.edge.read_shared([&](const Shared& shared) {
+      const auto found = shared.etcd_metrics.edges.find(edge);
+      return found == shared.etcd_metrics.edges.end() ? counts.started.empty()
+                                                      : found->second == counts;
+    });
+    if (!is_known) {
+      context_.edge.tell_engine(CallsCounted{edge, counts});
     }
   }
 

@@ -26,6 +26,7 @@ struct ServicePorts {
   ports::Sender<EdgeMessage> engine;
   EdgeIndex inbox = 0;
   EdgeIndex place = 0;  // at the gate; the first one publishes the URL and compacts
+  std::function<std::uint64_t()> resident_bytes = {};  // of the process; empty: unknown
 };
 
 class Service {

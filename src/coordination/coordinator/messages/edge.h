@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "coordination/coordinator/messages/early_reads.h"
+#include "coordination/coordinator/messages/etcd_metrics.h"
 #include "coordination/znode/state.h"
 #include "platform/base/bytes.h"
 #include "platform/base/ids.h"
@@ -65,7 +66,12 @@ struct TokenUsed {
 struct MoveLeader {
   NodeId successor;
 };
-using EdgeMessage = std::variant<Submit, SyncRequest, Touch, TokenUsed, MoveLeader>;
+// For Shared::etcd_metrics: any edge may be asked for the sum.
+struct CallsCounted {
+  EdgeIndex edge = 0;
+  EtcdCallCounts counts;
+};
+using EdgeMessage = std::variant<Submit, SyncRequest, Touch, TokenUsed, MoveLeader, CallsCounted>;
 
 // ---- Engine -> Edge
 

@@ -88,6 +88,7 @@ struct Shared {
   std::vector<Inbox> inboxes;  // one for each edge, by EdgeIndex
   LeaseClock lease_clock;
   TokenUses token_uses;
+  EtcdMetrics etcd_metrics;  // empty unless etcd's API is served
   PlantedKeyBug planted_keys = PlantedKeyBug::none;
 };
 

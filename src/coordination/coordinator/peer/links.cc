@@ -124,6 +124,7 @@ void Links::dial(NodeId node, const ports::HostPort& endpoint) {
   owner.objection = [this](const Hello& hello) { return events_.objection(hello); };
   owner.on_up = [this, to = node] { on_direct_up(to); };
   owner.on_down = [this, to = node](bool refused) { on_direct_down(to, refused); };
+  owner.on_round_trip = [this, to = node](Duration took) { events_.on_round_trip(to, took); };
   outgoing_.emplace(node, std::make_unique<Outgoing>(lane_, network_, options_, node, endpoint,
                                                      std::move(owner)));
 }

@@ -66,6 +66,8 @@ struct LinksEvents {
   std::function<void(NodeId, PeerMessage)> on_message;
   std::function<void(NodeId)> on_silent = [](NodeId) {
   };  // the last connection that it dialled has ended
+  // From a ping to its pong.
+  std::function<void(NodeId, Duration)> on_round_trip = [](NodeId, Duration) {};
   // Whom we are, for hellos.
   std::function<std::pair<ClusterId, Incarnation>()> identity;
   // Why the owner wants no connection with the one that says this hello; empty: it may have one.

@@ -136,6 +136,7 @@ void Links::Outgoing::dial_at(const ports::Address& address) {
 
 void Links::Outgoing::connected(std::unique_ptr<ports::Stream> stream) {
   reader_ = FrameReader();
+  pings_.clear();
   stream_ = std::move(stream);
   stream_->attach(lane_, *this);
   stream_->write(encode_frame(owner_.hello()));
@@ -178,6 +179,10 @@ void Links::Outgoing::take(const Frame& frame) {
   const auto* hello = std::get_if<Hello>(&frame);
   if (hello == nullptr) {
     dial_timeouts_ = silences_ = 0;
+    if (!pings_.empty()) {
+      owner_.on_round_trip(lane_.now() - pings_.front());
+      pings_.pop_front();
+    }
     return;  // a pong: on_bytes has noted the time
   }
   if (!hello->refusal.empty() || hello->from != peer_) {
@@ -261,6 +266,7 @@ void Links::Outgoing::ping() {
       ++silences_;
       drop("unresponsive for too long");
     } else if (up_) {
+      pings_.push_back(lane_.now());
       stream_->write(encode_frame(Ping{}));
     }
     ping();

@@ -5,6 +5,7 @@
 // each has its turn. Where no lookup answers, the last address counts.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -22,6 +23,7 @@ struct OutgoingOwner {
   std::function<std::string(const Hello&)> objection;
   std::function<void()> on_up;
   std::function<void(bool refused)> on_down;
+  std::function<void(Duration)> on_round_trip;
 };
 
 class Links::Outgoing final : public ports::StreamHandler {
@@ -75,6 +77,7 @@ class Links::Outgoing final : public ports::StreamHandler {
   std::uint16_t format_ = 1;  // the newest that both speak
   Instant heard_;
   Instant greeted_;
+  std::deque<Instant> pings_;  // that are not answered yet
   Instant up_since_;
   Backoff backoff_;
   int dial_timeouts_ = 0;       // since the last pong or prompt hello
