@@ -241,6 +241,8 @@ synod_system_test(system_etcd_commands 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_commands.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_etcd_runbooks 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_runbooks.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_etcd_members 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_members.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_etcd_whole 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_whole.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress_labels 240 ${system}

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cli/config/zoo_config_file.h"
 #include "cli/etcd/translation.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "platform/base/text/strings.h"
@@ -94,24 +95,51 @@ EtcdPeers numbered_peers(EtcdSettings& settings, const std::map<std::string, htt
   return peers;
 }
 
+// It needs its settings for peers only to grow, so they do not stop its start.
+EtcdPeers single_peer(EtcdSettings settings, std::map<std::string, http::Url> cluster) {
+  settings.problems.clear();
+  if (cluster.empty()) {
+    const std::vector<http::Url> urls = settings.urls("initial-advertise-peer-urls");
+    const bool has_tls = !settings.text("peer-cert-file").empty();
+    cluster[settings.name()] =
+        urls.empty() ? http::Url{has_tls, {"localhost", 2380}, "/"} : urls.front();
+  }
+  EtcdPeers peers = numbered_peers(settings, cluster);
+  if (settings.problems.empty()) {
+    if (const auto tls = etcd_peer_tls(peers); !tls.ok()) {
+      settings.problems.push_back(tls.error().message);
+    }
+  }
+  return settings.problems.empty() ? peers : EtcdPeers{.problems = settings.problems};
+}
+
 }  // namespace
 
 EtcdPeers initial_etcd_peers(EtcdSettings& settings) {
   const std::map<std::string, http::Url> cluster = initial_cluster(settings);
-  return cluster.size() < 2 ? EtcdPeers() : numbered_peers(settings, cluster);
+  return cluster.size() < 2 ? single_peer(settings, cluster) : numbered_peers(settings, cluster);
 }
 
 std::string etcd_peer_keys(const EtcdPeers& peers) {
   if (peers.members.empty()) {
     return "";
   }
-  std::string text = fmt::format("myid={}\n", coordinator::number_of(peers.self));
+  std::string text = fmt::format("reconfigEnabled=true\nstandaloneEnabled=false\nmyid={}\n",
+                                 coordinator::number_of(peers.self));
   for (const coordinator::EtcdMember& member : peers.members) {
     // The second port is never used.
-    text += fmt::format("server.{}={}:1\n", coordinator::number_of(member.id),
-                        ports::to_string(member.peer));
+    text += fmt::format("server.{}={}:1{}\n", coordinator::number_of(member.id),
+                        ports::to_string(member.peer), member.observes ? ":observer" : "");
   }
   return text + peers.transport_keys;
+}
+
+Result<coordinator::peer::PeerTls> etcd_peer_tls(const EtcdPeers& peers) {
+  SYNOD_TRY_ASSIGN(coordinator::ZooConfig config,
+                   coordinator::parse_zoo_config("dataDir=.\n" + etcd_peer_keys(peers)));
+  SYNOD_TRY(coordinator::check_tls(config));
+  SYNOD_TRY(check_key_stores(config));
+  return coordinator::peer_tls_of(config);
 }
 
 }  // namespace synod::cli

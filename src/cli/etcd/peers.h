@@ -6,17 +6,21 @@
 
 #include "cli/etcd/settings.h"
 #include "coordination/coordinator/config/etcd_members.h"
+#include "coordination/coordinator/peer/peer_tls.h"
 
 namespace synod::cli {
 
 struct EtcdPeers {
   NodeId self{1};
   std::vector<coordinator::EtcdMember> members;  // empty: a server without a peer port
+  std::vector<std::string> problems;             // why a single member has no peer port
   std::string transport_keys;                    // where it listens, and TLS
 };
 
 // Members are numbered in the order of their names.
 EtcdPeers initial_etcd_peers(EtcdSettings& settings);
 std::string etcd_peer_keys(const EtcdPeers& peers);
+// Fails if its files cannot be used.
+Result<coordinator::peer::PeerTls> etcd_peer_tls(const EtcdPeers& peers);
 
 }  // namespace synod::cli

@@ -9,7 +9,7 @@
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/etcd/flag_table.h"
-#include "cli/etcd/peers.h"
+#include "cli/etcd/identity.h"
 #include "cli/etcd/translation.h"
 #include "cli/server/coordinator.h"
 #include "coordination/coordinator/node.h"
@@ -68,9 +68,25 @@ void notify_when_ready(machine::Machine& machine, coordinator::NodeOptions& opti
   };
 }
 
+// As in etcd a removed member exits; first it answers the call that has removed it.
+void follow_members(machine::Machine& machine, coordinator::NodeOptions& options) {
+  options.on_members = [&machine, directory = options.config.data_dir,
+                        self = options.config.my_id.value_or(NodeId())](const std::string& text) {
+    const Result<bool> is_member = store_etcd_members(machine.disk(), directory, self, text);
+    if (!is_member.ok()) {
+      machine.log().warning("etcd", "cannot save the members: {}", is_member.error().message);
+    } else if (!*is_member) {
+      machine.log().warning("etcd", "this member has been removed from the cluster: stopping");
+      machine.main_lane().post([&machine] {
+        machine.main_lane().after(Duration::seconds(1), [&machine] { machine.stop(); });
+      });
+    }
+  };
+}
+
 Result<int> run_etcd_member(EtcdSettings& settings) {
   const std::string server_keys = etcd_server_keys(settings);
-  EtcdPeers peers = initial_etcd_peers(settings);
+  EtcdPeers initial = initial_etcd_peers(settings);
   CoordinatorRun run{settings.directory() + "/etcd.zoo.cfg"};
   run.log_level = etcd_log_level(settings);
   print_etcd_lines("warning", settings.warnings);
@@ -81,10 +97,18 @@ Result<int> run_etcd_member(EtcdSettings& settings) {
   const auto disk = machine::make_disk();
   SYNOD_TRY(reject_data_of_etcd(*disk, settings.directory()));
   SYNOD_TRY(disk->make_directories(settings.directory()));
+  const Result<EtcdPeers> peers = settle_etcd_peers(*disk, settings, std::move(initial));
+  print_etcd_lines("warning", settings.warnings);
+  if (!peers.ok()) {
+    return peers.error().code == ErrorCode::closed ? Result<int>(exit_success) : peers.error();
+  }
   SYNOD_TRY(ports::write_file_atomically(
       *disk, run.config_path,
-      "# Written by `synod etcd` at each start.\n" + server_keys + etcd_peer_keys(peers)));
-  run.prepare = notify_when_ready;
+      "# Written by `synod etcd` at each start.\n" + server_keys + etcd_peer_keys(*peers)));
+  run.prepare = [](machine::Machine& machine, coordinator::NodeOptions& options) {
+    notify_when_ready(machine, options);
+    follow_members(machine, options);
+  };
   return run_coordinator(run);
 }
 

@@ -62,6 +62,9 @@ constexpr TypeText message_texts[] = {
     {"LeasesResponse", "header:Header leases:*LeaseRequest"},
     {"MembersRequest", "linearizable:bool"},
     {"MembersResponse", "header:Header members:*Member"},
+    {"MemberAddRequest", "peerURLs:*string isLearner:bool"},
+    {"MemberAddResponse", "header:Header member:Member members:*Member"},
+    {"MemberRequest", "ID:uint peerURLs:*string"},
     {"Member", "ID:uint name:string peerURLs:*string clientURLs:*string isLearner:bool"},
     {"StatusResponse",
      "header:Header version:string dbSize:int leader:uint raftIndex:uint raftTerm:uint "

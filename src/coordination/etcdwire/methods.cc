@@ -8,9 +8,6 @@ constexpr Method refused_method(std::string_view grpc_path, std::string_view gat
   return {MethodId::refused, grpc_path, gateway_path, "", "", why};
 }
 
-constexpr std::string_view members_are_shared =
-    "the members also serve ZooKeeper's clients; change them with synod zk reconfig";
-
 using enum MethodId;
 
 // The most frequent first.
@@ -31,6 +28,14 @@ constexpr Method method_table[] = {
     {lease_leases, "/etcdserverpb.Lease/LeaseLeases", "lease/leases", "Empty", "LeasesResponse"},
     {member_list, "/etcdserverpb.Cluster/MemberList", "cluster/member/list", "MembersRequest",
      "MembersResponse"},
+    {member_add, "/etcdserverpb.Cluster/MemberAdd", "cluster/member/add", "MemberAddRequest",
+     "MemberAddResponse"},
+    {member_remove, "/etcdserverpb.Cluster/MemberRemove", "cluster/member/remove", "MemberRequest",
+     "MembersResponse"},
+    {member_update, "/etcdserverpb.Cluster/MemberUpdate", "cluster/member/update", "MemberRequest",
+     "MembersResponse"},
+    {member_promote, "/etcdserverpb.Cluster/MemberPromote", "cluster/member/promote",
+     "MemberRequest", "MembersResponse"},
     {status, "/etcdserverpb.Maintenance/Status", "maintenance/status", "Empty", "StatusResponse"},
     {alarm, "/etcdserverpb.Maintenance/Alarm", "maintenance/alarm", "AlarmRequest",
      "AlarmResponse"},
@@ -70,13 +75,6 @@ constexpr Method method_table[] = {
     {observe, "/v3electionpb.Election/Observe", "election/observe", "Campaign", "LeaderResponse"},
     {resign, "/v3electionpb.Election/Resign", "election/resign", "Proclaim"},
     refused_method("/etcdserverpb.KV/RangeStream", "", "use Range with a limit"),
-    refused_method("/etcdserverpb.Cluster/MemberAdd", "cluster/member/add", members_are_shared),
-    refused_method("/etcdserverpb.Cluster/MemberRemove", "cluster/member/remove",
-                   members_are_shared),
-    refused_method("/etcdserverpb.Cluster/MemberUpdate", "cluster/member/update",
-                   members_are_shared),
-    refused_method("/etcdserverpb.Cluster/MemberPromote", "cluster/member/promote",
-                   members_are_shared),
     refused_method("/etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade",
                    "there is only one storage version"),
     refused_method("/grpc.health.v1.Health/Watch", "", "use Check"),

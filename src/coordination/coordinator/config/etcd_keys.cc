@@ -190,6 +190,8 @@ Status check_etcd(ZooConfig& config) {
                  "synod.etcd.certFile is missing: keyFile and trustedCaFile need TLS"};
   }
   keys.tls.require_peer_certificate = !keys.tls.authority_path.empty();
+  keys.changes_members = !keys.name.empty() && config.reconfig_enabled && !config.standalone() &&
+                         !config.client_port.has_value() && !config.secure_client_port.has_value();
   keys.peers_have_tls = config.peers_speak_tls;
   keys.tls.protocols = {"h2", "http/1.1"};
   SYNOD_TRY(check_etcd_listeners(config));

@@ -29,9 +29,10 @@ struct EtcdListener {
 struct EtcdKeys {
   std::optional<std::uint16_t> port;  // not set: the API is not served
   std::string address = "127.0.0.1";
-  std::string name;             // in the member list; empty: server.N
-  bool peers_have_tls = false;  // sslQuorum
-  std::string advertise_url;    // empty: made of the address and the port
+  std::string name;              // in the member list; empty: server.N
+  bool changes_members = false;  // through etcd's API, as `synod etcd` configures it
+  bool peers_have_tls = false;   // sslQuorum
+  std::string advertise_url;     // empty: made of the address and the port
   std::vector<std::string> more_advertise_urls;
   std::vector<EtcdListener> more_listeners;
   std::optional<ports::HostPort> peer_listen;  // not set: that of the own server line

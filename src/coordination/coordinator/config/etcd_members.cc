@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <charconv>
+
 #include "coordination/coordinator/config/zoo_config.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::coordinator {
-namespace {
 
 std::string member_setting(NodeId id, std::string_view suffix) {
   return fmt::format("etcd.{}{}", number_of(id), suffix);
@@ -18,7 +19,16 @@ std::string value_of_setting(const EnsembleSettings& settings, const std::string
   return found == settings.end() ? std::string() : found->second;
 }
 
-}  // namespace
+std::uint64_t members_version(const std::string& config_text) {
+  constexpr std::string_view key = "version=";
+  const std::size_t at = config_text.rfind(key);
+  std::uint64_t version = 0;
+  if (at != std::string::npos) {
+    std::from_chars(config_text.data() + at + key.size(), config_text.data() + config_text.size(),
+                    version, 16);
+  }
+  return version;
+}
 
 std::vector<EtcdMember> etcd_members_in(const EnsembleSettings& settings) {
   const ZooConfig config = parse_members(value_of_setting(settings, "config")).value_or({});
@@ -29,7 +39,7 @@ std::vector<EtcdMember> etcd_members_in(const EnsembleSettings& settings) {
     };
     const std::string urls = own("") + "," + own(".urls");
     members.push_back({line.id, line.peer, line.observer, own(".name"),
-                       text::to_strings(text::fields(urls, ","))});
+                       text::to_strings(text::fields(urls, ",")), own(".role") == "voter"});
   }
   return members;
 }

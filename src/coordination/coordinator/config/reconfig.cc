@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
+#include "coordination/coordinator/config/etcd_members.h"
 #include "coordination/coordinator/config/server_lines.h"
 
 namespace synod::coordinator {
@@ -16,19 +16,6 @@ Reconfigured no(Code code, std::string why) { return {code, std::move(why), {}, 
 
 std::string host_text(const std::string& host) {
   return host.find(':') == std::string::npos ? host : "[" + host + "]";
-}
-
-// 0 where there is none: the version of a configuration that nobody has changed.
-std::uint64_t version_of(const std::string& config_text) {
-  constexpr std::string_view key = "version=";
-  const std::size_t at = config_text.rfind(key);
-  std::uint64_t version = 0;
-  if (at != std::string::npos) {
-    constexpr int base = 16;
-    std::from_chars(config_text.data() + at + key.size(), config_text.data() + config_text.size(),
-                    version, base);
-  }
-  return version;
 }
 
 // The next piece before a comma.
@@ -170,7 +157,7 @@ Reconfigured reconfigure(const paxos::Membership& now, const std::string& config
                          bool standalone_enabled, const zkwire::ReconfigRequest& request) {
   const bool conditional = request.current_config_id != -1;
   if (conditional &&
-      static_cast<std::uint64_t>(request.current_config_id) != version_of(config_text)) {
+      static_cast<std::uint64_t>(request.current_config_id) != members_version(config_text)) {
     return no(Code::bad_version, "the configuration version does not match");
   }
   Result<ZooConfig> config = wanted(now, request);

@@ -389,6 +389,11 @@ void Applier::apply_command(const znode::BatchHeader& header, const znode::Comma
   if (command.session == SessionId()) {
     return;
   }
+  // A change through etcd's API has no session in the state, which so does not look at its code.
+  if (const auto* failed = std::get_if<znode::FailWrite>(&command.request);
+      failed != nullptr && command.sequence == Sequence()) {
+    effects.outcome.code = failed->code;
+  }
   if (expected != expected_.end()) {
     Applied result{command.session, command.generation, command.sequence,
                    std::get<std::uint64_t>(expected->first), std::move(effects.outcome)};

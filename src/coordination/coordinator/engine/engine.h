@@ -68,6 +68,7 @@ struct EngineOptions {
   bool founds_with_majority = false;  // paxos::Options
   bool reconfig_enabled = false;      // servers that the members do not name may come and learn
   bool standalone_enabled = true;
+  bool changes_etcd_members = false;  // EtcdKeys::changes_members
   std::map<NodeId, Bytes> addresses;  // of the members as configured, in paxos::Member's words
   SnapshotWalkerOptions snapshots;
   EmptyNodesOptions empty_nodes;
@@ -123,6 +124,8 @@ class Engine {
   void take(const TokenUsed& m);
   void take(const MoveLeader& m);
   void take(CallsCounted&& m);
+  void judge_member_change(const znode::Command& command);
+  peer::MemberSettings member_settings() const;
   // nullopt: a connection has failed.
   void count_for_peer(NodeId peer, std::optional<Duration> round_trip);
   // --- from the journal (recover.cc, engine.cc)

@@ -1,4 +1,5 @@
 // What the edges of etcd's API ask of the engine besides writes and barriers.
+#include "coordination/coordinator/config/member_change.h"
 #include "coordination/coordinator/engine/engine.h"
 
 namespace synod::coordinator {
@@ -31,6 +32,53 @@ void Engine::count_for_peer(NodeId peer, std::optional<Duration> round_trip) {
   } else {
     ++metrics.failures;
   }
+}
+
+// As judge_reconfig(), but the edge has checked the caller. The entry has only settings, which
+// every release applies.
+void Engine::judge_member_change(const znode::Command& command) {
+  using zkwire::Code;
+  const auto change = decode_member_change(std::get<znode::Reconfigure>(command.request).request);
+  if (!change.has_value()) {
+    return fail_reconfig(Code::unimplemented, "this release does not know that change");
+  }
+  MembersChanged changed = change_member(addressed(core_->membership()), shared_.state.settings(),
+                                         *change, shared_.state.last_zxid());
+  if (changed.code != Code::ok) {
+    return fail_reconfig(changed.code, changed.why);
+  }
+  if (change->kind == MemberChange::Kind::promote &&
+      !core_->is_caught_up(lane_.now(), change->id)) {
+    return fail_reconfig(Code::new_config_no_quorum, "the learner has not caught up");
+  }
+  const paxos::ChangeVerdict verdict = core_->may_change(lane_.now(), changed.members);
+  if (verdict == paxos::ChangeVerdict::older_rules) {
+    return fail_reconfig(Code::unimplemented, "a server runs a release without reconfiguration");
+  }
+  if (verdict != paxos::ChangeVerdict::ok && verdict != paxos::ChangeVerdict::not_synced) {
+    return fail_reconfig(Code::reconfig_in_progress, "another reconfiguration is in progress");
+  }
+  if (verdict != paxos::ChangeVerdict::ok || !reaches_quorum_of(changed.members)) {
+    return fail_reconfig(Code::new_config_no_quorum, "no quorum of the new members is connected");
+  }
+  lane_.log().info("engine", "changing the membership to: {}", members_text(changed.members));
+  znode::Command write = command;
+  write.request = znode::UpdateSettings{std::move(changed.settings)};
+  queue_.take_reconfig();
+  change_ = core_->last().next();
+  step(paxos::ProposeChange{lane_.now(), changed.members,
+                            znode::encode_batch(batch_header(znode::rules_version_of_changes),
+                                                {znode::encode_command(write)})});
+}
+
+peer::MemberSettings Engine::member_settings() const {
+  peer::MemberSettings answer;
+  for (const auto& [name, value] : shared_.state.settings()) {
+    if (options_.changes_etcd_members && (name == "config" || name.starts_with("etcd."))) {
+      answer.names_and_values.insert(answer.names_and_values.end(), {name, value});
+    }
+  }
+  return answer;
 }
 
 }  // namespace synod::coordinator

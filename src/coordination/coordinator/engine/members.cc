@@ -56,6 +56,10 @@ bool Engine::judge_reconfig() {
     return false;
   }
   const Result<znode::Command> command = znode::decode_command(queue_.reconfig());
+  if (command.ok() && command->sequence == Sequence() && options_.changes_etcd_members) {
+    judge_member_change(*command);
+    return true;
+  }
   if (!command.ok() || !shared_.state.is_next(*command)) {
     // A repeat, or out of its turn: apply says so.
     fail_reconfig(zkwire::Code::bad_arguments, "");
@@ -171,8 +175,9 @@ std::string Engine::objection(const peer::Hello& hello) const {
 
 void Engine::open_links() {
   peers_ = wanted_peers();
-  const bool may_grow =
-      options_.reconfig_enabled && !options_.standalone_enabled && !options_.addresses.empty();
+  // A single member of `synod etcd` opens its peer port when the second one is added.
+  const bool may_grow = options_.reconfig_enabled && !options_.standalone_enabled &&
+                        !options_.addresses.empty() && !options_.changes_etcd_members;
   if (peers_.empty() && !may_grow) {
     return;
   }
@@ -209,6 +214,7 @@ void Engine::open_links() {
     end_turn_soon();
   };
   events.on_round_trip = [this](NodeId node, Duration took) { count_for_peer(node, took); };
+  events.member_settings = [this] { return member_settings(); };
   events.on_silent = [this](NodeId node) {
     if (guests_.erase(node) != 0) {
       connect_peers_soon();
@@ -230,6 +236,9 @@ void Engine::open_links() {
 // it waits for ever if nobody says so.
 void Engine::compare_with_file() {
   const paxos::Membership& members = core_->membership();
+  if (options_.changes_etcd_members && members.names_addresses()) {
+    return;  // nobody edits that file
+  }
   std::string text;
   for (const paxos::Member& configured : options_.members) {
     if (!members.empty() && members.find(configured.node) == nullptr) {
@@ -322,6 +331,9 @@ void Engine::connect_peers_soon() {
   }
   lane_.after(Duration(), scope_.wrap([this] {
     connecting_ = false;
+    if (links_ == nullptr && phase_ == Phase::running && options_.changes_etcd_members) {
+      open_links();
+    }
     if (links_ == nullptr || phase_ == Phase::failed) {
       return;
     }

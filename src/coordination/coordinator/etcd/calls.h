@@ -63,6 +63,7 @@ struct Context {
   const bool audits;
   ports::Lane& slow;  // hashes passwords
   std::size_t hashing = 0;
+  bool asks_for_vote = false;
   const std::shared_ptr<EtcdCallCounts> counts = std::make_shared<EtcdCallCounts>();
   std::function<std::uint64_t()> resident_bytes;  // may be empty
   KeyEdge edge;
@@ -75,7 +76,11 @@ struct Context {
 
 // For the other servers' MemberList: some clients connect to the URLs that it names.
 void publish_member(Context& context);
-void list_members(Context& context, const CallPtr& call);
+// `added`: for MemberAdd, whose response has that member first.
+void list_members(Context& context, const CallPtr& call, NodeId added = NodeId());
+void serve_member_change(Context& context, const CallPtr& call, const etcdwire::Message& request);
+// A member that was added as a voter asks for its vote once it has caught up.
+void finish_joining(Context& context);
 
 void serve_kv(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_lease(Context& context, const CallPtr& call, const etcdwire::Message& request);

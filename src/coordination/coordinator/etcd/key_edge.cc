@@ -48,6 +48,21 @@ void KeyEdge::propose_setting(const std::string& name, const std::string& value)
       Submit{.edge = ports_.inbox, .command = znode::encode_command(command)}));
 }
 
+void KeyEdge::change_members(zkwire::ReconfigRequest request, Judged done) {
+  znode::Command command;
+  command.session = new_writer(lane());
+  command.request = znode::Reconfigure{std::move(request)};
+  changes_[command.session] = {std::move(done), lane().now() + request_timeout};
+  tell_engine(Submit{
+      .edge = ports_.inbox, .session = command.session, .command = znode::encode_command(command)});
+}
+
+void KeyEdge::end_change(SessionId id, std::optional<zkwire::Code> verdict) {
+  if (const auto ended = changes_.extract(id)) {
+    ended.mapped().done(verdict);
+  }
+}
+
 // --- the inbox
 
 void KeyEdge::pump() {
@@ -83,6 +98,7 @@ void KeyEdge::process(const InboxItem& item) {
     if (ignored->session == writer_) {  // a NoOp took its place: engine/keys.cc
       replace_writer(Failure::older_member);
     }
+    end_change(ignored->session, ignored->outcome.code);
   } else if (std::holds_alternative<PathRenewed>(item) ||
              std::holds_alternative<StateReplaced>(item)) {
     if (planted() == PlantedKeyBug::write_resent_as_new) {
@@ -105,6 +121,11 @@ void KeyEdge::tick() {
     ++leaders_seen_;
   }
   expire_writes(now);
+  const auto is_late = [now](const auto& change) { return change.second.deadline <= now; };
+  for (auto late = std::ranges::find_if(changes_, is_late); late != changes_.end();
+       late = std::ranges::find_if(changes_, is_late)) {
+    end_change(late->first, std::nullopt);
+  }
   if (!window_.empty() && now >= resubmit_at_) {
     resubmit();
   }

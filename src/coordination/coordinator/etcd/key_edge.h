@@ -57,6 +57,11 @@ class KeyEdge {
   // Proposes a setting of the ensemble, once. Every release can apply that.
   void propose_setting(const std::string& name, const std::string& value) const;
 
+  // Sends a change of members (config/member_change.h), once. Calls back with the leader's verdict,
+  // or with nullopt if none comes in time.
+  using Judged = UniqueFunction<void(std::optional<zkwire::Code>)>;
+  void change_members(zkwire::ReconfigRequest request, Judged done);
+
   // False: the engine's queue is full, and the message is lost.
   bool tell_engine(EdgeMessage message) const { return ports_.engine.try_send(std::move(message)); }
 
@@ -91,6 +96,12 @@ class KeyEdge {
     Instant ask_again;
   };
 
+  struct Change {
+    Judged done;
+    Instant deadline;
+  };
+
+  void end_change(SessionId id, std::optional<zkwire::Code> verdict);
   void process(const InboxItem& item);
   void decide(std::uint64_t sequence, const keyspace::Outcome& outcome);
   void submit();
@@ -117,6 +128,8 @@ class KeyEdge {
   std::size_t submitted_ = 0;  // of the window, on the present path
   Instant resubmit_at_;        // unless an outcome comes first
   Instant resubmitted_;
+
+  std::map<SessionId, Change> changes_;
 
   std::vector<Passed> gathered_;
   std::map<std::uint64_t, Round> rounds_;

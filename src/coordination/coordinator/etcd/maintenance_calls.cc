@@ -87,6 +87,10 @@ void serve_maintenance(Context& context, const CallPtr& call, const etcdwire::Me
       return context.edge.barrier([&context, call](keyspace::Failure failure) {
         failure != keyspace::Failure::none ? call->fail(failure) : list_members(context, call);
       });
+    case MethodId::member_add:
+    case MethodId::member_remove:
+    case MethodId::member_update:
+    case MethodId::member_promote: return serve_member_change(context, call, request);
     case MethodId::move_leader: return serve_move_leader(context, call, request);
     case MethodId::status: return tell_status(context, call);
     case MethodId::alarm: return serve_alarm(context, call, request);

@@ -34,7 +34,7 @@ Bytes encode_member(const Context& context, const EtcdMember& member) {
   for (const std::string& url : published.client_urls) {
     out.sized(4, url);
   }
-  return out.flag(5, member.observes).take();
+  return out.flag(5, member.is_learner()).take();
 }
 
 }  // namespace
@@ -53,7 +53,7 @@ void publish_member(Context& context) {
 }
 
 // Needs no login, as up to etcd 3.5: Patroni 3 asks before it logs in.
-void list_members(Context& context, const CallPtr& call) {
+void list_members(Context& context, const CallPtr& call, NodeId added) {
   std::vector<EtcdMember> members = context.edge.read_shared(
       [](const Shared& shared) { return etcd_members_in(shared.state.settings()); });
   if (members.empty()) {
@@ -61,7 +61,11 @@ void list_members(Context& context, const CallPtr& call) {
   }
   etcdwire::Writer out = etcdwire::respond(context.edge.header(0));
   for (const EtcdMember& member : members) {
-    out.sized(2, encode_member(context, member));
+    const Bytes encoded = encode_member(context, member);
+    if (member.id == added) {
+      out.sized(2, encoded);
+    }
+    out.sized(added == NodeId() ? 2 : 3, encoded);
   }
   call->answer(out.take());
 }

@@ -328,6 +328,7 @@ class Service::Parts {
       }
       if (does_chores_) {
         publish_member(context_);
+        finish_joining(context_);
         compact_old_history(now);
         compact_surplus_history(now);
       }

@@ -43,6 +43,7 @@ enum class FrameType : std::uint8_t {
   relay_open = 68,
   relayed = 69,
   relay_broken = 70,
+  member_settings = 71,
 };
 
 template <typename M, typename F>
@@ -178,6 +179,8 @@ void own_fields(M& m, F&& f) {
     f(m.from), f(m.to), f(m.path), f(m.payload);
   } else if constexpr (std::is_same_v<T, RelayOpen> || std::is_same_v<T, RelayBroken>) {
     f(m.from), f(m.to), f(m.path);
+  } else if constexpr (std::is_same_v<T, MemberSettings>) {
+    f(m.names_and_values);
   } else if constexpr (std::is_same_v<T, Hello>) {
     f(m.from), f(m.to), f(m.cluster), f(m.incarnation), f(m.rules), f(m.refusal);
   } else {
@@ -194,6 +197,8 @@ constexpr FrameType type_of() {
     return FrameType::ping;
   } else if constexpr (std::is_same_v<M, Pong>) {
     return FrameType::pong;
+  } else if constexpr (std::is_same_v<M, MemberSettings>) {
+    return FrameType::member_settings;
   } else if constexpr (std::is_same_v<M, Forward>) {
     return FrameType::forward;
   } else if constexpr (std::is_same_v<M, ForwardDropped>) {
@@ -262,7 +267,8 @@ Result<Frame> finish(ByteReader& in, M&& m) {
     return Error{ErrorCode::malformed, "peer frame: short or too long for its type"};
   }
   if constexpr (std::is_same_v<std::decay_t<M>, Hello> || std::is_same_v<std::decay_t<M>, Ping> ||
-                std::is_same_v<std::decay_t<M>, Pong>) {
+                std::is_same_v<std::decay_t<M>, Pong> ||
+                std::is_same_v<std::decay_t<M>, MemberSettings>) {
     return Frame(std::forward<M>(m));
   } else {
     return Frame(PeerMessage(std::forward<M>(m)));
@@ -344,6 +350,7 @@ Result<Frame> decode_payload(ByteView payload) {
     case FrameType::hello: return decode_own<Hello>(in);
     case FrameType::ping: return decode_own<Ping>(in);
     case FrameType::pong: return decode_own<Pong>(in);
+    case FrameType::member_settings: return decode_own<MemberSettings>(in);
     case FrameType::forward: return decode_own<Forward>(in);
     case FrameType::forward_dropped: return decode_own<ForwardDropped>(in);
     case FrameType::sync_ask: return decode_own<SyncAsk>(in);

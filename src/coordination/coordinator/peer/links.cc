@@ -64,6 +64,9 @@ class Links::Incoming final : public ports::StreamHandler {
   void take(Frame frame) {
     if (const auto* hello = std::get_if<Hello>(&frame)) {
       greet(*hello);
+    } else if (from_ == NodeId() && std::holds_alternative<MemberSettings>(frame)) {
+      stream_->write(encode_frame(links_.events_.member_settings()));
+      end();
     } else if (from_ == NodeId()) {
       end();  // who speaks before the hello is nobody of ours
     } else if (std::holds_alternative<Ping>(frame)) {

@@ -68,6 +68,7 @@ struct LinksEvents {
   };  // the last connection that it dialled has ended
   // From a ping to its pong.
   std::function<void(NodeId, Duration)> on_round_trip = [](NodeId, Duration) {};
+  std::function<MemberSettings()> member_settings = [] { return MemberSettings(); };
   // Whom we are, for hellos.
   std::function<std::pair<ClusterId, Incarnation>()> identity;
   // Why the owner wants no connection with the one that says this hello; empty: it may have one.

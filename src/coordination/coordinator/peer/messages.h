@@ -152,7 +152,14 @@ struct Hello {
 struct Ping {};
 struct Pong {};
 
-SYNOD_ONE_OF(Frame, Hello, Ping, Pong, PeerMessage);
+// In place of a hello, from a new member of `synod etcd` that does not know its ID yet: empty. The
+// answer has the settings that describe the members. It is never sent on a link, so no format is
+// agreed for it: older releases close the connection.
+struct MemberSettings {
+  std::vector<Bytes> names_and_values;
+};
+
+SYNOD_ONE_OF(Frame, Hello, Ping, Pong, MemberSettings, PeerMessage);
 
 // A whole frame: length, checksum, type, body.
 Bytes encode_frame(const Frame& frame);
