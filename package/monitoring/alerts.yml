@@ -28,6 +28,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The znodes use {{ $value | humanizePercentage }} of synod.stateLimit."
+      - alert: SynodEtcdNearQuota
+        expr: max(synod_etcd_bytes / (synod_etcd_quota_bytes > 0)) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "etcd's keys use {{ $value | humanizePercentage }} of synod.etcd.quota."
+      - alert: SynodEtcdNoSpace
+        expr: max(synod_etcd_alarm_nospace) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "etcd's alarm NOSPACE is active: puts fail."
       - alert: SynodFrequentElections
         expr: sum(increase(synod_elections[15m])) > 3
         labels: {severity: warning}

@@ -35,6 +35,26 @@ tests:
           - exp_labels: {severity: critical, instance: h1}
             exp_annotations: {summary: "The disk of coordinator h1 is full."}
 
+  - name: etcd's keys near their quota, then the alarm
+    interval: 1m
+    input_series:
+      - {series: 'synod_etcd_bytes{instance="h1"}', values: 90x30}
+      - {series: 'synod_etcd_quota_bytes{instance="h1"}', values: 0x14 100x15}
+      - {series: 'synod_etcd_alarm_nospace{instance="h1"}', values: 0x25 1x4}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: SynodEtcdNearQuota}
+      - eval_time: 25m
+        alertname: SynodEtcdNearQuota
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "etcd's keys use 90% of synod.etcd.quota."}
+      - {eval_time: 25m, alertname: SynodEtcdNoSpace}
+      - eval_time: 26m
+        alertname: SynodEtcdNoSpace
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: "etcd's alarm NOSPACE is active: puts fail."}
+
   - name: a state limit of 0 is no limit
     interval: 1m
     input_series:

@@ -64,9 +64,39 @@ def check_up(synod):
             subprocess.run([synod, 'down', '--dir', directory], capture_output=True, timeout=120)
 
 
+def check_alarm_is_reported(synod):
+    with tempfile.TemporaryDirectory(prefix='synod_etcd_') as directory:
+        def said(*words):
+            return subprocess.run([synod, *words, '--dir', directory], capture_output=True, text=True,
+                                  timeout=120).stdout
+
+        def problems():
+            return [one['code'] for one in json.loads(said('status', '-o', 'json'))['health']['problems']]
+
+        def doctor():
+            return [one['ok'] for one in json.loads(said('doctor', '-o', 'json'))['checks'] if one['check'] == 'etcd']
+        try:
+            said('up', '--base-port', str(free_base_port()), '--masters', '1', '--agents', '0', '--detach')
+            with open(f'{directory}/cluster.json') as f:
+                url = next(process['etcd'] for process in json.load(f)['processes'] if 'etcd' in process)
+            gateway = Gateway(int(url.rpartition(':')[2]))
+            assert doctor() == []
+            gateway.put('a', 'b')
+            eventually('status counts the key', lambda: ' etcd     1 key, 0.0 of ' in said('status'))
+            assert doctor() == [True] and 'EtcdNoSpace' not in problems()
+            gateway.call('maintenance/alarm', action='ACTIVATE', alarm='NOSPACE')
+            eventually('the alarm is reported', lambda: 'EtcdNoSpace' in problems() and doctor() == [False])
+            eventually('status names it', lambda: 'MiB; alarm NOSPACE' in said('status'))
+            gateway.call('maintenance/alarm', action='DEACTIVATE', alarm='NOSPACE')
+            eventually('it is cleared', lambda: 'EtcdNoSpace' not in problems() and doctor() == [True])
+        finally:
+            said('down')
+
+
 if __name__ == '__main__':
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--synod', required=True, type=os.path.abspath)
     program = parser.parse_args().synod
     check_flags(program)
     check_up(program)
+    check_alarm_is_reported(program)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "cli/client/etcd_usage.h"
 #include "cli/client/word.h"
 
 namespace synod::cli {
@@ -46,6 +47,7 @@ ClusterView ensemble_view(Session& session, const Target& target) {
   constexpr Duration patience = Duration::millis(500);
   Json quorum = Json::object({{"of", static_cast<std::int64_t>(target.coordinators.size())}});
   std::int64_t alive = 0;
+  bool no_space = false;
   for (const std::string& server : target.coordinators) {
     const auto at = ports::parse_host_port(server, 0);
     const auto answer =
@@ -55,6 +57,7 @@ ClusterView ensemble_view(Session& session, const Target& target) {
       continue;
     }
     ++alive;
+    no_space = no_space || etcd_usage_in(lines).value_or(EtcdUsage()).no_space;
     const std::string& state = lines["zk_server_state"];
     if (state == "leader" || state == "standalone") {
       const auto number = [&lines](const char* key) { return std::atoll(lines[key].c_str()); };
@@ -65,9 +68,10 @@ ClusterView ensemble_view(Session& session, const Target& target) {
       quorum.set("fsync_p99_ms", std::atof(lines["zk_p99_fsynctime"].c_str()));
     }
   }
-  const bool well = alive == static_cast<std::int64_t>(target.coordinators.size());
-  const std::string text = fmt::format("{} of {} coordinators are serving; there are no masters",
-                                       alive, target.coordinators.size());
+  const bool well = !no_space && alive == static_cast<std::int64_t>(target.coordinators.size());
+  const std::string text =
+      fmt::format("{} of {} coordinators are serving; there are no masters{}", alive,
+                  target.coordinators.size(), no_space ? "; etcd's alarm NOSPACE is active" : "");
   Json json = Json::object({{"health", Json::object({{"ok", well}, {"text", text}})}});
   json.set("now_at_ms", session.lane().wall().millis).set("quorum", quorum.set("alive", alive));
   for (const char* list : {"masters", "agents", "frameworks", "tasks", "events"}) {

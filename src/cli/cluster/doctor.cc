@@ -60,6 +60,7 @@ void examine_coordinator(Session& session, const Target& target, const json::Val
     return;
   }
   server.version = lines["zk_version"].substr(0, lines["zk_version"].find(", built"));
+  server.etcd = etcd_usage_in(lines);
   server.is_disk_full = lines["zk_synod_disk_full"] == "1";
   if (const auto limit = lines.find("zk_max_file_descriptor_count"); limit != lines.end()) {
     server.descriptors_max = std::strtoll(limit->second.c_str(), nullptr, 10);

@@ -38,6 +38,7 @@ class Checklist {
     check_certificates();
     check_descriptors();
     check_disks();
+    check_etcd();
     check_versions();
     if (!facts_.view["masters"].items().empty()) {
       check_health();
@@ -120,7 +121,9 @@ class Checklist {
 
   void check_health() {
     for (const json::Value& problem : facts_.view["health"]["problems"].items()) {
-      add("health", std::string(problem["text"].as_string()), "synod explain");
+      const bool is_etcd = problem["code"].as_string() == "EtcdNoSpace";
+      add("health", std::string(problem["text"].as_string()),
+          is_etcd ? "see the check etcd" : "synod explain");
     }
     for (const json::Value& ensemble : facts_.ensembles.items()) {
       const std::string name(ensemble["name"].as_string());
@@ -219,6 +222,23 @@ class Checklist {
       }
     }
     pass_unless_found("disk", "no disk is nearly full");
+  }
+
+  // Quotas may differ between servers: the first that is in trouble is reported.
+  void check_etcd() {
+    std::string text;
+    for (const ServerFacts& one : facts_.coordinators) {
+      if (one.etcd && (one.etcd->no_space || one.etcd->is_near_quota())) {
+        return add("etcd", one.etcd->text(),
+                   std::string("delete keys and run etcdctl compaction REVISION, or raise "
+                               "synod.etcd.quota") +
+                       (one.etcd->no_space ? "; then etcdctl alarm disarm" : ""));
+      }
+      text = one.etcd ? one.etcd->text() : text;
+    }
+    if (!text.empty()) {
+      add("etcd", text);
+    }
   }
 
   void check_descriptors() {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/client/etcd_usage.h"
 #include "platform/json/value.h"
 
 namespace synod::cli {
@@ -25,6 +26,7 @@ struct ServerFacts {
   bool is_disk_full = false;
   std::string agent_id = {};
   bool is_root = true;  // otherwise an agent runs all tasks as its own user
+  std::optional<EtcdUsage> etcd = {};
 };
 
 struct DoctorFacts {

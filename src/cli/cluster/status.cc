@@ -6,6 +6,7 @@
 #include "cli/apps/explain.h"
 #include "cli/apps/ingress_hosts.h"
 #include "cli/client/cluster_view.h"
+#include "cli/client/etcd_usage.h"
 #include "cli/client/key_copy.h"
 #include "cli/client/local_users.h"
 #include "cli/client/notices.h"
@@ -193,8 +194,10 @@ int print_path(const Json& merged, const std::string& path) {
 
 // What coordinators themselves say is wrong with them, a line each: why they do not serve, a full
 // disk, rot; and why TLS with them fails. Whoever does not answer is silent here too.
+// Then the usage of etcd's keyspace.
 std::string coordinator_lines(Session& session, const Target& target) {
   std::string text;
+  std::optional<EtcdUsage> etcd;
   for (const std::string& server : target.coordinators) {
     const auto at = ports::parse_host_port(server, 0);
     const auto answer =
@@ -208,13 +211,16 @@ std::string coordinator_lines(Session& session, const Target& target) {
       continue;
     }
     auto lines = lines_of_mntr(*answer);
+    if (!etcd.has_value() || lines["zk_server_state"] == "leader") {
+      etcd = etcd_usage_in(lines);
+    }
     for (const char* key : {"zk_synod_reason", "zk_synod_rot"}) {
       if (lines.count(key) != 0) {
         text += fmt::format("          {}: {}\n", name_of(target, server), lines[key]);
       }
     }
   }
-  return text;
+  return etcd.has_value() ? text + " etcd     " + etcd->text() + "\n" : text;
 }
 
 }  // namespace

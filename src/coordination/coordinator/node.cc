@@ -53,6 +53,7 @@ EngineOptions engine_options(const ZooConfig& config) {
   options.not_obeyed = config.not_obeyed;
   options.peer_tls = peer_tls_of(config);
   options.reconfig_enabled = config.reconfig_enabled;
+  options.etcd_quota_bytes = config.etcd.quota_bytes.value_or(0);
   options.changes_etcd_members = config.etcd.changes_members;
   options.standalone_enabled = config.standalone_enabled;
   for (paxos::Member& member : members_of(config)) {

@@ -33,6 +33,7 @@ export interface Coordinator {
   connections: number;
   fsync_p99_ms: number;
   version?: string;
+  etcd?: { keys: number; size_bytes: number; quota_bytes: number; alarms: string[] };
 }
 
 export interface Master {

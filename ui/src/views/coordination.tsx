@@ -191,6 +191,17 @@ function Detail({ path, stamp, now }: { path: string; stamp: unknown; now: numbe
   );
 }
 
+function EtcdUsage({ etcd }: { etcd: NonNullable<Coordinator['etcd']> }) {
+  const quota = etcd.quota_bytes > 0 ? ` of ${bytes(etcd.quota_bytes)}` : '';
+  return (
+    <div class="soft">
+      etcd: {plural(etcd.keys, 'key')}, {bytes(etcd.size_bytes)}
+      {quota}.{' '}
+      {etcd.alarms.length > 0 && <span class="trouble">Alarm {etcd.alarms.join(', ')} is active: puts fail.</span>}
+    </div>
+  );
+}
+
 export function Coordination({ store, path }: { store: Store; path: string }) {
   const quorum = store.facts.quorum;
   const servers = [...store.rows.coordinators.values()];
@@ -216,6 +227,7 @@ export function Coordination({ store, path }: { store: Store; path: string }) {
               {plural(quorum.znodes, 'znode')}, {plural(quorum.sessions, 'session')}. It holds the masters’ election and the cluster state.
             </div>
           )}
+          {leader?.etcd && <EtcdUsage etcd={leader.etcd} />}
         </div>
       </div>
       <div class="stack">

@@ -548,6 +548,7 @@ void Engine::update_view() {
   }
   view.disk_full = disk_full_;
   view.rot = rot_;
+  view.keyspace = keyspace_usage();
   if (disk_full_) {
     view.reason += view.reason.empty() ? "" : "; ";
     view.reason += "the disk of this server is full: writes wait for free space";

@@ -68,8 +68,9 @@ struct EngineOptions {
   bool founds_with_majority = false;  // paxos::Options
   bool reconfig_enabled = false;      // servers that the members do not name may come and learn
   bool standalone_enabled = true;
-  bool changes_etcd_members = false;  // EtcdKeys::changes_members
-  std::map<NodeId, Bytes> addresses;  // of the members as configured, in paxos::Member's words
+  std::uint64_t etcd_quota_bytes = 0;  // only reported
+  bool changes_etcd_members = false;   // EtcdKeys::changes_members
+  std::map<NodeId, Bytes> addresses;   // of the members as configured, in paxos::Member's words
   SnapshotWalkerOptions snapshots;
   EmptyNodesOptions empty_nodes;
   std::uint64_t log_slots_kept = 20'000;  // behind the snapshot, for laggards
@@ -231,6 +232,7 @@ class Engine {
   void admit_key_commands(std::vector<Bytes>& commands);
   void admit_key_commands_for_leader(std::vector<Bytes>& commands);
   void tick_keys();
+  std::optional<KeyspaceUsage> keyspace_usage() const;
   void trim_keys(std::int64_t through);
 
   // --- why.cc

@@ -95,4 +95,13 @@ void Engine::trim_keys(std::int64_t through) {
   }
 }
 
+std::optional<KeyspaceUsage> Engine::keyspace_usage() const {
+  const keyspace::Store* keys = shared_.state.keys();
+  if (keys == nullptr) {
+    return std::nullopt;
+  }
+  return KeyspaceUsage{keys->history().index().live(), keys->size_bytes(),
+                       options_.etcd_quota_bytes, keys->no_space()};
+}
+
 }  // namespace synod::coordinator

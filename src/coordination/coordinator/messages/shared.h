@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,6 +25,13 @@
 #include "platform/ports/gate.h"
 
 namespace synod::coordinator {
+
+struct KeyspaceUsage {
+  std::int64_t keys = 0;
+  std::uint64_t size_bytes = 0;
+  std::uint64_t quota_bytes = 0;  // 0: none
+  bool no_space = false;          // the alarm
+};
 
 // For the four-letter words and the admin server.
 struct ClusterView {
@@ -66,6 +74,7 @@ struct ClusterView {
   bool disk_full = false;               // what this replica should write waits for room
   bool failed = false;                  // the journal failed: this replica takes no part any more
   std::string reason;                   // why it does not serve, in words; empty if it does
+  std::optional<KeyspaceUsage> keyspace;  // once it has been written
 };
 
 struct Inbox {

@@ -214,6 +214,12 @@ void add_limits(Values& values, const EdgeFacts& facts) {
   add_value(values, "synod_held_bytes", facts.held_bytes);
   add_value(values, "synod_held_back", facts.held_back);
   add_value(values, "synod_clients_cut", facts.stats.clients_cut);
+  if (const std::optional<KeyspaceUsage>& keyspace = facts.cluster.keyspace) {
+    add_value(values, "synod_etcd_keys", keyspace->keys);
+    add_value(values, "synod_etcd_bytes", keyspace->size_bytes);
+    add_value(values, "synod_etcd_quota_bytes", keyspace->quota_bytes);
+    add_value(values, "synod_etcd_alarm_nospace", keyspace->no_space ? 1 : 0);
+  }
 }
 
 void add_stages(Values& values, const EdgeFacts& facts) {

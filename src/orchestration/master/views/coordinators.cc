@@ -60,6 +60,11 @@ bool read_mntr(const std::string& answer, CoordinatorView& out) {
                     16);
   out.ballot = number(lines["zk_ballot"]);
   out.fsync_p99_ms = decimal(lines["zk_p99_fsynctime"]);
+  if (lines.contains("zk_synod_etcd_keys")) {
+    out.etcd = CoordinatorView::Etcd{
+        number(lines["zk_synod_etcd_keys"]), number(lines["zk_synod_etcd_bytes"]),
+        number(lines["zk_synod_etcd_quota_bytes"]), lines["zk_synod_etcd_alarm_nospace"] == "1"};
+  }
   return true;
 }
 

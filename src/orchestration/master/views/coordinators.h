@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,13 @@ struct CoordinatorView {
   std::uint64_t sessions = 0;
   std::uint64_t connections = 0;
   double fsync_p99_ms = 0;
+  struct Etcd {
+    std::uint64_t keys = 0;
+    std::uint64_t size_bytes = 0;
+    std::uint64_t quota_bytes = 0;  // 0: none
+    bool no_space = false;
+  };
+  std::optional<Etcd> etcd = {};  // once its keyspace has been written
 };
 
 // Reads an answer to mntr or srvr into the view; false if it is neither.

@@ -213,6 +213,10 @@ std::string health_of(const Moment& moment) {
     problems.add("CoordinatorDown", fmt::format("{} of {} coordinators are up{}", alive, servers,
                                                 2 * alive > servers ? "" : ", which is no quorum"));
   }
+  if (std::ranges::any_of(moment.coordinators,
+                          [](const auto& one) { return one.etcd && one.etcd->no_space; })) {
+    problems.add("EtcdNoSpace", "etcd's alarm NOSPACE is active: puts fail");
+  }
   if (picture.registry_trouble) {
     problems.add(
         "StateNotWritten",

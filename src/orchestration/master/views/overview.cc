@@ -149,6 +149,11 @@ class Overview {
           .field("connections", server.connections)
           .field("fsync_p99_ms", server.fsync_p99_ms)
           .field("version", server.version);
+      if (const auto& etcd = server.etcd) {
+        out.key("etcd").begin_object().field("keys", etcd->keys);
+        out.field("size_bytes", etcd->size_bytes).field("quota_bytes", etcd->quota_bytes);
+        out.key("alarms").raw(etcd->no_space ? R"(["NOSPACE"])" : "[]").end_object();
+      }
       rows.emplace_back(address, out.end_object().take());
     }
     return rows;
