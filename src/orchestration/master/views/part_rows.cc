@@ -34,8 +34,11 @@ std::string app_without_output(const std::string& row) {
   }
   if (const Json& why = (*read)["why"]; why.is_object()) {
     // App schedulers up to 0.5.0 send no summary, and their text may hold output.
-    const Json* summary = why.find("summary");
-    app.set("why", Json(why).set("text", summary != nullptr ? *summary : why["kind"]));
+    if (const Json* summary = why.find("summary"); summary == nullptr) {
+      app.set("why", Json(why).set("text", why["kind"]));
+    } else if (summary->is_string()) {
+      app.set("why", Json(why).set("text", *summary));
+    }
   }
   return json::to_string(app);
 }

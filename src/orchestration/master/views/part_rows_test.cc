@@ -22,6 +22,10 @@ TEST(PartRows, output_is_for_readers_however_it_is_worded) {
   EXPECT_EQ(why_text_for("gil", why), "exit 3");
 }
 
+TEST(PartRows, a_text_without_output_is_for_everybody) {
+  EXPECT_EQ(why_text_for("gil", R"({"kind":"fails","text":"exit 3","summary":null})"), "exit 3");
+}
+
 TEST(PartRows, the_text_of_an_older_scheduler_is_withheld) {
   EXPECT_EQ(why_text_for("gil", R"({"kind":"fails","text":"exit 3, saying key=7"})"), "fails");
 }

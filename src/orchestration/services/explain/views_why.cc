@@ -378,8 +378,10 @@ Json why_with_output(const Json& why) {
   }
   const std::string text(why["text"].as_string());
   const std::string line(why["last_line"].as_string());
-  return whole.set("summary", text)
-      .set("text", line.empty() ? text : text + "; it printed last: " + line);
+  if (line.empty()) {
+    return whole.set("summary", Json());  // the text is not sent twice in every row
+  }
+  return whole.set("summary", text).set("text", text + "; it printed last: " + line);
 }
 
 }  // namespace
