@@ -95,9 +95,9 @@ class Certificates:
                        check=True, capture_output=True)
         return certificate, key
 
-    def issue(self, name: str) -> tuple[str, str]:
+    def issue(self, name: str, address: str = '127.0.0.1') -> tuple[str, str]:
         return self.make(name, '-CA', self.authority, '-CAkey', self.authority_key,
-                         '-addext', 'basicConstraints=CA:FALSE', '-addext', 'subjectAltName=IP:127.0.0.1')
+                         '-addext', 'basicConstraints=CA:FALSE', '-addext', f'subjectAltName=IP:{address}')
 
     def context(self, client: Optional[tuple[str, str]]) -> ssl.SSLContext:
         context = ssl.create_default_context(cafile=self.authority)

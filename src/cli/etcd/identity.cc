@@ -16,8 +16,17 @@ namespace {
 
 using coordinator::EtcdMember;
 
-constexpr Duration joining_patience = Duration::seconds(10);
+constexpr Duration joining_patience = Duration::seconds(5);
 constexpr Duration joining_pause = Duration::millis(500);
+constexpr Duration joining_query_timeout = Duration::seconds(3);
+constexpr Duration restart_query_timeout =
+    Duration::millis(500);  // each restart may take that long
+
+Error removed_member() {
+  return {ErrorCode::invalid_argument,
+          "this member has been removed from the cluster: to add it again, run etcdctl member add "
+          "and start it with an empty data directory"};
+}
 
 std::string members_path(const std::string& directory) { return directory + "/etcd.members"; }
 
@@ -48,6 +57,16 @@ EtcdPeers with_stored_members(EtcdPeers peers, const std::string& text) {
 const EtcdMember* find_member(const std::vector<EtcdMember>& members, NodeId id) {
   const auto found = std::ranges::find(members, id, &EtcdMember::id);
   return found == members.end() ? nullptr : &*found;
+}
+
+std::vector<ports::HostPort> other_addresses(const EtcdPeers& peers) {
+  std::vector<ports::HostPort> others;
+  for (const EtcdMember& member : peers.members) {
+    if (member.id != peers.self) {
+      others.push_back(member.peer);
+    }
+  }
+  return others;
 }
 
 // nullopt: it has never been part of a cluster.
@@ -84,7 +103,7 @@ struct Finding {
   std::string config_text;
   NodeId id;                  // 0: no member has its peer address
   bool fits_flags = false;    // the members are those of the bootstrap, and do not contradict them
-  bool is_reachable = false;  // a peer has accepted the connection, or all have refused it
+  bool is_reachable = false;  // with this one, a majority of the flags' members runs
   std::string troubles;
 };
 
@@ -101,11 +120,8 @@ Finding judge_answers(const EtcdPeers& initial, const std::vector<ports::HostPor
     }
     found.troubles += fmt::format("; {}: {}", ports::to_string(asked[i]), answers[i].trouble);
   }
-  const auto count = [&answers](MemberAnswer::Kind kind) {
-    return std::ranges::count(answers, kind, &MemberAnswer::kind);
-  };
-  found.is_reachable =
-      count(MemberAnswer::Kind::connected) != 0 || count(MemberAnswer::Kind::silent) == 0;
+  found.is_reachable = 2 * (std::ranges::count(answers, true, &MemberAnswer::has_connected) + 1) >
+                       std::ssize(initial.members);
   const std::vector<EtcdMember> members = coordinator::etcd_members_in(newest);
   const EtcdMember& self = *find_member(initial.members, initial.self);
   const auto listed = std::ranges::find(members, self.peer, &EtcdMember::peer);
@@ -116,8 +132,8 @@ Finding judge_answers(const EtcdPeers& initial, const std::vector<ports::HostPor
   return found;
 }
 
-// nullopt: ask again. A wrong ID stays with the data directory, so after `member add` the flags
-// decide only when no member can.
+// nullopt: ask again. With a wrong ID it would displace another member, so after `member add` the
+// flags decide only if a majority runs and cannot: it is of release 0.5.0, or empty as well.
 std::optional<Result<EtcdPeers>> decide_joining(const EtcdPeers& initial, const Finding& found,
                                                 bool is_existing, bool is_patient) {
   if (found.id != NodeId()) {
@@ -143,18 +159,15 @@ std::optional<Result<EtcdPeers>> decide_joining(const EtcdPeers& initial, const 
 Result<EtcdPeers> join_etcd_peers(ports::Disk& disk, EtcdSettings& settings,
                                   const EtcdPeers& initial) {
   SYNOD_TRY_ASSIGN(const coordinator::peer::PeerTls tls, etcd_peer_tls(initial));
-  std::vector<ports::HostPort> others;
-  for (const EtcdMember& member : initial.members) {
-    if (member.id != initial.self) {
-      others.push_back(member.peer);
-    }
-  }
+  const EtcdMember& self = *find_member(initial.members, initial.self);
+  const std::vector<ports::HostPort> others = other_addresses(initial);
   const bool is_existing = settings.text("initial-cluster-state") == "existing";
   machine::Machine machine({.log_path = ""});
   ports::Lane& lane = machine.main_lane();
+  const PeerPortHolder holder(machine, initial.listen.value_or(self.peer), tls);
   const Instant deadline = lane.now() + joining_patience;
   std::string logged;
-  while (const auto answers = query_members(machine, others, tls)) {
+  while (const auto answers = query_members(machine, others, tls, joining_query_timeout)) {
     const Finding found = judge_answers(initial, others, *answers);
     if (auto decided = decide_joining(initial, found, is_existing, lane.now() < deadline)) {
       if (found.id != NodeId()) {
@@ -164,7 +177,9 @@ Result<EtcdPeers> join_etcd_peers(ports::Disk& disk, EtcdSettings& settings,
       }
       return std::move(*decided);
     }
-    const std::string why = found.config_text.empty() ? found.troubles : "; it is not listed yet";
+    std::string why = found.config_text.empty() ? found.troubles : "; it is not listed yet";
+    why += lane.now() < deadline || found.is_reachable ? ""
+                                                       : "; no majority of the members is running";
     if (std::exchange(logged, why) != why) {
       machine.log().warning("etcd", "asking the other members for this one's ID{}", why);
     }
@@ -176,6 +191,27 @@ Result<EtcdPeers> join_etcd_peers(ports::Disk& disk, EtcdSettings& settings,
   return Error{ErrorCode::closed, "interrupted"};
 }
 
+// The members may have changed while this one was down, and it may not know the leader. The answers
+// are not stored: nothing proves that they are of the same cluster.
+Result<EtcdPeers> with_missed_changes(EtcdPeers peers, std::uint64_t version) {
+  const std::vector<ports::HostPort> others = other_addresses(peers);
+  const auto tls = etcd_peer_tls(peers);
+  if (others.empty() || !tls.ok() || find_member(peers.members, peers.self) == nullptr) {
+    return peers;  // the server reports what is wrong
+  }
+  machine::Machine machine({.log_path = ""});
+  const auto answers = query_members(machine, others, *tls, restart_query_timeout);
+  if (!answers.has_value()) {
+    return Error{ErrorCode::closed, "interrupted"};
+  }
+  const std::string text = judge_answers(peers, others, *answers).config_text;
+  if (coordinator::members_version(text) > version) {
+    peers.members = coordinator::etcd_members_in({{"config", text}});
+  }
+  return find_member(peers.members, peers.self) == nullptr ? Result<EtcdPeers>(removed_member())
+                                                           : peers;
+}
+
 Result<EtcdPeers> find_etcd_peers(ports::Disk& disk, EtcdSettings& settings, EtcdPeers initial) {
   const std::string path = members_path(settings.directory());
   SYNOD_TRY_ASSIGN(const std::string stored, read_if_present(disk, path));
@@ -185,15 +221,14 @@ Result<EtcdPeers> find_etcd_peers(ports::Disk& disk, EtcdSettings& settings, Etc
       return Error{ErrorCode::corrupt, path + " is damaged: it lists no members"};
     }
     if (find_member(peers.members, peers.self) == nullptr) {
-      return Error{ErrorCode::invalid_argument,
-                   "this member has been removed from the cluster: to add it again, run etcdctl "
-                   "member add and start it with an empty data directory"};
+      return removed_member();
     }
-    return peers;
+    return with_missed_changes(std::move(peers), coordinator::members_version(stored));
   }
   SYNOD_TRY_ASSIGN(const std::optional<NodeId> id, id_of_data(disk, settings.directory()));
   if (id.has_value()) {
-    return peers_of_data(disk, settings, std::move(initial), *id);
+    SYNOD_TRY_ASSIGN(EtcdPeers peers, peers_of_data(disk, settings, std::move(initial), *id));
+    return with_missed_changes(std::move(peers), 0);
   }
   return initial.members.size() < 2 ? Result<EtcdPeers>(initial)
                                     : join_etcd_peers(disk, settings, initial);

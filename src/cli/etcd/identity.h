@@ -3,6 +3,8 @@
 // 1. The members have been changed through the API: the file etcd.members in the data directory.
 // 2. It has data: the flags, unless they would give it another ID; then those of its last start.
 // 3. It is empty: what the running members say. If there are none, the flags.
+//
+// In the first two cases a newer list of the running members replaces the own one for this run.
 #pragma once
 
 #include <string>

@@ -5,12 +5,12 @@
 #include "coordination/coordinator/peer/messages.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/network.h"
-#include "platform/ports/scope.h"
+#include "platform/ports/resolve.h"
 
 namespace synod::cli {
 namespace {
 
-constexpr Duration member_query_timeout = Duration::seconds(3);
+constexpr Duration member_dial_timeout = Duration::millis(1500);
 
 class MemberQuery final : public ports::StreamHandler {
  public:
@@ -32,20 +32,18 @@ class MemberQuery final : public ports::StreamHandler {
   void dial(std::size_t index) {
     const auto dialled = [this, index](Result<std::unique_ptr<ports::Stream>> stream) {
       if (stream.ok()) {
-        answer.kind = MemberAnswer::Kind::connected;
+        answer.has_connected = true;
         stream_ = std::move(stream).value();
         stream_->attach(machine_.main_lane(), *this);
         stream_->write(coordinator::peer::encode_frame(coordinator::peer::MemberSettings()));
       } else if (index + 1 < addresses_.size()) {
         dial(index + 1);
       } else {
-        const bool is_refused = stream.error().code == ErrorCode::refused;
-        answer.kind = is_refused ? MemberAnswer::Kind::refused : MemberAnswer::Kind::silent;
         end(stream.error().message);
       }
     };
     dials_.push_back(machine_.network().dial(machine_.main_lane(), addresses_[index],
-                                             {member_query_timeout / 2, tls_}, dialled));
+                                             {member_dial_timeout, tls_}, dialled));
   }
 
   void on_bytes(ByteView bytes) override {
@@ -84,9 +82,27 @@ class MemberQuery final : public ports::StreamHandler {
 
 }  // namespace
 
+PeerPortHolder::PeerPortHolder(machine::Machine& machine, const ports::HostPort& at,
+                               const coordinator::peer::PeerTls& tls) {
+  const auto listen = [this, &machine, tls](const Result<std::vector<ports::Address>>& addresses) {
+    if (!addresses.ok()) {
+      return;
+    }
+    ports::Network& network = machine.network();
+    auto listener =
+        network.listen(machine.main_lane(), ports::with_ipv6(network, addresses->front()),
+                       {.tls = tls.listen}, [](const std::unique_ptr<ports::Stream>&) {});
+    if (listener.ok()) {
+      listener_ = std::move(listener).value();
+    }
+  };
+  machine.network().resolve(machine.main_lane(), at, scope_.wrap(listen));
+}
+
 std::optional<std::vector<MemberAnswer>> query_members(machine::Machine& machine,
                                                        const std::vector<ports::HostPort>& peers,
-                                                       const coordinator::peer::PeerTls& tls) {
+                                                       const coordinator::peer::PeerTls& tls,
+                                                       Duration timeout) {
   std::size_t pending = peers.size();
   std::vector<std::unique_ptr<MemberQuery>> queries;
   for (const ports::HostPort& peer : peers) {
@@ -98,10 +114,9 @@ std::optional<std::vector<MemberAnswer>> query_members(machine::Machine& machine
       }
     }));
   }
-  const ports::TimerId timeout =
-      machine.main_lane().after(member_query_timeout, [&machine] { machine.stop(); });
+  const ports::TimerId timer = machine.main_lane().after(timeout, [&machine] { machine.stop(); });
   const bool is_interrupted = machine.run() != 0;
-  machine.main_lane().cancel(timeout);
+  machine.main_lane().cancel(timer);
   std::vector<MemberAnswer> answers;
   answers.reserve(queries.size());
   for (const auto& query : queries) {

@@ -1,28 +1,39 @@
 // Asks running members, at their peer ports, who the members are.
 #pragma once
 
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "coordination/coordinator/config/etcd_members.h"
 #include "coordination/coordinator/peer/peer_tls.h"
 #include "platform/machine/machine.h"
+#include "platform/ports/scope.h"
 
 namespace synod::cli {
 
 struct MemberAnswer {
-  enum class Kind {
-    silent,
-    refused,    // nobody listens there
-    connected,  // `settings` stay empty at release 0.5.0, and before a cluster is bootstrapped
-  };
-  Kind kind = Kind::silent;
-  coordinator::EnsembleSettings settings;
+  bool has_connected = false;
+  coordinator::EnsembleSettings settings;  // empty at release 0.5.0, and before the bootstrap
   std::string trouble = "no answer";
 };
 
-// All at once, for a few seconds at most; an answer for each. nullopt: a signal came.
+// Accepts and closes connections, so that others who ask can tell an empty member from a dead one.
+// A port that cannot be opened is reported later, by the server.
+class PeerPortHolder {
+ public:
+  PeerPortHolder(machine::Machine& machine, const ports::HostPort& at,
+                 const coordinator::peer::PeerTls& tls);
+
+ private:
+  std::unique_ptr<ports::Listener> listener_;
+  ports::Scope scope_;
+};
+
+// All at once, for `timeout` at most; an answer for each. nullopt: a signal came.
 std::optional<std::vector<MemberAnswer>> query_members(machine::Machine& machine,
                                                        const std::vector<ports::HostPort>& peers,
-                                                       const coordinator::peer::PeerTls& tls);
+                                                       const coordinator::peer::PeerTls& tls,
+                                                       Duration timeout);
 
 }  // namespace synod::cli

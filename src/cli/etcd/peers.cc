@@ -13,16 +13,21 @@
 namespace synod::cli {
 namespace {
 
-std::map<std::string, http::Url> initial_cluster(EtcdSettings& settings) {
+// By name. `etcdctl member add` prints an empty one for each member that has not started yet.
+using PeerUrls = std::multimap<std::string, http::Url>;
+
+PeerUrls initial_cluster(EtcdSettings& settings) {
   const std::string value = settings.text("initial-cluster");
   const std::string source = settings.source("initial-cluster");
-  std::map<std::string, http::Url> members;
+  PeerUrls members;
   for (const std::string_view member : text::fields(value, ", ")) {
     const std::size_t sign = member.find('=');
     const http::Url url = http::parse_url(std::string(member.substr(sign + 1))).value_or({});
-    if (!members.emplace(member.substr(0, sign), url).second) {
+    const std::string name(member.substr(0, sign));
+    if (!name.empty() && members.contains(name)) {
       settings.problems.push_back(source + ": a member has one URL");
     }
+    members.emplace(name, url);
   }
   if (!members.empty() && !members.contains(settings.name())) {
     settings.problems.push_back(source + " does not list --name " + settings.name());
@@ -48,10 +53,10 @@ std::string peer_tls_keys(EtcdSettings& settings) {
          zoo_line("ssl.quorum.clientHostnameVerification", skips_hosts ? "false" : "");
 }
 
-std::string peer_listen_key(EtcdSettings& settings) {
+std::optional<ports::HostPort> peer_listen_address(EtcdSettings& settings) {
   std::vector<http::Url> urls = settings.urls("listen-peer-urls");
   if (urls.empty()) {
-    return "";
+    return std::nullopt;
   }
   std::ranges::stable_partition(urls, [](const http::Url& url) {
     return !coordinator::EtcdListener{url.endpoint}.is_local();
@@ -65,10 +70,10 @@ std::string peer_listen_key(EtcdSettings& settings) {
     settings.warnings.push_back(settings.source("listen-peer-urls") + ": listening only on " +
                                 address);
   }
-  return zoo_line("synod.etcd.peerListenAddress", address);
+  return urls.front().endpoint;
 }
 
-EtcdPeers numbered_peers(EtcdSettings& settings, const std::map<std::string, http::Url>& cluster) {
+EtcdPeers numbered_peers(EtcdSettings& settings, const PeerUrls& cluster) {
   EtcdPeers peers;
   const std::string source = settings.source("initial-cluster");
   for (const auto& [name, url] : cluster) {
@@ -91,18 +96,19 @@ EtcdPeers numbered_peers(EtcdSettings& settings, const std::map<std::string, htt
       }
     }
   }
-  peers.transport_keys = peer_tls_keys(settings) + peer_listen_key(settings);
+  peers.tls_keys = peer_tls_keys(settings);
+  peers.listen = peer_listen_address(settings);
   return peers;
 }
 
 // It needs its settings for peers only to grow, so they do not stop its start.
-EtcdPeers single_peer(EtcdSettings settings, std::map<std::string, http::Url> cluster) {
+EtcdPeers single_peer(EtcdSettings settings, PeerUrls cluster) {
   settings.problems.clear();
   if (cluster.empty()) {
     const std::vector<http::Url> urls = settings.urls("initial-advertise-peer-urls");
     const bool has_tls = !settings.text("peer-cert-file").empty();
-    cluster[settings.name()] =
-        urls.empty() ? http::Url{has_tls, {"localhost", 2380}, "/"} : urls.front();
+    cluster.emplace(settings.name(),
+                    urls.empty() ? http::Url{has_tls, {"localhost", 2380}, "/"} : urls.front());
   }
   EtcdPeers peers = numbered_peers(settings, cluster);
   if (settings.problems.empty()) {
@@ -116,7 +122,7 @@ EtcdPeers single_peer(EtcdSettings settings, std::map<std::string, http::Url> cl
 }  // namespace
 
 EtcdPeers initial_etcd_peers(EtcdSettings& settings) {
-  const std::map<std::string, http::Url> cluster = initial_cluster(settings);
+  const PeerUrls cluster = initial_cluster(settings);
   return cluster.size() < 2 ? single_peer(settings, cluster) : numbered_peers(settings, cluster);
 }
 
@@ -131,7 +137,8 @@ std::string etcd_peer_keys(const EtcdPeers& peers) {
     text += fmt::format("server.{}={}:1{}\n", coordinator::number_of(member.id),
                         ports::to_string(member.peer), member.observes ? ":observer" : "");
   }
-  return text + peers.transport_keys;
+  const std::string listen = peers.listen ? ports::to_string(*peers.listen) : "";
+  return text + peers.tls_keys + zoo_line("synod.etcd.peerListenAddress", listen);
 }
 
 Result<coordinator::peer::PeerTls> etcd_peer_tls(const EtcdPeers& peers) {

@@ -1,6 +1,7 @@
 // The keys of zoo.cfg about the members of a cluster that is configured by etcd's flags.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,8 @@ struct EtcdPeers {
   NodeId self{1};
   std::vector<coordinator::EtcdMember> members;  // empty: a server without a peer port
   std::vector<std::string> problems;             // why a single member has no peer port
-  std::string transport_keys;                    // where it listens, and TLS
+  std::optional<ports::HostPort> listen;         // not set: at its own peer address
+  std::string tls_keys;
 };
 
 // Members are numbered in the order of their names.

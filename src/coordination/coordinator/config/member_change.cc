@@ -31,7 +31,7 @@ bool edit_members(std::vector<paxos::Member>& members, const MemberChange& chang
   const bool exists = found != members.end();
   const std::string address = ports::to_string(change.peer) + ":1";  // that port is never used
   if (change.kind == ChangeKind::remove) {
-    // After a recovery the list may show servers that are members no more.
+    // A list that release 0.5.0 wrote may show servers that are no members.
     members.erase(found, found + (exists ? 1 : 0));
     return true;
   }

@@ -127,6 +127,7 @@ class Engine {
   void take(CallsCounted&& m);
   void judge_member_change(const znode::Command& command);
   peer::MemberSettings member_settings() const;
+  void adjust_etcd_peers(std::map<NodeId, ports::HostPort>& wanted) const;
   // nullopt: a connection has failed.
   void count_for_peer(NodeId peer, std::optional<Duration> round_trip);
   // --- from the journal (recover.cc, engine.cc)

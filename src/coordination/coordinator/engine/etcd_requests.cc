@@ -1,4 +1,6 @@
 // What the edges of etcd's API ask of the engine besides writes and barriers.
+#include <algorithm>
+
 #include "coordination/coordinator/config/member_change.h"
 #include "coordination/coordinator/engine/engine.h"
 
@@ -58,7 +60,19 @@ void Engine::judge_member_change(const znode::Command& command) {
   if (verdict != paxos::ChangeVerdict::ok && verdict != paxos::ChangeVerdict::not_synced) {
     return fail_reconfig(Code::reconfig_in_progress, "another reconfiguration is in progress");
   }
-  if (verdict != paxos::ChangeVerdict::ok || !reaches_quorum_of(changed.members)) {
+  // A member that gets another address does not count: that address may be wrong, and only a quorum
+  // can correct it. A sole voter needs nobody.
+  const auto stays_reachable = [&](const paxos::Member& member) {
+    const bool moves = change->kind == MemberChange::Kind::update && member.node == change->id &&
+                       peer_of(addressed(core_->membership()).find(member.node)->address) !=
+                           std::optional(change->peer);
+    return !moves &&
+           (member.node == options_.self || (links_ != nullptr && links_->up(member.node) &&
+                                             core_->is_caught_up(lane_.now(), member.node)));
+  };
+  const auto is_self = [this](const paxos::Member& member) { return member.node == options_.self; };
+  if (verdict != paxos::ChangeVerdict::ok ||
+      !(changed.members.quorum_of_all(is_self) || changed.members.quorum_of_all(stays_reachable))) {
     return fail_reconfig(Code::new_config_no_quorum, "no quorum of the new members is connected");
   }
   lane_.log().info("engine", "changing the membership to: {}", members_text(changed.members));
@@ -69,6 +83,21 @@ void Engine::judge_member_change(const znode::Command& command) {
   step(paxos::ProposeChange{lane_.now(), changed.members,
                             znode::encode_batch(batch_header(znode::rules_version_of_changes),
                                                 {znode::encode_command(write)})});
+}
+
+void Engine::adjust_etcd_peers(std::map<NodeId, ports::HostPort>& wanted) const {
+  // After `member update` a member listens at its old address until it is restarted.
+  for (auto& [node, endpoint] : wanted) {
+    if (links_ != nullptr && links_->direct(node) && peers_.contains(node)) {
+      endpoint = peers_.at(node);
+    }
+  }
+  // The leader may have been added while this server was down. TLS rejects hosts that it does not
+  // dial, so the leader cannot introduce itself.
+  if (role_.leader == NodeId() && !members_.empty()) {
+    const NodeId highest = std::ranges::max(members_, {}, &paxos::Member::node).node;
+    wanted.insert(options_.peers.upper_bound(highest), options_.peers.end());
+  }
 }
 
 peer::MemberSettings Engine::member_settings() const {

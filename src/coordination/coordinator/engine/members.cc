@@ -206,6 +206,9 @@ void Engine::open_links() {
   events.on_down = [this](NodeId node, bool refused) {
     count_for_peer(node, std::nullopt);
     step(paxos::LinkDown{lane_.now(), node, refused});
+    if (options_.changes_etcd_members) {
+      connect_peers_soon();  // it may have another address by now
+    }
     leave_if_alone();
     end_turn_soon();
   };
@@ -310,6 +313,9 @@ std::map<NodeId, ports::HostPort> Engine::wanted_peers() const {
         wanted[node] = endpoint;
       }
     }
+  }
+  if (options_.changes_etcd_members) {
+    adjust_etcd_peers(wanted);
   }
   wanted.erase(options_.self);
   return wanted;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordination/coordinator/config/reconfig.h"
 #include "coordination/coordinator/engine/engine.h"
 #include "platform/base/limits.h"
 #include "platform/ports/period.h"
@@ -22,6 +23,14 @@ bool is_large(const Bytes& command) {
 bool has_key_command(const std::vector<Bytes>& commands) {
   return std::any_of(commands.begin(), commands.end(),
                      [](const Bytes& command) { return znode::is_key_command(command); });
+}
+
+// etcd's member list is read from this text. After a recovery the flags name servers that are no
+// members.
+std::string founders_text(const paxos::Membership& founders) {
+  std::vector<paxos::Member> known = founders.members();
+  std::erase_if(known, [](const paxos::Member& member) { return member.address.empty(); });
+  return members_text(paxos::Membership(std::move(known))) + "version=0";
 }
 
 }  // namespace
@@ -285,10 +294,13 @@ void Engine::renew_path_later() {
 void Engine::lead_on() {
   const std::map<std::string, std::string>& settings = shared_.state.settings();
   auto it = settings.find("config");
-  if (!options_.config_text.empty() && !core_->membership().names_addresses() &&
-      (it == settings.end() || it->second != options_.config_text)) {
+  const std::string text = options_.changes_etcd_members
+                               ? founders_text(addressed(core_->membership()))
+                               : options_.config_text;
+  if (!text.empty() && !core_->membership().names_addresses() &&
+      (it == settings.end() || it->second != text)) {
     znode::Command command;
-    command.request = znode::UpdateSettings{{{"config", options_.config_text}}};
+    command.request = znode::UpdateSettings{{{"config", text}}};
     propose_own(std::move(command));
   }
   end_turn_soon();
@@ -318,6 +330,11 @@ void Engine::tick() {
     hand_over("the local disk is unresponsive, unlike those of the other servers: " +
               disk_watch_.comparison(lane_.now()));
     return;
+  }
+  // Slots of an earlier leader may have replaced that text after this one was elected.
+  if (options_.changes_etcd_members && !core_->membership().names_addresses() &&
+      applier_.applied() == core_->last() && queue_.empty()) {
+    lead_on();
   }
   const bool leaps = options_.planted == PlantedBug::expire_by_wall_clock ||
                      options_.planted == PlantedBug::expire_early;

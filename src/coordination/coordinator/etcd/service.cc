@@ -75,6 +75,7 @@ class Service::Parts {
   void wake() {
     context_.edge.pump();
     if (on_caught_up_ && context_.edge.has_caught_up()) {
+      publish_member(context_);
       std::exchange(on_caught_up_, nullptr)();
     }
     context_.watches.run();

@@ -91,6 +91,8 @@ class Links {
   // False: not connected, the message is lost (on_down told or will tell).
   bool send(NodeId to, const PeerMessage& message);
   bool up(NodeId peer) const;
+  // Up, and not by way of another server.
+  bool direct(NodeId peer) const;
   // Not yet taken by the kernel.
   std::size_t buffered(NodeId peer) const;
 
@@ -108,7 +110,6 @@ class Links {
   void forget(Incoming* incoming);
   void dial(NodeId node, const ports::HostPort& endpoint);
   RelaysOwner relays_owner();
-  bool direct(NodeId peer) const;
   bool hears(NodeId peer) const;
   void on_direct_up(NodeId node);
   void on_direct_down(NodeId node, bool refused);
