@@ -10,6 +10,9 @@ import ssl
 import subprocess
 import time
 
+import h2.connection
+import h2.events
+
 from etcd_api import refused
 from etcd_cluster import each_with_a_cluster
 from etcd_servers import Certificates, Gateway, Refused, b64, eventually
@@ -195,6 +198,37 @@ def the_series_of_etcds_alerts_move(cluster):
     assert metric('etcd_network_peer_sent_failures_total{To="2"}') > failures
 
 
+def thousands_of_watches_share_a_connection(cluster):
+    count = 3000
+    cluster.start([1])
+    client = h2.connection.H2Connection()
+    client.initiate_connection()
+    with socket.create_connection(('127.0.0.1', cluster.base + 1), timeout=60) as connection:
+        def receive(wanted, data):
+            """Until `wanted` streams have had that data."""
+            received = {}
+            while sum(data in one for one in received.values()) < wanted:
+                connection.sendall(client.data_to_send())
+                chunk = connection.recv(1 << 20)
+                assert chunk, 'the connection was closed'
+                for event in client.receive_data(chunk):
+                    assert not isinstance(event, h2.events.StreamReset), event
+                    if isinstance(event, h2.events.DataReceived):
+                        received[event.stream_id] = received.get(event.stream_id, b'') + event.data
+                        client.acknowledge_received_data(event.flow_controlled_length, event.stream_id)
+
+        def call(method, message, ends):
+            stream = client.get_next_available_stream_id()
+            client.send_headers(stream, [(':method', 'POST'), (':scheme', 'http'), (':authority', '#initially=[a]'),
+                                         (':path', f'/etcdserverpb.{method}'), ('content-type', 'application/grpc')])
+            client.send_data(stream, len(message).to_bytes(5, 'big') + message, end_stream=ends)
+        for _ in range(count):
+            call('Watch/Watch', b'\x0a\x03\x0a\x01k', False)
+        receive(count, b'\x18\x01')  # created
+        call('KV/Put', b'\x0a\x01k\x12\x05value', True)
+        receive(count, b'value')
+
+
 if __name__ == '__main__':
     options = parse_options()
     run_checks(options, options.synod, *each_with_a_cluster(
@@ -210,4 +244,5 @@ if __name__ == '__main__':
         the_member_list_has_the_configured_names_and_urls,
         leadership_moves_to_the_member_that_is_named,
         the_series_of_etcds_alerts_move,
+        thousands_of_watches_share_a_connection,
     ))
