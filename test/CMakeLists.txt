@@ -443,7 +443,7 @@ synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
 
 # Unmodified third-party clients and servers (interop/README.md).
 # What needs other registries runs in `./dev test --all` only: the rest takes Debian's packages and npm.
-foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
+foreach(name c kazoo node etcd-node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
     edge etcdctl jetcd kubernetes patroni-etcd firewalls cgroups-v2 compose company)
   if(EXISTS "${PROJECT_SOURCE_DIR}/interop/${name}/run")
     set(when "")
