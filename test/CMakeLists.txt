@@ -86,6 +86,8 @@ synod_system_test(system_cluster_health 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_health.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_app_status 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_status.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_placement 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/placement.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_app_commands 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_commands.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_right_target 240 ${system}
@@ -237,6 +239,10 @@ synod_system_test(system_certificates_rotation 300 ${system}
 set_tests_properties(system_certificates_rotation PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_etcd_commands 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_commands.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_etcd_runbooks 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_runbooks.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_etcd_members 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_members.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_etcd_whole 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/etcd_whole.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_ingress_labels 240 ${system}
@@ -437,7 +443,7 @@ synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
 
 # Unmodified third-party clients and servers (interop/README.md).
 # What needs other registries runs in `./dev test --all` only: the rest takes Debian's packages and npm.
-foreach(name c kazoo node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
+foreach(name c kazoo node etcd-node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
     edge etcdctl jetcd kubernetes patroni-etcd firewalls cgroups-v2 compose company)
   if(EXISTS "${PROJECT_SOURCE_DIR}/interop/${name}/run")
     set(when "")

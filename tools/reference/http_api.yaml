@@ -65,6 +65,7 @@ schemas:
         fields: [{path: string, before: any, after: any}]
         instances: {before: integer, after: integer}
         each: object The resources of one instance.
+        where: {text: string, rooms: [{agent: string, instances: integer}], unplaced: integer}
   Run:
     id!: string
     jobId!: string
@@ -360,6 +361,12 @@ groups:
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
       GET /synod/v1/volumes:
         {at: {scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
+      POST /synod/v1/volumes/{id}:
+        at: {scheduler: read}
+        does: Check whether instances could run on other agents with their volumes
+        note: It changes nothing. Without `agent_id`, the scheduler chooses the agent.
+        body: {instances!: [{instance!: integer, agent_id: string}]}
+        gives: {200: {instances!: [{agent_id!: string, agent!: string, reason: constraint|capacity, message: string}]}}
       PUT /synod/v1/volumes/{id}:
         at: {scheduler: change}
         does: Assign the volumes of a stopped instance to an agent, or give them up
@@ -430,6 +437,14 @@ groups:
         note: With `data_on` instead of `agent_id`, it only lists the apps that have data there.
         body: {agent_id: string, data_on: string}
         gives: {200: {apps!: [string]}}
+      GET /synod/v1/rebalance:
+        at: {scheduler: read /}
+        does: Get the state of rebalancing
+        note: With `?dry_run=true` it also lists the moves that would spread the apps.
+        gives: {200: {automatic!: boolean, running!: boolean, finished!: [object], moves: [object], on_one_node: [object]}}
+      POST /synod/v1/rebalance: {at: {scheduler: change /}, does: Rebalance now}
+      PUT /synod/v1/rebalance:
+        {at: {scheduler: own /}, does: Turn automatic rebalancing on or off, body: {automatic!: boolean}}
       GET /v2/info: {at: {scheduler: none}, does: Get the scheduler's configuration}
       GET /v2/leader:
         {at: {scheduler: none}, does: Get the leading scheduler's address, gives: {200: {leader!: string}}}

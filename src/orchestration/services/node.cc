@@ -120,6 +120,8 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
            core_.look_up(shown.task).second == nullptr;
   });
   api_.vouch_by(doors_.voucher());
+  snapshots_.vouch_by(doors_.voucher());
+  api_.take_snapshots_by(std::bind_front(&AgentSnapshots::get, &snapshots_));
   names_.vouch_by(doors_.voucher());
   calls_.vouch_by(doors_.voucher());
   add_routes();
@@ -153,6 +155,7 @@ void Node::add_routes() {
   calls_.serve(router_);
   port_failures_.serve(router_);
   hosts_.serve(router_);
+  rebalancing_.serve(router_);
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
   serve_beyond(router_, core_, options_.user);
@@ -411,6 +414,9 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   ensembles_.lead(*store_, content.ensembles);
   names_.lead(leadership, unreadable);
   hosts_.lead(*store_, std::move(content.host_owners));
+  rebalancing_.lead(
+      *store_, content.rebalances,
+      options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
   calls_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});

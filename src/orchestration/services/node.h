@@ -22,6 +22,7 @@
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/doors.h"
 #include "orchestration/rights/keeper.h"
+#include "orchestration/services/agent_snapshots.h"
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/ensemble_api.h"
@@ -33,6 +34,7 @@
 #include "orchestration/services/names_feed.h"
 #include "orchestration/services/port_failures.h"
 #include "orchestration/services/quota_feed.h"
+#include "orchestration/services/rebalance_keeper.h"
 #include "orchestration/services/records/history.h"
 #include "orchestration/services/records/record_move.h"
 #include "orchestration/services/records/record_store.h"
@@ -69,6 +71,7 @@ struct NodeOptions {
   ensembles::PlantedBug planted_ensemble_bug = ensembles::PlantedBug::none;
   // Where these are tried; none: its own.
   ports::Lane* passwords = nullptr;
+  bool new_clusters_rebalance = false;
   PlantedTaskBug planted = PlantedTaskBug::none;
 };
 
@@ -129,7 +132,13 @@ class Node : public election::ElectionHandler {
   std::optional<ports::HostPort> master_address_;
   bool has_role_ = false;  // of its own, by which volumes are reserved
   bool silent_ = false;    // until the election confirms that this one leads
+  AgentSnapshots snapshots_{lane_, network_, options_.tls, [this] { return master_address_; }};
   Api api_;
+  RebalanceKeeper rebalancing_{
+      lane_,
+      core_,
+      {std::bind_front(&AgentSnapshots::get, &snapshots_),
+       [this](const core::Event& event) { submit(event); }, [this] { return leader_status(); }}};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleKeeper ensembles_{lane_, network_, core_, ensemble_callbacks()};

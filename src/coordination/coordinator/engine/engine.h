@@ -68,7 +68,9 @@ struct EngineOptions {
   bool founds_with_majority = false;  // paxos::Options
   bool reconfig_enabled = false;      // servers that the members do not name may come and learn
   bool standalone_enabled = true;
-  std::map<NodeId, Bytes> addresses;  // of the members as configured, in paxos::Member's words
+  std::uint64_t etcd_quota_bytes = 0;  // only reported
+  bool changes_etcd_members = false;   // EtcdKeys::changes_members
+  std::map<NodeId, Bytes> addresses;   // of the members as configured, in paxos::Member's words
   SnapshotWalkerOptions snapshots;
   EmptyNodesOptions empty_nodes;
   std::uint64_t log_slots_kept = 20'000;  // behind the snapshot, for laggards
@@ -119,6 +121,15 @@ class Engine {
   void take(Submit&& m);
   void take(SyncRequest&& m);
   void take(Touch&& m);
+  // --- from the edges of etcd's API (etcd_requests.cc)
+  void take(const TokenUsed& m);
+  void take(const MoveLeader& m);
+  void take(CallsCounted&& m);
+  void judge_member_change(const znode::Command& command);
+  peer::MemberSettings member_settings() const;
+  void adjust_etcd_peers(std::map<NodeId, ports::HostPort>& wanted) const;
+  // nullopt: a connection has failed.
+  void count_for_peer(NodeId peer, std::optional<Duration> round_trip);
   // --- from the journal (recover.cc, engine.cc)
   void take(Opened&& r);
   void take(RepairNeeds&& r);
@@ -222,6 +233,7 @@ class Engine {
   void admit_key_commands(std::vector<Bytes>& commands);
   void admit_key_commands_for_leader(std::vector<Bytes>& commands);
   void tick_keys();
+  std::optional<KeyspaceUsage> keyspace_usage() const;
   void trim_keys(std::int64_t through);
 
   // --- why.cc

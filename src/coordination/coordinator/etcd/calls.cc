@@ -1,7 +1,5 @@
 #include "coordination/coordinator/etcd/calls.h"
 
-#include "coordination/coordinator/config/zoo_config.h"
-
 namespace synod::coordinator::etcd {
 
 Context::Context(KeyEdgePorts ports, ports::Lane& slow_lane, EtcdKeys the_options, bool the_audit)
@@ -39,6 +37,11 @@ OpenCall* Context::find(std::uint64_t id) const {
   return found == open.end() ? nullptr : found->second.get();
 }
 
+WallTime Context::token_expiry() const {
+  const auto lifetime = Duration::seconds(static_cast<std::int64_t>(options.token_seconds));
+  return WallTime{edge.lane().wall().millis + lifetime.millis()};
+}
+
 void Context::write_and_answer(const CallPtr& call, const keyspace::Command& command) {
   edge.write(command, [this, call](const keyspace::Outcome& outcome) {
     outcome.failure != keyspace::Failure::none
@@ -61,7 +64,5 @@ void Context::answer_from_here(const CallPtr& call, const Look& look) const {
   });
   failure != keyspace::Failure::none ? call->fail(failure) : call->answer(out.take());
 }
-
-std::string url_setting_of(NodeId server) { return "etcd." + std::to_string(number_of(server)); }
 
 }  // namespace synod::coordinator::etcd

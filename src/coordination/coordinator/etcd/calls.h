@@ -50,6 +50,8 @@ struct Context {
   keyspace::Command command(const Call& call, Request request) const {
     return {call.caller, options.quota_bytes.value_or(0), std::move(request)};
   }
+  // Of a token that is issued or used now.
+  WallTime token_expiry() const;
   // Answers with the header alone.
   void write_and_answer(const CallPtr& call, const keyspace::Command& command);
   // Passes a barrier, then answers what `look` makes inside the gate.
@@ -61,6 +63,9 @@ struct Context {
   const bool audits;
   ports::Lane& slow;  // hashes passwords
   std::size_t hashing = 0;
+  bool asks_for_vote = false;
+  const std::shared_ptr<EtcdCallCounts> counts = std::make_shared<EtcdCallCounts>();
+  std::function<std::uint64_t()> resident_bytes;  // may be empty
   KeyEdge edge;
   Watches watches;
   std::map<std::uint64_t, std::unique_ptr<OpenCall>> open;
@@ -69,12 +74,18 @@ struct Context {
   ports::Scope scope;
 };
 
-// The name of the ensemble's setting in which a server publishes its client URL.
-std::string url_setting_of(NodeId server);
+// For the other servers' MemberList: some clients connect to the URLs that it names.
+void publish_member(Context& context);
+// `added`: for MemberAdd, whose response has that member first.
+void list_members(Context& context, const CallPtr& call, NodeId added = NodeId());
+void serve_member_change(Context& context, const CallPtr& call, const etcdwire::Message& request);
+// A member that was added as a voter asks for its vote once it has caught up.
+void finish_joining(Context& context);
 
 void serve_kv(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_lease(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_maintenance(Context& context, const CallPtr& call, const etcdwire::Message& request);
+void serve_move_leader(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_snapshot(Context& context, const CallPtr& call);
 void serve_auth(Context& context, const CallPtr& call, const etcdwire::Message& request);
 void serve_election(Context& context, const CallPtr& call, const etcdwire::Message& request);

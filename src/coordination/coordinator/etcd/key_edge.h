@@ -57,6 +57,14 @@ class KeyEdge {
   // Proposes a setting of the ensemble, once. Every release can apply that.
   void propose_setting(const std::string& name, const std::string& value) const;
 
+  // Sends a change of members (config/member_change.h), once. Calls back with the leader's verdict,
+  // or with nullopt if none comes in time.
+  using Judged = UniqueFunction<void(std::optional<zkwire::Code>)>;
+  void change_members(zkwire::ReconfigRequest request, Judged done);
+
+  // False: the engine's queue is full, and the message is lost.
+  bool tell_engine(EdgeMessage message) const { return ports_.engine.try_send(std::move(message)); }
+
   // Empties the inbox.
   void pump();
   // Some times a second: timeouts and retries.
@@ -71,6 +79,9 @@ class KeyEdge {
   bool has_caught_up() const { return has_caught_up_; }
   // For longer than an election takes.
   bool lost_leader() const { return lost_leader_; }
+  EdgeIndex index() const { return ports_.inbox; }
+  // Those that timed out.
+  std::uint64_t writes_failed() const { return writes_failed_; }
   std::uint64_t leaders_seen() const { return leaders_seen_; }
 
  private:
@@ -85,6 +96,12 @@ class KeyEdge {
     Instant ask_again;
   };
 
+  struct Change {
+    Judged done;
+    Instant deadline;
+  };
+
+  void end_change(SessionId id, std::optional<zkwire::Code> verdict);
   void process(const InboxItem& item);
   void decide(std::uint64_t sequence, const keyspace::Outcome& outcome);
   void submit();
@@ -112,6 +129,8 @@ class KeyEdge {
   Instant resubmit_at_;        // unless an outcome comes first
   Instant resubmitted_;
 
+  std::map<SessionId, Change> changes_;
+
   std::vector<Passed> gathered_;
   std::map<std::uint64_t, Round> rounds_;
   std::size_t barriers_ = 0;
@@ -122,6 +141,7 @@ class KeyEdge {
   Instant served_at_;
   NodeId leader_;
   std::uint64_t leaders_seen_ = 0;
+  std::uint64_t writes_failed_ = 0;
   ports::Scope scope_;
 };
 

@@ -9,7 +9,9 @@
 #include "coordination/coordinator/etcd/pages.h"
 #include "coordination/etcdwire/gateway.h"
 #include "platform/access/rights.h"
+#include "platform/base/text/strings.h"
 #include "platform/http/grpc.h"
+#include "platform/http/http2.h"
 #include "platform/ports/period.h"
 
 namespace synod::coordinator::etcd {
@@ -19,8 +21,10 @@ constexpr Duration service_tick = Duration::millis(100);
 constexpr Duration chores_interval = Duration::seconds(1);
 constexpr Duration service_drain_max = Duration::seconds(1);
 constexpr Duration drain_poll = Duration::millis(5);
+constexpr Duration token_extension_min = Duration::millis(250);  // spares a message for each call
 constexpr std::size_t grpc_overhead_bytes = 512 << 10;  // etcd's, above the largest request
 constexpr std::int64_t history_samples = 60;
+constexpr Duration history_count_interval = Duration::seconds(300);
 
 bool is_grpc(const http::Request& request) {
   return request.headers.get("content-type").starts_with("application/grpc");
@@ -33,6 +37,7 @@ http::ServerOptions server_options_of(const EtcdKeys& keys) {
   options.stream_unread_bytes_max = 512 << 20;
   options.http2_streams_max = 16384;  // Go's client queues calls behind open watches
   options.http2_queues_bodies = true;
+  options.names = {http::any_authority};  // Go's clients up to 3.5.0 send a URL, or a list of them
   options.asks_users = keys.local_users != access::for_everyone;
   options.in_pieces = [](const http::Request& head) {
     const etcdwire::Method* method = etcdwire::find_grpc_method(head.path);
@@ -52,17 +57,27 @@ class Service::Parts {
         server_(ports.lane, ports.network, server_options_of(context_.options),
                 [this](http::Request request, http::Responder responder) {
                   route(std::move(request), std::move(responder));
-                }) {
+                }),
+        pages_server_(ports.lane, ports.network, {},
+                      [this](const http::Request& request, http::Responder responder) {
+                        serve_page(context_, request, std::move(responder));
+                      }) {
+    context_.resident_bytes = ports.resident_bytes;
     tick();
   }
 
-  void accept(std::unique_ptr<ports::Stream> stream) {
-    const std::string& address = context_.options.address;
-    server_.adopt(std::move(stream), address == "localhost" || ports::is_loopback({address, 0}));
+  void accept(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener) {
+    (listener.serves_calls ? server_ : pages_server_).adopt(std::move(stream), listener.is_local());
   }
+
+  void when_caught_up(std::function<void()> callback) { on_caught_up_ = std::move(callback); }
 
   void wake() {
     context_.edge.pump();
+    if (on_caught_up_ && context_.edge.has_caught_up()) {
+      publish_member(context_);
+      std::exchange(on_caught_up_, nullptr)();
+    }
     context_.watches.run();
   }
 
@@ -99,6 +114,10 @@ class Service::Parts {
                                                               method->name(), method->refusal);
       return responder.respond(error_response({12, why}, is_json));
     }
+    if (text::equals_ignoring_case(request.headers.get("upgrade"), "websocket")) {
+      return responder.respond(
+          error_response({12, "WebSocket is not supported: POST the request"}, is_json));
+    }
     if (request.method != "POST") {
       return responder.respond(http::error_response(405, "etcd's calls use POST"));
     }
@@ -107,7 +126,7 @@ class Service::Parts {
           {7, "this port is not open to your Unix user (synod.etcd.localUsers)"}, is_json));
     }
     const http::RequestBody body = responder.body();
-    auto call = std::make_shared<Call>(*method, is_json, std::move(responder));
+    auto call = std::make_shared<Call>(*method, is_json, std::move(responder), context_.counts);
     call->requires_leader =
         request.headers.get(is_json ? "grpc-metadata-hasleader" : "hasleader") == "true";
     admit({std::move(call), std::move(request), body, is_json}, false);
@@ -162,9 +181,25 @@ class Service::Parts {
     }
     const Bytes key =
         context_.edge.read([](const keyspace::Store& store) { return store.users().token_key(); });
-    const std::optional<keyspace::Caller> named = read_token(key, token, lane().wall());
-    caller = named.value_or(keyspace::Caller());
-    return named.has_value() || (key.empty() && is_current);
+    const std::optional<Token> read = read_token(key, token);
+    const bool is_valid = read.has_value() && extend(*read);
+    caller = is_valid ? read->caller : keyspace::Caller();
+    return is_valid || (key.empty() && is_current);
+  }
+
+  // False: it has expired.
+  bool extend(const Token& token) const {
+    const WallTime extended = context_.edge.read_shared(
+        [&token](const Shared& shared) { return shared.token_uses.valid_until(token.signature); });
+    const std::int64_t expires_ms = std::max(token.expires.millis, extended.millis);
+    if (expires_ms <= lane().wall().millis) {
+      return false;
+    }
+    if (const WallTime next = context_.token_expiry();
+        next.millis - expires_ms >= token_extension_min.millis()) {
+      context_.edge.tell_engine(TokenUsed{token.signature, next});
+    }
+    return true;
   }
 
   // nullopt: the call has failed.
@@ -279,6 +314,7 @@ class Service::Parts {
     wake();
     context_.edge.tick();
     resume_streams();
+    share_counts();
     for (const auto& [id, open] : context_.open) {
       if (open->call().requires_leader && context_.edge.lost_leader()) {
         open->call().fail(keyspace::Failure::no_leader);
@@ -292,9 +328,25 @@ class Service::Parts {
         context_.edge.barrier([](keyspace::Failure) {});
       }
       if (does_chores_) {
-        publish_url();
+        publish_member(context_);
+        finish_joining(context_);
         compact_old_history(now);
+        compact_surplus_history(now);
       }
+    }
+  }
+
+  void share_counts() {
+    EtcdCallCounts& counts = *context_.counts;
+    counts.writes_failed = context_.edge.writes_failed();
+    const EdgeIndex edge = context_.edge.index();
+    const bool is_known = context_.edge.read_shared([&](const Shared& shared) {
+      const auto found = shared.etcd_metrics.edges.find(edge);
+      return found == shared.etcd_metrics.edges.end() ? counts.started.empty()
+                                                      : found->second == counts;
+    });
+    if (!is_known) {
+      context_.edge.tell_engine(CallsCounted{edge, counts});
     }
   }
 
@@ -307,20 +359,6 @@ class Service::Parts {
         it->second.resume();
         it = paused_.erase(it);
       }
-    }
-  }
-
-  // For the other servers' MemberList: some clients connect to the URLs that it names.
-  void publish_url() const {
-    const std::string name =
-        url_setting_of(NodeId(static_cast<std::uint32_t>(context_.edge.header().member)));
-    const std::string& url = context_.options.advertise_url;
-    const bool is_known = context_.edge.read_shared([&](const Shared& shared) {
-      const auto found = shared.state.settings().find(name);
-      return found != shared.state.settings().end() && found->second == url;
-    });
-    if (!is_known) {
-      context_.edge.propose_setting(name, url);
     }
   }
 
@@ -338,6 +376,19 @@ class Service::Parts {
     for (; !samples_.empty() && now - samples_.front().first >= kept; samples_.pop_front()) {
       old = samples_.front().second;
     }
+    compact(old);
+  }
+
+  // As seldom as etcd does it: watchers count on that time to catch up.
+  void compact_surplus_history(Instant now) {
+    const auto kept = static_cast<keyspace::Revision>(context_.options.history_revisions);
+    if (kept != 0 && now - counted_history_at_ >= history_count_interval) {
+      counted_history_at_ = now;
+      compact(context_.edge.header().revision - kept);
+    }
+  }
+
+  void compact(keyspace::Revision old) {
     if (old > 1 && context_.edge.read([old](const keyspace::Store& store) {
           return old > store.history().compacted();
         })) {
@@ -358,10 +409,13 @@ class Service::Parts {
   Context context_;
   const bool does_chores_;
   Instant chores_at_;
+  Instant counted_history_at_ = lane().now();
+  std::function<void()> on_caught_up_;
   std::deque<std::pair<Instant, keyspace::Revision>> samples_;
   std::map<std::uint64_t, http::RequestBody> paused_;  // by the id of their OpenCall
   bool is_draining_ = false;
-  http::Server server_;  // goes before the calls, which then say nothing to their clients
+  http::Server server_;        // goes before the calls, which then say nothing to their clients
+  http::Server pages_server_;  // for synod.etcd.metricsUrls
   ports::Scope scope_;
 };
 
@@ -370,7 +424,13 @@ Service::Service(const ServicePorts& ports, EtcdKeys options, bool audits)
 
 Service::~Service() = default;
 
-void Service::accept(std::unique_ptr<ports::Stream> stream) { parts_->accept(std::move(stream)); }
+void Service::accept(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener) {
+  parts_->accept(std::move(stream), listener);
+}
+
+void Service::when_caught_up(std::function<void()> callback) {
+  parts_->when_caught_up(std::move(callback));
+}
 
 void Service::wake() { parts_->wake(); }
 

@@ -1,7 +1,7 @@
 // etcd's v3 API on one edge's Lane: gRPC, the JSON gateway and the pages, on the same connections.
 //
 //   Service service(ports, options);
-//   service.accept(std::move(stream));                               // for each connection
+//   service.accept(std::move(stream), listener);                     // for each connection
 //   ports::Sender<Wake> waker(lane, [&](Wake) { service.wake(); });  // given to the Engine
 //
 // Threads  Confined to its Lane.
@@ -26,6 +26,7 @@ struct ServicePorts {
   ports::Sender<EdgeMessage> engine;
   EdgeIndex inbox = 0;
   EdgeIndex place = 0;  // at the gate; the first one publishes the URL and compacts
+  std::function<std::uint64_t()> resident_bytes = {};  // of the process; empty: unknown
 };
 
 class Service {
@@ -35,7 +36,9 @@ class Service {
   Service(const Service&) = delete;
   Service& operator=(const Service&) = delete;
 
-  void accept(std::unique_ptr<ports::Stream> stream);
+  void accept(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener);
+  // Calls back once this replica has what a quorum had acknowledged when it started.
+  void when_caught_up(std::function<void()> callback);
   // The inbox has something.
   void wake();
   // Ends the streams and answers what is under way. Calls back within a second.

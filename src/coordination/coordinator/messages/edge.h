@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "coordination/coordinator/messages/early_reads.h"
+#include "coordination/coordinator/messages/etcd_metrics.h"
 #include "coordination/znode/state.h"
 #include "platform/base/bytes.h"
 #include "platform/base/ids.h"
@@ -56,7 +57,21 @@ struct Touch {
   EdgeIndex edge = 0;
   std::vector<SessionId> sessions;
 };
-using EdgeMessage = std::variant<Submit, SyncRequest, Touch>;
+// For Shared::token_uses: the client's next connection may reach another edge.
+struct TokenUsed {
+  Bytes signature;
+  WallTime valid_until;
+};
+// To the leader. Ignored unless the successor is connected, caught up and votes.
+struct MoveLeader {
+  NodeId successor;
+};
+// For Shared::etcd_metrics: any edge may be asked for the sum.
+struct CallsCounted {
+  EdgeIndex edge = 0;
+  EtcdCallCounts counts;
+};
+using EdgeMessage = std::variant<Submit, SyncRequest, Touch, TokenUsed, MoveLeader, CallsCounted>;
 
 // ---- Engine -> Edge
 

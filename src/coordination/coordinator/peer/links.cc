@@ -64,6 +64,9 @@ class Links::Incoming final : public ports::StreamHandler {
   void take(Frame frame) {
     if (const auto* hello = std::get_if<Hello>(&frame)) {
       greet(*hello);
+    } else if (from_ == NodeId() && std::holds_alternative<MemberSettings>(frame)) {
+      stream_->write(encode_frame(links_.events_.member_settings()));
+      end();
     } else if (from_ == NodeId()) {
       end();  // who speaks before the hello is nobody of ours
     } else if (std::holds_alternative<Ping>(frame)) {
@@ -124,6 +127,7 @@ void Links::dial(NodeId node, const ports::HostPort& endpoint) {
   owner.objection = [this](const Hello& hello) { return events_.objection(hello); };
   owner.on_up = [this, to = node] { on_direct_up(to); };
   owner.on_down = [this, to = node](bool refused) { on_direct_down(to, refused); };
+  owner.on_round_trip = [this, to = node](Duration took) { events_.on_round_trip(to, took); };
   outgoing_.emplace(node, std::make_unique<Outgoing>(lane_, network_, options_, node, endpoint,
                                                      std::move(owner)));
 }

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "orchestration/services/core/constraints.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/app_limits.h"
@@ -58,7 +57,8 @@ class AppReader {
     read_setup({given("files"), given("initSteps"), given("stopSignal"), given("check")}, &app_,
                &faults_);
     read_workload({given("mode"), given("restart"), given("stableIdentity"), given("colocate"),
-                   json_.find("restartPolicy") != nullptr, json_.find("restartsMax") != nullptr},
+                   given("rebalance"), json_.find("restartPolicy") != nullptr,
+                   json_.find("restartsMax") != nullptr},
                   &app_, &faults_);
     refuse_others();
     read_kept_data();
