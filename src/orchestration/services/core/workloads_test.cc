@@ -582,7 +582,7 @@ TEST_F(Moves, an_update_overtakes_it) {
   deploy({web_});
   pass(20);
   EXPECT_EQ(where("web"), "1@a1 2@a1");
-  EXPECT_EQ(outcome("web"), "succeeded");
+  EXPECT_EQ(outcome("web"), "succeeded Ready");
   EXPECT_FALSE(core_.apps().at("web").move);
 }
 
