@@ -75,12 +75,30 @@ Verdict check_disks(const Query& query, const Node& node) {
   return volume == nullptr ? Verdict() : NoMatchingDisk{*volume};
 }
 
+bool is_held(const HostPort& port, std::span<const Hold> holds) {
+  return std::ranges::any_of(holds, [&](const Hold& hold) {
+    return std::ranges::count(hold.ports, port.number, &HostPort::number) != 0;
+  });
+}
+
+// Those that are free now, or may be any.
+std::uint64_t held_port_count(const Node& node, std::span<const Hold> holds) {
+  std::uint64_t count = 0;
+  for (const Hold& hold : holds) {
+    for (const HostPort& port : hold.ports) {
+      count += port.number == 0 || node.unreserved.has_port(port.number) ? 1 : 0;
+    }
+  }
+  return count;
+}
+
 Verdict check_ports(const Query& query, const Node& node) {
   const Request& request = query.request;
   if (request.ports.empty()) {
     return std::nullopt;
   }
   const Pool* reserved = node.reserved_for(request);
+  const std::span<const Hold> holds = node.holds_against(request);
   std::uint64_t needed = 0;
   for (const HostPort& port : request.ports) {
     if (port.number == 0) {
@@ -97,12 +115,14 @@ Verdict check_ports(const Query& query, const Node& node) {
                })) {
       return PortUnavailable{port.number};
     }
-    if (port.published && !query.occupancy.is_free(port, node.id, node.host)) {
+    if (is_held(port, holds) ||
+        (port.published && !query.occupancy.is_free(port, node.id, node.host))) {
       return PortUnavailable{port.number};
     }
   }
-  const std::uint64_t available = (request.uses_unreserved ? node.unreserved.port_count() : 0) +
-                                  (reserved == nullptr ? 0 : reserved->port_count());
+  std::uint64_t available = (request.uses_unreserved ? node.unreserved.port_count() : 0) +
+                            (reserved == nullptr ? 0 : reserved->port_count());
+  available -= std::min(available, held_port_count(node, holds));
   return needed <= available ? Verdict() : TooFewPorts{needed, available};
 }
 

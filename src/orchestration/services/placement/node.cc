@@ -165,6 +165,10 @@ const resources::Quantities* Node::reservation_of(const Request& request) const 
   return found == reservations.end() ? nullptr : &found->second;
 }
 
+std::span<const Hold> Node::holds_against(const Request& request) const {
+  return {holds.begin(), std::ranges::find(holds, request.owner, &Hold::owner)};
+}
+
 Milli Node::needed(const Request& request, const resources::Quantity& resource) const {
   Milli amount = resource.amount;
   if (!request.volumes.empty() && resource.name == disk_resource &&
@@ -179,9 +183,12 @@ Milli Node::needed(const Request& request, const resources::Quantity& resource) 
 Milli Node::available(const Request& request, const std::string& resource) const {
   const Pool* pool = reserved_for(request);
   const resources::Quantities* own = reservation_of(request);
-  return (request.uses_unreserved ? unreserved.scalars.of(resource) : 0) +
-         (pool == nullptr ? 0 : pool->scalars.of(resource)) +
-         (own == nullptr ? 0 : own->of(resource));
+  Milli shared = (request.uses_unreserved ? unreserved.scalars.of(resource) : 0) +
+                 (pool == nullptr ? 0 : pool->scalars.of(resource));
+  for (const Hold& hold : holds_against(request)) {
+    shared -= std::min(shared, hold.scalars.of(resource));
+  }
+  return shared + (own == nullptr ? 0 : own->of(resource));
 }
 
 const Volume* Node::volume_without_disk(const Request& request, const Matches& matches) const {
@@ -218,7 +225,19 @@ Allocation Node::take(const Request& request, const Matches& matches, const Port
   }
   reservations.erase(allocation.reservation);
   take_ports(request, claims, this, pool, &allocation);
+  std::erase_if(holds, [&](const Hold& hold) { return hold.owner == request.owner; });
   return allocation;
+}
+
+void Node::hold(const Request& request) {
+  Hold hold{request.owner, {}, request.ports};
+  for (const resources::Quantity& resource : request.resources) {
+    hold.scalars.add(resource.name, needed(request, resource));
+  }
+  if (const resources::Quantities* own = reservation_of(request)) {
+    hold.scalars.subtract(*own);
+  }
+  holds.push_back(std::move(hold));
 }
 
 void Node::release(const Allocation& allocation) {

@@ -70,6 +70,13 @@ struct Allocation {
   resources::Quantities own;                // all of that
 };
 
+// Capacity that is kept for an instance while those that it has preempted stop.
+struct Hold {
+  std::string owner;
+  resources::Quantities scalars;
+  std::vector<HostPort> ports;
+};
+
 enum class Availability { active, drained, disconnected };
 
 struct Node {
@@ -85,12 +92,15 @@ struct Node {
   // Beside the volumes of instances that do not run, by Request::reservation.
   std::map<std::string, resources::Quantities> reservations;
   std::uint32_t next_port = 0;  // ports are given out in turn, so that released ones rest
+  std::vector<Hold> holds;      // the earlier ones are served first
 
   // "" if it has none.
   const std::string& zone() const;
   // Null if there is none for the request.
   const Pool* reserved_for(const Request& request) const;
   const resources::Quantities* reservation_of(const Request& request) const;
+  // Those that the request must leave room for: all before its own.
+  std::span<const Hold> holds_against(const Request& request) const;
 
   // Includes the volumes that would be created on the main disk.
   Milli needed(const Request& request, const resources::Quantity& resource) const;
@@ -101,6 +111,8 @@ struct Node {
   // Precondition: the filters pass.
   Allocation take(const Request& request, const Matches& matches, const PortClaims& claims);
   void release(const Allocation& allocation);
+  // Until Request::owner takes it. It need not be free yet.
+  void hold(const Request& request);
 };
 
 }  // namespace synod::services::placement

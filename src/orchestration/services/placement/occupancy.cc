@@ -36,6 +36,7 @@ void Occupancy::add(const std::string& task, const std::string& agent_id, const 
                     const std::vector<std::uint32_t>& ports,
                     const std::vector<HostPort>& requested) {
   agents_[agent_id][task] = ports;
+  changed_[agent_id] = ++revision_;
   for (const HostPort& port : requested) {
     if (port.published && port.number != 0) {
       hosts_[host][task].push_back(port);
@@ -45,7 +46,9 @@ void Occupancy::add(const std::string& task, const std::string& agent_id, const 
 
 bool Occupancy::remove(const std::string& task, const std::string& agent_id,
                        const std::string& host) {
-  erase_task(agent_id, task, &agents_);
+  if (erase_task(agent_id, task, &agents_)) {
+    changed_[agent_id] = ++revision_;
+  }
   return erase_task(host, task, &hosts_);
 }
 
@@ -69,6 +72,20 @@ bool Occupancy::is_free(const HostPort& port, const std::string& agent_id,
   };
   return std::ranges::none_of(holders, publishes_it) &&
          std::ranges::none_of(tasks_on(agent_id), was_offered_it);
+}
+
+Occupancy Occupancy::around(const std::string& agent_id, const std::string& host) const {
+  Occupancy part;
+  part.agents_[agent_id] = tasks_on(agent_id);
+  if (const auto found = hosts_.find(host); found != hosts_.end()) {
+    part.hosts_.insert(*found);
+  }
+  return part;
+}
+
+bool Occupancy::has_changed(const std::string& agent_id, std::uint64_t since) const {
+  const auto found = changed_.find(agent_id);
+  return found != changed_.end() && found->second > since;
 }
 
 }  // namespace synod::services::placement

@@ -29,12 +29,21 @@ class Occupancy {
   const Tasks& tasks_on(const std::string& agent_id) const;
   // Of a published port. Several agents may share a host.
   bool is_free(const HostPort& port, const std::string& agent_id, const std::string& host) const;
+  // A copy of all that is_free() needs to know about this agent.
+  Occupancy around(const std::string& agent_id, const std::string& host) const;
+
+  // Rises whenever a task is added or removed.
+  std::uint64_t revision() const { return revision_; }
+  // Whether a task was added or removed there after that revision.
+  bool has_changed(const std::string& agent_id, std::uint64_t since) const;
 
  private:
   using Published = std::map<std::string, std::vector<HostPort>>;  // by task ID
 
   std::map<std::string, Tasks> agents_;
   std::map<std::string, Published> hosts_;
+  std::map<std::string, std::uint64_t> changed_;  // the last revision, by agent
+  std::uint64_t revision_ = 0;
 };
 
 }  // namespace synod::services::placement

@@ -20,6 +20,9 @@ using resources::Milli;
 // The resource that volumes on an agent's main disk are taken from.
 inline constexpr char disk_resource[] = "disk";
 
+inline constexpr std::uint32_t default_priority = 50;
+inline constexpr std::uint32_t priority_max = 100;
+
 // An agent's main disk; a directory whose space volumes share; a file system that one takes whole.
 enum class DiskType { root, path, mount };
 
@@ -55,6 +58,8 @@ struct Request {
   std::string reservation;                  // the name under which its volumes are reserved
   bool has_data = false;                    // its volumes exist, and must not be created again
   std::set<std::string> shares_volumes_on;  // agents where a peer uses its named volumes
+  std::uint32_t priority = default_priority;
+  std::string owner;  // of the Hold that it may use; "": none
 };
 
 }  // namespace synod::services::placement
