@@ -26,6 +26,7 @@ placement::Request request_for(const App& app, const Instance& instance) {
   request.volumes = app.volumes;
   request.constraints = app.constraints;
   request.uses_unreserved = uses_unreserved(app);
+  request.priority = app.priority;
   if (is_bound_to_home(app)) {
     request.home = instance.home;
     // Without a home a lost task is one that its agent has reported as ended.
@@ -46,6 +47,7 @@ placement::Request request_for(const Core::Entry& entry, const Instance& instanc
                                const std::string& required) {
   placement::Request request = request_for(Core::definition(entry, instance.index), instance);
   request.required_agent = required;
+  request.priority = entry.app.priority;  // also for the former version
   if (needs_own_agent(entry.app) && instance.home.empty()) {
     for (const auto& [index, other] : entry.instances) {
       request.shares_volumes_on.insert(other.home);
@@ -112,6 +114,49 @@ placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machin
     }
   }
   return peers;
+}
+
+// Records do not say what a task drew from a role's reservation. It counts as reserved only if the
+// app uses nothing else.
+placement::Allocation allocation_of(const Core::Entry& entry, const Instance& instance) {
+  const placement::Request request = request_for(Core::ran(entry, instance), instance);
+  placement::Allocation held;
+  held.reservation = request.reservation;
+  held.role = request.uses_unreserved ? "" : request.role;
+  resources::Quantities& shared = held.role.empty() ? held.unreserved : held.reserved;
+  for (const resources::Quantity& resource : request.resources) {
+    (held.reservation.empty() ? shared : held.own).add(resource.name, resource.amount);
+  }
+  held.ports = instance.ports;
+  if (!held.role.empty()) {
+    held.reserved_ports.insert(held.ports.begin(), held.ports.end());
+  }
+  return held;
+}
+
+std::vector<placement::Candidate> candidates_on(const Core& core, const std::string& agent_id) {
+  std::vector<std::pair<const Core::Entry*, const Instance*>> found;
+  for (const auto& [task, ports] : core.occupancy().tasks_on(agent_id)) {
+    const auto [entry, instance] = core.look_up(task);
+    if ((instance->phase == Phase::running || instance->phase == Phase::launching) &&
+        ensemble_of(entry->app).empty()) {
+      found.emplace_back(entry, instance);
+    }
+  }
+  std::ranges::stable_sort(found, std::greater(),
+                           [](const auto& one) { return one.second->staged_ms; });
+  std::vector<placement::Candidate> candidates;
+  candidates.reserve(found.size());
+  for (const auto& [entry, instance] : found) {
+    candidates.push_back(
+        {instance->task_id, entry->app.priority, allocation_of(*entry, *instance)});
+  }
+  return candidates;
+}
+
+// A move that only spreads an app is not worth anybody's end.
+bool may_preempt(const Core::Entry& entry, const Instance& instance) {
+  return !entry.removed && !(entry.move && is_next(instance.index));
 }
 
 placement::Pool pool_of(const Pool& pool) {

@@ -10,6 +10,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/placement/peers.h"
+#include "orchestration/services/placement/preemption.h"
 
 namespace synod::services::core {
 
@@ -34,6 +35,13 @@ Node agent_of_group(const Apps& apps, const std::string& group);
 
 // Where the instances of that version of the app are.
 placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machines& machines);
+
+// What the end of its task releases.
+placement::Allocation allocation_of(const Core::Entry& entry, const Instance& instance);
+// Our tasks on the agent that may be preempted, the youngest first.
+std::vector<placement::Candidate> candidates_on(const Core& core, const std::string& agent_id);
+// Whether the instance may preempt others if it fits nowhere.
+bool may_preempt(const Core::Entry& entry, const Instance& instance);
 
 placement::Pool pool_of(const Pool& pool);
 placement::Node node_of(const std::shared_ptr<const Offer>& offer);

@@ -82,6 +82,7 @@ bool runs_the_same(App a, const App& b) {
   a.completes = b.completes;
   a.stops_first = b.stops_first;
   a.rebalances = b.rebalances;
+  a.priority = b.priority;
   a.role = b.role;
   a.accepted_roles = b.accepted_roles;
   a.serving_min_milli = b.serving_min_milli;

@@ -105,6 +105,7 @@ struct App {
   bool colocated = false;        // on one agent with the other such apps of its group
   bool rebalances = true;        // its instances may move to restore its spread
   bool stops_first = false;      // an old instance ends before its successor starts
+  std::uint32_t priority = placement::default_priority;  // the higher one waits less, and preempts
   std::map<std::string, std::string> env;
   std::map<std::string, std::string> labels;
   std::string secrets;  // which ones it is given, as text: their names

@@ -158,7 +158,8 @@ void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
   }
   JobReader reader(*said, "/run", faults);
   reader.ignore({"cmd", "args", "cpus", "mem", "disk", "env", "user", "docker", "ucr", "volumes",
-                 "secrets", "placement", "artifacts", "restart", "taskKillGracePeriodSeconds"});
+                 "secrets", "placement", "artifacts", "restart", "taskKillGracePeriodSeconds",
+                 "priority"});
   (void)reader.seconds("maxLaunchDelay", 1);
   const Json* gpus = reader.take("gpus", Json::Kind::integer, "a whole number");
   if (gpus != nullptr && gpus->as_int() != 0) {

@@ -102,8 +102,10 @@ core::App app_of_run(const Json& run, const std::string& name, JobFaults* faults
       app.set(same, *value);
     }
   }
-  if (const Json* grace = run.find("taskKillGracePeriodSeconds")) {
-    app.set("taskKillGracePeriodSeconds", *grace);
+  for (const char* same : {"taskKillGracePeriodSeconds", "priority"}) {
+    if (const Json* value = run.find(same)) {
+      app.set(same, *value);
+    }
   }
   app.set("maxLaunchDelaySeconds", run["maxLaunchDelay"]);
   if (!run["docker"].is_null() || !run["ucr"].is_null() || !is_empty(run["volumes"])) {

@@ -221,15 +221,24 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
   if (Json policy = upgrade_policy_to_json(app); !policy.members().empty()) {
     json->set(prefix + "upgrade", std::move(policy));
   }
+  if (app.priority != placement::default_priority) {
+    json->set(prefix + "priority", app.priority);
+  }
 }
 
 void read_upgrade_beside(const Json& json, const std::string& prefix, core::App* app) {
   Faults ignored;
   read_canary(json[prefix + "canary"], app, &ignored);
   read_upgrade_policy(json[prefix + "upgrade"], app, &ignored);
+  app->priority = static_cast<std::uint32_t>(json[prefix + "priority"].as_int(app->priority));
 }
 
 Json stored_app(const core::App& app) {
+  if (app.priority != placement::default_priority) {  // it is stored beside the app
+    core::App plain = app;
+    plain.priority = placement::default_priority;
+    return stored_app(plain);
+  }
   if (is_pod(app)) {
     Json numbers = Json::array();
     for (const core::Port& port : app.ports) {

@@ -57,7 +57,7 @@ class AppReader {
     read_setup({given("files"), given("initSteps"), given("stopSignal"), given("check")}, &app_,
                &faults_);
     read_workload({given("mode"), given("restart"), given("stableIdentity"), given("colocate"),
-                   given("rebalance"), json_.find("restartPolicy") != nullptr,
+                   given("rebalance"), given("priority"), json_.find("restartPolicy") != nullptr,
                    json_.find("restartsMax") != nullptr},
                   &app_, &faults_);
     refuse_others();

@@ -28,6 +28,18 @@ void read_switch(const Json* value, const char* path, bool* target, Faults* faul
   *target = value->as_bool();
 }
 
+void read_priority(const Json* value, core::App* app, Faults* faults) {
+  if (value == nullptr || (!value->is_number() && says_nothing(*value))) {
+    return;
+  }
+  const std::int64_t priority = value->as_int(-1);
+  if (priority < 0 || priority > placement::priority_max) {
+    faults->push_back({"/priority", "must be a whole number from 0 to 100"});
+  } else {
+    app->priority = static_cast<std::uint32_t>(priority);
+  }
+}
+
 void read_restart(const WorkloadFields& fields, core::App* app, Faults* faults) {
   const Json& restart = *fields.restart;
   if (!restart.is_object()) {
@@ -114,6 +126,7 @@ void read_workload(const WorkloadFields& fields, core::App* app, Faults* faults)
   read_switch(fields.stable_identity, "/stableIdentity", &app->stable_identity, faults);
   read_switch(fields.colocate, "/colocate", &app->colocated, faults);
   read_switch(fields.rebalance, "/rebalance", &app->rebalances, faults);
+  read_priority(fields.priority, app, faults);
   if (fields.restart != nullptr && !says_nothing(*fields.restart)) {
     read_restart(fields, app, faults);
   } else if (fields.has_restart_policy) {
@@ -198,6 +211,9 @@ void write_workload(const core::App& app, Json* json) {
   }
   if (!app.rebalances) {
     json->set("rebalance", false);
+  }
+  if (app.priority != placement::default_priority) {
+    json->set("priority", app.priority);
   }
   const bool gives_up = app.restarts_max != core::restarts_without_end;
   if (app.keeps_result) {

@@ -1,6 +1,6 @@
 // The fields that say what kind of workload an app is: `mode`, `restart`, `stableIdentity`,
-// `colocate`, and the conditions of its `dependencies`. Marathon has none of them, so they are
-// written only where they are set.
+// `colocate`, `priority`, and the conditions of its `dependencies`. Marathon has none of them, so
+// they are written only where they are set.
 //
 // Errors   as app_json.h.
 // Threads  plain functions.
@@ -19,6 +19,7 @@ struct WorkloadFields {
   const json::Value* stable_identity = nullptr;
   const json::Value* colocate = nullptr;
   const json::Value* rebalance = nullptr;
+  const json::Value* priority = nullptr;
   // The older form of `restart`; already read.
   bool has_restart_policy = false;
   bool has_restarts_max = false;
