@@ -43,14 +43,16 @@ Result<Amount> amount_from(const std::string& word) {
   amount.is_guaranteed = amount.name.starts_with(guaranteed);
   amount.name.erase(0, amount.is_guaranteed ? guaranteed.size() : 0);
   const std::string value = equals == std::string::npos ? "" : word.substr(equals + 1);
-  const bool is_counted = amount.name == "instances" || amount.name == "apps";
+  const bool is_counted =
+      amount.name == "instances" || amount.name == "apps" || amount.name == "priority";
   const bool is_known = is_size(amount.name) || amount.name == "cpus" || amount.name == "gpus" ||
                         (is_counted && !amount.is_guaranteed);
   if (!is_known || value.empty()) {
-    return Error{ErrorCode::invalid_argument,
-                 "\"" + word +
-                     "\" is not a quota: use cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N and "
-                     "apps=N, and guaranteed.cpus=N and the like; NAME=none removes one"};
+    return Error{
+        ErrorCode::invalid_argument,
+        "\"" + word +
+            "\" is not a quota: use cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N, "
+            "apps=N and priority=N, and guaranteed.cpus=N and the like; NAME=none removes one"};
   }
   if (value == "none") {
     return amount;
@@ -62,6 +64,9 @@ Result<Amount> amount_from(const std::string& word) {
   const auto number = json::parse(value);
   if (!number.ok() || number->as_double(-1) < 0) {
     return Error{ErrorCode::invalid_argument, amount.name + " is a number, not \"" + value + "\""};
+  }
+  if (amount.name == "priority" && (number->as_int(-1) < 0 || number->as_int(-1) > 100)) {
+    return Error{ErrorCode::invalid_argument, "priority is a whole number from 0 to 100"};
   }
   amount.value = number->as_double(0);
   return amount;

@@ -305,6 +305,9 @@ std::string Node::why_not_yet(const http::Request& request) const {
                                   : "no app scheduler is the leader at the moment" +
                                         (store_trouble_.empty() ? "" : ": " + store_trouble_);
   }
+  if (!knows_quotas_ && request.body.find(R"("priority")") != std::string::npos) {
+    return "the new app scheduler leader has not read the quotas yet";
+  }
   // Half of a change is never seen, and none is made of what another one is about to replace.
   // Whoever reads the lists again and again takes an error for the end of a service: one that lasts
   // for long is seen as far as it is.
@@ -488,6 +491,8 @@ void Node::submit(const core::Event& event) {
     }
   });
   jobs_.look();
+  preemptor_.hear(event);
+  knows_quotas_ = knows_quotas_ || std::holds_alternative<core::SetQuotas>(event);
   const bool is_wish =
       std::holds_alternative<core::Deploy>(event) || std::holds_alternative<core::Lead>(event);
   if (is_wish && !has_role_) {

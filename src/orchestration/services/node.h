@@ -33,6 +33,7 @@
 #include "orchestration/services/metronome/job_keeper.h"
 #include "orchestration/services/names_feed.h"
 #include "orchestration/services/port_failures.h"
+#include "orchestration/services/preemptor.h"
 #include "orchestration/services/quota_feed.h"
 #include "orchestration/services/rebalance_keeper.h"
 #include "orchestration/services/records/history.h"
@@ -164,6 +165,13 @@ class Node : public election::ElectionHandler {
   std::optional<Instant> between_since_;  // a large change is half done
   std::unique_ptr<election::Detector> detector_;
   std::string stored_framework_id_;
+  bool knows_quotas_ = false;
+  Preemptor preemptor_{
+      lane_,
+      core_,
+      {std::bind_front(&AgentSnapshots::get, &snapshots_),
+       [this](const core::Event& event) { submit(event); },
+       [this] { return leads_ && !silent_ && link_ != nullptr && link_->subscribed(); }}};
   std::size_t learnt_ = 0;  // records, of the leader before
   ports::TimerId timer_;
   ports::Turns turns_;

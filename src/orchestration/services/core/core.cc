@@ -35,6 +35,81 @@ std::tuple<bool, int, std::int64_t, std::uint32_t> expendable(const App& app,
   return {chosen.contains(instance->task_id), rank, app.oldest_end_first ? -age : age, place};
 }
 
+// Both without the instances.
+Record record_of(const Core::Entry& entry) {
+  Record record;
+  record.app = entry.app;
+  record.former = entry.former;
+  record.move = entry.move;
+  for (const auto& [version, app] : entry.overtaken) {
+    record.overtaken.push_back(app);
+  }
+  record.status = entry.status;
+  record.removed = entry.removed;
+  record.after = entry.after;
+  record.held = entry.held;
+  record.nodes = entry.nodes;
+  record.canary_step = entry.canary_step;
+  record.canary_passed = entry.canary_passed;
+  if (!entry.places.empty() && *entry.places.rbegin() != entry.places.size()) {
+    record.places = entry.places;
+  }
+  return record;
+}
+
+void restore_entry(const Record& record, Core::Entry& entry) {
+  entry.app = record.app;
+  entry.former = record.former;
+  entry.move = record.move;
+  for (const App& app : record.overtaken) {
+    entry.overtaken.emplace(app.version, app);
+  }
+  entry.status = record.status;
+  entry.status.clock.since.reset();
+  entry.removed = record.removed;
+  entry.after = record.after;
+  entry.held = record.held;
+  entry.canary_step = record.canary_step;
+  entry.canary_passed = record.canary_passed;
+  entry.places = record.places;
+  entry.nodes = record.nodes;
+  for (const auto& [place, node] : entry.nodes) {
+    entry.place_on[node.agent_id] = place;
+  }
+}
+
+// All of them, or of many those that have changed.
+void add_instances(Core::Entry& entry, const BlockSizes& sizes, Store* store) {
+  const auto add = [store](const Instance& instance) {
+    if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase) ||
+        instance.generation != 0) {
+      store->record.instances.push_back(instance);
+    } else if (instance.crashes.count != 0 || instance.nomination ||
+               !instance.preempted_by.empty()) {
+      // Without its last agent, which a new leader would take for the home of its volumes.
+      Instance& stored = store->record.instances.emplace_back(instance);
+      stored.agent_id.clear();
+      stored.agent_name.clear();
+    }
+  };
+  const bool in_blocks = entry.instances.size() > sizes.without_blocks_max;
+  std::set<std::uint32_t> changed = std::exchange(entry.unsaved, {});
+  store->in_blocks = in_blocks;
+  if (!std::exchange(entry.in_blocks, in_blocks) || !in_blocks) {
+    for (const auto& [index, instance] : entry.instances) {
+      add(instance);
+    }
+    return;
+  }
+  for (const std::uint32_t block : changed) {
+    auto it = entry.instances.lower_bound(block * sizes.block);
+    for (; it != entry.instances.end() && sizes.block_of(it->first) == block; ++it) {
+      add(it->second);
+    }
+  }
+  store->blocks = std::move(changed);
+}
+
 // In looks at an offer (placement.cc).
 constexpr std::int64_t record_cost = 600;
 constexpr std::int64_t instance_cost = 20;
@@ -74,8 +149,8 @@ void Core::step(const Event& event, Effects& effects) {
   write_records(effects);
   want_offers(effects);
   set_timer(effects);
-  const bool is_done = rounds_.empty() && ready_.empty() && unwritten_.empty() && !looked_at_ &&
-                       !asked_ && !taking_ && undone_.empty() && wishes_.empty() &&
+  const bool is_done = !offers_.has_work() && unwritten_.empty() && !looked_at_ &&
+                       !reconciler_.has_work() && !taking_ && undone_.empty() && wishes_.empty() &&
                        unsettled_.empty() && dirty_statuses_.empty();
   if (!continues_ && !is_done) {
     continues_ = true;
@@ -105,31 +180,17 @@ void Core::on(const Lead& event, Effects& effects) {
   token_ = event.token;
   wall_ahead_ms_ = event.at_ms - event.now.millis();
   take_up(event, effects);
+  for (const Place& nominee : nominees_) {
+    mark_victims(nominee);
+  }
   looked_at_ = "";
 }
 
 void Core::take_in(const Record& record, Instant now) {
   Entry& entry = apps_[record.app.name];
-  entry.app = record.app;
+  restore_entry(record, entry);
   if (demands_ports(entry.app)) {
     port_claimers_.insert(entry.app.name);
-  }
-  entry.former = record.former;
-  entry.move = record.move;
-  for (const App& app : record.overtaken) {
-    entry.overtaken.emplace(app.version, app);
-  }
-  entry.status = record.status;
-  entry.status.clock.since.reset();
-  entry.removed = record.removed;
-  entry.after = record.after;
-  entry.held = record.held;
-  entry.canary_step = record.canary_step;
-  entry.canary_passed = record.canary_passed;
-  entry.places = record.places;
-  entry.nodes = record.nodes;
-  for (const auto& [place, node] : entry.nodes) {
-    entry.place_on[node.agent_id] = place;
   }
   if (entry.app.global && !entry.removed) {
     globals_.insert(entry.app.name);
@@ -168,6 +229,9 @@ void Core::take_in(Entry& entry, const Instance& stored, Instant now,
     instance.home = stored.agent_id;  // of a task that runs, or of an earlier release
     instance.home_name = stored.agent_name;
     unsaved->insert(sizes_.block_of(stored.index));
+  }
+  if (stored.nomination) {
+    nominees_.insert({entry.app.name, stored.index});
   }
   if (stored.has_wiped_volumes) {
     wiping_.insert({entry.app.name, stored.index});
@@ -215,7 +279,7 @@ bool Core::knows_what_runs(Instant now, const std::string& app) const {
                        [this](const auto& one) { return untold_.contains(one.second.task_id); }));
 }
 
-void Core::choose_places(Entry& entry, const std::set<std::string>& chosen) {
+void choose_places(Core::Entry& entry, const std::set<std::string>& chosen) {
   if (entry.app.global) {
     entry.places.clear();
     for (const auto& [place, node] : entry.nodes) {
@@ -335,59 +399,12 @@ void Core::write_records(Effects& effects) {
 
 Store Core::next_store(Entry& entry) {
   Store store;
-  Record& record = store.record;
-  record.app = entry.app;
-  record.former = entry.former;
-  record.move = entry.move;
-  for (const auto& [version, app] : entry.overtaken) {
-    record.overtaken.push_back(app);
-  }
-  record.status = entry.status;
+  Record& record = store.record = record_of(entry);
   entry.tracking.is_dirty = false;
-  record.removed = entry.removed;
-  record.after = entry.after;
-  record.held = entry.held;
-  record.nodes = entry.nodes;
-  record.canary_step = entry.canary_step;
-  record.canary_passed = entry.canary_passed;
-  if (!entry.places.empty() && *entry.places.rbegin() != entry.places.size()) {
-    record.places = entry.places;
-  }
-  add_instances(entry, &store);
+  add_instances(entry, sizes_, &store);
   entry.writing = store.serial = std::exchange(entry.next_record, 0);
   work_left_ -= record_cost + static_cast<std::int64_t>(record.instances.size()) * instance_cost;
   return store;
-}
-
-// All of them, or of many those that have changed.
-void Core::add_instances(Entry& entry, Store* store) const {
-  const auto add = [store](const Instance& instance) {
-    if (!instance.task_id.empty() || !instance.home.empty() || is_over(instance.phase) ||
-        instance.generation != 0) {
-      store->record.instances.push_back(instance);
-    } else if (instance.crashes.count != 0) {
-      // Without its last agent, which a new leader would take for the home of its volumes.
-      Instance& stored = store->record.instances.emplace_back(instance);
-      stored.agent_id.clear();
-      stored.agent_name.clear();
-    }
-  };
-  const bool in_blocks = entry.instances.size() > sizes_.without_blocks_max;
-  std::set<std::uint32_t> changed = std::exchange(entry.unsaved, {});
-  store->in_blocks = in_blocks;
-  if (!std::exchange(entry.in_blocks, in_blocks) || !in_blocks) {
-    for (const auto& [index, instance] : entry.instances) {
-      add(instance);
-    }
-    return;
-  }
-  for (const std::uint32_t block : changed) {
-    auto it = entry.instances.lower_bound(block * sizes_.block);
-    for (; it != entry.instances.end() && sizes_.block_of(it->first) == block; ++it) {
-      add(it->second);
-    }
-  }
-  store->blocks = std::move(changed);
 }
 
 void Core::on(const Stored& event, Effects& effects) {
@@ -416,24 +433,13 @@ void Core::on(const Stored& event, Effects& effects) {
     }
     unacknowledged_.erase(told);
   }
-  for (const std::string& offer : done.offers) {
-    const auto pending = pending_.find(offer);
-    if (pending == pending_.end()) {
-      continue;  // it was taken back
+  withdraw(offers_.stored(event, done.offers, effects), event.now);
+  for (const std::uint32_t index : done.nominees) {
+    if (event.why_not.empty()) {
+      mark_victims({done.app, index});
+    } else if (nominees_.contains({done.app, index})) {
+      drop_nomination(entry->second, entry->second.instances.at(index));
     }
-    if (!event.why_not.empty()) {  // what no record names is not launched
-      withdraw(std::exchange(pending->second.tasks, {}), event.now);
-      effects.push_back(Decline{offer, Duration::seconds(60)});
-      pending_.erase(pending);
-    } else if (--pending->second.unstored == 0) {
-      ready_.push_back(std::move(pending->second));
-      pending_.erase(pending);
-    }
-  }
-  for (Round& round : rounds_) {
-    std::erase_if(round.stored, [&event](const auto& one) {
-      return !event.why_not.empty() && one.second == event.serial;
-    });
   }
 }
 
@@ -454,8 +460,7 @@ void Core::on(const Tick& event, Effects& effects) {
     set_status_alarm(entry, std::nullopt);
     unsettled_.insert({entry.app.name, 0});
   }
-  ask_again(event.now, effects);
-  sweep(event.now, effects);
+  reconciler_.tick(all_tasks(), event.now, effects);
 }
 
 void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects) {
@@ -471,7 +476,7 @@ void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects
         wait_for_node(entry, instance, now);
       }
       unsettled_.insert({entry.app.name, instance.index});
-      hopeful_ = hopeful_ || !machines_.avoided(entry.app.name, now).empty();
+      offers_.want_again(!machines_.avoided(entry.app.name, now).empty());
       return;
     case Phase::leaving: end(entry, instance, now, effects); return;
     case Phase::resting:
@@ -495,12 +500,9 @@ void Core::alarm(Entry& entry, Instance& instance, Instant now, Effects& effects
 
 void Core::set_timer(Effects& effects) {
   Instant next = alarms_.empty() ? Instant::max() : std::get<0>(*alarms_.begin());
-  next = std::min(next, sweep_at_);
+  next = std::min(next, reconciler_.due());
   next = due_.empty() ? next : std::min(next, due_.begin()->first);
   next = status_alarms_.empty() ? next : std::min(next, status_alarms_.begin()->first);
-  if (!questions_.empty()) {
-    next = std::min(next, questions_.begin()->first);
-  }
   if (next != timer_ && next != Instant::max()) {
     effects.push_back(SetTimer{next});
   }

@@ -21,6 +21,8 @@
 //                apps is stored as an intent first, and the next leader does what it finds undone.
 //             I9 an instance with a stable identity gets no task while one that was lost with its
 //                agent may still run, and a global app has at most one place on an agent.
+//             I10 a task is preempted only after the preemptor's record names it and the agent, so
+//                the next leader holds the same capacity and stops the same victims.
 // Cost        An event touches what it is about: the index of what waits, of what runs on an agent,
 //             of what is due. Only a change of an app, and the writing of its record, walk all of
 //             its instances; of the records of one app one is written at a time. What is long is
@@ -46,11 +48,12 @@
 #include "orchestration/services/core/canary_answers.h"
 #include "orchestration/services/core/catalog.h"
 #include "orchestration/services/core/deployment.h"
+#include "orchestration/services/core/doubts.h"
 #include "orchestration/services/core/events.h"
 #include "orchestration/services/core/machines.h"
+#include "orchestration/services/core/offer_cycle.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/quotas.h"
-#include "orchestration/services/core/round.h"
 #include "orchestration/services/core/types.h"
 #include "platform/base/planted_tasks.h"
 
@@ -147,6 +150,12 @@ class Core {
   const Catalog& catalog() const { return catalog_; }
   const Machines& machines() const { return machines_; }
   const placement::Occupancy& occupancy() const { return occupancy_; }
+  const placement::PendingQueue& queue() const { return queue_; }
+  using Place = std::pair<std::string, std::uint32_t>;  // app, index
+  // Instances with a nomination.
+  const std::set<Place>& nominees() const { return nominees_; }
+  // Another one whenever an app may have changed.
+  std::uint64_t revision() const { return revisions_; }
   // The entry and instance of a task; null if it is of none.
   std::pair<const Entry*, const Instance*> look_up(const std::string& task_id) const;
   // The least that the next Deploy may have as at_ms.
@@ -206,28 +215,15 @@ class Core {
 
  private:
   friend class Draft;
-  using Place = std::pair<std::string, std::uint32_t>;  // app, index
+  using Pending = OfferCycle::Pending;
 
-  // An offer that is held until the records of what it is to run are written.
-  struct Pending {
-    std::string offer_id;
-    std::string agent_id;
-    std::vector<std::string> tasks;
-    std::size_t unstored = 0;               // records
-    std::map<std::string, Kept> kept = {};  // by task
-  };
   // What waits for a record to be durable.
   struct Write {
     std::string app;
     std::vector<std::uint64_t> requests;
-    std::vector<std::string> ends;    // tasks whose ends it tells
-    std::vector<std::string> offers;  // that are to run what it names
-  };
-  // Tasks asked about together.
-  struct Question {
-    std::uint64_t number = 0;
-    std::vector<std::string> tasks;
-    Duration pause;
+    std::vector<std::string> ends;        // tasks whose ends it tells
+    std::vector<std::string> offers;      // that are to run what it names
+    std::vector<std::uint32_t> nominees;  // whose victims it names
   };
 
   // What users want is done one after the other.
@@ -256,7 +252,6 @@ class Core {
   void on(const Tick& event, Effects& effects);
   void alarm(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void wait_anew(Entry& entry, const std::set<std::string>& chosen = {});
-  static void choose_places(Entry& entry, const std::set<std::string>& chosen);
   void retry(Entry& entry, Instant now, bool also_finished = false);
   void answer_with(std::uint64_t serial, std::uint64_t request);
   std::uint64_t store(Entry& entry);
@@ -266,7 +261,6 @@ class Core {
   void mark(Entry& entry, std::uint32_t index) const {
     entry.unsaved.insert(sizes_.block_of(index));
   }
-  void add_instances(Entry& entry, Store* store) const;
   void set_timer(Effects& effects);
 
   // How long to wait for a sign of life, or of an end, before the master is told again.
@@ -316,7 +310,6 @@ class Core {
   void look_at_progress(const std::string& app, Effects& effects);
   void there(const std::string& app, Effects& effects);
   void there(const std::string& app, const std::string& plan, Effects& effects);
-  static bool is_there(Entry& entry);
 
   // status.cc: health, outcomes of deployments, marks of versions
   void begin_deployment(Entry& entry, const App* before, const Deploy& event);
@@ -335,11 +328,9 @@ class Core {
   // quotas.cc: what folders may want
   void on(const SetQuotas& event, Effects& effects);
   void count_wanted(const App& app, bool is_wanted);
-  Quotas counted() const;
   // The folder whose guarantee it may use; "" if there is none.
   std::string guarantee_for(const Entry& entry) const;
   std::set<std::string> guarantees_wanted() const;  // by those who wait; reserved roles too
-  std::string excess_in_words(const Quotas::Excess& excess) const;
 
   // instances.cc: their phases and ends
   void on(const Update& event, Effects& effects);
@@ -362,7 +353,6 @@ class Core {
   void after_failure(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void stop(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void end(Entry& entry, Instance& instance, Instant now, Effects& effects);
-  static bool others_serve(const Entry& entry, const Instance& instance);
   void settle(Instant now, Effects& effects);
   bool settle(Entry& entry, Instant now, Effects& effects);
   void look_at_next(Entry& entry, Instant now, Effects& effects);
@@ -414,11 +404,8 @@ class Core {
   void on(const Subscribed& event, Effects& effects);
   void on(const Disconnected& event, Effects& effects);
   void on(const AgentLost& event, Effects& effects);
-  void ask(std::vector<std::string> tasks, Instant now, Effects& effects);
+  Reconciler::Tasks all_tasks() const;
   void ask_about_all(Instant now, Effects& effects);
-  void ask_again(Instant now, Effects& effects);
-  void sweep(Instant now, Effects& effects);
-  void reconcile(const std::vector<std::string>& tasks, Effects& effects);
   void found_stray(const Update& event, Effects& effects);
   bool may_be_missed(const std::string& name, const Update& event, Effects& effects);
   bool takes_back(const Update& event, Effects& effects);
@@ -432,21 +419,20 @@ class Core {
   void open(Round* round, Effects& effects);
   bool take_turns(Round* round, Instant now, Effects& effects);
   void join(Round* round, Instant now, Reconcile* asked);
-  static void ask_at_home(const Entry& entry, const Round& round, Reconcile* asked);
   void take_turn(Round* round, InLine in_line, Instant now);
   bool takes_offers_of(const Entry& entry, const std::string& role) const;
-  std::optional<std::size_t> best_room(const InLine& in_line, const placement::Query& query,
-                                       Round* round, Instant now);
-  void note_misfits(Entry& entry, const InLine& in_line, Round* round);
   void assign(Entry& entry, Instance& instance, Room& room, const placement::Allocation& allocation,
               Instant now, std::int64_t at_ms);
-  bool end_offers(Round* round, Effects& effects);
+  void end_next_offer(Round* round, Effects& effects);
   void launch_ready(Instant now, Effects& effects);
   void launch(const Pending& pending, Instant now, Effects& effects);
   void withdraw_all(Instant now);
   void withdraw(const std::vector<std::string>& tasks, Instant now);
   void withdraw(Entry& entry, Instance& instance, Instant now);
   void want_offers(Effects& effects);
+  void on(const Preempt& event, Effects& effects);
+  void mark_victims(const Place& nominee);
+  void drop_nomination(Entry& entry, Instance& instance);
 
   // volumes.cc: what is reserved for instances
   static bool has_volumes(const Entry& entry, const Instance& instance);
@@ -477,7 +463,6 @@ class Core {
   std::set<std::pair<std::int64_t, std::string>> groups_gone_;  // by when
   Quotas quotas_;
   std::set<std::string> guaranteed_;  // folders
-  std::set<std::string> revived_;     // of these, by the last Revive
   std::deque<Wish> wishes_;
   std::optional<Taking> taking_;
   std::deque<Taking> undone_;                    // by the leader before
@@ -497,18 +482,16 @@ class Core {
   std::map<std::string, Place> tasks_;     // by task id
   placement::Occupancy occupancy_;
   Machines machines_;
-  std::map<std::string, Place> lost_;    // tasks given up whose instance has no other one yet
-  std::set<std::string> hungry_;         // apps with instances that wait
+  std::map<std::string, Place> lost_;  // tasks given up whose instance has no other one yet
+  placement::PendingQueue queue_;
+  std::set<Place> nominees_;
   std::set<std::string> port_claimers_;  // apps that demand fixed ports, or once did
   std::set<Place> releasing_;  // taken down, and an offer is to bring what they had reserved
   std::set<Place> wiping_;     // with has_wiped_volumes
   std::set<Place> unsettled_;  // looked at before the step ends; index 0: the app itself
   std::set<std::tuple<Instant, std::string, std::uint32_t>> alarms_;
 
-  std::deque<Round> rounds_;
-  std::map<std::string, Pending> pending_;  // by offer
-  std::deque<Pending> ready_;               // all that they are to run is recorded
-  std::uint64_t queued_ = 0;                // instances that have begun to wait, ever
+  OfferCycle offers_;
   // What one step may do of what can wait, in looks at an offer; and of that the rest.
   std::int64_t work_max_;
   std::int64_t work_left_ = 0;
@@ -519,15 +502,9 @@ class Core {
   // Ends being recorded, by task; a uuid may still be missing.
   std::map<std::string, Acknowledge> unacknowledged_;
 
-  std::multimap<Instant, Question> questions_;       // by when to ask again
-  std::map<std::string, std::uint64_t> unanswered_;  // task id -> the newest question's number
-  std::uint64_t questions_made_ = 0;
+  Reconciler reconciler_;
   std::set<std::string> untold_;  // tasks of the records of which no master has told yet
   Instant known_at_ = Instant::max();
-  Instant sweep_at_ = Instant::max();
-  std::string swept_;  // the last task that the sweep under way has asked about
-  // The last one that a new master was asked about; nullopt: it was about all.
-  std::optional<std::string> asked_;
 
   std::string token_;
   std::uint64_t launches_ = 0;
@@ -540,13 +517,17 @@ class Core {
   // The last app of the leader before that was looked at; nullopt: all were.
   std::optional<std::string> looked_at_;
   bool subscribed_ = false;
-  bool suppressed_ = false;
-  bool offered_ = false;  // since the last Subscribed
-  bool refused_ = false;  // something of an offer was given back since the last Revive
-  bool hopeful_ = false;  // something waits that no full set of offers was compared with yet
 };
 
 // Whether users of apps see it: it is wanted, and by them.
 bool is_shown(const Core::Entry& entry);
+
+// Which places are wanted. `chosen`: tasks that go first where there are to be fewer.
+void choose_places(Core::Entry& entry, const std::set<std::string>& chosen);
+// Whether its deployment has nothing left to do.
+bool is_there(Core::Entry& entry);
+// The core's quotas, with what its apps want counted anew.
+Quotas counted(const Core& core);
+std::string excess_in_words(const Core& core, const Quotas::Excess& excess);
 
 }  // namespace synod::services::core

@@ -167,6 +167,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   }
   service_ports_.release(entry.app);
   change(entry, app, event);
+  queue_.set_priority(app.name, app.priority);
   service_ports_.take(entry.app);
   if (demands_ports(entry.app)) {
     port_claimers_.insert(app.name);
@@ -310,7 +311,7 @@ void Core::check_dependencies(Entry& entry) {
   if (std::erase_if(entry.after, is_over_for) != 0 && entry.after.empty()) {
     store(entry);
     wait_anew(entry);
-    hopeful_ = true;
+    offers_.want_again();
   }
 }
 
@@ -352,7 +353,7 @@ void Core::release_dependants(const std::string& app) {
     } else if (entry.after.erase(app); entry.after.empty()) {
       store(entry);
       wait_anew(entry);
-      hopeful_ = hopeful_ || !entry.waiting.empty();
+      offers_.want_again(!entry.waiting.empty());
     }
   }
 }
@@ -482,7 +483,7 @@ std::string Core::check_catalog() const {
       }
     }
   }
-  return counted() != quotas_      ? "the quotas are not those of the apps"
+  return counted(*this) != quotas_ ? "the quotas are not those of the apps"
          : is_between()            ? ""  // it is ahead of them
          : catalog != catalog_     ? "the catalog is not that of the apps"
          : ports != service_ports_ ? "the service ports are not those of the apps"
@@ -493,7 +494,7 @@ std::string Core::check_catalog() const {
 
 // Each instance that is wanted serves, and nothing else is left. An instance that was not good is
 // looked at first: so a thousand that start one after the other cost a look each.
-bool Core::is_there(Entry& entry) {
+bool is_there(Core::Entry& entry) {
   const auto rests = [](const auto& one) { return one.second.phase == Phase::resting; };
   const auto resting = entry.app.keeps != Keeps::volumes
                            ? 0
@@ -507,7 +508,8 @@ bool Core::is_there(Entry& entry) {
       return instance.phase == Phase::resting ||
              (instance.phase == Phase::finished && instance.version == entry.app.version);
     }
-    return (is_good(entry, instance) && (instance.proven || entry.app.min_healthy == Duration())) ||
+    return (Core::is_good(entry, instance) &&
+            (instance.proven || entry.app.min_healthy == Duration())) ||
            instance.phase == Phase::resting ||
            (is_single_run(entry.app) && is_over(instance.phase));
   };
@@ -579,7 +581,7 @@ void Core::give_up(const std::string& id, std::uint64_t request, Effects& effect
     if (std::erase_if(entry.after, has_no_condition) != 0) {
       store(entry);
       wait_anew(entry);
-      hopeful_ = hopeful_ || !entry.waiting.empty();
+      offers_.want_again(!entry.waiting.empty());
     }
   }
   effects.push_back(ErasePlan{next_document(), id});

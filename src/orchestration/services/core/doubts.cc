@@ -1,4 +1,6 @@
 // What is believed of our tasks, and what the master knows of them.
+#include "orchestration/services/core/doubts.h"
+
 #include <algorithm>
 
 #include "orchestration/services/core/core.h"
@@ -23,7 +25,109 @@ constexpr std::size_t questions_max = 1000;
 // What runs and is in no record is ended after this time, by the sweep that follows.
 constexpr Duration missed_for = Duration::seconds(600);
 
+void reconcile(const Reconciler::Tasks& all, const std::vector<std::string>& tasks,
+               Effects& effects) {
+  Reconcile asked;
+  for (const std::string& task : tasks) {
+    asked.tasks.emplace_back(task, all.instance_of(task).agent_id);
+    if (asked.tasks.size() == questions_max) {
+      effects.push_back(std::exchange(asked, {}));
+    }
+  }
+  if (!asked.tasks.empty()) {
+    effects.push_back(std::move(asked));
+  }
+}
+
 }  // namespace
+
+void Reconciler::subscribed(Instant now) {
+  asked_ = "";
+  swept_.clear();
+  sweep_at_ = now + sweep_first;
+}
+
+void Reconciler::disconnected() {
+  asked_.reset();
+  questions_.clear();
+  unanswered_.clear();
+  sweep_at_ = Instant::max();
+}
+
+Instant Reconciler::due() const {
+  return questions_.empty() ? sweep_at_ : std::min(sweep_at_, questions_.begin()->first);
+}
+
+std::size_t Reconciler::ask_about_more(const Tasks& all, Instant now, Effects& effects) {
+  std::vector<std::string> some;
+  for (auto it = all.by_id.upper_bound(*asked_);
+       it != all.by_id.end() && some.size() < questions_max; ++it) {
+    some.push_back(it->first);
+  }
+  if (some.empty()) {
+    effects.push_back(Reconcile{});  // finds tasks that no record names
+    asked_.reset();
+    return 0;
+  }
+  asked_ = some.back();
+  ask(all, some, now, effects);
+  return some.size();
+}
+
+void Reconciler::ask(const Tasks& all, std::vector<std::string> tasks, Instant now,
+                     Effects& effects) {
+  // What is not launched yet nobody knows, and that would be taken for its end.
+  std::erase_if(tasks, [&all](const std::string& task) {
+    return all.instance_of(task).phase == Phase::storing;
+  });
+  if (tasks.empty() || sweep_at_ == Instant::max()) {
+    return;
+  }
+  const std::uint64_t number = ++questions_made_;
+  for (const std::string& task : tasks) {
+    unanswered_[task] = number;
+  }
+  reconcile(all, tasks, effects);
+  questions_.emplace(now + pause_first, Question{number, std::move(tasks), pause_first});
+}
+
+void Reconciler::tick(const Tasks& all, Instant now, Effects& effects) {
+  while (!questions_.empty() && questions_.begin()->first <= now) {
+    Question question = std::move(questions_.begin()->second);
+    questions_.erase(questions_.begin());
+    std::erase_if(question.tasks, [&](const std::string& task) {
+      const auto open = unanswered_.find(task);
+      return open == unanswered_.end() || open->second != question.number;
+    });
+    if (!question.tasks.empty()) {
+      reconcile(all, question.tasks, effects);
+      question.pause = std::min(question.pause * 2, pause_max);
+      questions_.emplace(now + question.pause, std::move(question));
+    }
+  }
+  sweep(all, now, effects);
+}
+
+// Some of all tasks at a time, in the order of their ids.
+void Reconciler::sweep(const Tasks& all, Instant now, Effects& effects) {
+  if (sweep_at_ > now) {
+    return;
+  }
+  std::vector<std::string> some;
+  auto it = all.by_id.upper_bound(swept_);
+  for (; it != all.by_id.end() && some.size() < questions_max; ++it) {
+    some.push_back(it->first);
+  }
+  if (it == all.by_id.end()) {
+    effects.push_back(Reconcile{});
+    swept_.clear();
+    sweep_at_ = now + sweep_every;
+  } else {
+    swept_ = some.back();
+    sweep_at_ = now + sweep_pause;
+  }
+  ask(all, std::move(some), now, effects);
+}
 
 void Core::on(const Subscribed& event, Effects& effects) {
   (void)effects;
@@ -32,47 +136,31 @@ void Core::on(const Subscribed& event, Effects& effects) {
   while (!status_alarms_.empty() && status_alarms_.rbegin()->first == Instant::max()) {
     set_status_alarm(apps_.at(status_alarms_.rbegin()->second), known_at_);  // it waited for this
   }
-  suppressed_ = false;
-  offered_ = false;
-  refused_ = false;
-  revived_.clear();
-  hopeful_ =
-      hopeful_ || !guaranteed_.empty() || has_reserved_roles_;  // a subscription has no other roles
+  offers_.subscribed();
+  offers_.want_again(!guaranteed_.empty() || has_reserved_roles_);  // it has no other roles yet
   for (const std::string& name : globals_) {
     discover_nodes(apps_.at(name), event.now);
   }
-  asked_ = "";
-  swept_.clear();
-  sweep_at_ = event.now + sweep_first;
+  reconciler_.subscribed(event.now);
 }
 
-// A new master, about all that we know of.
+Reconciler::Tasks Core::all_tasks() const {
+  return {tasks_,
+          [this](const std::string& task) -> const Instance& { return *look_up(task).second; }};
+}
+
 void Core::ask_about_all(Instant now, Effects& effects) {
   constexpr std::int64_t question_cost = 40;  // in looks at an offer (placement.cc)
-  while (asked_ && work_left_ > 0) {
-    std::vector<std::string> some;
-    for (auto it = tasks_.upper_bound(*asked_); it != tasks_.end() && some.size() < questions_max;
-         ++it) {
-      some.push_back(it->first);
-    }
-    if (some.empty()) {
-      effects.push_back(Reconcile{});  // finds tasks that no record names
-      asked_.reset();
-      return;
-    }
-    asked_ = some.back();
-    work_left_ -= question_cost * static_cast<std::int64_t>(some.size());
-    ask(std::move(some), now, effects);
+  while (reconciler_.has_work() && work_left_ > 0) {
+    const std::size_t count = reconciler_.ask_about_more(all_tasks(), now, effects);
+    work_left_ -= question_cost * static_cast<std::int64_t>(count);
   }
 }
 
 void Core::on(const Disconnected& event, Effects& effects) {
   (void)effects;
-  asked_.reset();
   subscribed_ = false;
-  questions_.clear();
-  unanswered_.clear();
-  sweep_at_ = Instant::max();
+  reconciler_.disconnected();
   withdraw_all(event.now);
 }
 
@@ -84,75 +172,7 @@ void Core::on(const AgentLost& event, Effects& effects) {
   for (const auto& [task, ports] : occupancy_.tasks_on(event.agent_id)) {
     tasks.push_back(task);
   }
-  if (!tasks.empty()) {
-    ask(std::move(tasks), event.now, effects);
-  }
-}
-
-void Core::ask(std::vector<std::string> tasks, Instant now, Effects& effects) {
-  // What is not launched yet nobody knows, and that would be taken for its end.
-  std::erase_if(tasks, [this](const std::string& task) {
-    return find_task(task).second->phase == Phase::storing;
-  });
-  if (tasks.empty() || !subscribed_) {
-    return;
-  }
-  const std::uint64_t number = ++questions_made_;
-  for (const std::string& task : tasks) {
-    unanswered_[task] = number;
-  }
-  reconcile(tasks, effects);
-  questions_.emplace(now + pause_first, Question{number, std::move(tasks), pause_first});
-}
-
-void Core::ask_again(Instant now, Effects& effects) {
-  while (!questions_.empty() && questions_.begin()->first <= now) {
-    Question question = std::move(questions_.begin()->second);
-    questions_.erase(questions_.begin());
-    std::erase_if(question.tasks, [&](const std::string& task) {
-      const auto open = unanswered_.find(task);
-      return open == unanswered_.end() || open->second != question.number;
-    });
-    if (!question.tasks.empty()) {
-      reconcile(question.tasks, effects);
-      question.pause = std::min(question.pause * 2, pause_max);
-      questions_.emplace(now + question.pause, std::move(question));
-    }
-  }
-}
-
-// Some of all tasks at a time, in the order of their ids.
-void Core::sweep(Instant now, Effects& effects) {
-  if (sweep_at_ > now) {
-    return;
-  }
-  std::vector<std::string> some;
-  auto it = tasks_.upper_bound(swept_);
-  for (; it != tasks_.end() && some.size() < questions_max; ++it) {
-    some.push_back(it->first);
-  }
-  if (it == tasks_.end()) {
-    effects.push_back(Reconcile{});
-    swept_.clear();
-    sweep_at_ = now + sweep_every;
-  } else {
-    swept_ = some.back();
-    sweep_at_ = now + sweep_pause;
-  }
-  ask(std::move(some), now, effects);
-}
-
-void Core::reconcile(const std::vector<std::string>& tasks, Effects& effects) {
-  Reconcile asked;
-  for (const std::string& task : tasks) {
-    asked.tasks.emplace_back(task, find_task(task).second->agent_id);
-    if (asked.tasks.size() == questions_max) {
-      effects.push_back(std::exchange(asked, {}));
-    }
-  }
-  if (!asked.tasks.empty()) {
-    effects.push_back(std::move(asked));
-  }
+  reconciler_.ask(all_tasks(), std::move(tasks), event.now, effects);
 }
 
 // Of a task that no instance has any more. Not what is told of an agent that nobody hears.
@@ -173,7 +193,7 @@ void Core::surely_ended(const Update& event) {
   instance.lost_task.clear();
   mark(entry, instance.index);
   lost_.erase(lost);
-  hopeful_ = true;  // it may have waited for this alone
+  offers_.want_again();  // it may have waited for this alone
 }
 
 // A task of ours that no instance has: it came back with an agent that was given up, or its launch

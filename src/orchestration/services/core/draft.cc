@@ -118,6 +118,10 @@ void Draft::judge_app(std::size_t index) {
     refuse("the mode of /" + app.name + " cannot be changed: delete the app first");
   } else if (core_.unreadable_.contains(app.name)) {
     refuse("a newer release of Synod stored the app /" + app.name);
+  } else if (const std::string above = core_.quotas_.why_not_priority(app);
+             !above.empty() && !change_.passing &&
+             (!exists || app.priority > now->second.app.priority)) {
+    refuse(above);  // what it has already it may keep
   } else if (const std::string why = core_.why_not_these_volumes(app); !why.empty()) {
     refuse(why);
   }
@@ -207,7 +211,7 @@ void Draft::judge_whole(std::size_t index) {
     locked_.insert(change_.undoes);
   }
   if (const auto excess = core_.quotas_.excess(more_)) {
-    refuse(core_.excess_in_words(*excess));
+    refuse(excess_in_words(core_, *excess));
   }
   if (depths_.found_circle()) {
     refuse("Dependency graph has cyclic dependencies.");

@@ -156,6 +156,14 @@ struct MoveInstance {
   std::string agent_id;
   std::string agent_name;
 };
+// A waiting instance preempts these tasks, once that is stored. Without a nomination it gives up
+// the one that it has. Ignored if the instance or a victim has changed meanwhile.
+struct Preempt {
+  Instant now;
+  std::string app;
+  std::uint32_t index = 0;
+  std::optional<Nomination> nomination;
+};
 // What folders may want at most, by name; replaces what was set before. Nothing ends for it.
 struct SetQuotas {
   Instant now;
@@ -190,7 +198,7 @@ struct GoOn {
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn, MoveInstance);
+             GoOn, MoveInstance, Preempt);
 
 // --- effects
 

@@ -39,7 +39,7 @@ void Core::discover_nodes(Entry& entry, Instant now) {
   entry.discovers_until = now + discovery_time;
   entry.beyond_quota.clear();
   due_.insert({now + discovery_time, entry.app.name});
-  hopeful_ = true;
+  offers_.want_again();
 }
 
 void Core::follow_nodes(const Offer& offer, Instant now) {
@@ -68,7 +68,7 @@ void Core::add_node(Entry& entry, const Offer& offer, Instant now) {
     more.back() = 0;  // the app itself is counted already
     if (const auto excess = quotas_.excess(entry.app.name, more)) {
       entry.beyond_quota[offer.agent_id] =
-          "no instance on " + offer.agent_name + ": " + excess_in_words(*excess);
+          "no instance on " + offer.agent_name + ": " + excess_in_words(*this, *excess);
       unsettled_.insert({entry.app.name, 0});
       return;
     }

@@ -162,7 +162,8 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
   if (is_changing) {
     return {HealthState::progressing, std::move(cause)};
   }
-  if (cause.reason != reasons::unschedulable && cause.reason != reasons::health_check_failing) {
+  if (cause.reason != reasons::unschedulable && cause.reason != reasons::preempted &&
+      cause.reason != reasons::health_check_failing) {
     cause.reason = reasons::instances_not_ready;
   }
   return {HealthState::degraded, std::move(cause)};
@@ -193,6 +194,10 @@ Census census_of(const Core::Entry& entry) {
     }
     if (instance.phase == Phase::leaving || instance.phase == Phase::stopping) {
       ++census.stopping;
+      if (!instance.preempted_by.empty()) {  // nothing replaces it
+        ++census.unready;
+        keep_first(&census.waiting, instance);
+      }
       continue;
     }
     census.launched += instance.task_id.empty() ? 0 : 1;
@@ -222,6 +227,14 @@ Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
   if (is_in_doubt(entry.app, instance)) {
     return {reasons::unschedulable, name + " may still run on " + instance.home_name +
                                         ", which was lost, and is not started a second time"};
+  }
+  if (instance.nomination) {
+    return {reasons::waiting_for_offer, name +
+                                            " is waiting for the instances that it preempted on " +
+                                            instance.nomination->agent_name + " to stop"};
+  }
+  if (!instance.preempted_by.empty()) {
+    return {reasons::preempted, name + " was preempted by " + instance.preempted_by};
   }
   const auto node = entry.nodes.find(instance.index);
   const std::string& only =

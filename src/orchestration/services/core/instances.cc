@@ -42,11 +42,34 @@ bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
          !is_next(instance.index) && (!waits || entry.app.global);
 }
 
+// Whether the end was ours. A run that has completed before its preemption took effect is done.
+bool settle_preemption(const App& app, const Update& event, Instance* instance) {
+  if (instance->preempted_by.empty()) {
+    return instance->phase == Phase::stopping || instance->phase == Phase::leaving;
+  }
+  if (event.state == TaskState::finished && app.restart != RestartPolicy::always) {
+    instance->preempted_by.clear();
+    return false;
+  }
+  instance->last = "preempted by " + instance->preempted_by;
+  return true;
+}
+
 // Its result is that of an older version, and the current one may run now.
 bool has_outdated_result(const Core::Entry& entry, const Instance& instance) {
   return is_over(instance.phase) && instance.version != entry.app.version && entry.after.empty() &&
          entry.app.keeps_result && !is_next(instance.index) &&
          !entry.instances.contains(instance.index + next_place) && !Core::canary_share(entry);
+}
+
+// Whether anybody who asks for the app goes on to be served without it.
+bool others_serve(const Core::Entry& entry, const Instance& instance) {
+  return !entry.removed && !entry.places.empty() &&
+         std::any_of(entry.instances.begin(), entry.instances.end(), [&](const auto& one) {
+           const Instance& other = one.second;
+           return &other != &instance && entry.places.contains(place_of(other.index)) &&
+                  Core::is_good(entry, other);
+         });
 }
 
 }  // namespace
@@ -62,6 +85,9 @@ void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now)
     instance.healthy.reset();
     instance.probe.clear();
   }
+  if (phase != Phase::waiting && phase != Phase::storing && phase != Phase::launching) {
+    drop_nomination(entry, instance);
+  }
   const App& runs = ran(entry, instance);
   instance.proven = phase == Phase::running && has_checks(runs) && passes(runs, instance) &&
                     entry.app.min_healthy == Duration();
@@ -72,11 +98,10 @@ void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now)
       entry.tried = Tried();
     }
     entry.waiting.insert(instance.index);
-    instance.queued = ++queued_;
-    hungry_.insert(entry.app.name);
-    hopeful_ = true;
+    instance.queued = queue_.enqueue(entry.app.name, entry.app.priority);
+    offers_.want_again();
   } else if (entry.waiting.erase(instance.index) != 0 && entry.waiting.empty()) {
-    hungry_.erase(entry.app.name);
+    queue_.remove(entry.app.name);
   }
   watch(entry, instance);
   unsettled_.insert({entry.app.name, instance.index});
@@ -168,11 +193,11 @@ void Core::take_task(Entry& entry, Instance& instance) {
 // Where it was stays known, for people and for one that comes back.
 void Core::drop_task(Entry& entry, Instance& instance) {
   if (occupancy_.remove(instance.task_id, instance.agent_id, instance.host)) {
-    hopeful_ = true;  // another one may wait for its ports
+    offers_.want_again();  // another one may wait for its ports
   }
   tasks_.erase(instance.task_id);
   untold_.erase(instance.task_id);
-  unanswered_.erase(instance.task_id);
+  reconciler_.answered(instance.task_id);
   const auto here = entry.tasks_on.find(instance.agent_id);
   if (--here->second == 0) {
     entry.tasks_on.erase(here);
@@ -298,6 +323,8 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
     erase(entry, instance.index);
   } else if (alive && instance.next_generation != 0) {
     end(entry, instance, now, effects);
+  } else if (alive && !instance.preempted_by.empty() && !untold_.contains(instance.task_id)) {
+    stop(entry, instance, now, effects);
   } else if (alive && (surplus || outdated)) {
     if (!stands_in(entry, instance)) {
       stop(entry, instance, now, effects);
@@ -317,16 +344,6 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   } else if (!is_next(instance.index) && entry.instances.contains(instance.index + next_place)) {
     unsettled_.insert({entry.app.name, instance.index + next_place});  // it may stand in
   }
-}
-
-// Whether anybody who asks for the app goes on to be served without it.
-bool Core::others_serve(const Entry& entry, const Instance& instance) {
-  return !entry.removed && !entry.places.empty() &&
-         std::any_of(entry.instances.begin(), entry.instances.end(), [&](const auto& one) {
-           const Instance& other = one.second;
-           return &other != &instance && entry.places.contains(place_of(other.index)) &&
-                  is_good(entry, other);
-         });
 }
 
 // Whoever heard of it may send requests until it hears that it is not to be asked any more: first
@@ -357,12 +374,13 @@ void Core::end(Entry& entry, Instance& instance, Instant now, Effects& effects) 
 void Core::erase(Entry& entry, std::uint32_t index) {
   const auto it = entry.instances.find(index);
   mark(entry, index);
+  drop_nomination(entry, it->second);
   lost_.erase(it->second.lost_task);
   if (it->second.alarm != Instant::max()) {
     alarms_.erase({it->second.alarm, entry.app.name, index});
   }
   if (entry.waiting.erase(index) != 0 && entry.waiting.empty()) {
-    hungry_.erase(entry.app.name);
+    queue_.remove(entry.app.name);
   }
   releasing_.erase({entry.app.name, index});
   wiping_.erase({entry.app.name, index});
@@ -399,7 +417,7 @@ bool Core::waits_for_record(const Update& event) {
 }
 
 void Core::on(const Update& event, Effects& effects) {
-  unanswered_.erase(event.task_id);
+  reconciler_.answered(event.task_id);
   const bool ran_before = untold_.erase(event.task_id) != 0 && event.uuid.empty();
   auto [entry, instance] = find_task(event.task_id);
   if (instance == nullptr && waits_for_record(event)) {
@@ -516,7 +534,7 @@ void Core::hear_readiness(Entry& entry, Instance& instance, std::uint32_t status
 }
 
 void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects& effects) {
-  const bool asked = instance.phase == Phase::stopping || instance.phase == Phase::leaving;
+  const bool asked = settle_preemption(entry.app, event, &instance);
   // One that was asked to end has been in this phase only since then.
   const bool is_timed = asked && instance.started_ms != 0 && event.at_ms > instance.started_ms;
   const Duration lived =
@@ -528,7 +546,9 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   // it in the same way, and that is one.
   const bool by_others = event.state == TaskState::killed && instance.healthy != false;
   instance.losses += instance.phase == Phase::launching && !asked ? 1 : 0;
-  instance.last = instance.is_late ? instance.last : end_in_words(event, instance);
+  instance.last = instance.is_late || !instance.preempted_by.empty()
+                      ? instance.last
+                      : end_in_words(event, instance);
   effects.push_back(Note{entry.app.name, place_of(instance.index), asked ? "killed" : "ended",
                          "after " + lived_in_words(lived) + ": " + instance.last, instance.task_id,
                          instance.agent_id});
@@ -657,7 +677,7 @@ void Core::end_doubt(Entry& entry, Instance& instance) {
   mark(entry, instance.index);
   store(entry);
   unsettled_.insert({entry.app.name, instance.index});
-  hopeful_ = true;
+  offers_.want_again();
 }
 
 Duration Core::patience_with(const App& app, const Instance& instance) {
@@ -677,8 +697,8 @@ void Core::wait_for_begin(Entry& entry, Instance& instance, Instant now, Effects
   if (may_run || now - instance.since < patience) {
     instance.until = may_run ? now + ask_again_after : instance.since + patience;
     watch(entry, instance);
-    if (!unanswered_.contains(instance.task_id)) {  // such a question goes on by itself
-      ask({instance.task_id}, now, effects);
+    if (!reconciler_.awaits(instance.task_id)) {  // such a question goes on by itself
+      reconciler_.ask(all_tasks(), {instance.task_id}, now, effects);
     }
     return;
   }
@@ -716,7 +736,7 @@ std::string Core::check() const {
   std::size_t tasks = 0;
   std::size_t alarms = 0;
   for (const auto& [name, entry] : apps_) {
-    if (entry.waiting.empty() == hungry_.contains(name)) {
+    if (entry.waiting.empty() == queue_.contains(name)) {
       return "index of hungry apps: " + name;
     }
     if (demands_ports(entry.app) && !port_claimers_.contains(name)) {
@@ -734,6 +754,9 @@ std::string Core::check() const {
       }
       if ((instance.phase == Phase::waiting) != entry.waiting.contains(index)) {
         return "index of what waits: " + who;
+      }
+      if (instance.nomination.has_value() != nominees_.contains({name, index})) {
+        return "index of nominees: " + who;
       }
       alarms += instance.alarm != Instant::max() ? 1 : 0;
       if (instance.task_id.empty()) {

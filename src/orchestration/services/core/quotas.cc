@@ -84,6 +84,23 @@ std::optional<Quotas::Excess> Quotas::excess(const std::string& place, const Amo
   return excess(concerned);
 }
 
+std::string Quotas::why_not_priority(const App& app) const {
+  std::string top = folder_of(app);
+  top.erase(std::min(top.find('/'), top.size()));
+  std::int64_t most = placement::default_priority;
+  if (const auto folder = folders_.find(top);
+      folder != folders_.end() && folder->second.limits.contains("priority")) {
+    most = folder->second.limits.at("priority") / 1000;
+  }
+  if (app.priority <= most) {
+    return "";
+  }
+  const std::string priority = std::to_string(app.priority);
+  return "the priority " + priority + " is above the maximum of /" + top + ", which is " +
+         std::to_string(most) + "; an owner of / can raise it: synod quota /" + top +
+         " priority=" + priority;
+}
+
 std::string folder_of(const App& app) {
   const auto job = app.labels.find(job_label);
   if (!app.name.starts_with(run_prefix) || job == app.labels.end()) {
@@ -137,11 +154,11 @@ void Core::on(const SetQuotas& event, Effects& effects) {
   (void)effects;
   if (!quotas_.has(event.limits)) {  // what frameworks use may change each second
     quotas_.set(event.limits);
-    quotas_ = counted();
+    quotas_ = counted(*this);
   }
   quotas_.set_of_frameworks(event.of_frameworks);
   guaranteed_ = event.guaranteed;
-  hopeful_ = true;  // runs of jobs may have waited for it
+  offers_.want_again();  // runs of jobs may have waited for it
 }
 
 // Volumes are reserved for the scheduler's own role, which no offer to another one allows.
@@ -153,17 +170,19 @@ std::string Core::guarantee_for(const Entry& entry) const {
 
 std::set<std::string> Core::guarantees_wanted() const {
   std::set<std::string> folders;
-  for (auto it = hungry_.begin(); it != hungry_.end() && folders.size() < guaranteed_.size();
+  const auto& waiting = queue_.positions();
+  for (auto it = waiting.begin(); it != waiting.end() && folders.size() < guaranteed_.size();
        ++it) {
-    if (std::string folder = guarantee_for(apps_.at(*it)); !folder.empty()) {
+    if (std::string folder = guarantee_for(apps_.at(it->app)); !folder.empty()) {
       folders.insert(std::move(folder));
     }
   }
   if (has_reserved_roles_) {
-    for (const auto* names : {&hungry_, &globals_}) {
-      for (const std::string& name : *names) {
-        folders.insert(reserved_role(apps_.at(name).app));
-      }
+    for (const auto& position : waiting) {
+      folders.insert(reserved_role(apps_.at(position.app).app));
+    }
+    for (const std::string& name : globals_) {
+      folders.insert(reserved_role(apps_.at(name).app));
     }
     folders.erase("");
   }
@@ -178,14 +197,14 @@ void Core::count_wanted(const App& app, bool is_wanted) {
     quotas_.add(folder_of(app), amounts_of(app));
   } else {
     quotas_.subtract(folder_of(app), amounts_of(app));
-    hopeful_ = true;
+    offers_.want_again();
   }
 }
 
-Quotas Core::counted() const {
-  Quotas anew = quotas_;
+Quotas counted(const Core& core) {
+  Quotas anew = core.quotas();
   anew.forget_wanted();
-  for (const auto& [name, entry] : apps_) {
+  for (const auto& [name, entry] : core.apps()) {
     const bool is_run = name.starts_with(run_prefix);
     if (!anew.empty() && (is_run ? !entry.tasks_on.empty() : !entry.removed)) {
       anew.add(folder_of(entry.app), amounts_of(entry.app));
@@ -203,13 +222,13 @@ std::string Core::waits_for_quota(const Entry& entry) const {
     return "";
   }
   const auto excess = quotas_.excess(folder_of(entry.app), amounts_of(entry.app));
-  return excess ? excess_in_words(*excess) : "";
+  return excess ? excess_in_words(*this, *excess) : "";
 }
 
-std::string Core::excess_in_words(const Quotas::Excess& excess) const {
+std::string excess_in_words(const Core& core, const Quotas::Excess& excess) {
   std::vector<std::pair<std::int64_t, std::string>> taken;
   std::int64_t of_jobs = 0;
-  for (const auto& [name, entry] : apps_) {
+  for (const auto& [name, entry] : core.apps()) {
     const std::string folder = folder_of(entry.app);
     const std::int64_t amount = amounts_of(entry.app)[excess.which];
     if (!is_within(folder, excess.folder) || amount == 0) {
@@ -225,7 +244,7 @@ std::string Core::excess_in_words(const Quotas::Excess& excess) const {
   if (of_jobs != 0) {
     taken.emplace_back(of_jobs, "runs of jobs");
   }
-  if (const auto used = quotas_.folders().at(excess.folder).of_frameworks[excess.which]) {
+  if (const auto used = core.quotas().folders().at(excess.folder).of_frameworks[excess.which]) {
     taken.emplace_back(used, "frameworks");
   }
   return "/" + excess.folder + " would need " + in_words(excess) +

@@ -56,6 +56,9 @@ class Quotas {
   // The same of one more there.
   std::optional<Excess> excess(const std::string& place, const Amounts& more) const;
 
+  // "" if its namespace allows the priority: up to its limit "priority", or else the default.
+  std::string why_not_priority(const App& app) const;
+
   friend bool operator==(const Quotas&, const Quotas&) = default;
 
  private:

@@ -48,6 +48,9 @@ placement::Request request_for(const Core::Entry& entry, const Instance& instanc
   placement::Request request = request_for(Core::definition(entry, instance.index), instance);
   request.required_agent = required;
   request.priority = entry.app.priority;  // also for the former version
+  if (instance.nomination) {
+    request.owner = entry.app.name + "." + std::to_string(instance.index);
+  }
   if (needs_own_agent(entry.app) && instance.home.empty()) {
     for (const auto& [index, other] : entry.instances) {
       request.shares_volumes_on.insert(other.home);
@@ -134,12 +137,51 @@ placement::Allocation allocation_of(const Core::Entry& entry, const Instance& in
   return held;
 }
 
+bool is_held_back(const Core::Entry& entry) {
+  return !entry.after.empty() && (entry.app.completes || (entry.app.global && !entry.former));
+}
+
+bool is_preemptible(const Core::Entry& entry, const Instance& instance) {
+  return (instance.phase == Phase::running || instance.phase == Phase::launching) &&
+         instance.preempted_by.empty() && ensemble_of(entry.app).empty();
+}
+
+bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomination& nomination) {
+  return std::ranges::all_of(nomination.victims, [&](const std::string& task) {
+    const auto [entry, victim] = core.look_up(task);
+    return victim != nullptr && is_preemptible(*entry, *victim) &&
+           entry->app.priority < preemptor.app.priority;
+  });
+}
+
+bool has_nominee(const Core& core, const std::string& app) {
+  const auto first = core.nominees().lower_bound({app, 0});
+  return first != core.nominees().end() && first->first == app;
+}
+
+// A launch of the leader before may never have reached the master.
+std::multimap<std::string, placement::Request> holds_of(const Core& core) {
+  std::multimap<std::string, placement::Request> holds;
+  for (const auto& [name, index] : core.nominees()) {
+    const Core::Entry& entry = core.apps().at(name);
+    const Instance& instance = entry.instances.at(index);
+    if (instance.nomination && (instance.task_id.empty() || entry.tracking.is_unconfirmed)) {
+      holds.emplace(instance.nomination->agent_id, request_for(entry, instance, ""));
+    }
+  }
+  return holds;
+}
+
+std::string shown_name(const App& app) {
+  const auto job = app.labels.find(job_label);
+  return app.name.starts_with(run_prefix) && job != app.labels.end() ? job->second : app.name;
+}
+
 std::vector<placement::Candidate> candidates_on(const Core& core, const std::string& agent_id) {
   std::vector<std::pair<const Core::Entry*, const Instance*>> found;
   for (const auto& [task, ports] : core.occupancy().tasks_on(agent_id)) {
     const auto [entry, instance] = core.look_up(task);
-    if ((instance->phase == Phase::running || instance->phase == Phase::launching) &&
-        ensemble_of(entry->app).empty()) {
+    if (is_preemptible(*entry, *instance)) {
       found.emplace_back(entry, instance);
     }
   }
@@ -156,7 +198,7 @@ std::vector<placement::Candidate> candidates_on(const Core& core, const std::str
 
 // A move that only spreads an app is not worth anybody's end.
 bool may_preempt(const Core::Entry& entry, const Instance& instance) {
-  return !entry.removed && !(entry.move && is_next(instance.index));
+  return !entry.removed && !is_held_back(entry) && !(entry.move && is_next(instance.index));
 }
 
 placement::Pool pool_of(const Pool& pool) {

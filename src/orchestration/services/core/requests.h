@@ -38,6 +38,16 @@ placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machin
 
 // What the end of its task releases.
 placement::Allocation allocation_of(const Core::Entry& entry, const Instance& instance);
+// It runs, is not being stopped, and is no member of an ensemble.
+bool is_preemptible(const Core::Entry& entry, const Instance& instance);
+bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomination& nomination);
+bool has_nominee(const Core& core, const std::string& app);
+// By agent, the requests that capacity is held for.
+std::multimap<std::string, placement::Request> holds_of(const Core& core);
+// The app's name, or that of the job whose run it is.
+std::string shown_name(const App& app);
+// It stays without a task while it waits for its dependencies.
+bool is_held_back(const Core::Entry& entry);
 // Our tasks on the agent that may be preempted, the youngest first.
 std::vector<placement::Candidate> candidates_on(const Core& core, const std::string& agent_id);
 // Whether the instance may preempt others if it fits nowhere.

@@ -21,7 +21,7 @@ std::uint32_t part_of(std::uint32_t instances, std::uint32_t milli, bool up) {
 
 // It waits, and offers that came since did not suit it.
 bool in_vain(const Core::Entry& entry, const Instance& next) {
-  return next.phase == Phase::waiting && entry.tried.unused != 0;
+  return next.phase == Phase::waiting && entry.tried.unused != 0 && !next.nomination;
 }
 
 // It waits, and would have a port that it demands if the old one ended. Other agents had time to
@@ -354,6 +354,7 @@ void Core::take_place(Entry& entry, std::uint32_t place) {
 
 // Precondition: it has a task, and is put in again at once.
 Core::Unplaced Core::take_out(Entry& entry, std::uint32_t index) {
+  drop_nomination(entry, entry.instances.at(index));
   Unplaced unplaced = entry.instances.extract(index);
   const Instant alarm = std::exchange(unplaced.mapped().alarm, Instant::max());
   alarms_.erase({alarm, entry.app.name, index});

@@ -225,7 +225,8 @@ void Core::begin_deployment(Entry& entry, const App* before, const Deploy& event
 
 // Called while the instance still has the task that ended.
 void Core::record_end(Entry& entry, Instance& instance, const Update& event, Duration lived) {
-  const bool was_asked = instance.phase == Phase::stopping || instance.phase == Phase::leaving;
+  const bool was_asked = instance.phase == Phase::stopping || instance.phase == Phase::leaving ||
+                         !instance.preempted_by.empty();
   if (was_asked ||
       (event.state == TaskState::finished && entry.app.restart != RestartPolicy::always)) {
     return;

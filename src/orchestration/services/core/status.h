@@ -50,6 +50,7 @@ inline constexpr char awaiting_promotion[] = "AwaitingPromotion";
 inline constexpr char waiting_for_dependency[] = "WaitingForDependency";
 inline constexpr char waiting_for_offer[] = "WaitingForOffer";
 inline constexpr char unschedulable[] = "Unschedulable";
+inline constexpr char preempted[] = "Preempted";
 inline constexpr char health_check_failing[] = "HealthCheckFailing";
 inline constexpr char instance_failed[] = "InstanceFailed";
 inline constexpr char instances_not_ready[] = "InstancesNotReady";

@@ -287,6 +287,15 @@ struct WipedVolumes {
   friend bool operator==(const WipedVolumes&, const WipedVolumes&) = default;
 };
 
+// The agent whose capacity is held for an instance, and the tasks that it has preempted there.
+struct Nomination {
+  std::string agent_id;
+  std::string agent_name;
+  std::vector<std::string> victims;
+
+  friend bool operator==(const Nomination&, const Nomination&) = default;
+};
+
 // Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
 struct Instance {
   std::uint32_t index = 0;  // from 1; of a next one N + next_place
@@ -330,8 +339,10 @@ struct Instance {
   std::string probe;                 // running: the result of its last probe, if that failed
   Crashes crashes;
   CheckResults check_results;
-  std::string address;  // of its container, if that has a network of its own
-  Allotment allotment;  // storing: for its launch
+  std::string address;                   // of its container, if that has a network of its own
+  Allotment allotment;                   // storing: for its launch
+  std::optional<Nomination> nomination;  // until it runs
+  std::string preempted_by;              // an app; until it has its next task
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };

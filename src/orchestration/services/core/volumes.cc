@@ -158,7 +158,7 @@ void Core::abandon_volumes(Entry& entry, Instance& instance, bool sets_aside) {
   instance.home_is_new = false;
   lost_.erase(std::exchange(instance.lost_task, ""));
   wiping_.insert({entry.app.name, instance.index});
-  hopeful_ = true;
+  offers_.want_again();
   mark(entry, instance.index);
   store(entry);
 }
@@ -203,7 +203,7 @@ void Core::add_unneeded(const Offer& offer, Accept* accept) {
     }
   }
   if (!accept->released.empty() || !accept->set_aside.empty()) {
-    hopeful_ = true;  // the rest of the offer is unused
+    offers_.want_again();  // the rest of the offer is unused
   }
 }
 
@@ -236,7 +236,7 @@ void Core::rest(Entry& entry, Instance& instance, Instant now) {
     instance.until = now + release_patience;
     watch(entry, instance);
     releasing_.insert(place);
-    hopeful_ = true;
+    offers_.want_again();
   }
 }
 

@@ -454,6 +454,11 @@ std::string name_of(const Entry& entry, const core::Instance& instance) {
 
 std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
                           const Surroundings& around) {
+  if ((!instance.preempted_by.empty() && instance.phase != Phase::resting) ||
+      (instance.nomination && instance.task_id.empty())) {
+    return Why{instance.nomination ? "no_offer" : "no_room", !instance.nomination,
+               core::placement_cause(entry, instance).message, "starts once there is capacity"};
+  }
   std::optional<Why> why;
   switch (instance.phase) {
     case Phase::waiting: why = why_waiting(entry, instance, around); break;

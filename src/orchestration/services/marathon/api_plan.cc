@@ -34,6 +34,9 @@ Json compared_form(const core::App& app) {
   if (is_pod(app)) {
     return json.set("pod", pod_to_json(app).set("servicePorts", json["pod"]["servicePorts"]));
   }
+  if (app.priority != placement::default_priority) {
+    json.set("priority", app.priority);
+  }
   return json.set("upgradeStrategy", app_to_json(app)["upgradeStrategy"]);
 }
 

@@ -303,6 +303,9 @@ void JobApi::put(const http::Request& asked, jobs::Job job, jobs::Must must,
   if (!no_secrets.empty()) {
     faults.push_back({"/run/secrets", no_secrets});
   }
+  if (const std::string above = keeper_.why_not_priority(job); !above.empty()) {
+    faults.push_back({"/run/priority", above});
+  }
   if (!faults.empty()) {
     responder.respond(faulty(faults));
     return;

@@ -222,4 +222,14 @@ std::string JobKeeper::job_of(const std::string& app) const {
   return job == core_.apps().end() ? "" : job->second;
 }
 
+std::string JobKeeper::why_not_priority(const jobs::Job& job) const {
+  const core::App app = app_of_run(job, "job");
+  core::App placed = app;
+  placed.name = job.id.substr(0, job.id.find('.'));
+  const auto known = core().jobs().find(job.id);
+  const bool has_it = known != core().jobs().end() && !known->second.removed &&
+                      app_of_run(known->second.job, "job").priority >= app.priority;
+  return has_it ? "" : apps_.quotas().why_not_priority(placed);
+}
+
 }  // namespace synod::services

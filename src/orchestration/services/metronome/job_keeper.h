@@ -54,6 +54,9 @@ class JobKeeper {
   // The job whose run this app carries; "" for all others.
   std::string job_of(const std::string& app) const;
 
+  // "" if its namespace allows the priority, or the job has it already.
+  std::string why_not_priority(const jobs::Job& job) const;
+
  private:
   void perform(const jobs::Effect& effect);
   void create(const jobs::CreateApp& effect);

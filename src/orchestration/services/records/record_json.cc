@@ -130,6 +130,14 @@ Json instance_to_json(const core::Instance& instance) {
   if (instance.must_move) {
     json.set("must_move", true);
   }
+  if (const auto& held = instance.nomination) {
+    json.set("nomination", Json::object({{"agent_id", held->agent_id},
+                                         {"agent", held->agent_name},
+                                         {"victims", list(held->victims)}}));
+  }
+  if (!instance.preempted_by.empty()) {
+    json.set("preempted_by", instance.preempted_by);
+  }
   if (instance.failures != 0) {
     json.set("failures", instance.failures);
   }
@@ -177,7 +185,15 @@ core::Instance instance_from_json(const Json& json) {
   instance.must_move = json["must_move"].as_bool();
   instance.failures = static_cast<std::uint32_t>(json["failures"].as_int());
   instance.crashes = crashes_from_json(json["crashes"]);
-  instance.last = instance.crashes.cause;
+  instance.preempted_by = std::string(json["preempted_by"].as_string());
+  instance.last = instance.preempted_by.empty() ? instance.crashes.cause
+                                                : "preempted by " + instance.preempted_by;
+  if (const Json* held = json.find("nomination")) {
+    const std::set<std::string> victims = words((*held)["victims"]);
+    instance.nomination = {std::string((*held)["agent_id"].as_string()),
+                           std::string((*held)["agent"].as_string()),
+                           {victims.begin(), victims.end()}};
+  }
   for (const core::Phase phase :
        {core::Phase::failed, core::Phase::finished, core::Phase::resting}) {
     if (json["phase"].as_string() == core::to_string(phase)) {
