@@ -37,7 +37,8 @@ bool has_task(Phase phase) {
 // An instance that is stopped returns to its named volumes. Only one that is stopped while it waits
 // for their agent gives them up.
 bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
-  const bool waits = !instance.lost_task.empty() || instance.phase == Phase::waiting;
+  const bool waits = instance.phase == Phase::waiting ||
+                     (!instance.lost_task.empty() && instance.phase != Phase::resting);
   return entry.app.keeps == Keeps::volumes && !entry.removed && !instance.home.empty() &&
          !is_next(instance.index) && (!waits || entry.app.global);
 }
@@ -585,8 +586,12 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
   const bool moves = by_machine && is_service(entry.app);
   const bool elsewhere = event.never_began && instance.losses <= elsewhere_tries_max &&
                          instance.home.empty() && machines_.has_other(entry.app.name, event.now);
-  if (asked && !event.agent_gone && !entry.places.contains(instance.index) &&
+  if (asked && !(event.agent_gone && entry.app.global) && !entry.places.contains(instance.index) &&
       keeps_named_volumes(entry, instance)) {
+    if (event.agent_gone) {  // it may not have heard, and write on
+      instance.lost_task = event.task_id;
+      lost_[event.task_id] = {entry.app.name, instance.index};
+    }
     rest(entry, instance, event.now);
     return;
   }
