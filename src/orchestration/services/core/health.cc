@@ -228,13 +228,13 @@ Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
     return {reasons::unschedulable, name + " may still run on " + instance.home_name +
                                         ", which was lost, and is not started a second time"};
   }
+  if (!instance.preempted_by.empty()) {
+    return {reasons::preempted, name + " was preempted by " + instance.preempted_by};
+  }
   if (instance.nomination) {
     return {reasons::waiting_for_offer, name +
                                             " is waiting for the instances that it preempted on " +
                                             instance.nomination->agent_name + " to stop"};
-  }
-  if (!instance.preempted_by.empty()) {
-    return {reasons::preempted, name + " was preempted by " + instance.preempted_by};
   }
   const auto node = entry.nodes.find(instance.index);
   const std::string& only =
