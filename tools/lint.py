@@ -18,6 +18,15 @@ from source_files import source_files
 
 LINES_MAX = 800
 FUNCTION_LINES_MAX = 70
+CLASS_LINES_MAX = 1500
+# By folder and name. These limits are only ever lowered, and no class is added.
+LARGE_CLASSES = {
+    ('src/orchestration/services/core', 'Core'): 3300,
+    ('src/orchestration/master/core', 'Core'): 3300,
+    ('src/orchestration/master/api', 'ApiServer'): 2300,
+    ('src/orchestration/services/marathon', 'Api'): 2100,
+    ('src/coordination/coordinator/engine', 'Engine'): 1600,
+}
 COLUMNS_MAX = 100
 MODULES_MAX = 25
 
@@ -100,6 +109,7 @@ class Lint:
 
     def run(self):
         folders = set()
+        classes = {}
         for path in self.sources():
             with open(os.path.join(self.root, path), encoding='utf-8', errors='replace') as f:
                 lines = f.read().split('\n')
@@ -117,9 +127,18 @@ class Lint:
                 self.check_includes(path, folder, lines)
                 if not is_test(path):
                     self.check_banned(path, folder, lines)
+                    count_member_functions(path, lines, classes)
         for folder in sorted(folders):
             self.check_readme(folder)
         self.check_modules()
+        self.check_classes(classes)
+
+    def check_classes(self, classes: dict[tuple[str, str], int]) -> None:
+        for (directory, name), count in sorted(classes.items()):
+            most = LARGE_CLASSES.get((directory, name), CLASS_LINES_MAX)
+            if count > most:
+                self.find(directory, 1, 'size',
+                          f'{name} has {count} lines of member functions, at most {most}: extract a class')
 
     def check_modules(self):
         """A module is a header with its source file, or either alone. Tests and subfolders do not count."""
@@ -304,6 +323,14 @@ def functions(lines):
             i = end + 1 if indent else end + 1
         else:
             i += 1
+
+
+def count_member_functions(path: str, lines: list[str], classes: dict[tuple[str, str], int]) -> None:
+    """Adds the lines of functions that are defined outside their class. The limit of a file bounds the others."""
+    for name, _, length in functions(lines):
+        if '::' in name:
+            key = (os.path.dirname(path), name.rpartition('::')[0])
+            classes[key] = classes.get(key, 0) + length
 
 
 def read_layers(path):

@@ -56,6 +56,21 @@ class LintTest(unittest.TestCase):
         self.write('src/platform/base/bare.h', '// A word.\n')
         self.expect('src/platform/base/bare.h:1: header')
 
+    def test_a_class_is_limited_over_all_its_files(self):
+        def spread_over(files, folder, name):
+            body = '  step();\n' * 48
+            for file in range(files):
+                self.folder(folder, f'part{file}.cc',
+                            '\n'.join(f'void {name}::f{file}_{i}() {{\n{body}}}\n' for i in range(10)))
+        spread_over(3, 'coordination/paxos', 'Core')
+        spread_over(6, 'orchestration/services/core', 'Core')
+        code, out = self.lint()
+        self.assertEqual(code, 0, out)
+        spread_over(4, 'coordination/paxos', 'Core')
+        self.expect('paxos:1: size: Core has 2000 lines of member functions, at most 1500')
+        spread_over(7, 'orchestration/services/core', 'Core')
+        self.expect('services/core:1: size: Core has 3500 lines of member functions, at most 3300')
+
     def test_an_include_against_the_arrows(self):
         self.folder('coordination/paxos', 'core.h', '#pragma once\n#include "coordination/storage/log.h"\n')
         self.expect('layers: coordination/paxos may not include coordination/storage')
