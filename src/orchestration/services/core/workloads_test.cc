@@ -649,6 +649,50 @@ TEST_F(Workloads, colocated_apps_start_and_move_together) {
             "p/large.1 cannot be placed on a3, where its group runs: not enough memory");
 }
 
+TEST_F(Workloads, a_higher_priority_is_served_whole_before_the_next) {
+  agents_.clear();
+  App low = app("a");
+  App high = app("z");
+  low.instances = high.instances = 2;
+  high.priority = 10;
+  low.priority = 20;
+  deploy({low, high});
+  high.priority = 30;
+  deploy({high});
+  step(Offers{now_, {{"o", "a1", "a1", 300, 4'000'000, 0, {}}}});
+  EXPECT_EQ(where("z") + ", " + where("a"), "1@a1 2@a1, 1@a1");
+}
+
+TEST_F(Workloads, capacity_is_held_for_a_preemptor_by_the_next_leader_too) {
+  App batch = app("batch");
+  App member = app("zk/member");
+  batch.priority = member.priority = 10;
+  member.labels[ensemble_label] = "zk";
+  App web = app("web");
+  web.cpus_milli = 200;
+  const auto offer = [this](std::int64_t cpus) {
+    step(Offers{now_, {{"o" + std::to_string(cpus), "a1", "a1", cpus, 4'000'000, 0, {}}}});
+  };
+  const auto preempt = [this](const std::string& victim) {
+    step(Preempt{now_, "web", 1, Nomination{"a1", "a1", {launches_[victim].at(0).task_id}}});
+  };
+  agents_.clear();
+  deploy({batch, member});
+  offer(250);
+  deploy({web});
+  preempt("zk/member");
+  EXPECT_EQ(where("zk/member"), "1@a1");
+  preempt("batch");
+  fail_over();
+  offer(150);
+  EXPECT_EQ(where("batch"), "");
+  EXPECT_EQ(health("batch").cause.message, "batch.1 was preempted by web");
+  EXPECT_EQ(core_.apps().at("batch").status.restarts, 0U);
+  offer(300);
+  EXPECT_EQ(where("web") + ", " + where("batch"), "1@a1, 1@a1");
+  EXPECT_TRUE(core_.nominees().empty());
+}
+
 TEST_F(Workloads, reserved_resources_go_to_their_role_alone) {
   Offer& edge = join("edge");
   edge.folder = "public";
