@@ -10,6 +10,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/placement/peers.h"
+#include "orchestration/services/placement/preemption.h"
 
 namespace synod::services::core {
 
@@ -34,6 +35,23 @@ Node agent_of_group(const Apps& apps, const std::string& group);
 
 // Where the instances of that version of the app are.
 placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machines& machines);
+
+// What the end of its task releases.
+placement::Allocation allocation_of(const Core::Entry& entry, const Instance& instance);
+// It runs, is not being stopped, and is no member of an ensemble.
+bool is_preemptible(const Core::Entry& entry, const Instance& instance);
+bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomination& nomination);
+bool has_nominee(const Core& core, const std::string& app);
+// By agent, the requests that capacity is held for.
+std::multimap<std::string, placement::Request> holds_of(const Core& core);
+// The app's name, or that of the job whose run it is.
+std::string shown_name(const App& app);
+// It stays without a task while it waits for its dependencies.
+bool is_held_back(const Core::Entry& entry);
+// Our tasks on the agent that may be preempted, the youngest first.
+std::vector<placement::Candidate> candidates_on(const Core& core, const std::string& agent_id);
+// Whether the instance may preempt others if it fits nowhere.
+bool may_preempt(const Core::Entry& entry, const Instance& instance);
 
 placement::Pool pool_of(const Pool& pool);
 placement::Node node_of(const std::shared_ptr<const Offer>& offer);
