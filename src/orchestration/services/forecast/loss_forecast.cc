@@ -1,0 +1,339 @@
+#include "orchestration/services/forecast/loss_forecast.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orchestration/services/core/names.h"
+#include "orchestration/services/core/requests.h"
+
+namespace synod::services::forecast {
+namespace {
+
+// It has a task, and would get another one if that were lost.
+bool is_wanted(const core::Core::Entry& entry, const core::Instance& instance) {
+  return !instance.task_id.empty() && entry.places.contains(instance.index) &&
+         !instance.ends_for_good;
+}
+
+}  // namespace
+
+const char* to_string(Fate fate) {
+  switch (fate) {
+    case Fate::restarted: return "restarted";
+    case Fate::dropped: return "dropped";
+    case Fate::no_capacity: return "no_capacity";
+    case Fate::excluded: return "excluded";
+    case Fate::bound: return "bound";
+  }
+  return "";
+}
+
+bool AppLoss::stays_down() const {
+  return goes_down() &&
+         std::ranges::count(instances, Fate::restarted, &DisplacedInstance::fate) == 0;
+}
+
+bool AppLoss::is_restored() const {
+  return volumes.empty() && std::ranges::all_of(instances, [](const DisplacedInstance& one) {
+           return forecast::is_restored(one.fate);
+         });
+}
+
+bool Loss::is_restored() const {
+  return std::ranges::all_of(apps, [](const auto& one) { return one.second.is_restored(); });
+}
+
+LossForecast::LossForecast(const core::Core& core, SnapshotPtr snapshot, std::vector<AgentIds> lost)
+    : core_(core),
+      snapshot_(std::move(snapshot)),
+      lost_(std::move(lost)),
+      occupancy_(core.occupancy()) {}
+
+bool LossForecast::step() {
+  if (indexed_) {
+    if (const auto next = core_.apps().upper_bound(*indexed_); next != core_.apps().end()) {
+      indexed_ = next->first;
+      index(next->second);
+    } else {
+      indexed_.reset();
+      copy_nodes();
+    }
+  } else if (!touched_.empty()) {
+    if (const Entry* entry = find(touched_.extract(touched_.begin()).value())) {
+      displace(*entry);
+    }
+  } else if (!line_.empty()) {
+    const std::string app = std::move(line_.front());
+    line_.pop_front();
+    take_turn(app);
+  } else if (losses_.size() < lost_.size()) {
+    undo();
+    begin_loss();
+  } else {
+    return false;
+  }
+  return true;
+}
+
+const LossForecast::Entry* LossForecast::find(const std::string& app) const {
+  const auto found = core_.apps().find(app);
+  return found == core_.apps().end() || found->second.removed ? nullptr : &found->second;
+}
+
+void LossForecast::index(const Entry& entry) {
+  if (entry.removed) {
+    return;
+  }
+  core::claim_ports(entry.app, &claims_);
+  for (const auto& [agent, count] : entry.tasks_on) {
+    apps_on_[agent].insert(entry.app.name);
+  }
+  if (entry.app.keeps == core::Keeps::volumes) {
+    for (const auto& [number, instance] : entry.instances) {
+      apps_on_[instance.home].insert(entry.app.name);
+    }
+  }
+  if (const std::string ensemble = core::ensemble_of(entry.app); !ensemble.empty()) {
+    members_[ensemble].push_back(entry.app.name);
+  }
+}
+
+// A choice ends sooner if it need not look for a node in a zone that is gone.
+void LossForecast::copy_nodes() {
+  nodes_ = {};
+  for (const placement::Node& node : snapshot_->nodes) {
+    if (lost_.size() != 1 || !lost_.front().contains(node.id)) {
+      nodes_.add(node, occupancy_.tasks_on(node.id).size());
+    }
+  }
+}
+
+void LossForecast::begin_loss() {
+  losses_.emplace_back();
+  for (const std::string& agent : lost()) {
+    if (const auto apps = apps_on_.find(agent); apps != apps_on_.end()) {
+      touched_.insert(apps->second.begin(), apps->second.end());
+    }
+  }
+}
+
+void LossForecast::displace(const Entry& entry) {
+  const std::string ensemble = core::ensemble_of(entry.app);
+  if (!ensemble.empty() && !losses_.back().ensembles.contains(ensemble)) {
+    count_members(ensemble);
+  }
+  // The other members of a quorum have the same data.
+  const bool has_only_copy =
+      entry.app.keeps == core::Keeps::volumes &&
+      (ensemble.empty() || !losses_.back().ensembles.at(ensemble).keeps_quorum());
+  AppLoss loss;
+  Queue queue;
+  for (const auto& [number, instance] : entry.instances) {
+    if (has_only_copy && lost().contains(instance.home)) {
+      loss.volumes.push_back(core::place_of(number));
+    }
+    if (instance.task_id.empty()) {
+      continue;
+    }
+    const bool is_ready = core::Core::is_good(entry, instance);
+    loss.ready += is_ready ? 1 : 0;
+    if (!lost().contains(instance.agent_id)) {
+      loss.ready_left += is_ready ? 1 : 0;
+      const auto node = nodes_.find(instance.agent_id);
+      if (node && instance.version == entry.app.version) {
+        queue.peers.add(entry.app.constraints, nodes_.nodes()[*node]);
+      } else {
+        ++queue.peers.outdated_by_agent[instance.agent_id];
+      }
+      continue;
+    }
+    // Agents of one machine share its published ports.
+    occupancy_.remove(instance.task_id, instance.agent_id, instance.host);
+    ended_.push_back({instance.task_id, instance.agent_id, instance.host, instance.ports,
+                      core::host_ports_of(core::Core::ran(entry, instance))});
+    if (is_wanted(entry, instance)) {
+      queue.waiting.push_back(loss.instances.size());
+      loss.instances.push_back({number, instance.agent_name});
+    }
+  }
+  if (!queue.waiting.empty()) {
+    queues_[entry.app.name] = std::move(queue);
+    line_.push_back(entry.app.name);
+  }
+  if (!loss.instances.empty() || !loss.volumes.empty()) {
+    losses_.back().apps[entry.app.name] = std::move(loss);
+  }
+}
+
+void LossForecast::count_members(const std::string& ensemble) {
+  EnsembleLoss& loss = losses_.back().ensembles[ensemble];
+  for (const std::string& app : members_[ensemble]) {
+    const Entry* member = find(app);
+    if (member == nullptr) {
+      continue;
+    }
+    ++loss.members;
+    for (const auto& [number, instance] : member->instances) {
+      member_agents_[ensemble].insert(instance.agent_id);
+      loss.left +=
+          core::Core::is_good(*member, instance) && !lost().contains(instance.agent_id) ? 1 : 0;
+    }
+  }
+}
+
+void LossForecast::take_turn(const std::string& app) {
+  Queue& queue = queues_.at(app);
+  DisplacedInstance& displaced = losses_.back().apps.at(app).instances.at(queue.waiting.front());
+  queue.waiting.pop_front();
+  const Entry* entry = find(app);
+  if (entry == nullptr || !entry->instances.contains(displaced.index)) {
+    displaced.fate = Fate::dropped;  // since the forecast began
+  } else {
+    place(*entry, entry->instances.at(displaced.index), &queue.peers, &displaced);
+  }
+  if (!queue.waiting.empty()) {
+    line_.push_back(app);
+  }
+}
+
+// As Core::begin_anew() decides. nullopt: the instance looks for another agent.
+std::optional<LossForecast::Verdict> LossForecast::without_placement(
+    const Entry& entry, const core::Instance& instance, const std::string& required) const {
+  const core::App& app = entry.app;
+  if (app.global) {
+    return Verdict{Fate::dropped, ""};
+  }
+  if (const std::string ensemble = core::ensemble_of(app); !ensemble.empty()) {
+    const auto loss = losses_.back().ensembles.find(ensemble);
+    return loss != losses_.back().ensembles.end() && loss->second.keeps_quorum()
+               ? std::nullopt
+               : std::optional(Verdict{Fate::bound, "its ensemble has no quorum to replace it"});
+  }
+  if (app.keeps == core::Keeps::volumes && !instance.home.empty()) {
+    return Verdict{Fate::bound, "its volumes are on " + instance.agent_name};
+  }
+  if (app.stable_identity && app.stops_after == Duration()) {
+    return Verdict{Fate::bound, "it has a stable identity, and no stopAfterSeconds"};
+  }
+  if (app.replaced_after == core::never && !app.stable_identity) {
+    return Verdict{Fate::bound, "its unreachableStrategy is disabled"};
+  }
+  if (lost().contains(required)) {
+    return Verdict{Fate::bound, "the volumes of its group are on a lost agent"};
+  }
+  return std::nullopt;
+}
+
+// Colocated apps leave a lost agent together, unless one of them has volumes there.
+std::string LossForecast::required_agent(const Entry& entry, const core::Instance& instance) const {
+  const std::string agent = core::required_agent(core_.apps(), entry, instance).agent_id;
+  if (!lost().contains(agent)) {
+    return agent;
+  }
+  const std::string group = core::group_of(entry.app.name);
+  const auto has_volumes = [&](const auto& other) {
+    const core::App& app = other.second.app;
+    return app.colocated && app.keeps == core::Keeps::volumes && !other.second.removed &&
+           core::group_of(app.name) == group &&
+           std::ranges::any_of(other.second.instances,
+                               [&](const auto& one) { return one.second.home == agent; });
+  };
+  if (entry.app.colocated && std::any_of(core::begin_below(core_.apps(), group),
+                                         core::end_below(core_.apps(), group), has_volumes)) {
+    return agent;
+  }
+  const auto chosen = group_agents_.find(group);
+  return chosen == group_agents_.end() ? "" : chosen->second;
+}
+
+void LossForecast::place(const Entry& entry, const core::Instance& instance,
+                         placement::Peers* peers, DisplacedInstance* displaced) {
+  const core::App& app = core::Core::definition(entry, instance.index);
+  const std::string required = required_agent(entry, instance);
+  const auto need = required.empty() ? core::Need::of(app) : std::nullopt;
+  const auto key = std::tuple(app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size());
+  std::optional<Verdict> verdict = without_placement(entry, instance, required);
+  if (!verdict && need && hopeless_.contains(key)) {
+    verdict = hopeless_.at(key);
+  }
+  core::Instance fresh;
+  fresh.index = instance.index;
+  placement::Request request = core::request_for(entry, fresh, required);
+  // A member is pinned to its agent. Another one takes its place, on an agent that has none.
+  AgentIds* members = nullptr;
+  if (const std::string ensemble = core::ensemble_of(app); !ensemble.empty()) {
+    members = &member_agents_[ensemble];
+    request.constraints = {};
+    request.reservation.clear();
+  }
+  const auto is_unusable = [&](const placement::Node& node) {
+    return lost().contains(node.id) || (members != nullptr && members->contains(node.id));
+  };
+  const placement::Avoidance avoidance{is_unusable, true};
+  const placement::Query query{request, *peers, occupancy_, core_.matches()};
+  const auto chosen = verdict ? std::nullopt : nodes_.select(query, avoidance).node;
+  if (!chosen) {
+    if (!verdict) {
+      verdict = why_unplaced(query, avoidance);
+      if (need && members == nullptr) {
+        hopeless_[key] = *verdict;
+      }
+    }
+    displaced->fate = verdict->fate;
+    displaced->reason = verdict->reason;
+    return;
+  }
+  placed_.push_back(
+      {*chosen, "#" + std::to_string(placed_.size()), nodes_.take(*chosen, query, claims_)});
+  const placement::Node& node = nodes_.nodes()[*chosen];
+  occupancy_.add(placed_.back().task, node.id, node.host, placed_.back().allocation.ports,
+                 request.ports);
+  peers->add(request.constraints, node);
+  displaced->to = node.name;
+  if (members != nullptr) {
+    members->insert(node.id);
+  } else if (app.colocated) {
+    group_agents_.emplace(core::group_of(app.name), node.id);
+  }
+}
+
+LossForecast::Verdict LossForecast::why_unplaced(const placement::Query& query,
+                                                 const placement::Avoidance& avoidance) const {
+  const bool wants_reason = lost_.size() == 1;
+  Verdict verdict{Fate::excluded, ""};
+  std::vector<placement::RejectedNode> rejected;
+  for (const placement::Node& node : nodes_.nodes()) {
+    auto rejection = avoidance.avoids(node) ? std::nullopt : placement::check(query, node);
+    if (rejection && placement::is_lack_of_capacity(*rejection)) {
+      verdict.fate = Fate::no_capacity;
+      if (!wants_reason) {
+        break;
+      }
+    }
+    if (rejection && wants_reason) {
+      rejected.push_back({node.id, node.name, std::move(*rejection)});
+    }
+  }
+  if (wants_reason) {
+    verdict.reason = placement::describe(std::move(rejected));
+    verdict.reason = verdict.reason.empty() ? "no agent is left for it" : verdict.reason;
+  }
+  return verdict;
+}
+
+void LossForecast::undo() {
+  for (const Placed& one : std::exchange(placed_, {})) {
+    const placement::Node& node = nodes_.nodes()[one.node];
+    occupancy_.remove(one.task, node.id, node.host);
+    nodes_.release(one.node, one.allocation);
+  }
+  for (const Ended& one : std::exchange(ended_, {})) {
+    occupancy_.add(one.task, one.agent_id, one.host, one.ports, one.requested);
+  }
+  queues_.clear();
+  group_agents_.clear();
+  member_agents_.clear();
+  hopeless_.clear();
+}
+
+}  // namespace synod::services::forecast

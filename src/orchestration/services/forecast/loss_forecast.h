@@ -1,0 +1,148 @@
+// What the loss of some agents would do to apps: their instances are placed again, in the
+// scheduler's order, on what the other agents have free.
+//
+// Purity  Same calls, same answers. The core may change between steps.
+// Cost    One look at each app, and then only at the instances that a loss takes. Several losses
+//         share one copy of the cluster, which is put back after each.
+// Memory  Borrows the core.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "orchestration/services/forecast/snapshot.h"
+
+namespace synod::services::forecast {
+
+enum class Fate : std::uint8_t {
+  restarted,    // on another agent
+  dropped,      // of a global app: no other agent needs it
+  no_capacity,  // a suitable agent is left, but it is too full
+  excluded,     // no suitable agent is left
+  bound,        // it waits for its agent: for its volumes, its identity or by its strategy
+};
+const char* to_string(Fate fate);
+inline bool is_restored(Fate fate) { return fate == Fate::restarted || fate == Fate::dropped; }
+
+struct DisplacedInstance {
+  std::uint32_t index = 0;
+  std::string from;  // names of agents
+  Fate fate = Fate::restarted;
+  std::string to = {};
+  std::string reason = {};        // why it is not restored; only in a forecast of one loss
+  std::string preempted_by = {};  // an app; "": its agent is lost
+};
+
+struct AppLoss {
+  std::uint32_t ready = 0;       // instances, now
+  std::uint32_t ready_left = 0;  // of these, those that keep running
+  std::vector<DisplacedInstance> instances;
+  // Instances whose volumes exist only on the lost agents; stopped ones too.
+  std::vector<std::uint32_t> volumes;
+
+  // For a while at least.
+  bool goes_down() const { return ready != 0 && ready_left == 0; }
+  bool stays_down() const;
+  bool is_restored() const;
+};
+
+struct EnsembleLoss {
+  std::uint32_t members = 0;
+  std::uint32_t left = 0;  // that are ready
+
+  bool keeps_quorum() const { return 2 * left > members; }
+};
+
+struct Loss {
+  std::map<std::string, AppLoss> apps;  // those that it touches
+  std::map<std::string, EnsembleLoss> ensembles;
+
+  // Whether all that runs now would run again, with its data.
+  bool is_restored() const;
+};
+
+using AgentIds = std::set<std::string>;
+
+class LossForecast {
+ public:
+  // Each of `lost` is judged alone.
+  LossForecast(const core::Core& core, SnapshotPtr snapshot, std::vector<AgentIds> lost);
+
+  // Does a little. False: it is complete.
+  bool step();
+  // In the order of `lost`.
+  const std::vector<Loss>& losses() const { return losses_; }
+  std::vector<Loss> take_losses() { return std::move(losses_); }
+
+ private:
+  using Entry = core::Core::Entry;
+  struct Verdict {
+    Fate fate = Fate::bound;
+    std::string reason;
+  };
+  // An app whose instances wait for their turns.
+  struct Queue {
+    std::deque<std::size_t> waiting;  // in AppLoss::instances
+    placement::Peers peers;
+  };
+  // What is undone after a loss.
+  struct Placed {
+    std::size_t node = 0;
+    std::string task;
+    placement::Allocation allocation;
+  };
+  struct Ended {
+    std::string task;
+    std::string agent_id;
+    std::string host;
+    std::vector<std::uint32_t> ports;
+    std::vector<placement::HostPort> requested;
+  };
+
+  const AgentIds& lost() const { return lost_[losses_.size() - 1]; }
+  // Null if it is gone, or being deleted.
+  const Entry* find(const std::string& app) const;
+  void index(const Entry& entry);
+  void copy_nodes();
+  void begin_loss();
+  void displace(const Entry& entry);
+  void count_members(const std::string& ensemble);
+  void take_turn(const std::string& app);
+  std::optional<Verdict> without_placement(const Entry& entry, const core::Instance& instance,
+                                           const std::string& required) const;
+  std::string required_agent(const Entry& entry, const core::Instance& instance) const;
+  void place(const Entry& entry, const core::Instance& instance, placement::Peers* peers,
+             DisplacedInstance* displaced);
+  Verdict why_unplaced(const placement::Query& query, const placement::Avoidance& avoidance) const;
+  void undo();
+
+  const core::Core& core_;
+  SnapshotPtr snapshot_;
+  std::vector<AgentIds> lost_;
+  std::vector<Loss> losses_;
+  placement::NodeSet nodes_;
+  placement::Occupancy occupancy_;
+  placement::PortClaims claims_;
+  std::optional<std::string> indexed_ = "";               // the last app so far; nullopt: all are
+  std::map<std::string, std::set<std::string>> apps_on_;  // with tasks or volumes, by agent
+  std::map<std::string, std::vector<std::string>> members_;  // their apps, by ensemble
+  // Of the loss under way.
+  std::set<std::string> touched_;  // apps that are still to be looked at
+  std::map<std::string, Queue> queues_;
+  std::deque<std::string> line_;
+  std::map<std::string, std::string> group_agents_;  // of colocated apps
+  std::map<std::string, AgentIds> member_agents_;    // by ensemble
+  // By the core::Need of apps that ask for nothing else.
+  std::map<std::tuple<std::int64_t, std::int64_t, std::int64_t, std::size_t>, Verdict> hopeless_;
+  std::vector<Placed> placed_;
+  std::vector<Ended> ended_;
+};
+
+}  // namespace synod::services::forecast
