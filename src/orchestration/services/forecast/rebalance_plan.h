@@ -30,6 +30,8 @@ struct RebalanceLimits {
   std::size_t moves_per_app_max = 1000;
   std::set<std::string> skipped_agents = {};  // as targets, by ID
   std::set<std::string> skipped_apps = {};
+
+  friend bool operator==(const RebalanceLimits&, const RebalanceLimits&) = default;
 };
 
 // The name of the only agent that runs the app's instances, if there are several; else "".

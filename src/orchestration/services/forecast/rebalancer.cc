@@ -5,6 +5,22 @@
 
 namespace synod::services::forecast {
 
+namespace {
+
+// Whether two of its instances share a node or a zone.
+bool shares_a_failure(const core::Core::Entry& entry, const core::Machines& machines) {
+  if (entry.tasks_on.size() < entry.places.size()) {
+    return true;
+  }
+  std::set<std::string> zones;
+  return machines.has_zones() && std::ranges::any_of(entry.tasks_on, [&](const auto& agent) {
+           const std::string zone = machines.zone_of(agent.first);
+           return zone.empty() || !zones.insert(zone).second;
+         });
+}
+
+}  // namespace
+
 void Rebalancer::request() {
   if (!std::exchange(is_requested_, true)) {
     paused_.clear();
@@ -43,9 +59,8 @@ bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) 
   bool may_be_crowded = false;
   for (const auto& [name, entry] : core.apps()) {
     moving_ += entry.move || started_.contains(name) ? 1 : 0;
-    may_be_crowded = may_be_crowded ||
-                     (core::Core::is_movable(entry.app) &&
-                      (entry.tasks_on.size() < entry.places.size() || core.machines().has_zones()));
+    may_be_crowded = may_be_crowded || (core::Core::is_movable(entry.app) &&
+                                        shares_a_failure(entry, core.machines()));
   }
   if (!may_be_crowded && !is_requested_) {
     active_.clear();  // unwatched nodes are not known to be steady

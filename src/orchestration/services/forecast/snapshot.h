@@ -27,6 +27,21 @@ enum class Freshness { current, recent };
 // Calls back at once or later; with null if the master does not answer.
 using SnapshotSource = std::function<void(Freshness, std::function<void(const SnapshotPtr&)>)>;
 
+// What a forecast was made of. While that stays the same, so does the forecast.
+class Basis {
+ public:
+  Basis() = default;
+  Basis(const core::Core& core, SnapshotPtr snapshot);
+
+  // False without a snapshot.
+  bool is_same(const Basis& other) const;
+
+ private:
+  SnapshotPtr snapshot_;
+  std::size_t apps_ = 0;
+  std::uint64_t revision_ = 0;  // the latest of any app
+};
+
 placement::DryRun dry_run_of(const core::Core& core, const Snapshot& snapshot);
 
 // Its task, if it has one, ends in the dry run.
