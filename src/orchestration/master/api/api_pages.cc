@@ -192,7 +192,7 @@ void ApiServer::tell_cluster(const http::Request& request, http::Responder respo
     }
   });
   coordinators_.look(coordinators_age_max, ready);
-  with_app_health(app_health_age_max, ready);
+  request.query.contains("servers_only") ? ready() : with_app_health(app_health_age_max, ready);
 }
 
 namespace {
@@ -259,7 +259,7 @@ std::function<std::string()> ApiServer::writer_of(const http::Request& request) 
           path = request.path, query = request.query, steps, api = statistics()] {
     const Moment moment = as_seen(pass, whole);
     if (path == "/synod/v1/cluster") {
-      return cluster_page(moment, now);
+      return query.contains("servers_only") ? servers_page(moment) : cluster_page(moment, now);
     }
     const Facts facts{*moment.picture, moment.self, *options, now, steps, false, api};
     http::Request asked;

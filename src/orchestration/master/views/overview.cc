@@ -66,6 +66,20 @@ class Overview {
     return out.end_object().take();
   }
 
+  std::string only_servers() const {
+    json::Writer out;
+    out.begin_object();
+    write_rows(out, "coordinators", servers());
+    write_rows(out, "masters", masters());
+    out.key("schedulers").raw(schedulers()).key("agents").begin_array();
+    for (const auto& agent : picture_.view->agents) {
+      out.begin_object().field("id", agent->id.value).field("name", name_of(*agent));
+      out.field("hostname", agent->info->hostname).field("address", address_of(*agent));
+      out.end_object();
+    }
+    return out.end_array().end_object().take();
+  }
+
   void rows(json::Rows& to) const {
     to.replace("facts", {{"health", health()},
                          {"quorum", quorum()},
@@ -248,6 +262,8 @@ class Overview {
 }  // namespace
 
 std::string cluster_page(const Moment& moment, WallTime now) { return Overview(moment).page(now); }
+
+std::string servers_page(const Moment& moment) { return Overview(moment).only_servers(); }
 
 void cluster_rows(const Moment& moment, json::Rows& to) { Overview(moment).rows(to); }
 

@@ -46,6 +46,9 @@ struct Moment {
 
 std::string cluster_page(const Moment& moment, WallTime now);
 
+// Only its members that say where servers and agents are.
+std::string servers_page(const Moment& moment);
+
 // The same as rows, for those who follow what changes: all but agents and tasks.
 void cluster_rows(const Moment& moment, json::Rows& to);
 

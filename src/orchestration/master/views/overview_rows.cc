@@ -197,12 +197,15 @@ const std::string& OverviewRows::name_of_agent(const std::string& id) const {
 
 // ---- agents
 
+std::string address_of(const core::AgentView& agent) {
+  // Its name may be known on its own machine alone, and lead to loopback there.
+  const std::string& host = agent.info->ip.empty() ? agent.info->hostname : agent.info->ip;
+  return ports::to_string(ports::HostPort{host, static_cast<std::uint16_t>(agent.info->port)});
+}
+
 std::string OverviewRows::agent(const core::AgentView& agent) const {
   const AgentReport* report = reports_.find(agent.id);
   const std::string hostname = agent.info->hostname;
-  // Its name may be known on its own machine alone, and lead to loopback there.
-  const std::string& host = agent.info->ip.empty() ? hostname : agent.info->ip;
-  const auto port = static_cast<std::uint16_t>(agent.info->port);
   std::string warning;
   if (report != nullptr && report->has_teams && !report->one_user.empty()) {
     warning = "all tasks run as " + report->one_user +
@@ -214,7 +217,7 @@ std::string OverviewRows::agent(const core::AgentView& agent) const {
       .field("id", agent.id.value)
       .field("name", name_of(agent))
       .field("hostname", hostname)
-      .field("address", ports::to_string(ports::HostPort{host, port}))
+      .field("address", address_of(agent))
       .field("pid", report == nullptr ? std::uint64_t{0} : report->pid)
       .field("state", state_of(agent))
       .field("note", note_of(agent))

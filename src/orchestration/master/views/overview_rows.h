@@ -66,6 +66,7 @@ class OverviewRows {
 std::map<std::string, double> fair_shares(const core::View& view);
 
 std::string name_of(const core::AgentView& agent);
+std::string address_of(const core::AgentView& agent);
 // Of its row.
 std::string key_of(const core::TaskView& task);
 
