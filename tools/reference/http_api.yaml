@@ -437,6 +437,11 @@ groups:
         note: With `data_on` instead of `agent_id`, it only lists the apps that have data there.
         body: {agent_id: string, data_on: string}
         gives: {200: {apps!: [string]}}
+      GET /synod/v1/plan/loss:
+        at: {scheduler: see}
+        does: Forecast the loss of a node or zone
+        note: With `?of=NAME` it is that of one node or zone; without, whether the cluster survives that of any one node.
+        gives: {200: {restored: boolean, apps: [object], survives: boolean, risks: [object], on_one_node: [object]}}
       GET /synod/v1/rebalance:
         at: {scheduler: read /}
         does: Get the state of rebalancing

@@ -156,6 +156,7 @@ void Node::add_routes() {
   port_failures_.serve(router_);
   hosts_.serve(router_);
   rebalancing_.serve(router_);
+  losses_.serve(router_, doors_.voucher());
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
   serve_beyond(router_, core_, options_.user);
@@ -165,7 +166,10 @@ Node::~Node() { lane_.cancel(timer_); }
 
 Status Node::start() {
   api_.also_show("jobs", [this] { return job_api_.rows(); });
-  api_.also_export([this](http::MetricsWriter& out) { write_job_metrics(jobs_.core(), out); });
+  api_.also_export([this](http::MetricsWriter& out) {
+    write_job_metrics(jobs_.core(), out);
+    losses_.write_metrics(out);
+  });
   http::ServerOptions server;
   server.tls = http::tls_for_members(options_.tls);
   server.names = {options_.advertised.host};

@@ -27,6 +27,7 @@
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/ensemble_api.h"
 #include "orchestration/services/ingress_hosts.h"
+#include "orchestration/services/loss_api.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/marathon/patience.h"
 #include "orchestration/services/metronome/job_api.h"
@@ -139,6 +140,8 @@ class Node : public election::ElectionHandler {
       core_,
       {std::bind_front(&AgentSnapshots::get, &snapshots_),
        [this](const core::Event& event) { submit(event); }, [this] { return leader_status(); }}};
+  LossApi losses_{lane_, network_,   options_.tls,
+                  core_, snapshots_, [this] { return leader_status(); }};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleKeeper ensembles_{lane_, network_, core_, ensemble_callbacks()};

@@ -4,22 +4,15 @@
 #include <memory>
 #include <utility>
 
+#include "orchestration/services/explain/loss_view.h"
+#include "orchestration/services/marathon/answers.h"
+
 namespace synod::services {
 namespace {
 
 json::Value move_row(const forecast::PlannedMove& move) {
   return json::Value::object(
       {{"app", move.app}, {"instance", move.index}, {"from", move.from}, {"to", move.to}});
-}
-
-json::Value single_node_rows(const core::Core& core) {
-  json::Value rows = json::Value::array();
-  for (const auto& [name, entry] : core.apps()) {
-    if (const std::string node = forecast::only_node_of(entry); !node.empty()) {
-      rows.push(json::Value::object({{"app", name}, {"agent", node}}));
-    }
-  }
-  return rows;
 }
 
 }  // namespace
@@ -72,14 +65,22 @@ void RebalanceKeeper::tick() {
   }
   is_planning_ = true;
   callbacks_.snapshots(forecast::Freshness::current, [this](const forecast::SnapshotPtr& snapshot) {
-    snapshot == nullptr ? tick_later() : start_moves(*snapshot);
+    snapshot == nullptr ? tick_later() : start_moves(snapshot);
   });
 }
 
-void RebalanceKeeper::start_moves(const forecast::Snapshot& snapshot) {
-  agents_ = snapshot.nodes.size();
-  plan(snapshot, rebalancer_.limits(snapshot, lane_.now()),
-       [this, was_requested = rebalancer_.is_requested()](const auto& moves) {
+void RebalanceKeeper::start_moves(const forecast::SnapshotPtr& snapshot) {
+  agents_ = snapshot->nodes.size();
+  const forecast::Basis basis(core_, snapshot);
+  const forecast::RebalanceLimits limits = rebalancer_.limits(*snapshot, lane_.now());
+  if (!rebalancer_.is_requested() && limits == limits_at_rest_ && basis.is_same(at_rest_)) {
+    tick_later();
+    return;
+  }
+  plan(*snapshot, limits,
+       [this, basis, limits, was_requested = rebalancer_.is_requested()](const auto& moves) {
+         at_rest_ = moves.empty() ? basis : forecast::Basis();
+         limits_at_rest_ = limits;
          // The plan is void if the setting or a request has changed its terms meanwhile.
          if (was_requested == rebalancer_.is_requested() && (was_requested || is_automatic_) &&
              !core_.is_taking() && callbacks_.leader_status().leads) {
@@ -133,7 +134,8 @@ void RebalanceKeeper::report(const http::Request& request, http::Responder respo
         rows.push(move_row(move));
       }
       json::Value whole = state();
-      whole.set("moves", std::move(rows)).set("on_one_node", single_node_rows(core_));
+      whole.set("moves", std::move(rows));
+      whole.set("on_one_node", apps_on_one_node(core_, [](const std::string&) { return true; }));
       to->respond(answer(200, whole));
     });
   });

@@ -35,7 +35,7 @@ class RebalanceKeeper {
 
   void tick();
   void tick_later();
-  void start_moves(const forecast::Snapshot& snapshot);
+  void start_moves(const forecast::SnapshotPtr& snapshot);
   void plan(const forecast::Snapshot& snapshot, forecast::RebalanceLimits limits, Planned then);
   json::Value state() const;
   void report(const http::Request& request, http::Responder responder);
@@ -50,6 +50,9 @@ class RebalanceKeeper {
   bool is_automatic_ = false;
   bool is_planning_ = false;
   std::size_t agents_ = 0;
+  // Of the last plan, if that found nothing to move.
+  forecast::Basis at_rest_;
+  forecast::RebalanceLimits limits_at_rest_;
   ports::TimerId timer_;
   ports::Turns turns_;
   ports::Scope scope_;

@@ -2,6 +2,7 @@
 
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/explain/status_view.h"
+#include "orchestration/services/forecast/rebalance_plan.h"
 #include "platform/http/prometheus.h"
 
 namespace synod::services {
@@ -12,6 +13,7 @@ constexpr char ready_metric[] = "synod_app_instances_ready";
 constexpr char restarts_metric[] = "synod_app_restarts_total";
 constexpr char status_metric[] = "synod_app_status";
 constexpr char deployment_metric[] = "synod_deployment_state";
+constexpr char one_node_metric[] = "synod_app_on_one_node";
 
 // A rollback that succeeded must not hide the deployment that it reverted.
 core::DeploymentState exported_deployment_state(const core::Core::Entry& entry) {
@@ -37,6 +39,8 @@ AppMetrics::AppMetrics() {
   MetricFamily(status_, status_metric).declare("gauge", "1 for the app's current health state.");
   MetricFamily(deployments_, deployment_metric)
       .declare("gauge", "1 for the state of the app's newest deployment.");
+  MetricFamily(on_one_node_, one_node_metric)
+      .declare("gauge", "1 if the app has several instances, and all are on this node.");
 }
 
 void AppMetrics::add(const core::Core::Entry& entry) {
@@ -57,6 +61,9 @@ void AppMetrics::add(const core::Core::Entry& entry) {
       .add(
           {{"app", app}, {"state", core::to_string(health.state)}, {"reason", health.cause.reason}},
           1);
+  if (const std::string node = forecast::only_node_of(entry); !node.empty()) {
+    MetricFamily(on_one_node_, one_node_metric).add({{"app", app}, {"node", node}}, 1);
+  }
   if (!entry.status.deployments.empty()) {
     const core::DeploymentState state = exported_deployment_state(entry);
     MetricFamily(deployments_, deployment_metric)

@@ -15,7 +15,9 @@ class AppMetrics {
   AppMetrics();
 
   void add(const core::Core::Entry& entry);
-  std::string text() const { return desired_ + ready_ + restarts_ + status_ + deployments_; }
+  std::string text() const {
+    return desired_ + ready_ + restarts_ + status_ + deployments_ + on_one_node_;
+  }
 
  private:
   // The samples of a metric must be adjacent, so each has a text of its own.
@@ -24,6 +26,7 @@ class AppMetrics {
   std::string restarts_;
   std::string status_;
   std::string deployments_;
+  std::string on_one_node_;
 };
 
 }  // namespace synod::services
