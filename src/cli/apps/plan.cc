@@ -7,6 +7,7 @@
 #include "cli/apps/documents.h"
 #include "cli/apps/ensembles.h"
 #include "cli/apps/file_commands.h"
+#include "cli/apps/plan_loss.h"
 #include "cli/apps/redact.h"
 #include "cli/apps/validate.h"
 #include "cli/client/services_client.h"
@@ -212,14 +213,29 @@ int plan_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   Flags flags("plan");
   add_target_flags(flags, &options);
   flags.list("file,-f=FILE", &named, "the same as FILE");
+  std::string lost;
+  flags.text("lose=NODE|ZONE", &lost, "in place of FILE: show what that loss would do");
   other.add_flags(flags);
   flags.rest("FILE", &files,
              "JSON or YAML with one or more apps, or a Compose file; - is standard input");
-  flags.footer("Exit code: 0 nothing would change, 2 something would, 1 an error.");
+  flags.footer(
+      "Exit code: 0 nothing would change, 2 something would, 1 an error.\n"
+      "With --lose: 0 everything would be restored, 2 not everything, 1 an error.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit == exit_success ? exit_success : exit_error;
   }
   files.insert(files.end(), named.begin(), named.end());
+  if (flags.given().contains("lose")) {
+    if (lost.empty() || !files.empty()) {
+      return fail_to_plan(
+          Error{ErrorCode::invalid_argument, "--lose takes a node or a zone, and no FILE"},
+          "synod plan --lose a1");
+    }
+    const Result<bool> is_restored = plan_loss(options, lost);
+    return !is_restored.ok() ? fail_to_plan(is_restored.error())
+           : *is_restored    ? exit_unchanged
+                             : exit_changes;
+  }
   if (files.empty()) {
     return fail_to_plan(Error{ErrorCode::invalid_argument, "missing argument FILE"},
                         "synod plan web.yaml");

@@ -144,11 +144,14 @@ std::string message_of(const http::Response& response, const Json& sent) {
   return text.empty() ? sentence_of(response) : text;
 }
 
-Result<Json> ask_rebalancer(Session& session, const Target& target, const char* method,
-                            const std::string& query, const Json& body) {
+namespace {
+
+// Of a route that release 0.5.0 does not have.
+Result<Json> ask_new_route(Session& session, const Target& target, const char* method,
+                           const std::string& path, const Json& body) {
   http::Request request;
   request.method = method;
-  request.target = "/synod/v1/rebalance" + query;
+  request.target = path;
   if (!body.is_null()) {
     request.headers.set("content-type", "application/json");
     request.body = json::to_string(body);
@@ -160,7 +163,19 @@ Result<Json> ask_rebalancer(Session& session, const Target& target, const char* 
   if (answer.status != 200) {
     return Error{ErrorCode::io, message_of(answer)};
   }
-  return json::parse(answer.body);
+  return json::parse(answer.body, {.size_bytes_max = answer.body.size(), .values_max = SIZE_MAX});
+}
+
+}  // namespace
+
+Result<Json> ask_about_loss(Session& session, const Target& target, const std::string& lost) {
+  const std::string query = lost.empty() ? "" : "?of=" + http::percent_encode(lost);
+  return ask_new_route(session, target, "GET", "/synod/v1/plan/loss" + query, {});
+}
+
+Result<Json> ask_rebalancer(Session& session, const Target& target, const char* method,
+                            const std::string& query, const Json& body) {
+  return ask_new_route(session, target, method, "/synod/v1/rebalance" + query, body);
 }
 
 std::string why_waiting(Session& session, const Target& target, const Json& app) {

@@ -24,6 +24,10 @@ std::int64_t count_of_tasks(const json::Value& app);
 // Any request to the scheduler, redirects followed. The answer's status is not judged.
 Result<http::Response> call_services(Session& session, const Target& target, http::Request request);
 
+// /synod/v1/plan/loss. `lost`: a node or zone; "": each node in turn. unsupported: the app
+// scheduler is of an earlier release.
+Result<json::Value> ask_about_loss(Session& session, const Target& target, const std::string& lost);
+
 // /synod/v1/rebalance.
 Result<json::Value> ask_rebalancer(Session& session, const Target& target, const char* method,
                                    const std::string& query = "", const json::Value& body = {});

@@ -8,6 +8,7 @@
 #include "cli/apps/ensembles.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/notices.h"
+#include "cli/client/services_client.h"
 #include "cli/client/without_quorum.h"
 #include "cli/client/word.h"
 #include "cli/cluster/doctor_checks.h"
@@ -100,6 +101,13 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   facts.frameworks = ask("/frameworks");
   facts.ensembles =
       view.subscribed("synod-services") ? all_ensembles(session, target) : json::Value();
+  if (view.subscribed("synod-services")) {
+    auto loss = ask_about_loss(session, target, "");
+    if (!loss.ok()) {
+      facts.unanswered.push_back("the loss of a node: " + loss.error().message);
+    }
+    facts.loss = std::move(loss).value_or({});
+  }
   facts.tls = facts.masters_use_tls ? ask("/synod/v1/tls") : json::Value();
   for (const json::Value& agent : view.json["agents"].items()) {
     const std::string_view state = agent["state"].as_string();

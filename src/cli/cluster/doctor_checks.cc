@@ -42,6 +42,8 @@ class Checklist {
     check_versions();
     if (!facts_.view["masters"].items().empty()) {
       check_health();
+      check_node_loss();
+      check_spread();
       check_access();
       check_backup();
       check_clocks();
@@ -137,6 +139,36 @@ class Checklist {
       }
     }
     pass_unless_found("health", "all servers and apps are healthy");
+  }
+
+  // What follows from an app's own volumes or constraints is reported, and does not fail.
+  void check_node_loss() {
+    for (const json::Value& risk : facts_.loss["risks"].items()) {
+      const std::string plan =
+          fmt::format("synod plan --lose {}", risk["nodes"].items().front().as_string());
+      const bool is_control_plane = risk["cause"].as_string() == "control_plane";
+      add("node-loss", std::string(risk["text"].as_string()),
+          !risk["fault"].as_bool() ? ""
+          : is_control_plane ? "run a coordinator, a master and an app scheduler on each of three "
+                               "nodes; see " +
+                                   plan
+                             : "add a node, or request less; see " + plan);
+    }
+    if (facts_.loss["survives"].as_bool()) {
+      add("node-loss", "the cluster survives the loss of any one node");
+    }
+  }
+
+  void check_spread() {
+    for (const json::Value& one : facts_.loss["on_one_node"].items()) {
+      add("spread",
+          fmt::format("all instances of {} run on one node, {}", one["app"].as_string(),
+                      one["agent"].as_string()),
+          "synod rebalance; if the app stays, it needs another suitable node or may not move");
+    }
+    if (!facts_.loss.is_null()) {
+      pass_unless_found("spread", "no app has all its replicas on one node");
+    }
   }
 
   void check_tls() {

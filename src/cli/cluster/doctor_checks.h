@@ -41,6 +41,7 @@ struct DoctorFacts {
   json::Value backup;
   json::Value frameworks;
   json::Value ensembles;  // of the app scheduler
+  json::Value loss;       // its /synod/v1/plan/loss
   std::vector<ServerFacts> agents;
   std::vector<ServerFacts> coordinators;
   std::vector<std::string> unanswered;  // what could not be asked, and why

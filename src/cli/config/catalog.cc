@@ -43,7 +43,7 @@ constexpr CommandInfo app_commands[] = {
     {"validate", "FILE...", "check app or Compose files without a cluster",
      "synod validate web.yaml"},
     {"plan", "FILE...", "show what `apply` would change, without changing anything",
-     "synod plan web.yaml"},
+     "synod plan web.yaml\nsynod plan --lose node2"},
     {"apply", "FILE...", "create or update apps from app or Compose files",
      "synod apply web.yaml\nsynod apply web.yaml --canary 20\nsynod apply --atomic "
      "shop.yaml\nsynod apply compose.yaml"},
