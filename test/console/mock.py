@@ -252,6 +252,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
                     for t in rows['tasks'].values()
                 ]
             }
+        if path == '/synod/v1/plan/loss':
+            text = 'after the loss of a1, the other nodes would lack capacity for web-frontend'
+            return 200, {'risks': [{'text': text, 'fault': True}], 'on_one_node': [{'app': 'cache', 'agent': 'a2'}]}
         if path == '/synod/v1/ensembles':
             return 200, {'ensembles': []}
         if path.endswith('/files/browse'):

@@ -12,6 +12,13 @@ test('the scheduler decides whether an app is healthy, whatever is running right
   assert.deepEqual(states.map(app).map(need), [0, 0, 1, 1, 1, 2, 2]);
 });
 
+test('an app that is down and cannot be placed is unhealthy', () => {
+  const down = { ...app('Pending'), running: 0, why: { level: 'bad' } } as App;
+  assert.equal(need(down), 0);
+  assert.equal(need({ ...down, why: { level: 'waits' } } as App), 1);
+  assert.equal(need({ ...down, running: 1 }), 1);
+});
+
 test('a version that is marked failed is not shown as having no failure', () => {
   const fared = { since_at_ms: 0, until_at_ms: 5000, ran: true, failures: 0 };
   assert.equal(statusOf({ at_ms: 0, fared, mark: 'failed' } as Version, 9000), 'Failed');

@@ -5,6 +5,7 @@ import { Agent, Framework, Task } from '../data/shapes';
 import { lives, Store } from '../data/store';
 import { Act, Bar, Because, Hand, Instances, Name, Share } from '../parts/marks';
 import { Ranked } from '../parts/order';
+import { useAsked } from '../parts/page';
 import { Column, plain, Table } from '../parts/table';
 import { to } from '../route';
 import { amount, capital, inLetters, mebibytes, partOf, since, stateOf, when } from '../words';
@@ -158,6 +159,31 @@ function Frameworks({ frameworks, now }: { frameworks: Framework[]; now: number 
   );
 }
 
+interface Survey {
+  risks: { text: string; fault: boolean }[];
+  on_one_node: { app: string; agent: string }[];
+}
+
+// Whether the cluster survives the loss of any one node, and the apps that one loss takes whole.
+function NodeLoss() {
+  const survey = useAsked<Survey>('/synod/v1/plan/loss', 0, 30000).value;
+  return (
+    survey && (
+      <div class="soft">
+        {survey.risks.length === 0 && <p>The cluster survives the loss of any one node.</p>}
+        {survey.risks.map((risk) => (
+          <p class={risk.fault ? 'warn' : ''}>{capital(risk.text)}.</p>
+        ))}
+        {survey.on_one_node.length > 0 && (
+          <p class="warn">
+            All replicas on one node: {survey.on_one_node.map((one) => `${one.app} on ${one.agent}`).join(', ')}.
+          </p>
+        )}
+      </div>
+    )
+  );
+}
+
 export function Agents({ store }: { store: Store }) {
   const agents = [...store.rows.agents.values()];
   const working = agents.filter((agent) => agent.state === 'active');
@@ -190,6 +216,7 @@ export function Agents({ store }: { store: Store }) {
       </div>
       <div class="stack">
         {agents.length > 0 && <List store={store} agents={agents} />}
+        {agents.length > 0 && <NodeLoss />}
         {store.rows.frameworks.size > 0 && (
           <Frameworks frameworks={[...store.rows.frameworks.values()]} now={store.now()} />
         )}

@@ -23,7 +23,9 @@ export const groups = ['Degraded or failed', 'Progressing or pending', 'Healthy 
 
 export function need(app: App): 0 | 1 | 2 {
   if (app.status) {
-    return severityOf(app.status);
+    // One that is down, and will not come up by waiting, is not in progress.
+    const severity = severityOf(app.status);
+    return severity === 1 && app.running === 0 && app.why?.level === 'bad' ? 0 : severity;
   }
   if (app.why) {
     return app.why.level === 'bad' ? 0 : 1;
@@ -139,7 +141,12 @@ function Folders({ apps, chosen }: { apps: App[]; chosen: string }) {
     return null;
   }
   const seen = folders.filter((folder, at) => whole || at < folders_max || folder.name === chosen);
-  const bad = apps.filter((app) => need(app) === 0).length;
+  const [bad, changing] = [0, 1].map((group) => apps.filter((app) => need(app) === group).length);
+  const allSaid: [string, number] = bad
+    ? [`${bad} unhealthy`, 0]
+    : changing
+      ? [`${changing} progressing`, 1]
+      : ['healthy', 2];
   const entry = (name: string, label: string, count: number, said: string, worst: number) => (
     <a href={to.folder(name)} aria-current={name === chosen ? 'page' : undefined}>
       <b>{label}</b> {count}
@@ -148,7 +155,7 @@ function Folders({ apps, chosen }: { apps: App[]; chosen: string }) {
   );
   return (
     <nav class="folders" aria-label="Namespaces">
-      {entry('', 'All', apps.length, bad ? `${bad} unhealthy` : 'healthy', bad ? 0 : 2)}
+      {entry('', 'All', apps.length, ...allSaid)}
       {seen.map((one) => entry(one.name, one.name === '/' ? 'no namespace' : one.name, one.apps.length, one.said, one.worst))}
       {seen.length < folders.length && (
         <button type="button" class="link" onClick={() => setWhole(true)}>
