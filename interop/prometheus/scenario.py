@@ -202,6 +202,15 @@ class Scenario:
         for name in ('crash', 'stuck', 'late'):
             self.send('DELETE', f'/v2/apps/{name}?force=true')
 
+    def single_points_of_failure(self) -> None:
+        self.put_app('pair', 'sleep 1000', instances=2)
+        self.prometheus.fires('SynodAppOnOneNode', app='pair')
+        self.send('DELETE', '/v2/apps/pair?force=true')
+        self.coordinators[0].kill()
+        self.prometheus.fires('SynodNodeLossNotSurvived', cause='control_plane')
+        self.coordinators[0].start()
+        wait_until_served(self.coordinators)
+
     def scarce_resources(self) -> None:
         size = os.path.join(self.directory, 'size')
         with open(size, 'w') as f:
@@ -286,7 +295,8 @@ class Scenario:
 
     def run(self) -> None:
         for step in (self.healthy, self.dashboard, self.failing_workloads, self.scarce_resources, self.failing_agent,
-                     self.elections, self.full_coordinators, self.no_quorum, self.upkeep):
+                     self.single_points_of_failure, self.elections, self.full_coordinators, self.no_quorum,
+                     self.upkeep):
             step()
         silent = self.prometheus.alerts - self.prometheus.fired
         demand(not silent, f'no step makes these fire: {sorted(silent)}')

@@ -80,6 +80,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the cluster's CPU or memory is allocated."
+      # The other causes follow from the apps' own volumes and constraints.
+      - alert: SynodNodeLossNotSurvived
+        expr: max by (cause) (synod_critical_nodes{cause=~"control_plane|no_capacity"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Nodes whose loss would not be restored ({{ $labels.cause }}): {{ $value }}. Run: synod doctor"
 
   - name: synod-workloads
     rules:
@@ -95,6 +102,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.app }} lacks ready instances: {{ $value }}."
+      - alert: SynodAppOnOneNode
+        expr: max by (app, node) (synod_app_on_one_node)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "All instances of {{ $labels.app }} run on {{ $labels.node }}. Run: synod rebalance"
       - alert: SynodAppCrashLooping
         expr: max by (app) (synod_app_status{reason="CrashLoop"})
         for: 5m

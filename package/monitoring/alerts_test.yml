@@ -142,6 +142,27 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations: {summary: "95% of the cluster's CPU or memory is allocated."}
 
+  - name: a volume on a node is no reason for an alert, but a lack of spare capacity is
+    interval: 1m
+    input_series:
+      - {series: 'synod_critical_nodes{cause="no_capacity"}', values: 2x30}
+      - {series: 'synod_critical_nodes{cause="control_plane"}', values: 0x30}
+      - {series: 'synod_critical_nodes{cause="bound"}', values: 1x30}
+      - {series: 'synod_app_on_one_node{app="web",node="a1"}', values: 1x30}
+    alert_rule_test:
+      - {eval_time: 29m, alertname: SynodNodeLossNotSurvived}
+      - eval_time: 30m
+        alertname: SynodNodeLossNotSurvived
+        exp_alerts:
+          - exp_labels: {severity: warning, cause: no_capacity}
+            exp_annotations: {summary: "Nodes whose loss would not be restored (no_capacity): 2. Run: synod doctor"}
+      - {eval_time: 29m, alertname: SynodAppOnOneNode}
+      - eval_time: 30m
+        alertname: SynodAppOnOneNode
+        exp_alerts:
+          - exp_labels: {severity: warning, app: web, node: a1}
+            exp_annotations: {summary: "All instances of web run on a1. Run: synod rebalance"}
+
   - name: a stopped app is not down
     interval: 1m
     input_series:
