@@ -88,6 +88,8 @@ synod_system_test(system_app_status 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_status.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_placement 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/placement.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_node_loss 600 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/node_loss.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_app_commands 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_commands.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_right_target 240 ${system}

@@ -1,0 +1,401 @@
+// Forecasts, held against what the real scheduler then does with the same agents.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <deque>
+#include <memory>
+
+#include "orchestration/services/core/requests.h"
+#include "orchestration/services/forecast/change_forecast.h"
+#include "orchestration/services/forecast/failure_domains.h"
+#include "orchestration/services/forecast/rebalancer.h"
+#include "orchestration/services/forecast/volume_forecast.h"
+
+namespace synod::services::forecast {
+namespace {
+
+using core::App;
+using Operator = placement::Constraint::Operator;
+
+App service(const std::string& name, std::uint32_t instances, std::int64_t cpus_milli = 100) {
+  App app;
+  app.name = name;
+  app.command = "serve";
+  app.instances = instances;
+  app.cpus_milli = cpus_milli;
+  return app;
+}
+
+App with_named_volume(App app) {
+  app.keeps = core::Keeps::volumes;
+  return app;
+}
+
+// A master and agents with two CPUs each. Tasks run at once.
+class Forecasts : public testing::Test {
+ protected:
+  Forecasts() {
+    step(core::Lead{now_, "t", {}});
+    step(core::Subscribed{now_});
+  }
+
+  void join(const std::string& name, const std::string& zone = "") {
+    agents_[name] = {"", name, name, 2000, 4'000'000, 1'000'000, {{31000, 31009}}, name};
+    agents_[name].traits = {{"hostname", name}, {"@agent", name}};
+    if (!zone.empty()) {
+      agents_[name].traits["@zone"] = zone;
+    }
+  }
+  void join_three() {
+    for (const char* name : {"a1", "a2", "a3"}) {
+      join(name);
+    }
+  }
+  void lose(const std::string& agent) {
+    agents_.erase(agent);
+    for (const auto& [id, task] : std::map(tasks_)) {
+      if (task.agent == agent) {
+        tasks_.erase(id);
+        core::Update update{now_, id, agent, core::TaskState::lost, "", "", "master", wall()};
+        update.agent_gone = true;
+        step(update);
+      }
+    }
+    step(core::AgentLost{now_, agent});
+    pass(10);
+  }
+  void deploy(std::vector<App> apps) {
+    const std::int64_t at_ms = std::max(wall(), core_.next_version_ms());
+    step(core::Deploy{now_, 1, "d" + std::to_string(at_ms), at_ms, true, std::move(apps)});
+    pass(10);
+  }
+  void pass(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      now_ = now_ + Duration::seconds(1);
+      step(core::Offers{now_, offers(), wall()});
+      step(core::Tick{now_});
+    }
+  }
+  void step(const core::Event& event) {
+    queue_.push_back(event);
+    for (const bool is_first = queue_.size() == 1; is_first && !queue_.empty();
+         queue_.pop_front()) {
+      core::Effects effects;
+      core_.step(queue_.front(), effects);
+      for (const core::Effect& effect : effects) {
+        std::visit([this](const auto& one) { perform(one); }, effect);
+      }
+    }
+  }
+
+  SnapshotPtr snapshot() {
+    const auto made = std::make_shared<Snapshot>();
+    for (const core::Offer& offer : offers()) {
+      made->nodes.push_back(core::node_of(std::make_shared<core::Offer>(offer)));
+      made->nodes.back().may_reserve = true;
+      made->registered_at[offer.agent_id] = 1;
+    }
+    return made;
+  }
+  std::vector<Loss> forecast(std::vector<AgentIds> lost) {
+    LossForecast run(core_, snapshot(), std::move(lost));
+    while (run.step()) {
+    }
+    return run.losses();
+  }
+  Loss loss_of(const std::string& agent) { return forecast({AgentIds{agent}}).front(); }
+  // One look of the rebalancer; how many moves it began.
+  std::size_t rebalance() {
+    if (!rebalancer_.review(core_, true, now_)) {
+      return 0;
+    }
+    RebalancePlan plan(core_, *snapshot(), rebalancer_.limits(*snapshot(), now_));
+    while (plan.step()) {
+    }
+    for (const PlannedMove& move : plan.moves()) {
+      step(core::MoveInstance{now_, move.app, move.index, move.to_id, move.to});
+    }
+    rebalancer_.started(plan.moves());
+    return plan.moves().size();
+  }
+  std::size_t rebalance_for(int seconds) {
+    std::size_t moves = 0;
+    for (int i = 0; i < seconds; i += 5) {
+      moves += rebalance();
+      pass(5);
+    }
+    return moves;
+  }
+
+  using Counts = std::map<std::string, std::uint32_t>;
+  Counts spread(const std::string& app) const { return core_.apps().at(app).tasks_on; }
+  // Loses the agent: each instance must then be where the forecast has put it.
+  Loss expect_as_forecast(const std::string& agent) {
+    const Loss loss = loss_of(agent);
+    lose(agent);
+    for (const auto& [name, app] : loss.apps) {
+      for (const DisplacedInstance& one : app.instances) {
+        const auto& instances = core_.apps().at(name).instances;
+        const auto real = instances.find(one.index);
+        const bool runs = real != instances.end() && !real->second.task_id.empty();
+        EXPECT_EQ(runs ? real->second.agent_name : "", one.to) << name << "." << one.index;
+      }
+    }
+    return loss;
+  }
+
+  core::Core core_;
+  Rebalancer rebalancer_;
+  std::size_t fewest_ = SIZE_MAX;  // tasks of all apps, after any was killed
+
+ private:
+  struct Task {
+    std::string agent;
+    std::int64_t cpus_milli = 0;
+  };
+
+  std::int64_t wall() const { return 1'000'000 + now_.millis(); }
+  std::vector<core::Offer> offers() {
+    std::map<std::string, core::Offer> free = agents_;
+    for (const auto& [id, task] : tasks_) {
+      free.at(task.agent).cpus_milli -= task.cpus_milli;
+    }
+    std::vector<core::Offer> all;
+    all.reserve(free.size());
+    for (const auto& [name, offer] : free) {
+      all.emplace_back(offer).id = "o" + std::to_string(++offers_);
+    }
+    return all;
+  }
+  void perform(const core::Accept& accept) {
+    for (const core::AppLaunch& launch : accept.apps) {
+      for (const core::TaskLaunch& task : launch.tasks) {
+        tasks_[task.task_id] = {accept.agent_id, launch.app.cpus_milli};
+        step(core::Update{now_, task.task_id, accept.agent_id, core::TaskState::running, "u", "",
+                          "", wall()});
+      }
+    }
+  }
+  void perform(const core::Kill& kill) {
+    if (tasks_.erase(kill.task_id) != 0) {
+      fewest_ = std::min(fewest_, tasks_.size());
+      step(core::Update{now_, kill.task_id, kill.agent_id, core::TaskState::killed, "u", "", "",
+                        wall()});
+    }
+  }
+  void perform(const core::Store& store) { step(core::Stored{now_, store.serial}); }
+  void perform(const core::Continue& /*effect*/) { step(core::GoOn{now_}); }
+  template <typename Other>
+  void perform(const Other& /*effect*/) {}
+
+  Instant now_ = Instant::from_millis(1);
+  std::deque<core::Event> queue_;
+  std::map<std::string, core::Offer> agents_;
+  std::map<std::string, Task> tasks_;
+  int offers_ = 0;
+};
+
+TEST_F(Forecasts, a_change_starts_where_it_was_forecast) {
+  join_three();
+  const std::vector<App> apps = {service("one", 2, 1200), service("two", 2, 1200)};
+  ChangeForecast run(core_, *snapshot(), apps);
+  while (run.step()) {
+  }
+  deploy(apps);
+  EXPECT_EQ(run.of("one")->placed, spread("one"));
+  EXPECT_EQ(run.of("two")->placed, spread("two"));
+  EXPECT_EQ(to_text(*run.of("two")),
+            "capacity on a2, for 1 of 2; then no agent has 1.2 cpus free (the most is 0.8, on a1)");
+}
+
+TEST_F(Forecasts, a_volume_moves_only_where_its_app_may_run) {
+  join("a1", "east");
+  join("a2", "west");
+  join("a3", "east");
+  App db = with_named_volume(service("db", 1));
+  db.constraints = {{"@zone", Operator::is, "east"}};
+  deploy({db});
+  const auto to = [&](const char* agent) {
+    return forecast_relocations(core_, *snapshot(), core_.apps().at("db"), {{1, agent}}).front();
+  };
+  EXPECT_EQ(placement::describe(to("a2").rejections), "its constraints (@zone IS east) exclude a2");
+  EXPECT_EQ(to("a3").agent_name, "a3");
+}
+
+TEST_F(Forecasts, lost_instances_restart_where_it_was_forecast) {
+  join_three();
+  App each = service("each", 1);
+  each.global = true;
+  deploy({service("single", 1)});
+  deploy({service("web", 3), each});
+  const Loss loss = expect_as_forecast("a1");
+  EXPECT_TRUE(loss.is_restored());
+  EXPECT_TRUE(loss.apps.at("single").goes_down());
+  EXPECT_FALSE(loss.apps.at("single").stays_down());
+  EXPECT_EQ(loss.apps.at("web").ready_left, 2U);
+  EXPECT_EQ(loss.apps.at("each").instances.at(0).fate, Fate::dropped);
+}
+
+TEST_F(Forecasts, a_loss_tells_lack_of_capacity_from_constraints) {
+  join_three();
+  App unique = service("unique", 3);
+  unique.constraints = {{"hostname", Operator::unique, ""}};
+  deploy({service("big", 3, 1200), unique});
+  const Loss loss = expect_as_forecast("a2");
+  EXPECT_FALSE(loss.is_restored());
+  const DisplacedInstance& big = loss.apps.at("big").instances.at(0);
+  EXPECT_EQ(big.fate, Fate::no_capacity);
+  EXPECT_EQ(big.reason, "no agent has 1.2 cpus free (the most is 0.7, on a1)");
+  EXPECT_EQ(loss.apps.at("unique").instances.at(0).fate, Fate::excluded);
+}
+
+TEST_F(Forecasts, volumes_identities_and_strategies_bind_an_instance_to_its_node) {
+  join("a1");
+  App stable = service("stable", 1);
+  stable.stable_identity = true;
+  App patient = service("patient", 1);
+  patient.replaced_after = core::never;
+  App db = with_named_volume(service("group/db", 1));
+  App beside = service("group/beside", 1);
+  db.colocated = beside.colocated = true;
+  deploy({stable, patient, db, beside, with_named_volume(service("stopped", 1))});
+  deploy({with_named_volume(service("stopped", 0))});
+  join("a2");
+  const Loss loss = expect_as_forecast("a1");
+  for (const char* app : {"stable", "patient", "group/db", "group/beside"}) {
+    EXPECT_EQ(loss.apps.at(app).instances.at(0).fate, Fate::bound) << app;
+    EXPECT_TRUE(loss.apps.at(app).stays_down()) << app;
+  }
+  EXPECT_EQ(loss.apps.at("stopped").volumes, std::vector<std::uint32_t>{1});
+}
+
+TEST_F(Forecasts, colocated_apps_leave_a_lost_node_together) {
+  join_three();
+  App one = service("group/one", 1);
+  App two = service("group/two", 1);
+  one.colocated = two.colocated = true;
+  deploy({one, two});
+  const Loss loss = expect_as_forecast("a1");
+  EXPECT_EQ(loss.apps.at("group/one").instances.at(0).to, "a2");
+  EXPECT_EQ(loss.apps.at("group/two").instances.at(0).to, "a2");
+}
+
+TEST_F(Forecasts, an_ensemble_needs_a_quorum_and_a_spare_agent) {
+  join_three();
+  for (const std::string agent : {"a1", "a2", "a3"}) {
+    App member = with_named_volume(service("zk/member-" + agent, 1));
+    member.labels[core::ensemble_label] = "zk";
+    member.constraints = {{"@agent", Operator::is, agent}};
+    deploy({member});
+  }
+  EXPECT_TRUE(loss_of("a1").ensembles.at("zk").keeps_quorum());
+  EXPECT_EQ(loss_of("a1").apps.at("zk/member-a1").instances.at(0).fate, Fate::excluded);
+  join("a4");
+  EXPECT_TRUE(loss_of("a1").is_restored());
+  const Loss two = forecast({AgentIds{"a1", "a2"}}).front();
+  EXPECT_FALSE(two.ensembles.at("zk").keeps_quorum());
+  EXPECT_FALSE(two.apps.at("zk/member-a1").volumes.empty());
+}
+
+TEST_F(Forecasts, many_losses_at_once_are_each_as_if_alone) {
+  join_three();
+  deploy({service("a", 3, 500), service("b", 2, 700), service("c", 4, 200), service("d", 1, 900)});
+  const std::vector<Loss> all = forecast({AgentIds{"a1"}, AgentIds{"a2"}, AgentIds{"a3"}});
+  const auto targets = [](const Loss& loss) {
+    std::string text;
+    for (const auto& [name, app] : loss.apps) {
+      for (const DisplacedInstance& one : app.instances) {
+        text += name + " " + to_string(one.fate) + " " + one.to + ";";
+      }
+    }
+    return text;
+  };
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    EXPECT_EQ(targets(all[i]), targets(loss_of("a" + std::to_string(i + 1))));
+    EXPECT_NE(targets(all[i]).find("restarted"), std::string::npos);
+  }
+}
+
+TEST_F(Forecasts, the_basis_changes_only_with_apps_and_agents) {
+  join_three();
+  deploy({service("web", 3)});
+  const Basis first(core_, snapshot());
+  pass(60);
+  EXPECT_TRUE(first.is_same({core_, snapshot()}));
+  join("a4");
+  const Basis second(core_, snapshot());
+  EXPECT_FALSE(first.is_same(second));
+  App changed = service("web", 3);
+  changed.rebalances = false;
+  deploy({changed});
+  EXPECT_FALSE(second.is_same({core_, snapshot()}));
+}
+
+TEST_F(Forecasts, apps_spread_to_steady_nodes_without_losing_an_instance_and_come_to_rest) {
+  join("a1");
+  deploy({service("web", 3)});
+  EXPECT_EQ(only_node_of(core_.apps().at("web")), "a1");
+  join("a2");
+  join("a3");
+  EXPECT_EQ(rebalance_for(55), 0U);
+  EXPECT_EQ(rebalance_for(200), 2U);
+  EXPECT_EQ(spread("web"), (Counts{{"a1", 1}, {"a2", 1}, {"a3", 1}}));
+  EXPECT_EQ(fewest_, 3U);
+}
+
+TEST_F(Forecasts, zones_come_before_nodes_and_a_spread_cluster_is_not_examined) {
+  join("a1", "east");
+  join("a2", "east");
+  deploy({service("web", 2)});
+  join("a3", "west");
+  EXPECT_EQ(rebalance_for(200), 1U);
+  EXPECT_EQ(spread("web").count("a3"), 1U);
+  EXPECT_FALSE(rebalancer_.review(core_, true, Instant()));
+}
+
+TEST_F(Forecasts, few_move_at_a_time_and_some_never) {
+  join("a1");
+  App fixed = service("fixed", 2, 10);
+  fixed.rebalances = false;
+  std::vector<App> apps = {fixed, with_named_volume(service("db", 2, 10)), service("single", 1, 10),
+                           service("job.report-1", 2, 10)};
+  for (char name = 'p'; name <= 'u'; ++name) {
+    apps.push_back(service({name}, 2, 10));
+  }
+  deploy(apps);
+  join("a2");
+  rebalancer_.request();
+  EXPECT_EQ(rebalance(), Rebalancer::concurrent_max);
+  EXPECT_EQ(rebalance(), 0U);
+  EXPECT_EQ(rebalance_for(200), 2U);
+  EXPECT_FALSE(rebalancer_.is_busy());
+  for (const char* app : {"fixed", "db", "single", "job.report-1"}) {
+    EXPECT_EQ(spread(app).count("a2"), 0U) << app;
+  }
+}
+
+TEST_F(Forecasts, a_machine_fails_with_all_its_servers_and_a_zone_with_its_machines) {
+  using Role = Server::Role;
+  std::vector<Server> servers;
+  for (const std::string n : {"1", "2", "3"}) {
+    join("a" + n, n == "3" ? "west" : "east");
+    servers.push_back({Role::voter, "h" + n + ":2181", "h" + n});
+    servers.push_back({Role::agent, "a" + n, "10.0.0." + n, true, "a" + n, "h" + n});
+    servers.push_back({Role::master, "10.0.0." + n + ":5050", "10.0.0." + n});
+  }
+  const Topology topology = topology_of(servers, *snapshot());
+  ASSERT_EQ(topology.nodes.size(), 3U);
+  EXPECT_EQ(topology.find("10.0.0.2"), topology.find("a2"));
+  EXPECT_EQ(topology.find("h4"), nullptr);
+  EXPECT_TRUE(topology.works_without(*topology.find("h1")));
+  EXPECT_TRUE(topology.works_without(*topology.find("west")));
+  EXPECT_FALSE(topology.works_without(*topology.find("east")));
+  EXPECT_EQ(topology.find("east")->agents, (AgentIds{"a1", "a2"}));
+  servers.front().is_up = false;
+  const Topology weakened = topology_of(servers, *snapshot());
+  EXPECT_TRUE(weakened.works_without(*weakened.find("h1")));
+  EXPECT_FALSE(weakened.works_without(*weakened.find("h2")));
+}
+
+}  // namespace
+}  // namespace synod::services::forecast
