@@ -107,6 +107,8 @@ class Checks:
     def a_volume_move_is_checked_before_the_app_stops(self):
         self.put(self.spec('db', container=volume(10), constraints=[['name', 'IS', 'a1']]))
         self.healthy('db')
+        beside = self.spec('beside', constraints=[['name', 'IS', 'a1']])
+        expect('capacity beside a reservation', self.plan(beside)['beside']['text'], 'capacity on a1')
         agent = self.running('db')[0]['agent_id']
         self.put(self.spec('db', container=volume(10), constraints=[['@agent', 'IS', agent]]))
         wait_for('the update', lambda: not self.app('db')['changing'], 60, 0.1)

@@ -26,10 +26,21 @@ Duration recent_age_max(const forecast::Snapshot& snapshot) {
                   Duration::millis(5) * static_cast<std::int64_t>(snapshot.nodes.size()));
 }
 
+// The master lists a reservation in both formats at once, which no input may have.
+Result<resources::Resources> listed_resources(translate::ResourceMessages messages) {
+  for (::mesos::v1::Resource& resource : messages) {
+    if (resource.reservations_size() > 0) {
+      resource.clear_role();
+      resource.clear_reservation();
+    }
+  }
+  return translate::resources_from(messages);
+}
+
 // As if all that is not allocated were offered to each of our roles.
 placement::Node node_from(const ListedAgent& agent) {
-  const auto total = translate::resources_from(agent.total_resources());
-  const auto allocated = translate::resources_from(agent.allocated_resources());
+  const auto total = listed_resources(agent.total_resources());
+  const auto allocated = listed_resources(agent.allocated_resources());
   const ::mesos::v1::AgentInfo& info = agent.agent_info();
   ::mesos::v1::Offer offer;
   *offer.mutable_agent_id() = info.id();
