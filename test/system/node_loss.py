@@ -70,6 +70,12 @@ class Losses(Checks):
         self.exports('synod_survives_node_loss 0', 'synod_critical_nodes{cause="no_capacity"} 3',
                      'synod_app_on_one_node{app="pair",node="a2"} 1')
 
+    def preemptions_are_named(self):
+        self.start(self.spec('batch', instances=2, cpus=self.cpus * 0.6, priority=10),
+                   self.spec('vital', cpus=self.cpus * 0.6))
+        expect_in(self.synod('plan', '--lose', self.nodes('vital')['vital.1'], code=2), 'vital.1 restarts on',
+                  'by vital, and fits nowhere')
+
     @contextlib.contextmanager
     def requests_through_the_ingress(self):
         """Yields how often each status, or error, has been seen."""
@@ -105,7 +111,7 @@ class Losses(Checks):
                              portDefinitions=[{'port': 0}], healthChecks=[{'path': '/', 'intervalSeconds': 1}]),
                    self.spec('pair', instances=2))
         with self.requests_through_the_ingress() as seen:
-            for agent in self.cluster.of_role('agent'):
+            for agent in self.cluster.status()['agents']:
                 self.synod('drain', agent['name'])
                 os.kill(agent['pid'], 9)
                 wait_for('its restart', lambda agent=agent: any(
@@ -135,7 +141,7 @@ class Losses(Checks):
 
 
 CHECKS = ['a_cluster_with_spare_capacity_survives', 'wrong_input_is_an_error', 'what_would_not_be_restored_is_named',
-          'rolling_maintenance_fails_no_request_and_leaves_apps_spread',
+          'preemptions_are_named', 'rolling_maintenance_fails_no_request_and_leaves_apps_spread',
           'a_forecast_comes_true_and_a_cold_start_leaves_apps_spread']
 
 

@@ -297,6 +297,29 @@ TEST_F(Forecasts, an_ensemble_needs_a_quorum_and_a_spare_agent) {
   EXPECT_FALSE(two.apps.at("zk/member-a1").volumes.empty());
 }
 
+TEST_F(Forecasts, higher_priorities_go_first_and_preempt_the_lowest) {
+  join_three();
+  const auto ranked = [](const char* name, std::uint32_t priority) {
+    App app = service(name, 1, 1500);
+    app.priority = priority;
+    return app;
+  };
+  for (const App& app : {ranked("vital", 90), ranked("normal", 50), ranked("batch", 10)}) {
+    deploy({app});
+  }
+  const std::vector<Loss> all = forecast({AgentIds{"a1"}, AgentIds{"a2"}, AgentIds{"a3"}});
+  EXPECT_EQ(all[0].apps.at("vital").instances.at(0).to, "a3");
+  EXPECT_FALSE(all[0].apps.contains("normal"));
+  EXPECT_EQ(all[0].apps.at("batch").instances.at(0).preempted_by, "vital");
+  EXPECT_TRUE(all[0].apps.at("batch").stays_down());
+  EXPECT_EQ(all[1].apps.at("batch").instances.at(0).preempted_by, "normal");
+  EXPECT_EQ(all[2].apps.size(), 1U);
+  join("a4");
+  const Loss two = forecast({AgentIds{"a1", "a3"}}).front();
+  EXPECT_EQ(two.apps.at("vital").instances.at(0).to, "a4");
+  EXPECT_EQ(two.apps.at("batch").instances.at(0).fate, Fate::no_capacity);
+}
+
 TEST_F(Forecasts, many_losses_at_once_are_each_as_if_alone) {
   join_three();
   deploy({service("a", 3, 500), service("b", 2, 700), service("c", 4, 200), service("d", 1, 900)});

@@ -58,16 +58,21 @@ bool LossForecast::step() {
       indexed_.reset();
       copy_nodes();
     }
+  } else if (priorities_.size() > 1 && candidates_.size() < nodes_.nodes().size()) {
+    candidates_.push_back(core::candidates_on(core_, nodes_.nodes()[candidates_.size()].id));
   } else if (!touched_.empty()) {
     if (const Entry* entry = find(touched_.extract(touched_.begin()).value())) {
       displace(*entry);
     }
   } else if (!line_.empty()) {
-    const std::string app = std::move(line_.front());
-    line_.pop_front();
-    take_turn(app);
-  } else if (losses_.size() < lost_.size()) {
+    auto turn = line_.extract(line_.begin());
+    take_turn(turn.mapped());
+    if (!queues_.at(turn.mapped()).waiting.empty()) {
+      line_.insert(std::move(turn));
+    }
+  } else if (!queues_.empty()) {
     undo();
+  } else if (losses_.size() < lost_.size()) {
     begin_loss();
   } else {
     return false;
@@ -85,6 +90,7 @@ void LossForecast::index(const Entry& entry) {
     return;
   }
   core::claim_ports(entry.app, &claims_);
+  priorities_.insert(entry.app.priority);
   for (const auto& [agent, count] : entry.tasks_on) {
     apps_on_[agent].insert(entry.app.name);
   }
@@ -157,12 +163,10 @@ void LossForecast::displace(const Entry& entry) {
     }
   }
   if (!queue.waiting.empty()) {
-    queues_[entry.app.name] = std::move(queue);
-    line_.push_back(entry.app.name);
+    line_.emplace(entry.app.priority, entry.app.name);
   }
-  if (!loss.instances.empty() || !loss.volumes.empty()) {
-    losses_.back().apps[entry.app.name] = std::move(loss);
-  }
+  queues_[entry.app.name] = std::move(queue);
+  losses_.back().apps[entry.app.name] = std::move(loss);
 }
 
 void LossForecast::count_members(const std::string& ensemble) {
@@ -191,15 +195,17 @@ void LossForecast::take_turn(const std::string& app) {
   } else {
     place(*entry, entry->instances.at(displaced.index), &queue.peers, &displaced);
   }
-  if (!queue.waiting.empty()) {
-    line_.push_back(app);
-  }
 }
 
 // As Core::begin_anew() decides. nullopt: the instance looks for another agent.
 std::optional<LossForecast::Verdict> LossForecast::without_placement(
     const Entry& entry, const core::Instance& instance, const std::string& required) const {
   const core::App& app = entry.app;
+  if (!lost().contains(instance.agent_id)) {  // it is preempted
+    return app.global || !instance.home.empty()
+               ? std::optional(Verdict{Fate::no_capacity, "it runs only on " + instance.agent_name})
+               : std::nullopt;
+  }
   if (app.global) {
     return Verdict{Fate::dropped, ""};
   }
@@ -251,7 +257,8 @@ void LossForecast::place(const Entry& entry, const core::Instance& instance,
   const core::App& app = core::Core::definition(entry, instance.index);
   const std::string required = required_agent(entry, instance);
   const auto need = required.empty() ? core::Need::of(app) : std::nullopt;
-  const auto key = std::tuple(app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size());
+  const Size key(app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size(),
+                 entry.app.priority);
   std::optional<Verdict> verdict = without_placement(entry, instance, required);
   if (!verdict && need && hopeless_.contains(key)) {
     verdict = hopeless_.at(key);
@@ -271,7 +278,10 @@ void LossForecast::place(const Entry& entry, const core::Instance& instance,
   };
   const placement::Avoidance avoidance{is_unusable, true};
   const placement::Query query{request, *peers, occupancy_, core_.matches()};
-  const auto chosen = verdict ? std::nullopt : nodes_.select(query, avoidance).node;
+  auto chosen = verdict ? std::nullopt : nodes_.select(query, avoidance).node;
+  if (!chosen && !verdict && core::may_preempt(entry, instance)) {
+    chosen = preempt(entry, query, avoidance);
+  }
   if (!chosen) {
     if (!verdict) {
       verdict = why_unplaced(query, avoidance);
@@ -295,6 +305,76 @@ void LossForecast::place(const Entry& entry, const core::Instance& instance,
   } else if (app.colocated) {
     group_agents_.emplace(core::group_of(app.name), node.id);
   }
+}
+
+std::optional<std::size_t> LossForecast::preempt(const Entry& entry, const placement::Query& query,
+                                                 const placement::Avoidance& avoidance) {
+  if (candidates_.empty() || query.request.priority <= *priorities_.begin()) {
+    return std::nullopt;
+  }
+  const placement::Preemption::Cost least{1, *priorities_.begin(), {}};
+  std::optional<placement::Preemption> best;
+  std::size_t where = 0;
+  for (std::size_t i = 0; i < candidates_.size() && (!best || least < best->cost); ++i) {
+    const placement::Node& node = nodes_.nodes()[i];
+    std::vector<placement::Candidate> left;
+    for (const placement::Candidate& one : candidates_[i]) {
+      if (one.priority < query.request.priority &&
+          occupancy_.tasks_on(node.id).contains(one.task)) {
+        left.push_back(one);
+      }
+    }
+    auto here = left.empty() || avoidance.avoids(node)
+                    ? std::nullopt
+                    : placement::preempt_on(query, node, std::move(left),
+                                            best ? best->cost.victims : SIZE_MAX);
+    if (here && (!best || here->cost < best->cost)) {
+      best = std::move(here);
+      where = i;
+    }
+  }
+  if (!best) {
+    return std::nullopt;
+  }
+  for (const placement::Candidate& victim : best->victims) {
+    evict(where, victim, entry.app.name);
+  }
+  return where;
+}
+
+// The victim waits for its own turn, after all apps of higher priority.
+void LossForecast::evict(std::size_t node, const placement::Candidate& victim,
+                         const std::string& by) {
+  has_preempted_ = true;
+  hopeless_.clear();
+  nodes_.release(node, victim.allocation);
+  const placement::Node& agent = nodes_.nodes()[node];
+  occupancy_.remove(victim.task, agent.id, agent.host);
+  const auto [entry, instance] = core_.look_up(victim.task);
+  if (instance == nullptr) {
+    return;  // it has ended since the forecast began
+  }
+  ended_.push_back({victim.task, agent.id, agent.host, instance->ports,
+                    core::host_ports_of(core::Core::ran(*entry, *instance))});
+  const std::string& app = entry->app.name;
+  if (!queues_.contains(app)) {
+    displace(*entry);
+  }
+  AppLoss& loss = losses_.back().apps.at(app);
+  Queue& queue = queues_.at(app);
+  loss.ready_left -= loss.ready_left != 0 && core::Core::is_good(*entry, *instance) ? 1 : 0;
+  if (instance->version == entry->app.version && queue.peers.by_agent.contains(agent.id)) {
+    queue.peers.by_constraint.resize(entry->app.constraints.size());
+    queue.peers.remove(entry->app.constraints, agent);
+  }
+  if (!is_wanted(*entry, *instance)) {
+    return;
+  }
+  if (queue.waiting.empty()) {
+    line_.emplace(entry->app.priority, app);
+  }
+  queue.waiting.push_back(loss.instances.size());
+  loss.instances.push_back({instance->index, agent.name, Fate::restarted, "", "", by});
 }
 
 LossForecast::Verdict LossForecast::why_unplaced(const placement::Query& query,
@@ -330,6 +410,12 @@ void LossForecast::undo() {
   for (const Ended& one : std::exchange(ended_, {})) {
     occupancy_.add(one.task, one.agent_id, one.host, one.ports, one.requested);
   }
+  if (std::exchange(has_preempted_, false)) {
+    copy_nodes();
+  }
+  std::erase_if(losses_.back().apps, [](const auto& one) {
+    return one.second.instances.empty() && one.second.volumes.empty();
+  });
   queues_.clear();
   group_agents_.clear();
   member_agents_.clear();

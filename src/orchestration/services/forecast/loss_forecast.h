@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "orchestration/services/forecast/snapshot.h"
+#include "orchestration/services/placement/preemption.h"
 
 namespace synod::services::forecast {
 
@@ -120,6 +122,10 @@ class LossForecast {
   std::string required_agent(const Entry& entry, const core::Instance& instance) const;
   void place(const Entry& entry, const core::Instance& instance, placement::Peers* peers,
              DisplacedInstance* displaced);
+  // The node on which it then fits; nullopt: preemption does not help.
+  std::optional<std::size_t> preempt(const Entry& entry, const placement::Query& query,
+                                     const placement::Avoidance& avoidance);
+  void evict(std::size_t node, const placement::Candidate& victim, const std::string& by);
   Verdict why_unplaced(const placement::Query& query, const placement::Avoidance& avoidance) const;
   void undo();
 
@@ -133,14 +139,18 @@ class LossForecast {
   std::optional<std::string> indexed_ = "";               // the last app so far; nullopt: all are
   std::map<std::string, std::set<std::string>> apps_on_;  // with tasks or volumes, by agent
   std::map<std::string, std::vector<std::string>> members_;  // their apps, by ensemble
+  std::set<std::uint32_t> priorities_;
+  std::vector<std::vector<placement::Candidate>> candidates_;  // by node, if priorities differ
   // Of the loss under way.
+  bool has_preempted_ = false;
   std::set<std::string> touched_;  // apps that are still to be looked at
   std::map<std::string, Queue> queues_;
-  std::deque<std::string> line_;
-  std::map<std::string, std::string> group_agents_;  // of colocated apps
-  std::map<std::string, AgentIds> member_agents_;    // by ensemble
-  // By the core::Need of apps that ask for nothing else.
-  std::map<std::tuple<std::int64_t, std::int64_t, std::int64_t, std::size_t>, Verdict> hopeless_;
+  std::multimap<std::uint32_t, std::string, std::greater<>> line_;  // apps, by priority
+  std::map<std::string, std::string> group_agents_;                 // of colocated apps
+  std::map<std::string, AgentIds> member_agents_;                   // by ensemble
+  // By the core::Need and the priority of apps that ask for nothing else.
+  using Size = std::tuple<std::int64_t, std::int64_t, std::int64_t, std::size_t, std::uint32_t>;
+  std::map<Size, Verdict> hopeless_;
   std::vector<Placed> placed_;
   std::vector<Ended> ended_;
 };
