@@ -7,6 +7,7 @@ import argparse
 import collections
 import json
 import os
+import subprocess
 import sys
 import urllib.request
 
@@ -122,6 +123,25 @@ class Checks:
         self.synod('drain', 'a1', '--off')
         self.healthy('db')
 
+    def resources_reserved_for_a_role_count_for_its_apps(self):
+        directory = self.cluster.directory
+        command = [self.cluster.synod, 'agent', f'--master={self.cluster.addresses("master")[0]}', '--ip=127.0.0.1',
+                   f'--work_dir={directory}/edge', f'--port={self.cluster.base_port + 44}', '--attributes=name:edge',
+                   '--resources=cpus(edge):400;mem(edge):1024', '--dns_port=0', '--xds_port=0', '--service_ports=off',
+                   '--launcher=posix']
+        with subprocess.Popen(command, stderr=subprocess.DEVNULL) as agent:
+            try:
+                wait_for('the agent', lambda: len(self.cluster.status()['agents']) == 4, 60, 0.3)
+                wide = self.spec('wide', cpus=300, acceptedResourceRoles=['edge'])
+                where = self.plan(wide, self.spec('plain', cpus=50))
+                expect('with the role', where['wide']['text'], 'capacity on edge')
+                expect('without it', where['plain']['unplaced'], 1)
+                self.put(wide)
+                self.healthy('wide')
+                self.delete_all()
+            finally:
+                agent.terminate()
+
     def crowd(self, *apps):
         for agent in ('a2', 'a3'):
             self.synod('drain', agent)
@@ -162,7 +182,7 @@ class Checks:
 
 CHECKS = ['plan_finds_capacity_for_what_then_starts', 'plan_and_explain_name_what_is_lacking',
           'a_volume_move_is_checked_before_the_app_stops', 'a_steady_node_gets_its_share_and_no_instance_is_missing',
-          'rebalance_spreads_apps_and_comes_to_rest']
+          'rebalance_spreads_apps_and_comes_to_rest', 'resources_reserved_for_a_role_count_for_its_apps']
 
 
 def main():
