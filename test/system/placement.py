@@ -132,7 +132,7 @@ class Checks:
         with subprocess.Popen(command, stderr=subprocess.DEVNULL) as agent:
             try:
                 wait_for('the agent', lambda: len(self.cluster.status()['agents']) == 4, 60, 0.3)
-                wide = self.spec('wide', cpus=300, acceptedResourceRoles=['edge'])
+                wide = self.spec('wide', cpus=300, acceptedResourceRoles=['edge'], portDefinitions=[])
                 where = self.plan(wide, self.spec('plain', cpus=50))
                 expect('with the role', where['wide']['text'], 'capacity on edge')
                 expect('without it', where['plain']['unplaced'], 1)
