@@ -10,6 +10,7 @@ import argparse
 import dataclasses
 import os
 import re
+import shlex
 import sys
 
 from cluster import Cluster, Failed
@@ -20,6 +21,11 @@ SAYS = '''printf '%s\\n' 'id: /web' 'cmd: echo {0}; exec python3 -m http.server 
 JOB = '{"id": "nightly", "run": {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0}}'
 BLOCKS = 'runs until it is interrupted'
 PLACEHOLDER = 'has a placeholder'
+
+
+def saves(page, kind, name):
+    """The command that writes the page's only block of this kind to a file."""
+    return f"sed -n '/^```{kind}$/,/^```$/p' {shlex.quote(str(ROOT / page))} | grep -v '^```' >{name}"
 
 
 @dataclasses.dataclass
@@ -55,6 +61,9 @@ PAGES = [
                                  'curl': 'needs the host h1', 'synod zk': 'needs the host h1',
                                  'synod tls auto': 'in certificates.py', 'synod tls revoke': 'in certificates.py',
                                  'synod tls rotate': 'in certificates.py'}),
+    Page('docs/ci.md', before={'sed': f"RELEASE=1; {saves('docs/ci.md', 'yaml', 'web.yaml.in')}"},
+         after='synod inspect shop/web | grep "RELEASE.*1" && synod delete shop/web'),
+    Page('docs/sidecars.md', before={'curl': saves('docs/sidecars.md', 'json', 'site.json')}),
     # Last: it kills the leading master.
     Page('README.md', before={'build/synod run': 'mkdir build && ln -s "$(command -v synod)" build/synod'},
          skipped={'./dev': 'the cluster is running already'}),
@@ -107,6 +116,7 @@ def main():
         return 77
     try:
         with Cluster(synod, coordinators=1, masters=2, agents=2, services=1) as cluster, Shell(cluster) as shell:
+            shell.expect(f'MASTER={cluster.addresses("master")[0]} SCHEDULER={cluster.addresses("services")[0]}')
             definitions_are_valid(shell)
             for page in PAGES:
                 follows(shell, page)
