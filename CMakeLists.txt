@@ -115,7 +115,7 @@ if(SYNOD_TESTS)
   target_compile_definitions(synod_test_main PRIVATE SYNOD_ROOT="${PROJECT_SOURCE_DIR}")
 endif()
 
-# The folders, floor by floor (docs/design.md, section 2).
+# The folders, floor by floor (docs/internals/design.md, section 2).
 set(SYNOD_PURE_FOLDERS
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core

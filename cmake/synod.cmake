@@ -1,5 +1,5 @@
 # synod_folder(NAME LINKS a b): one folder of src as one static library `synod_NAME`
-# (slashes become underscores) whose link list repeats the arrows of docs/design.md, and, where the
+# (slashes become underscores) whose link list repeats the arrows of docs/internals/design.md, and, where the
 # folder has *_test.cc, one test program `NAME_test`.
 #
 # NAME   the folder's path below src without platform/, coordination/, network/ or orchestration/,

@@ -5,7 +5,7 @@
 
 Prints `path:line: rule: what is wrong` for each finding and exits 1 if there is any. `--objects` reads
 the symbols of the pure folders' libraries in a build folder instead of sources; `--headers` also
-compiles every header alone. Rules and their reasons: docs/hacking.md.
+compiles every header alone. Rules and their reasons: docs/internals/hacking.md.
 """
 import argparse
 import os
