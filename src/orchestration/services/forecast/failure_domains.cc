@@ -25,17 +25,17 @@ std::vector<FailureDomain> zones_of(const std::vector<FailureDomain>& nodes,
       node_of_agent[agent] = &node;
     }
   }
-  std::map<std::string, std::set<const FailureDomain*>> by_zone;
+  std::map<std::string, std::map<std::string, const FailureDomain*>> by_zone;
   for (const placement::Node& agent : snapshot.nodes) {
     if (const auto node = node_of_agent.find(agent.id);
         node != node_of_agent.end() && !agent.zone().empty()) {
-      by_zone[agent.zone()].insert(node->second);
+      by_zone[agent.zone()].emplace(node->second->name, node->second);
     }
   }
   std::vector<FailureDomain> zones;
   for (const auto& [name, members] : by_zone) {
     FailureDomain& zone = zones.emplace_back(FailureDomain{name, true});
-    for (const FailureDomain* node : members) {
+    for (const auto& [node_name, node] : members) {
       zone.agents.insert(node->agents.begin(), node->agents.end());
       zone.servers.voters += node->servers.voters;
       zone.servers.masters += node->servers.masters;
