@@ -135,6 +135,11 @@ std::optional<Why> why_by_dry_run(const Entry& entry, const core::Instance& inst
       *nodes, {}, [](const placement::RejectedNode& node) { return node.rejection.index(); });
   if (placement::is_lack_of_capacity(closest->rejection)) {
     why->kind = "no_room";
+    if (std::ranges::all_of(*nodes, placement::is_lack_of_capacity,
+                            &placement::RejectedNode::rejection)) {
+      why->links.clear();  // no agent is to blame, and every waiting app's row would list them
+      why->next = "starts once there is capacity";
+    }
     // For plain resources the master also knows how large the agents are, and what would fit.
     const auto room = around.rooms.find(need_of(app));
     if (core::Need::of(app) && room != around.rooms.end() && !room->second.is_somewhere) {
