@@ -18,8 +18,8 @@ namespace zlib = boost::beast::zlib;
 
 constexpr int window_bits = 15;
 constexpr int memory_level = 8;
-// What is packed here repeats itself: more effort hardly makes it shorter.
-constexpr int level_of_pieces = 5;
+// Rows repeat in long runs, which the lower levels do not search for.
+constexpr int level_of_pieces = 8;
 constexpr int level_of_bodies = 6;
 
 Bytes deflated(ByteView bytes, int level, zlib::Flush flush) {
