@@ -232,7 +232,7 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
 
 // Colocated apps leave a lost agent together, unless one of them has volumes there.
 std::string LossForecast::required_agent(const Entry& entry, const core::Instance& instance) const {
-  const std::string agent = core::required_agent(core_.apps(), entry, instance).agent_id;
+  std::string agent = core::required_agent(core_.apps(), entry, instance).agent_id;
   if (!lost().contains(agent)) {
     return agent;
   }

@@ -131,7 +131,7 @@ std::optional<core::Preempt> PreemptionPlan::review(const core::Core::Place& nom
   if (!instance.task_id.empty() || !instance.nomination) {
     return std::nullopt;
   }
-  const core::Preempt give_up{now, nominee.first, nominee.second, std::nullopt};
+  core::Preempt give_up{now, nominee.first, nominee.second, std::nullopt};
   const auto index = indices_.find(instance.nomination->agent_id);
   if (index == indices_.end()) {  // lost, or not registered with a new master yet
     return core_.occupancy().tasks_on(instance.nomination->agent_id).empty()
