@@ -150,6 +150,17 @@ void read_restart(const Json& run, jobs::Job* job, JobFaults* faults) {
   restart.refuse_others();
 }
 
+// As for apps, the field shows only where it differs from the default.
+Json without_default_priority(const Json& run) {
+  Json kept = Json::object();
+  for (const auto& [name, value] : run.members()) {
+    if (name != "priority" || value.as_int(-1) != core::App().priority) {
+      kept.append_member(name, value);
+    }
+  }
+  return kept;
+}
+
 void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
   const Json* said = json.find("run");
   if (said == nullptr) {
@@ -177,7 +188,7 @@ void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
   if (!faults->empty()) {
     return;
   }
-  const Json whole = with_defaults(*said);
+  const Json whole = without_default_priority(with_defaults(*said));
   job->run = json::to_string(whole);
   (void)app_of_run(whole, "job", faults);
 }
