@@ -298,8 +298,8 @@ TEST_F(Forecasts, an_ensemble_needs_a_quorum_and_a_spare_agent) {
 }
 
 TEST_F(Forecasts, higher_priorities_go_first_and_preempt_the_lowest) {
+  step(core::SetQuotas{Instant::from_millis(1), {{"vital", {{"priority", 90'000}}}}});
   join_three();
-  step(core::SetQuotas{now_, {{"vital", {{"priority", 90'000}}}}});
   const auto ranked = [](const char* name, std::uint32_t priority) {
     App app = service(name, 1, 1500);
     app.priority = priority;
