@@ -27,6 +27,8 @@ from etcd_servers import EtcdServers, Refused, eventually, prefix  # noqa: E402
 
 CLIENTS = 128
 VALUE_BYTES = 256
+WATCHERS = 16
+SMALLEST_KEY_BYTES = 268  # of the quota, for key/1234567 without a value
 
 
 class RealEtcd(EtcdServers):
@@ -65,6 +67,19 @@ def cpu_seconds(servers: EtcdServers) -> float:
 def resident_mib(servers: EtcdServers) -> int:
     with open(f'/proc/{servers.processes[0].pid}/statm') as f:
         return int(f.read().split()[1]) * os.sysconf('SC_PAGESIZE') >> 20
+
+
+def peak_mib(servers: EtcdServers) -> int:
+    lines = pathlib.Path(f'/proc/{servers.processes[0].pid}/status').read_text().splitlines()
+    return next(int(line.split()[1]) >> 10 for line in lines if line.startswith('VmHWM:'))
+
+
+def wait_until_idle(servers: EtcdServers) -> None:
+    used = 1.0
+    while used > 0.2:
+        before = cpu_seconds(servers)
+        time.sleep(1)
+        used = cpu_seconds(servers) - before
 
 
 def busy_loops(seconds: int) -> None:
@@ -124,7 +139,7 @@ class Bench:
 
     def zookeeper_beside(self, servers: EtcdServers, what: str, load: Callable[[], Any]) -> None:
         """Prints how long one client's setData takes during the load."""
-        client = KazooClient(f'127.0.0.1:{servers.zookeeper_ports[0]}')
+        client = KazooClient(f'127.0.0.1:{servers.zookeeper_ports[0]}', timeout=60)
         client.start()
         client.ensure_path('/probe')
         took = []
@@ -181,6 +196,39 @@ class Bench:
             print(f'\n{count["count"]} keys of 20 KB: {resident} MiB resident; '
                   f'restart in {time.monotonic() - began:.1f} s')
 
+    def largest(self, synod: str, quota_mib: int) -> None:
+        """A quota full of the smallest keys: the most that one request can touch."""
+        keys = (quota_mib << 20) // SMALLEST_KEY_BYTES
+        print(f"\n| a ZooKeeper client's write beside {keys:,} keys, ms | median | 99th percentile | slowest |")
+        print('| --- | --- | --- | --- |')
+        with EtcdServers(synod, 1, extra=f'synod.etcd.quota={quota_mib}M\n') as servers:
+            gateway = servers.gateway(0)
+
+            def is_empty() -> bool:
+                try:
+                    return 'count' not in gateway.call('kv/range', **prefix('key/'), count_only=True)
+                except Refused:  # a timeout behind the delete
+                    return False
+
+            def delete() -> None:
+                self.load('delete', servers.ports, 0, WATCHERS, 0)
+                eventually('the keys are deleted', is_empty, 300)
+
+            def compact() -> None:
+                for _ in range(2):  # the events of the compacted revision itself stay until the next one
+                    revision = gateway.call('kv/range', **prefix('key/'), count_only=True)['header']['revision']
+                    gateway.call('kv/compaction', revision=revision)
+                    gateway.put('other', '')
+                wait_until_idle(servers)
+            loads: dict[str, Callable[[], Any]] = {
+                'while they are written': lambda: self.load('put', servers.ports, 800, CLIENTS, 0, keys),
+                'one range of all': lambda: self.load('range', servers.ports),
+                f'one delete of all, sent to {WATCHERS} watchers': delete,
+                'their compaction': compact}
+            for what, load in loads.items():
+                self.zookeeper_beside(servers, what, load)
+            print(f'\nmemory at its peak: {peak_mib(servers)} MiB, with a quota of {quota_mib} MiB')
+
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -188,10 +236,14 @@ def main() -> None:
     parser.add_argument('--etcd', help='the program; without it only Synod is measured')
     parser.add_argument('--seconds', type=int, default=5)
     parser.add_argument('--megabytes', type=int, default=1000, help='of keys for the trial of memory; 0: none')
+    parser.add_argument('--quota', type=int, default=2048, help='in MiB, for the largest requests; 0: none')
+    parser.add_argument('--only-largest', action='store_true', help='measure nothing but the largest requests')
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         subprocess.run(['go', 'build', '-o', f'{directory}/load', f'{HERE}/load.go'], check=True)
         bench = Bench(f'{directory}/load', options.seconds)
+        if options.only_largest:
+            return bench.largest(options.synod, options.quota)
         with EtcdServers(options.synod, 3) as servers:
             columns = {'Synod': bench.measure(servers)}
         if options.etcd:
@@ -204,6 +256,8 @@ def main() -> None:
             print(f'| {row} | {" | ".join(cells)} |', flush=True)
         bench.masters_beside(options.synod)
         bench.mixed(options.synod, options.megabytes)
+        if options.quota:
+            bench.largest(options.synod, options.quota)
 
 
 if __name__ == '__main__':

@@ -1,7 +1,7 @@
 // Load for etcd's gRPC API. It writes HTTP/2 frames itself: a full gRPC client needs more CPU than
 // the servers that it measures.
 //
-//	load put|get|watch|gap HOST:PORT,... SECONDS CLIENTS VALUE_BYTES [REQUESTS_MAX]
+//	load put|get|watch|gap|range|delete HOST:PORT,... SECONDS CLIENTS VALUE_BYTES [REQUESTS_MAX]
 //
 // It prints one JSON object.
 package main
@@ -37,6 +37,7 @@ type connection struct {
 	next   uint32
 	unread uint32
 	window int
+	data   []byte       // of the last frame with data
 	queued []queuedData // waits for the connection's window; a request fits into its stream's
 }
 
@@ -118,6 +119,7 @@ func (c *connection) receive() (stream uint32, hasData bool, err error) {
 		stream = binary.BigEndian.Uint32(head[5:])
 		switch {
 		case kind == frameData:
+			c.data = payload
 			if c.unread += uint32(len(payload)); c.unread > 1<<28 {
 				c.frame(frameWindow, 0, 0, binary.BigEndian.AppendUint32(nil, c.unread))
 				c.unread = 0
@@ -256,6 +258,55 @@ func gap(server string, span time.Duration, value []byte) {
 	fmt.Printf(`{"gap_ms": %.1f}`+"\n", max(longest, time.Since(last)).Seconds()*1000)
 }
 
+// Reads one message of a stream, however large, and returns its size.
+func (c *connection) skipMessage() int {
+	var head []byte
+	for size, read := -1, 0; ; {
+		_, hasData, err := c.receive()
+		if check(err); !hasData {
+			log.Fatal("a call ended before its message did")
+		}
+		if read += len(c.data); size < 0 {
+			if head = append(head, c.data...); len(head) >= 5 {
+				size = int(binary.BigEndian.Uint32(head[1:]))
+			}
+		}
+		if size >= 0 && read >= size+5 {
+			return size
+		}
+	}
+}
+
+func allKeys() []byte {
+	return append(field(1, []byte("key/")), field(2, []byte("key0"))...)
+}
+
+// One delete of all keys, until half of the watchers have read its events with their previous
+// values. The other half reads nothing.
+func deleteAll(server string, watchers int) {
+	var heard sync.WaitGroup
+	var silent []*connection
+	for i := range watchers {
+		c := dial(server)
+		c.call("Watch/Watch", field(1, append(allKeys(), 6<<3, 1)), 0)
+		c.skipMessage()
+		if i%2 == 1 {
+			silent = append(silent, c)
+			continue
+		}
+		heard.Add(1)
+		go func() {
+			defer heard.Done()
+			c.skipMessage()
+		}()
+	}
+	began := time.Now()
+	// As in etcd, a delete that takes more than 7 s is answered with a timeout, and is completed.
+	answered := dial(server).succeeds("KV/DeleteRange", allKeys())
+	heard.Wait()
+	fmt.Printf(`{"answered": %t, "silent": %d, "seconds": %.1f}`+"\n", answered, len(silent), time.Since(began).Seconds())
+}
+
 func main() {
 	numbers := []int{0, 0, 0, 1 << 62}
 	for i, word := range os.Args[3:] {
@@ -278,6 +329,12 @@ func main() {
 		fanOut(servers, numbers[1], value)
 	case "gap":
 		gap(servers[0], span, value)
+	case "range":
+		c := dial(servers[0])
+		c.call("KV/Range", allKeys(), endStream)
+		fmt.Printf(`{"bytes": %d}`+"\n", c.skipMessage())
+	case "delete":
+		deleteAll(servers[0], numbers[1])
 	default:
 		log.Fatal("unknown load ", os.Args[1])
 	}

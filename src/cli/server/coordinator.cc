@@ -34,9 +34,10 @@ struct Lanes {
   ports::Lane* journal = nullptr;
   ports::Lane* packer = nullptr;
   std::vector<ports::Lane*> edges;
+  std::vector<ports::Lane*> etcd_edges;
 };
 
-Lanes start_lanes(machine::Machine& machine) {
+Lanes start_lanes(machine::Machine& machine, bool serves_etcd) {
   Lanes lanes;
   lanes.journal = &machine.start_lane("journal");
   lanes.packer = &machine.start_lane("packer", machine::Urgency::background);
@@ -44,11 +45,12 @@ Lanes start_lanes(machine::Machine& machine) {
   const std::int64_t cpus = machine.host().cpus_milli() / 1000;
   if (cpus <= 2) {
     lanes.edges.push_back(lanes.engine);
-    return lanes;
   }
-  const auto edges = std::min(edges_max, static_cast<std::size_t>(cpus - 2));
-  for (std::size_t i = 0; i < edges; ++i) {
+  for (std::int64_t i = 0; i < cpus - 2 && lanes.edges.size() < edges_max; ++i) {
     lanes.edges.push_back(&machine.start_lane(fmt::format("edge-{}", i)));
+  }
+  for (std::size_t i = 0; serves_etcd && i < lanes.edges.size(); ++i) {
+    lanes.etcd_edges.push_back(&machine.start_lane(fmt::format("etcd-{}", i)));
   }
   return lanes;
 }
@@ -212,10 +214,11 @@ std::optional<int> serve(const CoordinatorRun& run) {
     return end_at_start(kerberos.error().message, exit_usage);
   }
   const machine::ServerPorts announced("coordinator", listening_addresses(*config));
-  const Lanes lanes = start_lanes(machine);
+  const Lanes lanes = start_lanes(machine, config->etcd.port.has_value());
+  const bool has_one_lane = lanes.edges.front() == lanes.engine && lanes.etcd_edges.empty();
   const std::unique_ptr<ports::Gate> gate = machine.make_gate(
-      lanes.edges.size(), lanes.edges.front() == lanes.engine ? machine::GateSharing::one_lane
-                                                              : machine::GateSharing::many_lanes);
+      lanes.edges.size() + lanes.etcd_edges.size(),
+      has_one_lane ? machine::GateSharing::one_lane : machine::GateSharing::many_lanes);
   std::optional<int> code = exit_success;
   coordinator::NodeOptions options;
   options.config = std::move(config).value();
@@ -242,7 +245,7 @@ std::optional<int> serve(const CoordinatorRun& run) {
   machine.call(*lanes.engine, [&] {
     node = std::make_unique<coordinator::Node>(
         coordinator::NodePorts{*lanes.engine, *lanes.journal, *lanes.packer, lanes.edges,
-                               machine.network(), machine.disk(), *gate},
+                               machine.network(), machine.disk(), *gate, lanes.etcd_edges},
         std::move(options));
   });
   const bool told_to_end = machine.run() != 0;

@@ -24,7 +24,8 @@ void History::Sum::add(const Record& record) {
 
 RecordPtr History::newest(ByteView key) const {
   const Index::Entry* entry = index_.find(key);
-  return entry != nullptr && entry->is_live() ? entry->versions.back() : nullptr;
+  const RecordPtr* record = entry == nullptr ? nullptr : entry->at(revision_);
+  return record == nullptr ? nullptr : *record;
 }
 
 Failure History::check_readable(Revision revision) const {
@@ -42,7 +43,7 @@ std::size_t History::position_after(Revision revision) const {
 }
 
 std::optional<std::int64_t> History::count(const KeyRange& keys, Revision revision) const {
-  const std::size_t first = revision == revision_ ? events_.size() : position_after(revision);
+  const std::size_t first = is_last(revision) ? events_.size() : position_after(revision);
   if (events_.size() - first > events_undone_max) {
     return std::nullopt;
   }
@@ -62,8 +63,7 @@ const History::Logged& History::last_through(Revision revision) const {
 }
 
 std::uint64_t History::digest(Revision revision) const {
-  const std::uint64_t added =
-      revision == revision_ ? added_.hash : last_through(revision).added_hash;
+  const std::uint64_t added = is_last(revision) ? added_.hash : last_through(revision).added_hash;
   return added - freed_at_floor_.hash;
 }
 

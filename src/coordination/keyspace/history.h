@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <deque>
 #include <optional>
+#include <utility>
 
 #include "coordination/keyspace/index.h"
 
@@ -52,6 +53,9 @@ class History {
   // Stores a version. Its revision is the newest or the next one, except while loading. At or below
   // floor() it makes no event.
   Event add(Record record);
+  // Between the slices of a command: readers see `revision`, and nothing that was added after it.
+  void hide_after(Revision revision) { written_ = std::exchange(revision_, revision); }
+  void show_all() { revision_ = std::max(revision_, written_); }
   void compact(Revision revision);
   // Continues at a later revision, with everything before it compacted.
   void skip_to(Revision revision);
@@ -71,9 +75,11 @@ class History {
     Sum freed;  // once the floor has reached this event
   };
 
+  bool is_last(Revision revision) const { return revision >= std::max(revision_, written_); }
   const Logged& last_through(Revision revision) const;
 
   Revision revision_;
+  Revision written_ = 0;  // above revision_ while that is hidden
   Revision compacted_;
   Revision trimmed_;
   Index index_;

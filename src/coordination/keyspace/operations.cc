@@ -6,7 +6,7 @@
 
 namespace synod::keyspace {
 
-// A transaction is applied in one step on every replica: it may read each key once, and a million
+// A transaction delays all later writes on every replica: it may read each key once, and a million
 // more.
 bool Store::can_read(const KeyRange& keys, Plan& plan) const {
   constexpr std::int64_t extra_keys_read_max = 1'000'000;
@@ -81,25 +81,6 @@ OpResult Store::run_read(const Op& op, Plan& plan) const {
   return result;
 }
 
-OpResult Store::run(Op& op, Plan& plan) {
-  OpResult result;
-  if (auto* to_put = std::get_if<Put>(&op.request)) {
-    result = put(*to_put, plan.revision);
-  } else if (const auto* to_remove = std::get_if<Remove>(&op.request)) {
-    result = remove(*to_remove, plan.revision);
-  } else if (auto* txn = std::get_if<Txn>(&op.request)) {
-    result.kind = OpResult::Kind::txn;
-    result.succeeded = plan.branches[plan.taken++];
-    for (Op& child : result.succeeded ? txn->success : txn->failure) {
-      result.children.push_back(run(child, plan));
-    }
-  } else if (plan.answers) {
-    result = run_read(op, plan);
-  }
-  result.revision = history_.revision();
-  return result;
-}
-
 OpResult Store::put(Put& request, Revision revision) {
   const RecordPtr old = history_.newest(request.key);
   Record record{.key = std::move(request.key),
@@ -113,26 +94,6 @@ OpResult Store::put(Put& request, Revision revision) {
   result.kind = OpResult::Kind::put;
   if (request.wants_previous && old != nullptr) {
     result.records.push_back(old);
-  }
-  return result;
-}
-
-OpResult Store::remove(const Remove& request, Revision revision) {
-  OpResult result;
-  result.kind = OpResult::Kind::remove;
-  history_.index().scan(request.keys.key, [&](const Index::Entry& entry) {
-    const bool is_inside = request.keys.reaches(entry.key());
-    if (is_inside && entry.is_live()) {
-      result.records.push_back(entry.versions.back());
-    }
-    return is_inside;
-  });
-  for (const RecordPtr& old : result.records) {
-    store({.key = old->key, .value = {}, .modified = revision});
-  }
-  result.count = std::ssize(result.records);
-  if (!request.wants_previous) {
-    result.records = {};
   }
   return result;
 }

@@ -44,7 +44,8 @@ bool RangeScan::is_full() const {
 }
 
 bool RangeScan::step(const History& history, std::size_t budget) {
-  if (revision_ == 0 || revision_ < history.trimmed()) {  // or a compaction overtook the scan
+  const bool is_first = revision_ == 0;
+  if (is_first || revision_ < history.trimmed()) {  // or a compaction overtook the scan
     begin(history);
   }
   if (failure_ != Failure::none) {
@@ -74,6 +75,10 @@ bool RangeScan::step(const History& history, std::size_t budget) {
     }
     return true;
   });
+  if (!finished && is_first && request_.limit == 0 && !request_.count_only && !request_.filters()) {
+    // Growing a long list would hold the gate.
+    result_.records.reserve(static_cast<std::size_t>(history.index().count_live(request_.keys)));
+  }
   return finished;
 }
 

@@ -9,6 +9,7 @@ namespace {
 enum class Part : std::uint8_t { header = 1, users = 2, writers = 3, leases = 4, version = 5 };
 
 constexpr std::size_t leases_in_a_record = 4096;
+constexpr std::size_t keys_visited_max = 8192;
 // Far from overflow, whatever is added later.
 constexpr Revision revision_max = std::int64_t{1} << 62;
 
@@ -73,8 +74,9 @@ bool SnapshotWalk::give(ByteWriter& out, std::uint8_t tag, std::size_t size_max)
   }
   if (next_key_.has_value() && out.size() < size_max) {
     const Bytes from = *std::exchange(next_key_, std::nullopt);
+    std::size_t visited = 0;
     history_.index().scan(from, [&](const Index::Entry& entry) {
-      if (out.size() >= size_max) {
+      if (out.size() >= size_max || (++visited > keys_visited_max && out.size() > 0)) {
         next_key_ = entry.key();
         return false;
       }
@@ -84,10 +86,27 @@ bool SnapshotWalk::give(ByteWriter& out, std::uint8_t tag, std::size_t size_max)
       return floor_ > 0;  // there is nothing at revision 0
     });
   }
-  for (; next_event_ < events_end_ && out.size() < size_max; ++next_event_) {
+  for (; !next_key_.has_value() && next_event_ < events_end_ && out.size() < size_max;
+       ++next_event_) {
     give_version(out, tag, *history_.event(next_event_).record);
   }
   return !copied_.empty() || next_key_.has_value() || next_event_ < events_end_;
+}
+
+bool SnapshotWalk::skip() {
+  if (!copied_.empty() || !next_key_.has_value()) {
+    return false;
+  }
+  const Bytes from = *next_key_;
+  std::size_t visited = 0;
+  history_.index().scan(from, [&](const Index::Entry& entry) {
+    const bool stops = entry.at(floor_) != nullptr || ++visited > keys_visited_max;
+    if (stops) {
+      next_key_ = entry.key();
+    }
+    return !stops;
+  });
+  return visited > keys_visited_max;
 }
 
 bool SnapshotLoader::begin(Revision revision, Revision compacted) {

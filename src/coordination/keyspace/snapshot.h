@@ -20,6 +20,9 @@ class SnapshotWalk {
   // Appends records, each as u32 length, `tag` and body, until `out` has about `size_max` bytes.
   // False: there are no more.
   bool give(ByteWriter& out, std::uint8_t tag, std::size_t size_max);
+  // Passes a bounded number of keys that have nothing to give. True: there may be more of them,
+  // which give() would have to pass at once.
+  bool skip();
 
  private:
   const History& history_;

@@ -26,14 +26,19 @@ std::uint64_t hash_of_lease(LeaseId id, const Lease& lease) {
 }  // namespace
 
 Outcome Store::apply(std::uint64_t writer, std::uint64_t sequence, ByteView bytes, bool answers) {
-  Outcome outcome;
-  if (sequence == 0 || admit(writer, sequence, outcome)) {
+  begin(writer, sequence, bytes, answers);
+  return resume(SIZE_MAX).value_or(Outcome());
+}
+
+void Store::begin(std::uint64_t writer, std::uint64_t sequence, ByteView bytes, bool answers) {
+  Work& work = work_.emplace(Work());
+  work.plan.revision = history_.revision() + 1;
+  work.plan.answers = answers;
+  if (sequence == 0 || admit(writer, sequence, work.outcome)) {
     ++stamps_;
     std::optional<Command> command = decode(bytes);
-    outcome.failure = command ? perform(*command, answers, outcome) : Failure::malformed;
+    work.outcome.failure = command ? perform(*command, work) : Failure::malformed;
   }
-  outcome.result.revision = history_.revision();
-  return outcome;
 }
 
 bool Store::admit(std::uint64_t id, std::uint64_t sequence, Outcome& outcome) {
@@ -61,15 +66,15 @@ void Store::set_writer(std::uint64_t id, Writer writer) {
   sums_ += hash_of_three(id, writer.next, writer.used);
 }
 
-Failure Store::perform(Command& command, bool answers, Outcome& outcome) {
+Failure Store::perform(Command& command, Work& work) {
   if (auto* op = std::get_if<Op>(&command.request)) {
-    Plan plan{.branches = {}, .revision = history_.revision() + 1, .answers = answers};
+    Plan& plan = work.plan;
     Failure failure = validate(*op, SIZE_MAX);
     failure = failure == Failure::none ? users_.check(command.caller, *op) : failure;
     failure = failure == Failure::none ? prepare(command.caller, *op, plan) : failure;
     failure = failure == Failure::none ? check_room(command, plan.growth_bytes) : failure;
     if (failure == Failure::none) {
-      outcome.result = run(*op, plan);
+      work.op = std::move(*op);
     }
     return failure;
   }
@@ -80,7 +85,7 @@ Failure Store::perform(Command& command, bool answers, Outcome& outcome) {
   const auto* alarm = std::get_if<SetAlarm>(&command.request);
   const auto* change = std::get_if<AuthChange>(&command.request);
   if (compact == nullptr && alarm == nullptr && change == nullptr) {
-    return perform_lease(command, outcome);
+    return perform_lease(command, work);
   }
   if (const Failure failure = users_.check_root(command.caller); failure != Failure::none) {
     return failure;
@@ -133,7 +138,8 @@ void Store::set_users(Users users) {
 
 // --- leases
 
-Failure Store::perform_lease(const Command& command, Outcome& outcome) {
+Failure Store::perform_lease(const Command& command, Work& work) {
+  Outcome& outcome = work.outcome;
   if (const Failure failure = users_.check_known(command.caller); failure != Failure::none) {
     return failure;
   }
@@ -167,7 +173,9 @@ Failure Store::perform_lease(const Command& command, Outcome& outcome) {
     outcome.ttl_seconds = found->second.ttl_seconds;
     stamp_lease(id, outcome.ttl_seconds, stamps_);
   } else {
-    end_lease(id);
+    sums_ -= hash_of_lease(id, found->second);
+    work.lease_keys = std::move(found->second.keys);
+    leases_.erase(found);
   }
   return Failure::none;
 }
@@ -191,15 +199,6 @@ void Store::stamp_lease(LeaseId id, std::int64_t ttl_seconds, std::uint64_t stam
   at->second.ttl_seconds = ttl_seconds;
   at->second.stamp = stamp;
   sums_ += hash_of_lease(id, at->second);
-}
-
-void Store::end_lease(LeaseId id) {
-  const auto ended = leases_.extract(id);
-  sums_ -= hash_of_lease(id, ended.mapped());
-  const Revision revision = history_.revision() + 1;
-  for (const Bytes& key : ended.mapped().keys) {
-    store({.key = key, .value = {}, .modified = revision});
-  }
 }
 
 // --- the whole

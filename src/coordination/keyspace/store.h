@@ -3,6 +3,9 @@
 // Exactly once  A writer (one edge of one process) numbers its commands from 1 and sends them again
 //               until it hears their outcome. Only the next number is applied.
 // Revisions     A command that changes keys raises the revision by one; no other does.
+// Slices        A command may delete millions of keys. Between begin() and the resume() that ends
+// it,
+//               readers see the keys as they were before; digest() and snapshots must wait.
 // Leases        Have no age here. The leader measures it and proposes ExpireLease.
 // Purity        No clock, no randomness.
 // Threads       Confined; readers on other Lanes hold ports::Gate around const calls.
@@ -10,10 +13,12 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "coordination/keyspace/command.h"
 #include "coordination/keyspace/history.h"
+#include "coordination/keyspace/range_scan.h"
 
 namespace synod::keyspace {
 
@@ -37,6 +42,11 @@ class Store {
  public:
   // `sequence` 0: the leader's own. Without `answers` the reads inside a transaction are skipped.
   Outcome apply(std::uint64_t writer, std::uint64_t sequence, ByteView command, bool answers);
+  // The same in slices. Precondition: !is_busy().
+  void begin(std::uint64_t writer, std::uint64_t sequence, ByteView command, bool answers);
+  // Visits about `budget` keys, at least one. nullopt: there is more to do.
+  std::optional<Outcome> resume(std::size_t budget);
+  bool is_busy() const { return work_.has_value(); }
   // Of an operation that does not write. Precondition: it is valid.
   Outcome read(const Caller& caller, const Op& op) const;
 
@@ -73,26 +83,45 @@ class Store {
     bool answers = true;
   };
 
+  // A transaction of which some operations have run.
+  struct OpenTxn {
+    std::vector<Op> ops;
+    std::size_t next = 0;
+    OpResult result;
+  };
+  // What is left of the command that has begun.
+  struct Work {
+    Plan plan;
+    Outcome outcome;
+    std::set<Bytes> lease_keys;  // of a lease that has ended
+    std::vector<OpenTxn> txns;   // the outermost first
+    std::optional<Op> op;        // the one that runs
+    std::optional<RangeScan> scan;
+    OpResult removed;
+  };
+
   bool admit(std::uint64_t id, std::uint64_t sequence, Outcome& outcome);
-  Failure perform(Command& command, bool answers, Outcome& outcome);
-  Failure perform_lease(const Command& command, Outcome& outcome);
+  Failure perform(Command& command, Work& work);
+  Failure perform_lease(const Command& command, Work& work);
   Failure change_users(const AuthChange& change);
   Failure check_room(const Command& command, std::uint64_t growth_bytes);
 
   bool can_read(const KeyRange& keys, Plan& plan) const;
   Failure prepare(const Caller& caller, const Op& op, Plan& plan) const;
-  OpResult run(Op& op, Plan& plan);
+  bool advance(Work& work, std::size_t budget);
+  std::optional<OpResult> run_slice(Op& op, Work& work, std::size_t& budget);
+  void finish_op(Work& work, OpResult result) const;
   OpResult run_read(const Op& op, Plan& plan) const;
   OpResult put(Put& request, Revision revision);
-  OpResult remove(const Remove& request, Revision revision);
+  bool remove_slice(Remove& request, Work& work, std::size_t& budget);
   Event store(Record record);
 
   void stamp_lease(LeaseId id, std::int64_t ttl_seconds, std::uint64_t stamp);
-  void end_lease(LeaseId id);
   void set_writer(std::uint64_t id, Writer writer);
   void set_users(Users users);
 
   History history_;
+  std::optional<Work> work_;
   std::map<LeaseId, Lease> leases_;
   std::map<std::uint64_t, Writer> writers_;
   Users users_;

@@ -155,9 +155,9 @@ bool holds(const History& history, const Txn& txn) {
       if (!compare.keys.reaches(entry.key())) {
         return false;
       }
-      if (entry.is_live()) {
+      if (const RecordPtr* record = entry.at(history.revision())) {
         any = true;
-        all = compare_holds(compare, *entry.versions.back());
+        all = compare_holds(compare, **record);
       }
       return all;
     });

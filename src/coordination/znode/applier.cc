@@ -33,7 +33,8 @@ Effects Applier::run() {
   } else if (std::holds_alternative<OpenEpoch>(request)) {
     open_epoch();
   } else if (std::holds_alternative<KeyCommand>(request)) {
-    state_.apply_keys(command_, false);
+    state_.begin_keys(command_, false);
+    state_.resume_keys(SIZE_MAX);
     state_.trim_keys(INT64_MAX, SIZE_MAX);
   }
   effects_.outcome.zxid = state_.last_zxid_;

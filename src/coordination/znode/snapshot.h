@@ -35,6 +35,7 @@ class SnapshotCursor final : public TreeObserver {
   // The state was moved: its tree is elsewhere.
   void follow(const Tree& tree) { tree_ = &tree; }
 
+  bool skip() { return phase_ == Phase::keys && keys_->skip(); }
   Bytes next_slice(const std::map<SessionId, Session>& sessions, std::size_t size_max);
 
  private:

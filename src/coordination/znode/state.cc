@@ -69,12 +69,16 @@ Effects State::apply(const BatchHeader& header, const Command& command) {
   return Applier(*this, header, command).run();
 }
 
-keyspace::Outcome State::apply_keys(const Command& command, bool answers) {
+void State::begin_keys(const Command& command, bool answers) {
   if (keys_ == nullptr) {
     keys_ = std::make_unique<keyspace::Store>();
   }
-  return keys_->apply(static_cast<std::uint64_t>(command.session.value()), command.sequence.value(),
-                      std::get<KeyCommand>(command.request).bytes, answers);
+  keys_->begin(static_cast<std::uint64_t>(command.session.value()), command.sequence.value(),
+               std::get<KeyCommand>(command.request).bytes, answers);
+}
+
+std::optional<keyspace::Outcome> State::resume_keys(std::size_t budget) {
+  return keys_->resume(budget);
 }
 
 bool State::trim_keys(std::int64_t through, std::size_t budget) {
@@ -217,6 +221,7 @@ void State::before_session(SessionId id, const Session* session) {
 }
 
 void State::begin_snapshot() {
+  SYNOD_CHECK(keys_ == nullptr || !keys_->is_busy());
   ByteWriter header;
   header.u8(static_cast<std::uint8_t>(RecordTag::header));
   header.u32(snapshot_format);
@@ -253,6 +258,8 @@ Bytes State::next_slice(std::size_t size_max) {
   }
   return slice;
 }
+
+bool State::skip_in_snapshot() { return cursor_ != nullptr && cursor_->skip(); }
 
 void State::drop_snapshot() {
   tree_.observe(nullptr);

@@ -162,8 +162,10 @@ class State {
   // --- the keyspace, which shares the log, the snapshot and the digest with the tree
   // nullptr until the first KeyCommand.
   const keyspace::Store* keys() const { return keys_.get(); }
-  // As apply() of a KeyCommand, with its outcome; compacted history is left to trim_keys().
-  keyspace::Outcome apply_keys(const Command& command, bool answers);
+  // As apply() of a KeyCommand, in slices (keyspace::Store); compacted history is left to
+  // trim_keys(). Other commands may be applied in between, but no snapshot may begin.
+  void begin_keys(const Command& command, bool answers);
+  std::optional<keyspace::Outcome> resume_keys(std::size_t budget);
   struct KeyCounts {
     std::int64_t keys = 0;
     std::int64_t revision = 0;
@@ -200,6 +202,8 @@ class State {
   // The next bytes, about `size_max` (one record may exceed it); empty when everything was given,
   // which ends the walk. Precondition: snapshot_open().
   Bytes next_slice(std::size_t size_max);
+  // As keyspace::SnapshotWalk::skip. Optional: it only bounds the time of the next slice.
+  bool skip_in_snapshot();
   void drop_snapshot();
   // The whole state in one string: begin_snapshot and next_slice to the end. Tests, small states.
   Bytes snapshot();

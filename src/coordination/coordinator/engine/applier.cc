@@ -8,7 +8,6 @@
 #include "coordination/coordinator/config/release.h"
 #include "coordination/coordinator/messages/entry_reader.h"
 #include "coordination/coordinator/messages/log_records.h"
-#include "coordination/keyspace/store.h"
 #include "platform/base/check.h"
 
 namespace synod::coordinator {
@@ -23,6 +22,8 @@ constexpr Duration hold_max = Duration::micros(200);
 // One turn of applying; then others have theirs.
 constexpr Duration run_max = Duration::millis(2);
 constexpr std::size_t slots_per_run = 256;
+// Beyond it everything waits for the keyspace. Each writer has at most a megabyte under way.
+constexpr std::size_t key_backlog_bytes_max = 64 << 20;
 constexpr Duration slow_apply = Duration::millis(1);
 constexpr Duration warning_interval = Duration::seconds(1);
 constexpr std::size_t folders_counted_max = 256;  // that quotas have refused writes in
@@ -44,6 +45,7 @@ void Applier::restore(znode::State state, Slot slot, paxos::Chain chain,
   {
     const ports::WriteHold hold(shared_.gate);
     shared_.state = std::move(state);
+    drop_key_backlog();
     shared_.lease_clock.clear();
   }
   applied_ = slot;
@@ -133,6 +135,7 @@ void Applier::install(znode::State state, Slot slot) {
     const ports::WriteHold hold(shared_.gate);
     before = shared_.state.last_zxid();
     std::swap(shared_.state, state);
+    drop_key_backlog();
     shared_.lease_clock.clear();  // it has missed renewals
     for (EdgeIndex edge = 0; edge < edges_.size(); ++edge) {
       put(edge, StateReplaced{before});
@@ -147,9 +150,16 @@ void Applier::install(znode::State state, Slot slot) {
 // ---- applying
 
 bool Applier::run() {
+  const bool more = run_slots();
+  run_keys();
+  return more || keys_behind();
+}
+
+bool Applier::run_slots() {
   const Instant began = lane_.now();
   for (std::size_t slots = 0; !queue_.empty(); ++slots) {
-    if (slots >= slots_per_run || lane_.now() - began > run_max) {
+    if (slots >= slots_per_run || lane_.now() - began > run_max ||
+        key_backlog_bytes_ > key_backlog_bytes_max) {
       return true;
     }
     if (auto* from_log = std::get_if<FromLog>(&queue_.front())) {
@@ -289,60 +299,6 @@ void Applier::note_ephemerals(const znode::Command& command) {
   }
 }
 
-// With its whole TTL from each leader, a lease that is longer than their terms would never expire.
-void Applier::extend_leases() {
-  constexpr std::int64_t grace_seconds = 300;
-  const keyspace::Store* keys = shared_.state.keys();
-  if (keys == nullptr) {
-    return;
-  }
-  LeaseClock clock;
-  const Instant now = lane_.now();
-  for (const auto& [id, lease] : keys->leases()) {
-    const std::int64_t left = shared_.lease_clock.seconds_left(id, now);  // 0: unknown, or over
-    const std::int64_t wanted = left == 0 ? lease.ttl_seconds : std::max(left + 1, grace_seconds);
-    clock.renew(id, std::min(wanted, lease.ttl_seconds), now);
-  }
-  const ports::WriteHold hold(shared_.gate);
-  std::swap(shared_.lease_clock, clock);
-}
-
-// Under the gate.
-void Applier::apply_key_command(const znode::Command& command) {
-  const auto expected = find_expected(command);
-  const keyspace::Store* before = shared_.state.keys();
-  const keyspace::Revision revision = before == nullptr ? 1 : before->history().revision();
-  const bool had_space = before == nullptr || !before->no_space();
-  keyspace::Outcome outcome = shared_.state.apply_keys(command, expected != expected_.end());
-  if (outcome.ttl_seconds != 0) {
-    const bool halves = shared_.planted_keys == PlantedKeyBug::lease_expires_early;
-    shared_.lease_clock.renew(outcome.lease, outcome.ttl_seconds / (halves ? 2 : 1), lane_.now());
-  } else if (outcome.lease != 0) {
-    shared_.lease_clock.forget(outcome.lease);
-  }
-  if (had_space && shared_.state.keys()->no_space()) {
-    lane_.log().warning("etcd",
-                        "alarm NOSPACE at {} bytes (synod.etcd.quota): puts are rejected; delete "
-                        "keys or compact, then run etcdctl alarm disarm",
-                        shared_.state.keys()->size_bytes());
-  }
-  for (EdgeIndex edge = 0; edge < edges_.size() && outcome.result.revision != revision; ++edge) {
-    if (shared_.inboxes[edge].of_keys && shared_.inboxes[edge].items.empty()) {
-      put(edge, KeysChanged{});
-    }
-  }
-  if (expected != expected_.end()) {
-    // After a gap another copy may already be on its way, and its outcome is wanted too.
-    const bool is_decided = outcome.order != keyspace::Outcome::Order::gap;
-    put(expected->second.edge,
-        KeysApplied{command.session, command.sequence,
-                    std::make_shared<const keyspace::Outcome>(std::move(outcome))});
-    if (is_decided) {
-      expected_.erase(expected);
-    }
-  }
-}
-
 // Under the gate.
 void Applier::apply_command(const znode::BatchHeader& header, const znode::Command& command) {
   if (std::holds_alternative<znode::KeyCommand>(command.request)) {
@@ -437,6 +393,11 @@ void Applier::wake() {
 
 void Applier::tell(EdgeIndex edge, InboxItem item) {
   if (edge >= edges_.size()) {
+    return;
+  }
+  if (const auto* synced = std::get_if<Synced>(&item);
+      synced != nullptr && synced->ok && shared_.inboxes[edge].of_keys && keys_behind()) {
+    key_backlog_.emplace_back(PassedBarrier{edge, *synced});
     return;
   }
   {

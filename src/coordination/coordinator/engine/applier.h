@@ -5,9 +5,11 @@
 //
 // Invariants  A1 applied() is the last slot whose effects are in the state; slots are applied each
 //                once, in order.
+//                The keyspace alone may be behind it, while a large command runs in slices.
 //             A2 triggers and session effects of a command stand before its result in an inbox.
+//             A3 a barrier of etcd's API passes only after the key commands before it.
 // Threads     Confined to the engine's Lane; the only writer of Shared.
-// Memory      Delivered and not yet applied slots.
+// Memory      Delivered and not yet applied slots, and a bounded backlog of key commands.
 #pragma once
 
 #include <cstdint>
@@ -80,6 +82,8 @@ class Applier {
   // The founders, as soon as they are known: on an empty disk that is later than recovery.
   void found(paxos::Membership founders) { membership_ = std::move(founders); }
 
+  // True: the state is not yet that of applied(), so it has no digest and no snapshot.
+  bool keys_behind() const { return running_key_.has_value() || !key_backlog_.empty(); }
   Slot applied() const { return applied_; }
   paxos::Chain chain() const { return chain_; }
   const paxos::Membership& membership() const { return membership_; }
@@ -118,12 +122,22 @@ class Applier {
     SharedEarlyReads reads;
   };
   using ExpectedMap = std::map<Key, Expected>;
+  struct RunningKey {
+    znode::Command command;  // without its request
+    bool answers = false;
+    bool had_space = false;
+    std::int64_t revision = 0;  // before it
+  };
+  struct PassedBarrier {
+    EdgeIndex edge = 0;
+    Synced synced;
+  };
 
+  bool run_slots();
   void apply(const Ready& ready);
   void apply_commands(EntryReader& entry, Slot slot);
   void give_held();
   void apply_command(const znode::BatchHeader& header, const znode::Command& command);
-  void apply_key_command(const znode::Command& command);
   ExpectedMap::iterator find_expected(const znode::Command& command);
   void answer_reads(const Expected& expected, const znode::Command& command);
   void warn(const std::string& text);
@@ -131,6 +145,14 @@ class Applier {
   void put(EdgeIndex edge, InboxItem item);
   void wake();
   void install(znode::State state, Slot slot);
+
+  // ---- the keyspace (applier_keys.cc)
+  void apply_key_command(const znode::Command& command);
+  void begin_key_command(const znode::Command& command);
+  void resume_key_command(std::size_t budget);
+  void run_keys();
+  void take_from_backlog();
+  void drop_key_backlog();
 
   ports::Lane& lane_;
   Shared& shared_;
@@ -148,6 +170,10 @@ class Applier {
   std::vector<std::pair<EdgeIndex, InboxItem>> held_;
   bool holding_ = false;
   ExpectedMap expected_;
+  std::optional<RunningKey> running_key_;
+  std::deque<std::variant<znode::Command, PassedBarrier>> key_backlog_;
+  std::size_t key_backlog_bytes_ = 0;
+  Instant keys_behind_since_;
   std::vector<std::pair<SessionId, std::string>> gone_;  // ephemerals, to be told of
   std::uint64_t read_ticket_ = 0;
   std::uint64_t slow_applies_ = 0;

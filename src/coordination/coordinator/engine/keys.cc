@@ -66,7 +66,8 @@ void Engine::tick_keys() {
   if (paused) {
     applier_.extend_leases();
   }
-  if (role_.role != paxos::Role::leader || !role_.serving || keys->leases().empty()) {
+  if (role_.role != paxos::Role::leader || !role_.serving || keys->leases().empty() ||
+      applier_.keys_behind()) {
     return;
   }
   std::vector<std::int64_t> due;

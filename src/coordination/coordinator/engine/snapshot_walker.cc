@@ -99,6 +99,9 @@ std::optional<Duration> SnapshotWalker::step(Instant now, const Pace& pace) {
   if (now < next_slice_) {
     return next_slice_ - now;
   }
+  if (state_->skip_in_snapshot()) {
+    return Duration();
+  }
   Bytes bytes = state_->next_slice(options_.slice_size_bytes);
   next_slice_ = pace.own_next(next_slice_, now, bytes.size());
   if (bytes.empty()) {

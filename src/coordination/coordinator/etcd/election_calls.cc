@@ -120,6 +120,7 @@ class Contender final : public OpenCall, Watcher {
   }
 
   void deliver(const std::vector<keyspace::Event>&, keyspace::Revision) override { look_soon(); }
+  void deliver_large(keyspace::Revision) override { look_soon(); }
   void compacted(keyspace::Revision) override { look_soon(); }
 
   Context& context_;
@@ -151,6 +152,7 @@ class Observer final : public OpenCall, Watcher {
  private:
   bool has_room() const override { return call().has_room(); }
   void compacted(keyspace::Revision) override { start(); }
+  void deliver_large(keyspace::Revision revision) override { tell_leader(revision); }
   void deliver(const std::vector<keyspace::Event>& events, keyspace::Revision) override {
     keyspace::Revision last = 0;
     for (const keyspace::Event& event : events) {

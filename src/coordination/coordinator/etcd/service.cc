@@ -53,7 +53,7 @@ class Service::Parts {
   Parts(const ServicePorts& ports, EtcdKeys options, bool audits)
       : context_({ports.lane, ports.shared, ports.engine, ports.inbox, ports.place}, ports.slow,
                  std::move(options), audits),
-        does_chores_(ports.place == 0),
+        does_chores_(ports.is_first),
         server_(ports.lane, ports.network, server_options_of(context_.options),
                 [this](http::Request request, http::Responder responder) {
                   route(std::move(request), std::move(responder));

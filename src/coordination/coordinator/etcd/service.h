@@ -25,7 +25,8 @@ struct ServicePorts {
   Shared& shared;
   ports::Sender<EdgeMessage> engine;
   EdgeIndex inbox = 0;
-  EdgeIndex place = 0;  // at the gate; the first one publishes the URL and compacts
+  EdgeIndex place = 0;                                 // at the gate
+  bool is_first = false;                               // it publishes the URL and compacts
   std::function<std::uint64_t()> resident_bytes = {};  // of the process; empty: unknown
 };
 

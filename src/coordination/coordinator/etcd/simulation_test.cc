@@ -206,7 +206,7 @@ class SimClient {
 class Simulation {
  public:
   Simulation(std::uint64_t seed, PlantedKeyBug planted)
-      : world_({.seed = seed}), planted_(planted) {
+      : world_({.seed = seed}), planted_(planted), slices_every_key_(seed % 2 == 0) {
     for (std::size_t i = 0; i < sim_servers; ++i) {
       world_.add_machine({.name = fmt::format("m{}", i + 1), .address = server_address(i)});
       start(i);
@@ -285,6 +285,7 @@ class Simulation {
       options.log_slots_kept = 10;
       options.boot_id = p.host().boot_id();
       options.planted_keys = planted_;
+      options.slices_every_key = slices_every_key_;
       options.on_failed = [this](const Error& error) { checker_.find("servers", error.message); };
       return std::make_shared<Node>(NodePorts{p.main_lane(),
                                               p.add_lane("journal"),
@@ -292,7 +293,8 @@ class Simulation {
                                               {&p.main_lane(), &p.add_lane("edge")},
                                               p.network(),
                                               p.disk(),
-                                              p.gate()},
+                                              p.gate(),
+                                              {&p.add_lane("etcd-0"), &p.add_lane("etcd-1")}},
                                     std::move(options));
     });
   }
@@ -300,6 +302,7 @@ class Simulation {
   Checker checker_;
   sim::World world_;
   const PlantedKeyBug planted_;
+  const bool slices_every_key_;
   std::array<sim::SimProcess*, sim_servers> processes_{};
 };
 

@@ -33,7 +33,7 @@ class WatchStream final : public OpenCall {
       : OpenCall(call),
         context_(context),
         notify_at_(next_notification()),
-        outbox_(context.edge.lane(), *call, [this] {
+        outbox_(context.edge, *call, [this] {
           if (std::exchange(was_full_, false)) {
             context_.watches.run_soon();
           }
@@ -92,6 +92,9 @@ class WatchStream final : public OpenCall {
     }
     void deliver(const std::vector<keyspace::Event>& events, keyspace::Revision through) override {
       stream.send_events(*this, events, through);
+    }
+    void deliver_large(keyspace::Revision revision) override {
+      stream.send_large_revision(*this, revision);
     }
     void compacted(keyspace::Revision revision) override {
       stream.cancel_compacted(options.id, revision);
@@ -168,21 +171,31 @@ class WatchStream final : public OpenCall {
              .take());
   }
 
+  WatchOutbox::Response begin_events(const Watch& watch, keyspace::Revision through) const {
+    const etcdwire::WatchCreate& options = watch.options;
+    return {.head = begin(through, options.id).take(),
+            .with_previous = options.wants_previous,
+            .fragment_size = options.wants_fragments ? context_.options.request_bytes_max : 0};
+  }
+
   void send_events(Watch& watch, const std::vector<keyspace::Event>& events,
                    keyspace::Revision through) {
-    const etcdwire::WatchCreate& options = watch.options;
-    WatchOutbox::Response response{
-        .head = begin(through, options.id).take(),
-        .with_previous = options.wants_previous,
-        .fragment_size = options.wants_fragments ? context_.options.request_bytes_max : 0};
+    WatchOutbox::Response response = begin_events(watch, through);
     response.events.reserve(events.size());
-    std::ranges::copy_if(events, std::back_inserter(response.events), [&](const auto& event) {
-      return !(event.record->is_deletion() ? options.skips_deletions : options.skips_puts);
-    });
+    std::ranges::copy_if(events, std::back_inserter(response.events),
+                         [&](const auto& event) { return passes_filters(watch.options, event); });
     if (!response.events.empty()) {
       watch.was_busy = true;
       outbox_.send(std::move(response));
     }
+  }
+
+  void send_large_revision(Watch& watch, keyspace::Revision revision) {
+    WatchOutbox::Response response = begin_events(watch, revision);
+    response.large = std::make_unique<WatchOutbox::LargeRevision>(
+        WatchOutbox::LargeRevision{revision, watch.options});
+    watch.was_busy = true;
+    outbox_.send(std::move(response));
   }
 
   void send(Bytes message) { outbox_.send({.head = std::move(message)}); }

@@ -7,9 +7,10 @@ namespace {
 
 using keyspace::Revision;
 
-// Of one hold of the gate; a revision is never cut.
+// Of one hold of the gate. A revision with more events is a large one.
 constexpr std::size_t slice_events_max = 1024;
 constexpr std::size_t slice_bytes_max = 512 << 10;
+// Whoever matches more events of a large revision reads it from the history.
 constexpr std::size_t live_events_max = 2 * slice_events_max;
 constexpr std::size_t catch_ups_in_a_turn = 8;
 
@@ -23,12 +24,18 @@ Bytes shared_prefix(const keyspace::KeyRange& keys) {
   return {keys.key.begin(), std::ranges::mismatch(keys.key, keys.end).in1};
 }
 
+bool begins_large_revision(const keyspace::History& history, std::size_t position) {
+  const std::size_t later = position + slice_events_max;
+  return later < history.events() &&
+         history.event(later).record->modified == history.event(position).record->modified;
+}
+
 }  // namespace
 
 Watches::Id Watches::add(Watcher& watcher, keyspace::KeyRange keys, Revision start) {
   const Id id = ++last_id_;
   const Entry& entry = entries_[id] = {&watcher, std::move(keys), start, {}};
-  if (start > head_) {
+  if (start > head_ + (matched_ == 0 ? 0 : 1)) {
     make_live(id, entry);
   } else {
     behind_.insert(id);
@@ -70,6 +77,7 @@ void Watches::fall_behind(Id id, Entry& entry, Revision next) {
   if (behind_.insert(id).second) {
     end_live(id, entry);
     entry.next = std::max(entry.next, next);
+    entry.matched = std::vector<keyspace::Event>();
   }
 }
 
@@ -85,7 +93,8 @@ void Watches::run_soon() {
 void Watches::run() {
   const std::pair before(head_, behind_.size());
   const bool more_events = advance();
-  if (catch_up() || more_events) {
+  // Whoever became live in the middle of a revision would miss its beginning.
+  if ((matched_ == 0 && catch_up()) || more_events) {
     run_soon();
   }
   if (before != std::pair(head_, behind_.size())) {
@@ -93,11 +102,13 @@ void Watches::run() {
   }
 }
 
+// Without `keys`, a large revision comes in parts, from its event `matched_` on; with them, without
+// events.
 Watches::Slice Watches::read_slice(Revision from, Revision last,
                                    const keyspace::KeyRange* keys) const {
   return edge_.read([&](const keyspace::Store& store) {
     const keyspace::History& history = store.history();
-    Slice slice{{}, std::min(last, history.revision()), history.revision(), 0};
+    Slice slice{{}, std::min(last, history.revision()), history.revision()};
     if (from > slice.through || entries_.empty()) {
       return slice;
     }
@@ -106,16 +117,29 @@ Watches::Slice Watches::read_slice(Revision from, Revision last,
       return slice;
     }
     const std::size_t first = history.position_after(from - 1);
+    if (begins_large_revision(history, first) &&
+        history.event(first).record->modified <= slice.through) {
+      slice.is_large = true;
+      slice.through = history.event(first).record->modified;
+      const std::size_t end = keys == nullptr ? history.position_after(slice.through) : first;
+      for (std::size_t i = first + matched_; i < end && !slice.is_cut; ++i) {
+        slice.events.push_back(history.event(i));
+        slice.is_cut = slice.events.size() == slice_events_max && i + 1 < end;
+      }
+      return slice;
+    }
     std::size_t size_bytes = 0;
     Revision reached = 0;
     for (std::size_t i = first; i < history.events(); ++i) {
       const keyspace::Event& event = history.event(i);
+      const Revision revision = event.record->modified;
       const bool is_full = i - first >= slice_events_max || size_bytes >= slice_bytes_max;
-      if (event.record->modified > last || (is_full && event.record->modified != reached)) {
-        slice.through = std::min(last, event.record->modified - 1);
+      if (revision > slice.through ||
+          (revision != reached && (is_full || begins_large_revision(history, i)))) {
+        slice.through = std::min(slice.through, revision - 1);
         break;
       }
-      reached = event.record->modified;
+      reached = revision;
       if (keys == nullptr || keys->contains(event.record->key)) {
         slice.events.push_back(event);
         size_bytes += event.record->key.size() + event.record->value.size() +
@@ -130,22 +154,22 @@ Watches::Slice Watches::read_slice(Revision from, Revision last,
 bool Watches::advance() {
   const Revision from = head_ + 1;
   const Slice slice = read_slice(from, INT64_MAX, nullptr);
-  head_ = std::max(head_, slice.through);
   if (slice.compacted != 0) {  // this replica has skipped them by a snapshot
     for (auto& [id, entry] : entries_) {
       fall_behind(id, entry, from);
     }
   }
-  std::vector<Id> touched;
-  for (std::size_t i = 0; i < slice.events.size(); ++i) {
-    match(slice.events[i], touched);
-    if ((i + 1) % live_events_max == 0) {
-      put_off_large_matches(touched, from);
-    }
+  for (const keyspace::Event& event : slice.events) {
+    match(event);
   }
-  for (const Id id : touched) {
+  matched_ = slice.is_cut ? matched_ + slice.events.size() : 0;
+  if (slice.is_cut) {
+    return true;
+  }
+  head_ = std::max(head_, slice.through);
+  for (const Id id : std::exchange(touched_, {})) {
     const auto found = entries_.find(id);
-    if (found == entries_.end()) {
+    if (found == entries_.end() || found->second.matched.empty()) {
       continue;
     }
     const std::vector<keyspace::Event> events = std::exchange(found->second.matched, {});
@@ -158,20 +182,8 @@ bool Watches::advance() {
   return head_ < slice.newest;
 }
 
-// Those that a huge revision concerns read it by themselves, a few in each turn.
-void Watches::put_off_large_matches(std::vector<Id>& touched, Revision from) {
-  std::erase_if(touched, [&](Id id) {
-    Entry& entry = entries_.at(id);
-    if (entry.matched.size() < live_events_max) {
-      return false;
-    }
-    entry.matched = std::vector<keyspace::Event>();
-    fall_behind(id, entry, from);
-    return true;
-  });
-}
-
-void Watches::match(const keyspace::Event& event, std::vector<Id>& touched) {
+void Watches::match(const keyspace::Event& event) {
+  std::vector<Id> overflowed;
   const ByteView key = event.record->key;
   for (auto size = prefix_sizes_.begin(); size != prefix_sizes_.end() && size->first <= key.size();
        ++size) {
@@ -183,11 +195,17 @@ void Watches::match(const keyspace::Event& event, std::vector<Id>& touched) {
       Entry& entry = entries_.at(id);
       if (event.record->modified >= entry.next && entry.keys.contains(key)) {
         if (entry.matched.empty()) {
-          touched.push_back(id);
+          touched_.push_back(id);
         }
         entry.matched.push_back(event);
+        if (entry.matched.size() > live_events_max) {
+          overflowed.push_back(id);
+        }
       }
     }
+  }
+  for (const Id id : overflowed) {
+    fall_behind(id, entries_.at(id), head_ + 1);
   }
 }
 
@@ -220,7 +238,9 @@ void Watches::catch_up(Id id) {
     behind_.erase(id);
     make_live(id, entry);
   }
-  if (!slice.events.empty()) {
+  if (slice.is_large) {
+    watcher.deliver_large(slice.through);
+  } else if (!slice.events.empty()) {
     watcher.deliver(slice.events, slice.through);
   }
 }

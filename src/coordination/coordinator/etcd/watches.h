@@ -22,6 +22,8 @@ class Watcher {
   virtual bool has_room() const { return true; }
   // Never empty. There is no other event for it at or below `through`.
   virtual void deliver(const std::vector<keyspace::Event>& events, keyspace::Revision through) = 0;
+  // As deliver(), of a revision with too many events for a list. None of them may concern it.
+  virtual void deliver_large(keyspace::Revision revision) = 0;
   // The history that it needs is gone; it has been removed.
   virtual void compacted(keyspace::Revision revision) = 0;
 };
@@ -60,13 +62,14 @@ class Watches {
     keyspace::Revision through = 0;
     keyspace::Revision newest = 0;
     keyspace::Revision compacted = 0;  // not 0: there is no such slice any more
+    bool is_large = false;             // it is of one large revision: `through`
+    bool is_cut = false;               // that revision has further events
   };
 
   Slice read_slice(keyspace::Revision from, keyspace::Revision last,
                    const keyspace::KeyRange* keys) const;
   bool advance();
-  void match(const keyspace::Event& event, std::vector<Id>& touched);
-  void put_off_large_matches(std::vector<Id>& touched, keyspace::Revision from);
+  void match(const keyspace::Event& event);
   bool catch_up();
   void catch_up(Id id);
   void make_live(Id id, const Entry& entry);
@@ -76,6 +79,9 @@ class Watches {
   KeyEdge& edge_;
   std::function<void()> advanced_;
   keyspace::Revision head_ = 1;
+  // Of the large revision after head(): how many of its events have been matched.
+  std::size_t matched_ = 0;
+  std::vector<Id> touched_;  // those with matches that are not delivered yet
   std::map<Id, Entry> entries_;
   // Live ones, by the prefix that all their keys share; and how many prefixes have each length.
   std::map<Bytes, std::set<Id>, std::less<>> by_prefix_;
