@@ -109,6 +109,11 @@ class SimDisk final : public ports::Disk {
     SYNOD_TRY(file->write_at(0, bytes));
     return rename(path + ".private", path);
   }
+  // A file that holds the target. No path leads through it.
+  Status make_link(const std::string& target, const std::string& path) override {
+    SYNOD_TRY_ASSIGN(const bool is_taken, exists(path));
+    return is_taken ? Error{ErrorCode::already_exists, path} : write_private(path, nullptr, target);
+  }
   Result<std::unique_ptr<ports::DirectoryLock>> lock(const std::string& path) override;
 
   // --- faults

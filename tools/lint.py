@@ -25,7 +25,6 @@ LARGE_CLASSES = {
     ('src/orchestration/master/core', 'Core'): 3300,
     ('src/orchestration/master/api', 'ApiServer'): 2300,
     ('src/orchestration/services/marathon', 'Api'): 2100,
-    ('src/coordination/coordinator/engine', 'Engine'): 1600,
 }
 COLUMNS_MAX = 100
 MODULES_MAX = 25

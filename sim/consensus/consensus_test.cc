@@ -263,6 +263,9 @@ TEST(Consensus, an_answer_before_the_flush_is_found) {
 TEST(Consensus, a_leader_counted_at_its_send_is_found) {
   expect_found(PlantedBug::count_leader_at_send);
 }
+TEST(Consensus, an_early_commit_before_the_flush_is_found) {
+  expect_found(PlantedBug::early_commit_before_flush);
+}
 TEST(Consensus, mixed_histories_are_found) { expect_found(PlantedBug::mix_histories); }
 
 }  // namespace

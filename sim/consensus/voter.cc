@@ -103,7 +103,10 @@ bool Voter::propose(const std::string& value) {
   }
   ledger_.proposals[value].proposed = ++ledger_.clock;
   mine_.insert(value);
-  step(paxos::Propose{now(), paxos::make_entry(paxos::EntryKind::batch, value)});
+  // As if a client of any voter had written it.
+  const NodeId origin(static_cast<std::uint32_t>(ledger_.clock % options_.configured.size()) + 1);
+  ledger_.proposals[value].origin = origin;
+  step(paxos::Propose{now(), paxos::make_entry(paxos::EntryKind::batch, value), {origin}});
   return true;
 }
 
@@ -116,7 +119,7 @@ void Voter::hear(NodeId from, const paxos::Message& message) {
 void Voter::link(NodeId peer, bool up, bool refused) {
   process_.main_lane().deliver(process_.world().here(), scope_.wrap([this, peer, up, refused] {
     if (up) {
-      step(paxos::LinkUp{now(), peer});
+      step(paxos::LinkUp{now(), peer, true});
     } else {
       step(paxos::LinkDown{now(), peer, refused});
     }
@@ -289,8 +292,13 @@ void Voter::deliver_next() {
 void Voter::apply(const paxos::Entry& entry) {
   const bool batch = entry.kind == paxos::EntryKind::batch;
   chosen_.push_back(batch ? *entry.value : "");
-  if (batch && mine_.erase(*entry.value) != 0) {
-    ledger_.proposals[*entry.value].acknowledged = ++ledger_.clock;
+  if (!batch) {
+    return;
+  }
+  Ledger::Proposal& proposal = ledger_.proposals[*entry.value];
+  const bool answers = mine_.erase(*entry.value) != 0 || proposal.origin == self_;
+  if (answers && !proposal.acknowledged.has_value()) {
+    proposal.acknowledged = ++ledger_.clock;
   }
 }
 

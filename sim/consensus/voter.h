@@ -49,6 +49,7 @@ class Bus {
 struct Ledger {
   struct Proposal {
     std::size_t proposed = 0;  // places in the order of real time
+    NodeId origin;             // acknowledges it, unless the leader is first
     std::optional<std::size_t> acknowledged;
   };
   std::map<std::string, Proposal> proposals;

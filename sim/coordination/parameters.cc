@@ -305,8 +305,9 @@ void aim_elders(Prng& prng, Parameters& p) {
   p.storm = Duration::seconds(prng.between(8, 20));
 }
 
-// Between peers, docs/formats/peer.md: without leases; and the first that knows rules 2.
-constexpr std::int64_t older_format_max = 4;
+// Between peers, docs/formats/peer.md: without early commit notices; and the first that knows rules
+// 2.
+constexpr std::int64_t older_format_max = 5;
 constexpr std::int64_t format_of_changes = 3;
 
 // Upgraded one by one, or each there and back as it happens. Members change only on the way
@@ -314,7 +315,9 @@ constexpr std::int64_t format_of_changes = 3;
 void draw_releases(Prng& prng, Parameters& p) {
   const int servers = p.servers + p.observers + p.spares;
   const bool forwards = p.spares != 0 || prng.chance(1, 2);
-  const std::int64_t format = prng.chance(1, 2) ? 1 : prng.between(2, older_format_max);
+  // Most releases speak the newest of them, so it is drawn most often.
+  const std::int64_t format =
+      prng.chance(1, 3) ? 1 : std::min(prng.between(2, older_format_max + 2), older_format_max);
   p.releases.older_format = static_cast<std::uint16_t>(format);
   p.releases.older_rules = format < format_of_changes ? 1 : 2;
   for (int id = 1; id <= servers; ++id) {

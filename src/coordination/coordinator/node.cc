@@ -101,12 +101,17 @@ struct Node::Parts {
     etcd_services.resize(edges.size());
     shared.inboxes.resize(2 * edges.size(), Inbox{.of_keys = true});
     shared.planted_keys = options.planted_keys;
+    shared.slices_every_key = options.slices_every_key;
     std::optional<std::uint64_t>& quota = options.config.etcd.quota_bytes;
     if (!quota.has_value()) {
       quota = options.memory_bytes == 0
                   ? keys_quota_bytes_max
                   : std::min(keys_quota_bytes_max, options.memory_bytes / keys_part_of_memory);
     }
+  }
+
+  ports::Lane& etcd_lane(EdgeIndex i) const {
+    return *(lanes.etcd_edges.empty() ? lanes.edges : lanes.etcd_edges)[i];
   }
 
   // Of ZooKeeper's audit log: what the process does itself.
@@ -137,13 +142,16 @@ struct Node::Parts {
         edge.kerberos = options.kerberos;
         edges[i] = std::make_unique<Edge>(*lanes.edges[i], shared, to_engine, std::move(edge));
         zookeeper_doors[i] = std::make_unique<ZooKeeperDoor>(*edges[i]);
-        if (!etcd_services.empty()) {
-          etcd_services[i] = std::make_unique<etcd::Service>(
-              etcd::ServicePorts{*lanes.edges[i], lanes.packer, lanes.network, shared, to_engine,
-                                 static_cast<EdgeIndex>(edges.size() + i), i,
-                                 options.machine.resident_bytes},
-              options.config.etcd, options.config.audit);
-        }
+      });
+    }
+    for (EdgeIndex i = 0; i < etcd_services.size(); ++i) {
+      etcd_lane(i).post([this, i, to_engine] {
+        const auto inbox = static_cast<EdgeIndex>(edges.size() + i);
+        etcd_services[i] = std::make_unique<etcd::Service>(
+            etcd::ServicePorts{etcd_lane(i), lanes.packer, lanes.network, shared, to_engine, inbox,
+                               lanes.etcd_edges.empty() ? i : inbox, i == 0,
+                               options.machine.resident_bytes},
+            options.config.etcd, options.config.audit);
       });
     }
     lanes.edges[0]->post([this] {
@@ -188,7 +196,7 @@ struct Node::Parts {
       });
     }
     for (EdgeIndex i = 0; i < etcd_services.size(); ++i) {
-      wakers.emplace_back(*lanes.edges[i], [this, i](Wake) {
+      wakers.emplace_back(etcd_lane(i), [this, i](Wake) {
         if (etcd_services[i] != nullptr) {
           etcd_services[i]->wake();
         }
@@ -276,7 +284,7 @@ struct Node::Parts {
       listeners.push_back(std::move(listening).value());
       if (--etcd_listeners_pending == 0) {
         lanes.edges[0]->log().info("etcd", "serving etcd's API at {}", keys.advertise_url);
-        etcd_services[0]->when_caught_up(options.on_etcd_ready);
+        etcd_lane(0).post([this] { etcd_services[0]->when_caught_up(options.on_etcd_ready); });
       }
     });
     ports::resolve_own(lanes.network, *lanes.edges[0], listener.at, own_name_patience, resolved);
@@ -285,7 +293,7 @@ struct Node::Parts {
   void accept_etcd(std::unique_ptr<ports::Stream> stream, const EtcdListener& listener) {
     const EdgeIndex to = next_etcd_service;
     next_etcd_service = static_cast<EdgeIndex>((to + 1) % edges.size());
-    lanes.edges[to]->post([this, to, listener, stream = std::move(stream)]() mutable {
+    etcd_lane(to).post([this, to, listener, stream = std::move(stream)]() mutable {
       if (etcd_services[to] != nullptr) {
         etcd_services[to]->accept(std::move(stream), listener);
       }
@@ -420,13 +428,14 @@ struct Node::Parts {
         stop_edge(0);
       }
     };
+    const auto tell = [this, drained] { lanes.engine.post(drained); };
     for (EdgeIndex i = 0; i < edges.size(); ++i) {
-      lanes.edges[i]->post([this, i, drained] {
-        const auto tell = [this, drained] { lanes.engine.post(drained); };
-        edges[i] == nullptr ? tell() : edges[i]->drain(tell);
-        if (!etcd_services.empty()) {
-          etcd_services[i] == nullptr ? tell() : etcd_services[i]->drain(tell);
-        }
+      lanes.edges[i]->post(
+          [this, i, tell] { edges[i] == nullptr ? tell() : edges[i]->drain(tell); });
+    }
+    for (EdgeIndex i = 0; i < etcd_services.size(); ++i) {
+      etcd_lane(i).post([this, i, tell] {
+        etcd_services[i] == nullptr ? tell() : etcd_services[i]->drain(tell);
       });
     }
   }
@@ -450,23 +459,27 @@ struct Node::Parts {
       if (i == 0) {
         admin.reset();
       }
-      if (!etcd_services.empty()) {
-        etcd_services[i].reset();
-      }
       edges[i].reset();
       zookeeper_doors[i].reset();
-      stop_edge(static_cast<EdgeIndex>(i + 1));
+      if (etcd_services.empty()) {
+        return stop_edge(static_cast<EdgeIndex>(i + 1));
+      }
+      etcd_lane(i).post([this, i] {
+        etcd_services[i].reset();
+        stop_edge(static_cast<EdgeIndex>(i + 1));
+      });
     });
   }
 
   // What the parts sent each other until their ends still lies on the Lanes, and looks for them
   // here. Only behind all of it may the Node go.
   void run_out(EdgeIndex i) {
-    if (i == edges.size()) {
+    if (i == edges.size() + lanes.etcd_edges.size()) {
       lanes.engine.post([this] { std::exchange(stopped, nullptr)(); });
       return;
     }
-    lanes.edges[i]->post([this, i] { run_out(static_cast<EdgeIndex>(i + 1)); });
+    ports::Lane& lane = i < edges.size() ? *lanes.edges[i] : *lanes.etcd_edges[i - edges.size()];
+    lane.post([this, i] { run_out(static_cast<EdgeIndex>(i + 1)); });
   }
 
   NodePorts lanes;

@@ -41,7 +41,10 @@ struct NodePorts {
   std::vector<ports::Lane*> edges;  // at least one; may be the engine's own
   ports::Network& network;
   ports::Disk& disk;
-  ports::Gate& gate;  // with a place for each edge
+  ports::Gate& gate;  // with a place for each edge, and then one for each of `etcd_edges`
+  // For etcd's API, so that its large requests do not delay ZooKeeper's clients. One for each edge,
+  // or none: then the edges serve it.
+  std::vector<ports::Lane*> etcd_edges = {};
 };
 
 struct NodeOptions {
@@ -50,6 +53,7 @@ struct NodeOptions {
   // ports::Host's. Empty: what the disk kept is believed after a restart of the machine, too.
   std::string boot_id;
   PlantedKeyBug planted_keys = PlantedKeyBug::none;
+  bool slices_every_key = false;  // see Shared
   // The file `initialize` was there: silent voters are new, too (paxos::Options).
   bool founds_with_majority = false;
   // Of this machine or its cgroup, for limits that the configuration leaves open; 0: unknown, none.
@@ -73,7 +77,7 @@ struct NodeOptions {
   std::function<void(const Error&)> on_quarantined;
   // On the packer's Lane: see EnginePorts. Empty: nobody writes it down.
   std::function<void(const std::string&)> on_members;
-  // On the first edge's Lane, once: etcd's ports are open, and this server has caught up.
+  // On the first Lane of etcd's API, once: its ports are open, and this server has caught up.
   std::function<void()> on_etcd_ready = [] {};
   std::function<void(const ports::Address&)> on_listening = [](const ports::Address&) {};
 };

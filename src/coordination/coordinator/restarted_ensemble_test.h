@@ -100,6 +100,7 @@ class RestartedEnsemble {
       options.log = small_log();
       options.boot_id = process.host().boot_id();
       options.release = releases[id];
+      options.planted = planted;
       options.founds_with_majority = founds_with_majority;
       options.config.snapshot_count = 60;
       options.log_slots_kept = 10;
@@ -135,6 +136,7 @@ class RestartedEnsemble {
   std::map<int, std::string> failures;  // what servers said that take no part any more
   std::string more_config;
   bool founds_with_majority = false;
+  PlantedBug planted = PlantedBug::none;
 
   sim::World& world() { return world_; }
   int size() const { return size_; }

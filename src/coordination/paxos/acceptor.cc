@@ -227,6 +227,7 @@ void Acceptor::on_accept(const Step& step, NodeId from, const Accept& m) {
     slot = slot.next();
   }
   step.send_durable(from, accepted());
+  step.send_durable(self_, accepted());  // for EarlyCommits
   choose(step, planted_ == PlantedBug::apply_before_chosen ? history_.last() : m.chosen);
 }
 

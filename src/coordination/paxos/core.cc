@@ -54,6 +54,9 @@ bool Core::is_caught_up(Instant now, NodeId peer) const {
 bool Core::holds_lease(Instant now) const {
   return replica_->leading().holds_lease(replica_->options(), now, replica_->acceptor());
 }
+Slot Core::read_slot() const {
+  return replica_->leading().read_slot(replica_->options(), replica_->acceptor());
+}
 Core::Followers Core::followers() const {
   Followers followers;
   for (const auto& [node, progress] : replica_->leading().peers()) {

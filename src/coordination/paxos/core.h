@@ -72,6 +72,8 @@ class Core {
   bool is_caught_up(Instant now, NodeId peer) const;
   // Of a leader: reads need no round now (Options::lease).
   bool holds_lease(Instant now) const;
+  // Of a serving leader: the slot that a read which began now would wait for.
+  Slot read_slot() const;
 
   // Of a leader: members that have adopted its ballot, and the voters and observers among them that
   // have all that is chosen.

@@ -115,6 +115,7 @@ struct Durable {
 struct LinkUp {
   Instant now;
   NodeId peer;
+  bool early_commit = false;  // it carries EarlyCommit, and both ends support that
 };
 // It ended, or a new one could not be had.
 struct LinkDown {
@@ -126,6 +127,7 @@ struct LinkDown {
 struct Propose {
   Instant now;
   Entry entry;
+  std::vector<NodeId> origins = {};  // followers whose clients wait for it; affects latency only
 };
 // Leader only: from here on these are the members; for the incarnations the core cares. `owners`
 // travels with the entry. Refused unless Core::may_change() says ok.
@@ -135,7 +137,8 @@ struct ProposeChange {
   Bytes owners;
 };
 // Leader only, else ReadFailed. Answered at once under a lease, else after one quorum round, shared
-// by all that wait. `now` was asked for after whoever reads had asked.
+// by all that wait; in both cases not before the slots of early commit notices are chosen. `now`
+// was asked for after whoever reads had asked.
 struct Read {
   Instant now;
   std::uint64_t token = 0;
@@ -237,7 +240,7 @@ struct RoleChanged {
   NodeId leader;  // 0: none known
   bool serving = false;
 };
-// Everything through `slot` was chosen when the token was given, and this node still led.
+// Everything through `slot` is chosen, and no node had delivered more when the token was given.
 struct ReadReady {
   std::uint64_t token = 0;
   Slot slot;

@@ -20,6 +20,7 @@ struct Budget {
   int ballots = 3;
   int slots = 3;  // any leader may propose until its log is so long
   int crashes = 1;
+  bool early_commit = false;
 };
 
 // Hashes by open addressing: eight bytes a state, where a node-based set takes forty.
@@ -64,7 +65,7 @@ class HashSet {
 
 struct Link {
   std::uint8_t size = 0;
-  std::array<std::uint32_t, 11> messages{};
+  std::array<std::uint32_t, 15> messages{};
 
   void push(std::uint32_t message) {
     SYNOD_CHECK(size < messages.size());
@@ -116,7 +117,8 @@ struct Found {
 
 class Explorer {
  public:
-  Explorer(const Budget& budget, PlantedBug planted) : budget_(budget), nodes_(planted) {
+  Explorer(const Budget& budget, PlantedBug planted)
+      : budget_(budget), nodes_(planted, budget.early_commit) {
     Place start;
     for (std::size_t node = 0; node < count; ++node) {
       start.nodes[node] = nodes_.first(node);
@@ -148,7 +150,8 @@ class Explorer {
 
   // A node that waits for its disk need not hear anything meanwhile: what it does does not depend
   // on the flush, and a crash before the flush loses the same as one before the message. Except for
-  // a leader, whose Accepts are out before its own record is durable.
+  // a leader, whose Accepts are out before its own record is durable; and for an early commit
+  // notice, which expand() lets it hear.
   bool may_hear(const Place& place, std::size_t node) const {
     return brief(place, node).unflushed == 0 || brief(place, node).role == Role::leader;
   }
@@ -169,6 +172,9 @@ class Explorer {
         std::printf("%zu million states, %zu open\n", seen_.size() / 1'000'000, open_.size());
         std::fflush(stdout);
       }
+    }
+    if (!waits ||
+        (step.act.kind == Act::Kind::deliver && nodes_.is_early_commit(step.act.message))) {
       check(place);
     }
     if (!nodes_.verdict().empty()) {
@@ -194,6 +200,7 @@ class Explorer {
       if (!may_hear(place, node)) {
         go(place, node, Act{Act::Kind::flush, 0, 0});
         crash(place, node, 1);
+        hear_early_commits(place, node);
         return;
       }
     }
@@ -215,6 +222,15 @@ class Explorer {
           go(place, node,
              Act{Act::Kind::deliver, static_cast<std::uint8_t>(from), link.messages[0]});
         }
+      }
+    }
+  }
+
+  void hear_early_commits(const Place& place, std::size_t node) {
+    for (std::size_t from = 0; from < count; ++from) {
+      const Link& link = place.links[from][node];
+      if (link.size > 0 && nodes_.is_early_commit(link.messages[0])) {
+        go(place, node, Act{Act::Kind::deliver, static_cast<std::uint8_t>(from), link.messages[0]});
       }
     }
   }
@@ -293,6 +309,7 @@ class Explorer {
       check_proposals(chosen);
       check_delivered(place, chosen);
       check_quorums(place, chosen);
+      check_reads(place);
     }
   }
 
@@ -350,6 +367,20 @@ class Explorer {
     }
   }
 
+  // A leader's read covers what any node has delivered that knows of no newer leader.
+  void check_reads(const Place& place) {
+    for (std::size_t leader = 0; leader < count; ++leader) {
+      const Brief& at = brief(place, leader);
+      for (std::size_t node = 0; node < count && at.read_slot.has_value(); ++node) {
+        const Brief& other = brief(place, node);
+        if (other.promised <= at.promised && other.chosen > *at.read_slot) {
+          blame("a read at n" + std::to_string(leader + 1) + " misses what n" +
+                std::to_string(node + 1) + " has delivered");
+        }
+      }
+    }
+  }
+
   // The newest log of any two must have all that is chosen.
   void check_quorums(const Place& place, const std::vector<Chain>& chosen) {
     for (std::size_t a = 0; a < count && !chosen.empty(); ++a) {
@@ -378,9 +409,10 @@ class Explorer {
 Found explore(const Budget& budget, PlantedBug planted) {
   const Explorer explorer(budget, planted);
   const Found& found = explorer.found();
-  std::printf("explored 3 nodes, %d ballots, %d slots, %d crashes: %zu states (%zu of a node)%s\n",
-              budget.ballots, budget.slots, budget.crashes, found.states, explorer.nodes().states(),
-              found.verdict.empty() ? ", all there are" : "");
+  std::printf(
+      "explored 3 nodes, %d ballots, %d slots, %d crashes%s: %zu states (%zu of a node)%s\n",
+      budget.ballots, budget.slots, budget.crashes, budget.early_commit ? ", early commits" : "",
+      found.states, explorer.nodes().states(), found.verdict.empty() ? ", all there are" : "");
   if (!found.verdict.empty()) {
     std::printf("  found: %s\n  by:\n%s", found.verdict.c_str(), found.path.c_str());
   }
@@ -405,10 +437,33 @@ TEST(PaxosExplore, every_order_keeps_the_promises) {
   }
 }
 
+TEST(PaxosExplore, every_order_with_early_commits) {
+  std::vector<Budget> budgets{{1, 2, 1, true}, {2, 1, 1, true}};
+  if (thorough) {
+    budgets.insert(budgets.end(), {{1, 3, 1, true}, {2, 2, 1, true}, {3, 1, 1, true}});
+  }
+  for (const Budget& budget : budgets) {
+    const Found found = explore(budget, PlantedBug::none);
+    EXPECT_EQ(found.verdict, "") << found.path;
+  }
+}
+
 // All of it takes minutes and gigabytes: ./dev sim --explore
 TEST(PaxosExplore, DISABLED_three_ballots_three_slots_with_a_crash) {
   const Found found = explore({3, 3, 1}, PlantedBug::none);
   EXPECT_EQ(found.verdict, "") << found.path;
+}
+
+TEST(PaxosExplore, DISABLED_two_ballots_three_slots_with_early_commits) {
+  const Found found = explore({2, 3, 1, true}, PlantedBug::none);
+  EXPECT_EQ(found.verdict, "") << found.path;
+}
+
+TEST(PaxosExplore, planted_bugs_of_early_commits_are_found) {
+  for (PlantedBug bug :
+       {PlantedBug::early_commit_before_flush, PlantedBug::early_commit_not_read}) {
+    EXPECT_NE(explore({1, 1, 1, true}, bug).verdict, "");
+  }
 }
 
 TEST(PaxosExplore, planted_bugs_are_found) {

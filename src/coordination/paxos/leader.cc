@@ -65,6 +65,7 @@ void Leader::place(const Step& step, Acceptor& acceptor, NodeId peer, const Prom
   progress.doubtful = m.doubtful;
   progress.rules = m.rules;
   progress.beats_not_adopted = 0;
+  progress.notified = Slot(0);  // a notice may have been lost with the connection
   const Slot target = std::max(history_end_, history.chosen());
   if (m.position.adopted == ballot_) {
     if (m.position.last > history.last()) {
@@ -215,6 +216,7 @@ void Leader::count(const Step& step, Acceptor& acceptor, Slot log_first) {
       break;
     }
   }
+  release_reads(step, acceptor);
   const Slot first_own = step.options.opening_entry ? history_end_.next() : history_end_;
   if (!serving_ && acceptor.history().chosen() >= first_own) {
     serving_ = true;
@@ -318,7 +320,10 @@ void Leader::send_watermarks(const Step& step, const Acceptor& acceptor) {
     const Replication& replication = progress.replication;
     if (peer != self_ && replication.mode() == Replication::Mode::accepting &&
         !replication.streaming() && replication.chosen_sent() < chosen) {
-      step.send(peer, Chosen{ballot_, chosen});
+      // One that has the notice and has flushed knows it already.
+      if (std::min(progress.notified, progress.accepted) < chosen) {
+        step.send(peer, Chosen{ballot_, chosen});
+      }
       progress.replication.note_chosen_sent(chosen);
     }
   }
@@ -390,7 +395,7 @@ bool Leader::holds_lease(const Options& options, Instant now, const Acceptor& ac
 
 void Leader::read(const Step& step, Acceptor& acceptor, std::uint64_t token) {
   if (holds_lease(step.options, step.now, acceptor)) {
-    step.effects.push_back(ReadReady{token, acceptor.history().chosen()});
+    answer_read(step, acceptor, ReadReady{token, read_slot(step.options, acceptor)});
     return;
   }
   reads_waiting_.push_back(token);
@@ -403,7 +408,7 @@ void Leader::begin_round(const Step& step, const Acceptor& acceptor) {
   reads_asked_.swap(reads_waiting_);
   heartbeat(step, acceptor);
   asked_round_ = round_;
-  asked_slot_ = acceptor.history().chosen();
+  asked_slot_ = read_slot(step.options, acceptor);
   try_finish_round(step, acceptor);
 }
 
@@ -421,14 +426,14 @@ void Leader::try_finish_round(const Step& step, const Acceptor& acceptor) {
       }
     }
     for (std::uint64_t token : reads_asked_) {
-      step.effects.push_back(ReadReady{token, asked_slot_});
+      answer_read(step, acceptor, ReadReady{token, asked_slot_});
     }
     reads_asked_.clear();
     if (!reads_waiting_.empty()) {
       reads_asked_.swap(reads_waiting_);
       heartbeat(step, acceptor);
       asked_round_ = round_;
-      asked_slot_ = history.chosen();
+      asked_slot_ = read_slot(step.options, acceptor);
     }
   }
 }
@@ -441,6 +446,9 @@ void Leader::end(const Step& step, const Acceptor& acceptor) {
     for (std::uint64_t token : *tokens) {
       step.effects.push_back(ReadFailed{token});
     }
+  }
+  for (const ReadReady& read : reads_held_) {
+    step.effects.push_back(ReadFailed{read.token});
   }
   if (leads()) {
     step.effects.push_back(ProposalsLost{acceptor.history().chosen()});
@@ -467,7 +475,9 @@ std::uint64_t Leader::digest() const {
                              (progress.adopted ? 1U : 0U) + (progress.doubtful ? 2U : 0U)));
     h = hash_mix(h, hash_mix(progress.replication.digest(), progress.round));
     h = hash_mix(h, progress.heard_round >= doubt_round_ ? 1 : 0);
+    h = hash_mix(h, hash_mix(progress.awaited.value(), progress.notified.value()));
   }
+  h = hash_mix(h, hash_mix(notified_.value(), reads_held_.size()));
   h = hash_mix(h, hash_mix(history_end_.value(), (serving_ ? 1U : 0U) + unsealed_.value() * 2));
   return hash_mix(h, reads_asked_.size() * 1000 + reads_waiting_.size());
 }

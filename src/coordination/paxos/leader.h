@@ -45,6 +45,8 @@ struct Progress {
   Slot next_at_beat;              // next slot to send when the last heartbeat left
   std::uint32_t beats_not_adopted = 0;
   Instant lease_until;  // granted by this incarnation
+  Slot awaited;         // the last slot that its clients wait for
+  Slot notified;        // by EarlyCommit, since its last promise
 
   bool heard_within(Duration time, Instant now) const { return heard_ever && now - heard < time; }
 };
@@ -106,6 +108,14 @@ class Leader {
   void read(const Step& step, Acceptor& acceptor, std::uint64_t token);
   void heartbeat(const Step& step, const Acceptor& acceptor);
   void send_watermarks(const Step& step, const Acceptor& acceptor);
+  // ---- early_commit.cc
+  void note_origins(const std::vector<NodeId>& origins, Slot slot);
+  // `supporting`: the peers that are known to support them.
+  void send_early_commits(const Step& step, const Acceptor& acceptor,
+                          const std::set<NodeId>& supporting);
+  // No node has delivered more, unless there is a newer leader.
+  Slot read_slot(const Options& options, const Acceptor& acceptor) const;
+
   // True if a quorum answered within the election timeout.
   bool has_quorum(const Step& step, const Acceptor& acceptor) const;
   // Of the voters that were heard within the election timeout, the one with the longest accepted
@@ -142,6 +152,9 @@ class Leader {
   void readmit_if_due(const Step& step, Acceptor& acceptor, Slot log_first);
   void begin_round(const Step& step, const Acceptor& acceptor);
   void try_finish_round(const Step& step, const Acceptor& acceptor);
+  bool is_quorum_with(const Membership& membership, NodeId peer) const;
+  void answer_read(const Step& step, const Acceptor& acceptor, const ReadReady& read);
+  void release_reads(const Step& step, const Acceptor& acceptor);
 
   Phase phase_ = Phase::none;
   Ballot ballot_;
@@ -164,6 +177,8 @@ class Leader {
   std::vector<std::uint64_t> reads_asked_;  // in the round under way
   std::uint64_t asked_round_ = 0;
   Slot asked_slot_;
+  Slot notified_;                      // the last slot of any EarlyCommit
+  std::vector<ReadReady> reads_held_;  // until their slots are chosen
 };
 
 }  // namespace synod::paxos

@@ -52,6 +52,7 @@ class Leases {
     settings.nodes = prng_.chance(1, 3) ? 5 : 3;
     settings.spares = prng_.chance(1, 3) ? 2 : 0;
     settings.opening_entry = true;
+    settings.early_commit = true;
     settings.planted = planted;
     settings.lease = Duration::millis(prng_.between(50, 1000));
     changes_ = settings.spares != 0;
@@ -174,7 +175,8 @@ TEST_P(PlantedLease, is_found) {
 }
 
 INSTANTIATE_TEST_SUITE_P(PaxosLeases, PlantedLease,
-                         ::testing::Values(PlantedBug::lease_forgotten_at_restart,
+                         ::testing::Values(PlantedBug::early_commit_not_read,
+                                           PlantedBug::lease_forgotten_at_restart,
                                            PlantedBug::lease_without_quorum));
 
 }  // namespace

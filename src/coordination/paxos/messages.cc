@@ -90,6 +90,9 @@ struct Printer {
   void operator()(const LeaseGranted& m) const {
     out << "lease-granted " << m.ballot << " round=" << m.round << " lease=" << m.lease_ms;
   }
+  void operator()(const EarlyCommit& m) const {
+    out << "early-commit " << m.ballot << '/' << m.through;
+  }
   void entries(Slot first, const std::vector<Entry>& list) const {
     for (const Entry& entry : list) {
       out << ' ' << first << '=' << entry;

@@ -136,8 +136,17 @@ struct LeaseGranted {
   Incarnation incarnation;
 };
 
+// The leader's log is durable through this slot, and the two of us are a quorum: what you have on
+// disk of it is chosen (early_commit.h).
+struct EarlyCommit {
+  Ballot ballot;
+  Slot through;
+  Incarnation incarnation;  // of the receiver, as it was counted
+};
+
 SYNOD_ONE_OF(Message, Who, PreVote, PreVoteReply, Prepare, Promise, Reject, Fetch, Stage, Adopt,
-             Accept, Accepted, Rewind, Chosen, Heartbeat, HeartbeatReply, StepDown, LeaseGranted);
+             Accept, Accepted, Rewind, Chosen, Heartbeat, HeartbeatReply, StepDown, LeaseGranted,
+             EarlyCommit);
 
 // One line: "accept 2.3 slots 5..6 after 4, chosen 4".
 std::ostream& operator<<(std::ostream& out, const Message& message);

@@ -1,10 +1,11 @@
 // Many seeds of a hostile world: crashes that lose unflushed records, loss, duplication and
 // reordering of messages, cuts, elections at any time, wiped and rolled-back disks, machines that
-// restart, shortened logs. The judge sees
+// restart, shortened logs, releases with and without early commit notices. The judge sees
 // disks and deliveries only. Afterwards all faults end, and everybody must agree and go on.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <iostream>
 
 #include "coordination/paxos/world_test.h"
 #include "platform/base/prng.h"
@@ -12,9 +13,13 @@
 namespace synod::paxos::testing {
 namespace {
 
+// Under constant faults a leader seldom gets as far as serving, where early commit notices begin.
+enum class Faults { constant, with_lulls };
+
 class Chaos {
  public:
-  Chaos(std::uint64_t seed, PlantedBug planted) : prng_(seed), world_(settings(planted)) {
+  Chaos(std::uint64_t seed, PlantedBug planted, Faults faults = Faults::constant)
+      : prng_(seed), faults_(faults), world_(settings(planted)) {
     world_.trace(false);
     for (NodeId node : world_.nodes()) {
       world_.remember(node);
@@ -25,6 +30,9 @@ class Chaos {
   std::string run(int steps) {
     const std::uint64_t wildness = prng_.below(4);
     for (int i = 0; i < steps && world_.judge().verdict().empty(); ++i) {
+      if (faults_ == Faults::with_lulls && prng_.chance(1, 60)) {
+        lull();
+      }
       act(wildness);
       if (i % 16 == 0) {
         world_.check();
@@ -41,13 +49,7 @@ class Chaos {
         world_.restart(a);
       }
     }
-    for (NodeId a : world_.nodes()) {
-      for (NodeId b : world_.nodes()) {
-        if (a < b) {
-          world_.heal(a, b);
-        }
-      }
-    }
+    heal_links();
     world_.advance(Duration::seconds(20));
     NodeId leader;
     for (NodeId node : world_.nodes()) {
@@ -79,7 +81,9 @@ class Chaos {
       settings.members.push_back(
           Member{.node = NodeId(settings.nodes), .incarnation = {}, .observer = true});
     }
-    settings.spares = planted == PlantedBug::membership_one_quorum || prng_.chance(1, 3) ? 2 : 0;
+    const bool of_changes = planted == PlantedBug::membership_one_quorum ||
+                            planted == PlantedBug::early_commit_across_change;
+    settings.spares = of_changes || prng_.chance(1, 3) ? 2 : 0;
     changes_ = settings.spares != 0;
     settings.opening_entry = prng_.chance(1, 2);
     settings.planted = planted;
@@ -87,6 +91,8 @@ class Chaos {
     settings.in_flight_max = prng_.chance(1, 3) ? 2 : 64;
     wipes_ = prng_.chance(1, 3);
     reboots_ = prng_.chance(1, 2);
+    releases_ = prng_.chance(1, 4);
+    settings.early_commit = !releases_ || prng_.chance(1, 2);
     return settings;
   }
 
@@ -101,11 +107,34 @@ class Chaos {
     } else if (dice < 700) {
       world_.flush(a, prng_.chance(1, 4) ? 1 : SIZE_MAX);
     } else if (dice < 820) {
-      world_.propose(a, "v" + std::to_string(++values_));
+      world_.propose(a, "v" + std::to_string(++values_), prng_.chance(1, 2) ? b : NodeId());
+    } else if (dice < 835 && world_.running(a)) {
+      world_.read(a, ++tokens_);
     } else if (dice < 900) {
       world_.pass(Duration::millis(prng_.between(0, 60)));
     } else {
       disturb(a, b, dice, wildness);
+    }
+  }
+
+  void heal_links() {
+    for (NodeId a : world_.nodes()) {
+      for (NodeId b : world_.nodes()) {
+        if (a < b) {
+          world_.heal(a, b);
+        }
+      }
+    }
+  }
+
+  // Whoever runs is connected, and has time to elect a leader; that may begin a change.
+  void lull() {
+    heal_links();
+    world_.advance(Duration::millis(prng_.between(0, 1500)));
+    for (NodeId node : world_.nodes()) {
+      if (changes_ && world_.running(node) && world_.core(node).serving() && prng_.chance(1, 2)) {
+        change(node);
+      }
     }
   }
 
@@ -148,6 +177,7 @@ class Chaos {
       }
     } else if (dice < 940 && !world_.running(a)) {
       lose_or_not(a);
+      world_.set_early_commit(a, !releases_ || prng_.chance(2, 3));
       world_.restart(a);
     } else if (dice < 950 && world_.running(a)) {
       world_.stand(a);
@@ -197,12 +227,15 @@ class Chaos {
   }
 
   Prng prng_;
+  Faults faults_;
   bool wipes_ = false;
   bool reboots_ = false;
   bool changes_ = false;
+  bool releases_ = false;
   NodeId loser_;
   World world_;
   int values_ = 0;
+  std::uint64_t tokens_ = 0;
 };
 
 std::uint64_t number_in(const char* variable, std::uint64_t otherwise) {
@@ -220,13 +253,42 @@ TEST(PaxosRandom, what_was_chosen_stays_chosen) {
   }
 }
 
+TEST(PaxosRandom, early_commits_deliver_only_what_is_chosen) {
+  const std::uint64_t first = number_in("SYNOD_FIRST_SEED", 1);
+  const std::uint64_t end = first + number_in("SYNOD_SEEDS", 100);
+  for (std::uint64_t seed = first; seed < end; ++seed) {
+    Chaos chaos(seed, PlantedBug::none, Faults::with_lulls);
+    ASSERT_EQ(chaos.run(1000), "") << "seed " << seed;
+    ASSERT_EQ(chaos.heal(), "") << "seed " << seed;
+  }
+}
+
+// One for each invariant of early_commit.h.
+TEST(PaxosRandom, planted_bugs_of_early_commits_are_found) {
+  constexpr std::uint64_t seeds_max = 200;
+  for (const PlantedBug bug :
+       {PlantedBug::early_commit_across_change, PlantedBug::early_commit_before_flush,
+        PlantedBug::early_commit_not_read, PlantedBug::early_commit_as_chosen}) {
+    std::string verdict;
+    std::uint64_t seed = 0;
+    while (verdict.empty() && ++seed <= seeds_max) {
+      verdict = Chaos(seed, bug, Faults::with_lulls).run(1000);
+    }
+    EXPECT_NE(verdict, "") << "planted bug " << static_cast<int>(bug);
+    std::cout << "seed " << seed << ": " << verdict << '\n';
+  }
+}
+
 // The judge must not share the bugs' assumptions: each is found.
 class Planted : public ::testing::TestWithParam<PlantedBug> {};
 
 TEST_P(Planted, is_found) {
   constexpr std::uint64_t seeds_max = 1000;
+  // Only a leader that serves changes the members.
+  const Faults faults =
+      GetParam() == PlantedBug::membership_one_quorum ? Faults::with_lulls : Faults::constant;
   std::uint64_t seed = 1;
-  while (seed <= seeds_max && Chaos(seed, GetParam()).run(1500).empty()) {
+  while (seed <= seeds_max && Chaos(seed, GetParam(), faults).run(1500).empty()) {
     ++seed;
   }
   RecordProperty("seed", static_cast<int>(seed));

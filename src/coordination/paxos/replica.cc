@@ -377,6 +377,11 @@ void Replica::on(Step& step, const Durable& e) {
 
 void Replica::on(Step& step, const LinkUp& e) {
   linked_.insert(e.peer);
+  if (e.early_commit) {
+    support_early_commit_.insert(e.peer);
+  } else {
+    support_early_commit_.erase(e.peer);
+  }
   founding_.announce(step, e.peer);
   if (founding_.founded()) {
     leading_.on_link_up(step, e.peer);
@@ -398,11 +403,13 @@ void Replica::on(Step& step, const LinkDown& e) {
   const std::vector<NodeId> wanted = peers();
   if (std::find(wanted.begin(), wanted.end(), e.peer) == wanted.end()) {
     leading_.forget(step, e.peer);
+    support_early_commit_.erase(e.peer);
   }
 }
 
 void Replica::on(Step& step, const Propose& e) {
   if (leading_.leads()) {
+    leading_.note_origins(e.origins, acceptor_.history().last().next());
     leading_.propose(step, acceptor_, e.entry, log_first_);
   } else {
     step.effects.push_back(ProposalsLost{acceptor_.history().chosen()});
@@ -426,7 +433,10 @@ void Replica::on(Step& step, const Read& e) {
   }
 }
 
-void Replica::on(Step& step, const TurnEnded&) { leading_.send_watermarks(step, acceptor_); }
+void Replica::on(Step& step, const TurnEnded&) {
+  leading_.send_early_commits(step, acceptor_, support_early_commit_);
+  leading_.send_watermarks(step, acceptor_);
+}
 
 void Replica::on(Step& step, const Sent& e) {
   leading_.on_sent(step, acceptor_, e, log_first_);
@@ -446,6 +456,10 @@ std::uint64_t Replica::digest() const {
   std::uint64_t h = hash_mix(outbox_.digest(), founding_.digest());
   h = hash_mix(h, acceptor_.digest());
   h = hash_mix(h, grants_.digest());
+  h = hash_mix(h, early_commits_.digest(acceptor_));
+  for (NodeId node : support_early_commit_) {
+    h = hash_mix(h, node.value());
+  }
   h = hash_mix(h, leading_.digest());
   h = hash_mix(h, election_.digest());
   h = hash_mix(h, hash_mix(fetcher_.value(), to_fetcher_.digest()));

@@ -9,6 +9,7 @@
 #include "coordination/paxos/acceptor.h"
 #include "coordination/paxos/ballot_timeout.h"
 #include "coordination/paxos/core.h"
+#include "coordination/paxos/early_commit.h"
 #include "coordination/paxos/election.h"
 #include "coordination/paxos/founding.h"
 #include "coordination/paxos/leader.h"
@@ -69,6 +70,7 @@ class Replica {
   void hear(Step& step, NodeId from, const HeartbeatReply& m);
   void hear(Step& step, NodeId from, const StepDown& m);
   void hear(Step& step, NodeId from, const LeaseGranted& m);
+  void hear(Step& step, NodeId from, const EarlyCommit& m);
 
   // True if it waits, since a lease that this node has granted runs.
   bool put_off(Step& step, NodeId from, Ballot ballot, const Message& message);
@@ -105,6 +107,7 @@ class Replica {
   Founding founding_;
   Acceptor acceptor_;
   Grants grants_;
+  EarlyCommits early_commits_;
   Leader leading_;
   Election election_;
   Slot log_first_;
@@ -116,6 +119,8 @@ class Replica {
   Instant alarm_ = Instant::max();
   RoleChanged announced_;
   std::set<NodeId> linked_;  // whoever among them is no member learns
+  // As of their last LinkUp, so that a voter that is down slows nobody.
+  std::set<NodeId> support_early_commit_;
   // As of the last PeersChanged.
   std::pair<std::uint64_t, std::uint64_t> peers_version_;
   bool was_member_ = false;

@@ -150,6 +150,14 @@ void Replica::hear(Step& step, NodeId from, const Accepted& m) {
   if (m.ballot == leading_.ballot()) {
     leading_.hear(step, from);
     leading_.on_accepted(step, acceptor_, from, m, log_first_);
+  } else if (from == options_.self) {
+    early_commits_.on_accepted(step, acceptor_, m);
+  }
+}
+
+void Replica::hear(Step& step, NodeId from, const EarlyCommit& m) {
+  if (from_leader(step, from, m.ballot) && m.incarnation == founding_.identity().incarnation) {
+    early_commits_.on_notice(step, acceptor_, m);
   }
 }
 

@@ -2,8 +2,9 @@
 //
 //   cluster [nodes=3] [open=1] [empty=1] [planted=mix_histories] [chains=N] [window=N]
 //           [spares=2] [groups=1,1,2,2,3] [observers=4,5] [patience=60000]
-//           [lease=300] (milliseconds)
-//   stand n1 | propose n1 value=a,b | read n1 token=7 | hand-over n1
+//           [lease=300] (milliseconds) [early=1] (commit notices)
+//   release n1 early=0 (from its next start on)
+//   stand n1 | propose n1 value=a,b [origin=2] | read n1 token=7 | hand-over n1
 //   change n1 to=1,4,5 [observers=4] (the members)
 //   flush n1 [count=1] | deliver n1 n2 [count=1] | drop n1 n2
 //   remember n1 | doubt n1 [torn=1] (its last flush is lost, and nothing vouches for it; or torn)
@@ -99,6 +100,7 @@ class Handler : public script::Handler {
     World::Settings settings;
     settings.nodes = static_cast<std::uint32_t>(command.number("nodes", 3));
     settings.opening_entry = command.has("open");
+    settings.early_commit = command.has("early");
     settings.founded = !command.has("empty");
     settings.founds_with_majority = command.has("vouched");
     settings.planted = planted_of(command.text("planted"));
@@ -151,7 +153,7 @@ class Handler : public script::Handler {
       w.stand(node);
     } else if (verb == "propose") {
       for (const std::string& value : split(c.text("value"))) {
-        if (!w.propose(node, value)) {
+        if (!w.propose(node, value, NodeId(static_cast<std::uint32_t>(c.number("origin", 0))))) {
           return "refused\n";
         }
       }
@@ -181,6 +183,8 @@ class Handler : public script::Handler {
       w.refuse(node);
     } else if (verb == "lease") {
       w.set_lease(node, Duration::millis(c.number("ms", 0)));
+    } else if (verb == "release") {
+      w.set_early_commit(node, c.number("early", 1) != 0);
     } else if (verb == "trim") {
       w.trim(node, Slot(static_cast<std::uint64_t>(c.number("through", 0))));
     } else if (verb == "disk") {

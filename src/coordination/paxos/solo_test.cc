@@ -31,7 +31,8 @@ bool essential(const Message& message) {
   return std::holds_alternative<Prepare>(message) || std::holds_alternative<Promise>(message) ||
          std::holds_alternative<Fetch>(message) || std::holds_alternative<Stage>(message) ||
          std::holds_alternative<Adopt>(message) || std::holds_alternative<Accept>(message) ||
-         std::holds_alternative<Accepted>(message) || std::holds_alternative<Rewind>(message);
+         std::holds_alternative<Accepted>(message) || std::holds_alternative<Rewind>(message) ||
+         std::holds_alternative<EarlyCommit>(message);
 }
 
 // Says after which log it is proposed, so that a log which holds it elsewhere is found out; and in
@@ -59,7 +60,7 @@ std::uint64_t digest(const std::set<Vote>& votes) {
 
 }  // namespace
 
-Nodes::Nodes(PlantedBug planted) {
+Nodes::Nodes(PlantedBug planted, bool early_commit) : early_commit_(early_commit) {
   for (std::size_t node = 0; node < count; ++node) {
     Options options;
     options.self = id_of(node);
@@ -79,7 +80,7 @@ Nodes::Nodes(PlantedBug planted) {
     step(*live, Started{noon}, said);
     for (std::size_t other = 0; other < count; ++other) {
       if (other != node) {
-        step(*live, LinkUp{noon, id_of(other)}, said);
+        step(*live, LinkUp{noon, id_of(other), early_commit_}, said);
       }
     }
     first_[node] = number(std::move(live), static_cast<std::uint32_t>(node), Act{});
@@ -141,7 +142,7 @@ std::unique_ptr<Nodes::Live> Nodes::play(const Live& from, const Act& act,
       state.core = Core(state.options, state.journal.recover());
       step(state, Started{noon}, said);
       break;
-    case Act::Kind::link_up: step(state, LinkUp{noon, id_of(act.node)}, said); break;
+    case Act::Kind::link_up: step(state, LinkUp{noon, id_of(act.node), early_commit_}, said); break;
     case Act::Kind::deliver:
       step(state, Received{noon, id_of(act.node), Message(messages_[act.message])}, said);
       break;
@@ -151,7 +152,11 @@ std::unique_ptr<Nodes::Live> Nodes::play(const Live& from, const Act& act,
 
 void Nodes::propose(Live& state, std::vector<Said>& said) {
   const std::string value = value_after(state.core.chain(), state.core.promised());
-  step(state, Propose{noon, make_entry(EntryKind::batch, value)}, said);
+  Propose event{noon, make_entry(EntryKind::batch, value)};
+  if (early_commit_) {
+    event.origins = {id_of(0), id_of(1), id_of(2)};
+  }
+  step(state, event, said);
 }
 
 void Nodes::step(Live& state, const Event& event, std::vector<Said>& said) {
@@ -218,7 +223,8 @@ std::uint32_t Nodes::number(std::unique_ptr<Live> live, std::uint32_t from, cons
                       core.last(),
                       core.chosen(),
                       live->journal.visible().chain_at(core.chosen()),
-                      live->journal.unflushed()};
+                      live->journal.unflushed(),
+                      core.serving() ? std::optional(core.read_slot()) : std::nullopt};
   const Journal::State& disk = live->journal.durable();
   state.disk.adopted = disk.adopted;
   for (const Journal::Shown& shown : disk.log) {
@@ -250,7 +256,7 @@ bool Nodes::stale(std::uint32_t message, std::uint32_t state) const {
           return !leads || m.ballot != receiver.promised;
         } else if constexpr (std::is_same_v<T, Prepare> || std::is_same_v<T, Fetch> ||
                              std::is_same_v<T, Stage> || std::is_same_v<T, Adopt> ||
-                             std::is_same_v<T, Accept>) {
+                             std::is_same_v<T, Accept> || std::is_same_v<T, EarlyCommit>) {
           return m.ballot < receiver.promised;
         } else {
           return false;

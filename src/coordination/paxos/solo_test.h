@@ -12,6 +12,7 @@
 #include <array>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -60,6 +61,7 @@ struct Brief {
   Slot chosen;
   Chain chosen_chain;
   std::size_t unflushed = 0;
+  std::optional<Slot> read_slot;  // of a serving leader
 };
 
 // What a disk holds.
@@ -72,7 +74,8 @@ class Nodes {
  public:
   static constexpr std::size_t count = 3;
 
-  explicit Nodes(PlantedBug planted);
+  // `early_commit`: clients wait at all followers, and all support the notices.
+  Nodes(PlantedBug planted, bool early_commit);
 
   // Of a founded node that has started and knows the others.
   std::uint32_t first(std::size_t node) const { return first_.at(node); }
@@ -83,6 +86,9 @@ class Nodes {
   const Outcome& act(std::uint32_t state, const Act& act);
   // A node in this state takes no notice of it, now and for ever.
   bool stale(std::uint32_t message, std::uint32_t state) const;
+  bool is_early_commit(std::uint32_t message) const {
+    return std::holds_alternative<EarlyCommit>(messages_[message]);
+  }
   std::string describe(const Act& act) const;
   // The log of which `chain` is the end, without its last slot.
   Chain before(Chain chain) const { return before_.at(chain); }
@@ -122,6 +128,7 @@ class Nodes {
   std::uint32_t number(std::unique_ptr<Live> live, std::uint32_t from, const Act& by);
   std::uint32_t number(const Message& message);
 
+  bool early_commit_;
   std::deque<State> states_;
   Lookup<std::uint32_t, std::unique_ptr<Live>> live_;
   std::deque<std::uint32_t> live_since_;  // in the order they came

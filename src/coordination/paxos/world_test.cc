@@ -58,6 +58,7 @@ World::World(const Settings& settings) : settings_(settings) {
   for (NodeId node : nodes_) {
     Node& n = at(node);
     n.options = options_of(node, settings, members);
+    n.early_commit = settings.early_commit;
     if (settings.founded) {
       IdentityRecord identity{ClusterId(7), n.options.fresh_incarnation, members, false};
       n.journal.append(Persist{Lsn(1), Ballot{}, identity});
@@ -84,8 +85,9 @@ World::World(const Settings& settings) : settings_(settings) {
 }
 
 void World::connect(NodeId a, NodeId b) {
-  step(a, LinkUp{now_, b});
-  step(b, LinkUp{now_, a});
+  const bool early_commit = at(a).early_commit && at(b).early_commit;
+  step(a, LinkUp{now_, b, early_commit});
+  step(b, LinkUp{now_, a, early_commit});
 }
 
 std::string World::take_trace() {
@@ -167,6 +169,11 @@ void World::stream(NodeId node, const SendLog& e) {
 
 void World::send(NodeId from, NodeId to, Packet packet) {
   if (cut_.count({from, to}) == 0 && running(to)) {
+    const auto* message = std::get_if<Message>(&packet.content);
+    if (message != nullptr && std::holds_alternative<EarlyCommit>(*message) &&
+        !at(to).early_commit) {
+      judge_.blame("an early commit notice is sent to an older release");
+    }
     link(from, to).push_back(std::move(packet));
   }
 }
@@ -175,13 +182,13 @@ void World::send(NodeId from, NodeId to, Packet packet) {
 
 void World::stand(NodeId node) { step(node, Stand{now_}); }
 
-bool World::propose(NodeId node, const std::string& value) {
+bool World::propose(NodeId node, const std::string& value, NodeId origin) {
   if (!running(node) || !core(node).can_propose()) {
     return false;
   }
   const Entry entry = make_entry(EntryKind::batch, value);
   judge_.on_proposed(entry, core(node).chain());
-  step(node, Propose{now_, entry});
+  step(node, Propose{now_, entry, origin == NodeId() ? nodes_ : std::vector{origin}});
   return true;
 }
 

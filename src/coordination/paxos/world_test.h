@@ -170,6 +170,7 @@ class World {
     Duration doubt_patience = Duration::seconds(3600);
     bool founds_with_majority = false;
     Duration lease;
+    bool early_commit = false;  // else all are of a release without it
   };
 
   explicit World(const Settings& settings);
@@ -185,7 +186,8 @@ class World {
   void trace(bool on) { tracing_ = on; }
 
   void stand(NodeId node);
-  bool propose(NodeId node, const std::string& value);
+  // Clients wait for it at `origin`; 0: at all nodes.
+  bool propose(NodeId node, const std::string& value, NodeId origin = NodeId());
   // A change of members; incarnations are the core's matter.
   void change(NodeId node, std::vector<Member> members);
   void read(NodeId node, std::uint64_t token);
@@ -202,6 +204,8 @@ class World {
   void crash(NodeId node, std::size_t kept = 0);
   void restart(NodeId node);
   void set_lease(NodeId node, Duration lease) { at(node).options.lease = lease; }
+  // Whether a crashed node comes back with a release that knows EarlyCommit.
+  void set_early_commit(NodeId node, bool knows) { at(node).early_commit = knows; }
   void wipe(NodeId node);      // a crashed node's disk
   void lose_log(NodeId node);  // the same, but for what says that there was a log
   void remember(NodeId node) { at(node).journal.remember(); }
@@ -232,6 +236,7 @@ class World {
     Membership applied_membership;
     Instant alarm = Instant::max();
     std::uint64_t lives = 1;
+    bool early_commit = false;
   };
 
   using Queue = std::vector<Packet>;

@@ -64,6 +64,11 @@ enum class PlantedBug {
   lessons_pile_up,  // each promise that a stalled disk held back has the log read again
   turns_not_taken,  // what waits for the leader leaves as it came, whoever has asked for how much
   election_timeout_fixed,  // every ballot has the same time, however slow disks and links are
+  // Early commit notices (paxos/early_commit.h).
+  early_commit_across_change,  // P1: a notice covers a change of members and asks the old set only
+  early_commit_before_flush,   // P1: a follower acts on a notice before its own copy is durable
+  early_commit_not_read,       // P2: the leader's reads do not wait for the slots of its notices
+  early_commit_as_chosen,      // P1: beside an older release a notice is sent as Chosen
 };
 
 }  // namespace synod

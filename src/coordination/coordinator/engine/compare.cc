@@ -15,7 +15,7 @@ constexpr std::uint32_t digest_version = 1;
 }  // namespace
 
 void Engine::note_digest(Slot slot) {
-  if (Digests::due(slot)) {
+  if (Digests::due(slot) && !applier_.keys_behind()) {
     digests_.note(slot, shared_.state.digest());
   }
 }

@@ -84,8 +84,7 @@ Engine::Engine(EnginePorts ports, EngineOptions options)
                                 applier_.tell(edge, Synced{ticket, ok});
                               }},
                 options_.planted),
-      empty_nodes_(options_.empty_nodes),
-      served_at_(lane_.now()) {
+      empty_nodes_(options_.empty_nodes) {
   const ports::WriteHold hold(shared_.gate);
   shared_.view.self = options_.self;
   shared_.view.reason = "recovering the log";
@@ -483,19 +482,24 @@ SnapshotWalker::Measure Engine::measure() const {
 
 void Engine::snapshot_if_due(Slot slot, std::size_t size_bytes) {
   const bool due = walker_.due(slot, size_bytes, measure());
-  if (phase_ == Phase::running && due) {
+  if (phase_ == Phase::running && (due || snapshot_waits_)) {
     begin_snapshot(slot);
   }
 }
 
 void Engine::snapshot_if_quiet() {
-  if (phase_ == Phase::running && walker_.due_in_quiet(measure())) {
+  if (phase_ == Phase::running && (walker_.due_in_quiet(measure()) || snapshot_waits_) &&
+      applier_.waiting() == 0) {
     begin_snapshot(applier_.applied());
   }
 }
 
 // Of the state as it is: `slot` was applied last.
 void Engine::begin_snapshot(Slot slot) {
+  snapshot_waits_ = applier_.keys_behind();
+  if (snapshot_waits_) {
+    return;
+  }
   storage::SnapshotId id;
   id.cluster = core_->identity().cluster;
   id.slot = slot;
@@ -564,7 +568,7 @@ void Engine::update_view() {
     view.reason += view.reason.empty() ? "" : "; ";
     view.reason += "zoo.cfg has settings that are not applied: " + options_.not_obeyed;
   }
-  say_why(view);
+  outage_log_.note(view);
   tell_members();
   const ports::WriteHold hold(shared_.gate);
   shared_.view = std::move(view);

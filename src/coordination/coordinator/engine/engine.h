@@ -32,6 +32,7 @@
 #include "coordination/coordinator/engine/disk_watch.h"
 #include "coordination/coordinator/engine/empty_nodes.h"
 #include "coordination/coordinator/engine/leader_queue.h"
+#include "coordination/coordinator/engine/outage.h"
 #include "coordination/coordinator/engine/recent.h"
 #include "coordination/coordinator/engine/repair.h"
 #include "coordination/coordinator/engine/session_clock.h"
@@ -239,8 +240,6 @@ class Engine {
   // --- why.cc
   bool speaks_to_leader() const;
   std::string why_not_serving() const;
-  std::string why_lost() const;
-  void say_why(const ClusterView& view);
 
   // --- the leader's service (serve.cc)
   void enqueue(Bytes command);
@@ -301,8 +300,9 @@ class Engine {
   Recent flushes_;
   DiskWatch disk_watch_;
   bool disk_full_ = false;
-  bool makes_room_ = false;  // the snapshot under way is to let the log go
-  Instant next_room_;        // not made again before
+  bool snapshot_waits_ = false;  // until the keyspace has caught up
+  bool makes_room_ = false;      // the snapshot under way is to let the log go
+  Instant next_room_;            // not made again before
   bool state_full_ = false;
   bool log_unreadable_ = false;  // until the next snapshot is durable
   std::string rot_;              // found last by scrubbing
@@ -322,8 +322,7 @@ class Engine {
   bool keys_trimming_ = false;
   Instant view_updated_;
   Tally tally_{lane_.now()};
-  std::string why_said_;  // into the log, since a leader was known
-  Instant served_at_;
+  OutageLog outage_log_{lane_};
   ports::Scope scope_;
 };
 

@@ -14,6 +14,12 @@ void LeaderQueue::push(Instant now, Bytes command) {
   queue_.push(std::move(command));
 }
 
+void LeaderQueue::note_origin(NodeId follower) {
+  if (std::find(origins_.begin(), origins_.end(), follower) == origins_.end()) {
+    origins_.push_back(follower);
+  }
+}
+
 std::vector<Bytes> LeaderQueue::take(std::size_t commands_max, std::size_t bytes_max) {
   if (ahead_.empty()) {
     std::vector<Bytes> next = queue_.take(commands_max, bytes_max);
@@ -79,6 +85,7 @@ void LeaderQueue::forget_proposals() {
 void LeaderQueue::clear() {
   queue_.clear();
   ahead_.clear();
+  origins_.clear();
   proposed_.clear();
   unapplied_.clear();
   unapplied_bytes_ = 0;

@@ -44,6 +44,10 @@ class LeaderQueue {
   }
   // Precondition: has_room().
   void push(Instant now, Bytes command);
+  // That follower has forwarded some of what gathered.
+  void note_origin(NodeId follower);
+  // For the batch that was just taken: the followers whose commands may be in it.
+  std::vector<NodeId> take_origins() { return empty() ? std::exchange(origins_, {}) : origins_; }
   // What goes next, up to a reconfig. Nothing: that is the very next.
   std::vector<Bytes> take(std::size_t commands_max, std::size_t bytes_max);
   std::vector<Bytes> take_batch() {
@@ -87,6 +91,7 @@ class LeaderQueue {
   std::deque<std::pair<Slot, paxos::Lsn>> unflushed_;   // last records of own batches
   std::deque<std::pair<Slot, std::size_t>> unapplied_;  // own batches and their bytes
   std::size_t unapplied_bytes_ = 0;
+  std::vector<NodeId> origins_;  // since the queue was empty
 };
 
 }  // namespace synod::coordinator

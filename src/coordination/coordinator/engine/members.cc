@@ -195,7 +195,7 @@ void Engine::open_links() {
   links.tls = options_.peer_tls;
   peer::LinksEvents events;
   events.on_up = [this](NodeId node) {
-    step(paxos::LinkUp{lane_.now(), node});
+    step(paxos::LinkUp{lane_.now(), node, links_->carries_early_commits(node)});
     transfers_.on_link_up(node);
     if (node == role_.leader) {
       barriers_.lose();

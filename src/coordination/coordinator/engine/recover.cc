@@ -85,7 +85,7 @@ bool Engine::begin_without_log() {
     }
   }
   if (wanted_peers().empty()) {
-    fail(Error{ErrorCode::corrupt, why_lost()});
+    fail(Error{ErrorCode::corrupt, lost_log_reason(*lost_, options_.self, options_.members, true)});
     return false;
   }
   return true;

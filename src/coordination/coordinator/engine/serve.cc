@@ -125,6 +125,7 @@ void Engine::hear_own(NodeId from, peer::Forward&& m) {
     links_->send(from, peer::ForwardDropped{});
     return;
   }
+  queue_.note_origin(from);
   for (Bytes& command : m.commands) {
     // Now, not once it is applied: a write that a slow link held back may be all that keeps its
     // session, and the next look at the clock may come before that.
@@ -224,7 +225,8 @@ void Engine::propose_gathered() {
     ++proposals_;
     Bytes value = znode::encode_batch(batch_header(rules_for(commands)), commands);
     const std::size_t size_bytes = value.size();
-    step(paxos::Propose{lane_.now(), paxos::make_entry(paxos::EntryKind::batch, std::move(value))});
+    step(paxos::Propose{lane_.now(), paxos::make_entry(paxos::EntryKind::batch, std::move(value)),
+                        queue_.take_origins()});
     queue_.proposed(began, core_->last(), persisted_, size_bytes);
     stages_.propose.add(lane_.now() - began);
   }

@@ -99,6 +99,8 @@ struct Shared {
   TokenUses token_uses;
   EtcdMetrics etcd_metrics;  // empty unless etcd's API is served
   PlantedKeyBug planted_keys = PlantedKeyBug::none;
+  // For tests: every key command runs like a large one, a key in each turn.
+  bool slices_every_key = false;
 };
 
 }  // namespace synod::coordinator

@@ -321,6 +321,9 @@ std::uint16_t format_of(const PeerMessage& message) {
   if (consensus != nullptr && std::holds_alternative<paxos::LeaseGranted>(*consensus)) {
     return format_of_leases;
   }
+  if (consensus != nullptr && std::holds_alternative<paxos::EarlyCommit>(*consensus)) {
+    return format_of_early_commits;
+  }
   const bool second =
       std::holds_alternative<DigestsSaid>(message) || std::holds_alternative<SnapshotFrom>(message);
   return second ? 2 : 1;

@@ -317,6 +317,10 @@ bool Links::knows_changes(NodeId peer) const {
   return direct(peer) ? outgoing_.at(peer)->format() >= format_of_changes : relays_.up(peer);
 }
 
+bool Links::carries_early_commits(NodeId peer) const {
+  return direct(peer) && outgoing_.at(peer)->format() >= format_of_early_commits;
+}
+
 std::size_t Links::buffered(NodeId peer) const {
   const bool around = !direct(peer) && relays_.up(peer);
   auto it = outgoing_.find(around ? relays_.through(peer) : peer);

@@ -88,6 +88,8 @@ class Links {
   void connect(const std::map<NodeId, ports::HostPort>& others);
   // Connected, and it knows Introduction and ChangeAsk.
   bool knows_changes(NodeId peer) const;
+  // Connected directly, since relays do not pass it on, and both sides know EarlyCommit.
+  bool carries_early_commits(NodeId peer) const;
   // False: not connected, the message is lost (on_down told or will tell).
   bool send(NodeId to, const PeerMessage& message);
   bool up(NodeId peer) const;

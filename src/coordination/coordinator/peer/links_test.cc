@@ -48,7 +48,8 @@ std::vector<Frame> examples() {
       paxos::Heartbeat{second_ballot, Slot(2), 8, 9},
       paxos::HeartbeatReply{second_ballot, 8, true, Slot(2), Incarnation(6)},
       paxos::StepDown{second_ballot, NodeId(2)},
-      paxos::LeaseGranted{second_ballot, 8, 9, Incarnation(6)}};
+      paxos::LeaseGranted{second_ballot, 8, 9, Incarnation(6)},
+      paxos::EarlyCommit{second_ballot, Slot(2), Incarnation(6)}};
   std::vector<Frame> frames;
   for (const paxos::Message& message : consensus) {
     frames.push_back(PeerMessage(message));

@@ -129,10 +129,11 @@ SYNOD_ONE_OF(PeerMessage, paxos::Message, Forward, ForwardDropped, SyncAsk, Sync
              DigestsSaid, SnapshotFrom, Introduction, ChangeAsk, Reach, RelayOpen, Relayed,
              RelayBroken);
 
-inline constexpr std::uint16_t format_newest = 5;
+inline constexpr std::uint16_t format_newest = 6;
 inline constexpr std::uint16_t format_of_changes = 3;
 inline constexpr std::uint16_t format_of_relays = 4;
 inline constexpr std::uint16_t format_of_leases = 5;
+inline constexpr std::uint16_t format_of_early_commits = 6;
 // Of a frame format that does not know it a message is not sent.
 std::uint16_t format_of(const PeerMessage& message);
 
