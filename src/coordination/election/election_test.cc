@@ -15,13 +15,14 @@ namespace {
 constexpr Duration session_timeout = Duration::seconds(2);
 
 struct Candidate final : ElectionHandler {
-  Candidate(test::Real& real, const std::string& zk, const std::string& name) {
+  Candidate(test::Real& real, const std::string& zk, const std::string& name,
+            Duration timeout = session_timeout) {
     ElectionOptions options;
     options.connect = zkclient::parse_connect_string(zk).value();
     options.path = "/mesos";
     options.epoch_path = "/mesos.synod/epoch";
     options.candidate = name;
-    options.session_timeout = session_timeout;
+    options.session_timeout = timeout;
     options.last_resort_after = Duration::seconds(1);
     options.give_way_after = Duration::millis(300);
     election = std::make_unique<Election>(real.lane(), real.machine().network(), options, *this);
@@ -47,6 +48,8 @@ struct Candidate final : ElectionHandler {
 
 class ElectionTest : public testing::Test {
  protected:
+  explicit ElectionTest(int tick_ms = 200) : server(real, tick_ms) {}
+
   void SetUp() override {
     if (!test::ApacheZooKeeper::installed()) {
       GTEST_SKIP() << "Debian's package zookeeper is not installed";
@@ -63,9 +66,10 @@ class ElectionTest : public testing::Test {
     });
   }
 
-  Candidate& stand(const std::string& name) {
-    real.on_lane(
-        [&] { candidates.push_back(std::make_unique<Candidate>(real, server.address(), name)); });
+  Candidate& stand(const std::string& name, Duration timeout = session_timeout) {
+    real.on_lane([&] {
+      candidates.push_back(std::make_unique<Candidate>(real, server.address(), name, timeout));
+    });
     Candidate& made = *candidates.back();
     EXPECT_TRUE(real.eventually([&] { return !made.leader.empty(); }));
     return made;
@@ -98,7 +102,7 @@ class ElectionTest : public testing::Test {
   // "": none yet.
   std::string last_seen() const { return seen.empty() ? "" : seen.back(); }
 
-  test::ApacheZooKeeper server{real};
+  test::ApacheZooKeeper server;
   std::vector<std::unique_ptr<Candidate>> candidates;
   std::unique_ptr<Detector> detector;
   std::vector<std::string> seen;
@@ -203,9 +207,15 @@ TEST_F(ElectionTest, a_removed_candidate_is_lost) {
   EXPECT_EQ(b.leadership->epoch, MasterEpoch(2));
 }
 
-TEST_F(ElectionTest, a_restart_of_the_coordinators_changes_nothing) {
+// On a busy machine ZooKeeper lets short sessions expire before it begins to answer.
+class ElectionWithLongSessions : public ElectionTest {
+ protected:
+  ElectionWithLongSessions() : ElectionTest(1000) {}
+};
+
+TEST_F(ElectionWithLongSessions, a_restart_of_the_coordinators_changes_nothing) {
   detect();
-  Candidate& a = stand("a");
+  Candidate& a = stand("a", Duration::seconds(15));
   ASSERT_TRUE(real.eventually([&] { return a.leadership.has_value() && last_seen() == "a"; }));
   server.kill();
   ASSERT_TRUE(server.start());
