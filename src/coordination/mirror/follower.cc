@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "platform/base/backoff.h"
+
 namespace synod::mirror {
 namespace {
 
@@ -47,7 +49,9 @@ void Follower::knock() {
 
 void Follower::dial(const ports::HostPort& server, const ports::Address& address) {
   ports::DialOptions options;
-  options.timeout = dial_timeout;
+  options.timeout =
+      grown_timeout(dial_timeout, dial_timeouts_ / static_cast<int>(options_.servers.size()),
+                    dial_timeout_limit(options_.tls.enabled()));
   options.tls = options_.tls;
   if (options.tls.enabled() && options_.checks_hosts) {
     options.tls.peer_host = server.host;
@@ -60,6 +64,7 @@ void Follower::dial(const ports::HostPort& server, const ports::Address& address
 void Follower::refused(const Error& error) {
   const std::string server = to_string(options_.servers[next_]);
   next_ = (next_ + 1) % options_.servers.size();
+  dial_timeouts_ += error.code == ErrorCode::timed_out ? 1 : 0;
   if (error.code != ErrorCode::refused && error.message != last_refusal_) {
     last_refusal_ = error.message;
     lane_.log().warning(part_name, "{}: {}", server, error.message);
@@ -69,6 +74,7 @@ void Follower::refused(const Error& error) {
 
 void Follower::begin(const ports::HostPort& server, std::unique_ptr<ports::Stream> stream) {
   ++connection_;
+  dial_timeouts_ = 0;
   leader_ = to_string(server);
   heard_at_ = lane_.now();
   answered_ = joined_ = false;

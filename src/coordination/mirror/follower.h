@@ -83,6 +83,7 @@ class Follower final : public ports::StreamHandler {
 
   std::size_t next_ = 0;  // whom to knock at
   std::string last_refusal_;
+  int dial_timeouts_ = 0;  // since a server was reached
   std::unique_ptr<ports::Dial> dial_;
   std::unique_ptr<ports::Stream> stream_;
   std::optional<zkdata::Observer> observer_;

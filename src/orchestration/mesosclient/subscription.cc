@@ -1,6 +1,7 @@
 #include "orchestration/mesosclient/subscription.h"
 
 #include "orchestration/mesos/recordio.h"
+#include "platform/base/backoff.h"
 
 namespace synod::mesosclient {
 namespace {
@@ -9,6 +10,7 @@ constexpr char protobuf[] = "application/x-protobuf";
 constexpr char stream_id_field[] = "Mesos-Stream-Id";
 // Of the text of a refusal, which becomes a sentence for the program's log.
 constexpr std::size_t why_size_max = 4096;
+constexpr Duration subscribe_timeout_limit = Duration::seconds(40);
 
 }  // namespace
 
@@ -56,15 +58,20 @@ http::Request Subscription::request(Bytes call) const {
 
 void Subscription::subscribe(const ports::HostPort& to, Bytes call) {
   cut();
+  unanswered_ = to == server_ ? unanswered_ : 0;
+  has_head_ = false;
   server_ = to;
   decoder_ = std::make_shared<Decoder>();
   http::CallOptions options;
-  options.timeout = options_.subscribe_timeout;
+  options.timeout = grown_timeout(options_.subscribe_timeout, unanswered_, subscribe_timeout_limit);
   options.silence_max = options_.silence_max;
   http::StreamConsumer consumer;
   consumer.on_head = scope_.wrap([this](const http::Response& head) { on_head(head); });
   consumer.on_body = scope_.wrap([this](ByteView piece) { on_body(piece); });
   consumer.on_end = scope_.wrap([this](const Status& status) {
+    if (!has_head_ && !status.ok() && status.error().code == ErrorCode::timed_out) {
+      ++unanswered_;
+    }
     end(refusal_.value_or(Ending{
         0, status.ok() ? "the server closed the stream" : status.error().message, std::nullopt}));
   });
@@ -72,6 +79,8 @@ void Subscription::subscribe(const ports::HostPort& to, Bytes call) {
 }
 
 void Subscription::on_head(const http::Response& head) {
+  has_head_ = true;
+  unanswered_ = 0;
   if (head.status == 200) {
     stream_id_ = head.headers.get(stream_id_field);
     return;

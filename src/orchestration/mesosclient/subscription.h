@@ -37,8 +37,8 @@ struct SubscriptionOptions {
   std::string path;  // "/api/v1/scheduler"
   Authorize authorize = {};
   ports::Tls tls = {};
-  Duration silence_max = {};  // zero: for ever
-  Duration subscribe_timeout = Duration::seconds(5);
+  Duration silence_max = {};                          // zero: for ever
+  Duration subscribe_timeout = Duration::seconds(5);  // doubles when it expires at one server
 };
 
 // Why there is no subscription (any more).
@@ -120,6 +120,8 @@ class Subscription {
   const std::function<void(const Ending&)> on_ended_;
   http::Client client_;
   ports::HostPort server_;
+  int unanswered_ = 0;  // attempts at server_ that timed out, since its last response
+  bool has_head_ = false;
   std::string stream_id_;
   std::optional<Ending> refusal_;  // an answer whose text is coming
   std::unique_ptr<http::Call> stream_;

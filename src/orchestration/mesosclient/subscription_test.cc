@@ -31,6 +31,7 @@ class SubscriptionTest : public testing::Test {
   }
   ~SubscriptionTest() override {
     real.on_lane([this] {
+      scope.reset();
       subscription.reset();
       stream.reset();
       calls.clear();
@@ -43,6 +44,10 @@ class SubscriptionTest : public testing::Test {
     if (request.body == "subscribe") {
       stream = responder.stream({200, {{"Mesos-Stream-Id", "s1"}}, ""});
       stream->write_record(mesos::encode_record("subscribed"));
+    } else if (request.body == "slowly") {
+      real.lane().after(Duration::millis(300), scope.wrap([to = std::move(responder)]() mutable {
+        to.respond(http::text_response(403, "late"));
+      }));
     } else if (request.body == "elsewhere") {
       responder.respond(http::redirect_response("//127.0.0.1:5051/api"));
     } else {
@@ -91,7 +96,23 @@ class SubscriptionTest : public testing::Test {
   Names events;
   std::map<std::string, Outcome> outcomes;
   std::optional<Ending> ending;
+  ports::Scope scope;
 };
+
+TEST_F(SubscriptionTest, a_server_slower_than_the_timeout_is_heard_in_the_end) {
+  real.on_lane([this] {
+    subscription = std::make_unique<Subscription>(
+        real.lane(), real.machine().network(),
+        SubscriptionOptions{.path = "/api",
+                            .authorize = authorized_by("Bearer t"),
+                            .subscribe_timeout = Duration::millis(100)},
+        [](ByteView) {}, [this](const Ending& how) { ending = how; });
+  });
+  for (int attempt = 0; attempt < 8 && (!ending || ending->status == 0); ++attempt) {
+    subscribe("slowly");
+  }
+  EXPECT_EQ(ending->status, 403);
+}
 
 TEST_F(SubscriptionTest, only_concurrent_calls_with_other_keys_overtake) {
   subscribe();

@@ -1,8 +1,11 @@
 #include "orchestration/services/marathon/forward.h"
 
+#include <algorithm>
+
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
 #include "orchestration/services/marathon/patience.h"
+#include "platform/base/backoff.h"
 
 namespace synod::services {
 namespace {
@@ -36,8 +39,9 @@ void Forward::ask(const std::string& leader, const http::Request& request,
   std::optional<http::Response> redirect;
   http::Relay::Upstream upstream;
   upstream.to = url->endpoint;
-  upstream.connect_timeout = connect_patience;
-  upstream.timeout = redirects ? connect_patience : Duration::seconds(30);
+  const int doublings = leader == slow_leader_ ? doublings_ : 0;
+  upstream.connect_timeout = grown_timeout(connect_patience, doublings, Patience::patience_max);
+  upstream.timeout = redirects ? upstream.connect_timeout : Duration::seconds(30);
   if (redirects) {
     redirect = http::redirect_response(scheme_ + leader + request.target);
     upstream.target = "/ping";
@@ -46,12 +50,19 @@ void Forward::ask(const std::string& leader, const http::Request& request,
     upstream.headers = {{via, "1"}, {author_header, author_of(request)}};
     http::sign(&upstream.headers, vouch_, request.pass.who());
   }
-  upstream.on_head = [this, leader, redirect](http::Response& head) {
+  upstream.on_head = [this, leader, redirect, began = lane_.now()](http::Response& head) {
     failing_since_.reset();
+    if (lane_.now() - began < connect_patience) {
+      slow_leader_.clear();
+    }
     head.headers.set("X-Marathon-Leader", scheme_ + leader);
     return redirect;
   };
-  upstream.on_failure = [this, leader, redirect, request](const Error& error, http::Responder to) {
+  upstream.on_failure = [this, leader, redirect, request, doublings](const Error& error,
+                                                                     http::Responder to) {
+    if (error.code == ErrorCode::timed_out) {
+      note_timeout(leader, doublings);
+    }
     if (asks_again(request, error)) {
       lane_.after(again_after, scope_.wrap([this, request, to = std::move(to)]() mutable {
         again_(request, std::move(to));
@@ -66,6 +77,12 @@ void Forward::ask(const std::string& leader, const http::Request& request,
   };
   const http::Request ping{};
   relay_.forward(std::move(upstream), redirects ? ping : request, std::move(responder));
+}
+
+// The first timeout changes nothing: a lost leader is replaced by the time of the second.
+void Forward::note_timeout(const std::string& leader, int doublings) {
+  doublings_ = leader == slow_leader_ ? std::max(doublings_, doublings + 1) : 0;
+  slow_leader_ = leader;
 }
 
 // What asks only does no harm twice, nor does what never left.

@@ -39,6 +39,8 @@ class Forward {
   // With `redirects` the leader is only pinged.
   void ask(const std::string& leader, const http::Request& request, http::Responder responder,
            bool redirects);
+  // An attempt with `doublings` has timed out.
+  void note_timeout(const std::string& leader, int doublings);
   bool asks_again(const http::Request& request, const Error& error);
 
   ports::Lane& lane_;
@@ -48,6 +50,8 @@ class Forward {
   access::Voucher vouch_;
   std::optional<Instant> failing_since_;  // no leader has answered since
   Instant failed_at_;
+  std::string slow_leader_;  // the last one that timed out
+  int doublings_ = 0;        // of the timeout for it
   ports::Scope scope_;
 };
 
