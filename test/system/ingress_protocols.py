@@ -40,6 +40,19 @@ class Checks:
             response = connection.getresponse()
             return response.status, response.read()
 
+    def an_authenticated_connection_is_not_shared(self):
+        def opened(connection, method='GET', **fields):
+            connection.request(method, '/', b'x' if method == 'POST' else None, {'Host': 'web.test', **fields})
+            response = connection.getresponse()
+            response.read()
+            demand(response.status == 200, f'{method}: {response.status}')
+            return self.web.connections - before
+        self.ask('/')  # leaves a shared connection
+        before = self.web.connections
+        with contextlib.closing(http.client.HTTPConnection(*self.ingress.address, timeout=20)) as connection:
+            counts = [opened(connection, Authorization='NTLM TlRM'), opened(connection, 'POST'), opened(connection)]
+        demand(counts == [1] * 3, f'new connections after each request: {counts}')
+
     def curl(self, path, *flags, host='web.test'):
         port = self.ingress.tls_address[1]
         return subprocess.run(['curl', '-sSk', '--noproxy', '*', '-m', '30', '--resolve', f'{host}:{port}:127.0.0.1',

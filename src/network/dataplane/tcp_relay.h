@@ -11,13 +11,14 @@
 
 #include "network/names/calls/carried.h"
 #include "network/proxy/dialer.h"
+#include "network/proxy/loss_watch.h"
 
 namespace synod::dataplane {
 
 class TcpRelay {
  public:
   // `from`: the calling app, or "". `ended` is called once, and must not destroy the relay.
-  TcpRelay(const proxy::Cluster& cluster, const proxy::Destination& to,
+  TcpRelay(const proxy::Cluster& cluster, proxy::LossWatch& losses, const proxy::Destination& to,
            std::unique_ptr<ports::Stream> caller, const std::string& from,
            names::calls::Sink& counts, std::function<void()> ended);
   ~TcpRelay() { carried_.end(); }
@@ -35,16 +36,20 @@ class TcpRelay {
 
     TcpRelay& owner;
     std::unique_ptr<ports::Stream> stream;
+    bool has_eof = false;
     bool is_closed = false;
   };
 
   void on_dialed(Result<proxy::Dialed> dialed);
 
   ports::Lane& lane_;
+  proxy::LossWatch& losses_;
+  const std::string app_;
   const std::function<void()> ended_;
   names::calls::Carried carried_;
   Side caller_{*this};
   Side instance_{*this};
+  std::unique_ptr<proxy::LossWatch::Registration> watch_;
   proxy::Dialer dialer_;
 };
 

@@ -55,13 +55,13 @@ void Worker::serve(std::unique_ptr<ports::Stream> caller, const proxy::Destinati
   }
   const std::uint64_t number = ++relays_made_;
   names::calls::Sink& counts = *this;
-  relays_[number] =
-      std::make_unique<TcpRelay>(cluster(), to, std::move(caller), from, counts, [this, number] {
-        lane_.post(scope_.wrap([this, number] {
-          relays_.erase(number);
-          handler_.on_closed();
-        }));
-      });
+  relays_[number] = std::make_unique<TcpRelay>(cluster(), losses_, to, std::move(caller), from,
+                                               counts, [this, number] {
+                                                 lane_.post(scope_.wrap([this, number] {
+                                                   relays_.erase(number);
+                                                   handler_.on_closed();
+                                                 }));
+                                               });
 }
 
 void Worker::add(const names::calls::Key& key, const names::calls::Numbers& numbers) {

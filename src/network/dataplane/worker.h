@@ -47,6 +47,7 @@ class Worker final : private names::calls::Sink {
   Handler handler_;
   names::Directory directory_;
   names::core::Balancer balancer_;
+  proxy::LossWatch losses_{cluster()};
   names::calls::Tally counted_;
   std::unique_ptr<proxy::Proxy> http_;
   std::map<std::uint64_t, std::unique_ptr<TcpRelay>> relays_;

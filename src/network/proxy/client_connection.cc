@@ -92,7 +92,7 @@ void ClientConnection::on_closed(const Error&) {
   if (protocol_ != nullptr) {
     protocol_->cancel();
   }
-  if (client_.destination) {
+  if (client_.destination || !client_.bound.empty()) {
     context_.pool().close_idle_of(client_.key);
   }
   on_closed_();

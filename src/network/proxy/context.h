@@ -1,12 +1,14 @@
 // What all connections of one Proxy share.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "network/proxy/loss_watch.h"
 #include "network/proxy/pool.h"
 #include "network/proxy/proxy.h"
 #include "platform/ports/scope.h"
@@ -21,17 +23,20 @@ struct Client {
   std::optional<Destination> destination;  // nullopt: its requests are routed
   std::shared_ptr<const std::string> caller;
   std::string key;  // of this connection alone
+  // NTLM and Negotiate authenticate a connection. By app, the instance where this one has done so.
+  mutable std::map<std::string, std::string> bound;
 };
 
 class Context {
  public:
   Context(const Cluster& cluster, const Options& options)
-      : cluster_(cluster), options_(options), pool_(*this) {}
+      : cluster_(cluster), options_(options), losses_(cluster), pool_(*this) {}
 
   const Cluster& cluster() const { return cluster_; }
   ports::Lane& lane() const { return cluster_.lane; }
   const Options& options() const { return options_; }
   const Limits& limits() const { return options_.limits; }
+  LossWatch& losses() { return losses_; }
   Pool& pool() { return pool_; }
 
   void drain() { draining_since_ = draining_since_.value_or(lane().now()); }
@@ -52,6 +57,7 @@ class Context {
  private:
   const Cluster cluster_;
   const Options options_;
+  LossWatch losses_;
   Pool pool_;
   std::optional<Instant> draining_since_;
   std::vector<std::unique_ptr<Disposable>> disposed_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "network/names/core/turns.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::proxy {
 namespace {
@@ -20,8 +21,22 @@ constexpr int end_of_input_ticks = 2;
 
 constexpr char no_response_text[] =
     "The app closed the connection before it responded. It may expect TLS or another protocol.";
+constexpr char lost_text[] = "The node of the app's instance was lost before it responded.";
 constexpr char bad_response_text[] =
     "The app's response is not valid HTTP, or its header exceeds 64 KiB.";
+constexpr char balance_advice[] =
+    " With the label discovery.balance=connection its virtual IP passes all bytes unchanged.";
+
+bool authenticates_connection(const http::Headers& fields) {
+  const std::string_view credentials = fields.get("Authorization");
+  const std::string_view scheme = credentials.substr(0, credentials.find(' '));
+  return text::equals_ignoring_case(scheme, "NTLM") ||
+         text::equals_ignoring_case(scheme, "Negotiate");
+}
+
+std::string about_bad_response(const Client& client) {
+  return std::string(bad_response_text) + (client.destination ? balance_advice : "");
+}
 
 std::uint64_t size_of_fields(const http::Headers& fields) {
   std::uint64_t size = 0;
@@ -58,6 +73,8 @@ void Exchange::start() {
   const names::core::Row* row = context_.cluster().table.find(to_.app);
   is_http2_ = row != nullptr && to_.port < row->app.ports.size() &&
               speaks_http2(row->app.ports[to_.port]) && !request_.wants_websocket && !is_tunnel();
+  is_bound_ =
+      !is_http2_ && (client_.bound.contains(to_.app) || authenticates_connection(request_.headers));
   if (request_.expects_continue && !trailers_) {
     downstream_.send_interim({100, {}, {}});
     downstream_.flush();
@@ -135,7 +152,7 @@ bool Exchange::is_safe() const {
 }
 
 std::string Exchange::connection_owner() const {
-  if (client_.destination) {
+  if (client_.destination || is_bound_) {
     return client_.key;  // no app sees more sharing than without the proxy
   }
   return request_.has_body() ? std::string(request_.headers.get("X-Forwarded-For")) : "";
@@ -149,15 +166,28 @@ bool Exchange::may_keep_connection() const {
          (trailers_ && !is_safe() && !http::could_pass_as_request(body_));
 }
 
+const names::core::Instance* Exchange::choose_instance(Instant now) const {
+  const Cluster& cluster = context_.cluster();
+  const names::core::Row* row = cluster.table.find(to_.app);
+  const auto bound = client_.bound.find(to_.app);
+  if (row != nullptr && bound != client_.bound.end() && !excluded_.contains(bound->second)) {
+    const auto it = row->instances.find(bound->second);
+    if (it != row->instances.end() && it->second.state == names::core::State::healthy &&
+        to_.port < it->second.ports.size()) {
+      return &it->second;
+    }
+  }
+  return cluster.balancer.next(row, to_.port, excluded_, now);
+}
+
 void Exchange::connect(Instant now) {
   const Cluster& cluster = context_.cluster();
-  const names::core::Instance* next =
-      cluster.balancer.next(cluster.table.find(to_.app), to_.port, excluded_, now);
+  const names::core::Instance* next = choose_instance(now);
   if (next != nullptr && !is_tunnel() && repeats_ == 0) {
     const Pool::Wanted wanted{.is_http2 = is_http2_,
                               .owner = connection_owner(),
-                              .takes_shared = !client_.destination,
-                              .needs_recent = !is_repeatable()};
+                              .takes_shared = !client_.destination && !is_bound_,
+                              .needs_recent = !is_repeatable() && !is_bound_};
     if (Upstream* kept = context_.pool().acquire(next->id, to_.port, wanted, now)) {
       is_reused_ = true;
       return send(*kept, *next);
@@ -190,15 +220,19 @@ void Exchange::send(Upstream& upstream, const names::core::Instance& instance) {
   upstream_ = &upstream;
   instance_ = instance.id;
   trial_ = instance.trial;
+  if (is_bound_) {
+    client_.bound[to_.app] = instance.id;
+  }
   is_reported_ = false;  // each instance that gets it counts once
   silences_at_send_ = upstream.backend().silences;
   upstream.send({.request = is_tunnel() ? nullptr : &request_,
                  .body = body_,
                  .trailers = trailers_ ? &*trailers_ : nullptr,
                  .keeps_alive = !is_http2_ && may_keep_connection(),
-                 .owner = connection_owner()},
+                 .owner = connection_owner(),
+                 .is_bound = is_bound_},
                 *this);
-  if (!is_http2_) {
+  if (!is_http2_ && !is_reused_) {
     is_body_kept_ = false;
     Bytes().swap(body_);
   }
@@ -214,15 +248,21 @@ void Exchange::send(Upstream& upstream, const names::core::Instance& instance) {
 void Exchange::on_failed(UpstreamFailure failure) {
   const bool is_unprocessed = failure == UpstreamFailure::unprocessed && is_body_kept_;
   const bool is_unanswered = failure != UpstreamFailure::broken;
-  if (ticks_since_end_of_input_ >= end_of_input_ticks) {
+  const bool is_lost = failure == UpstreamFailure::lost;
+  if (is_lost && status_ != 0) {
+    conclude();
+    downstream_.reset();
+  } else if (ticks_since_end_of_input_ >= end_of_input_ticks) {
     conclude();  // the app has given up a client that left
     downstream_.abort();
   } else if (status_ == 0 && repeats_ < repeats_max &&
              (is_unprocessed || (is_unanswered && is_repeatable()))) {
     // A kept connection may end in the moment in which it is used: no fault of the instance.
-    repeat(!is_reused_ && !is_unprocessed);
+    repeat(is_lost || (!is_reused_ && !is_unprocessed));
+  } else if (is_lost) {
+    fail(502, lost_text);
   } else {
-    fail(502, is_unanswered ? no_response_text : bad_response_text);
+    fail(502, is_unanswered ? no_response_text : about_bad_response(client_));
   }
 }
 
@@ -253,7 +293,7 @@ void Exchange::on_interim(const http::Response& head) {
 
 void Exchange::on_head(const http::Response& head, bool is_last) {
   if (!downstream_.send_head(request_, head, is_last)) {
-    return fail(502, bad_response_text);
+    return fail(502, about_bad_response(client_));
   }
   status_ = head.status;
   bytes_out_ += size_of_fields(head.headers);

@@ -1,7 +1,7 @@
 // One request on its way to an instance, and its response on the way back.
 //
 // A request is repeated at another instance if it is safe (GET, HEAD or OPTIONS without a body) and
-// got no response, or if the instance says that it has not processed it.
+// got no response, or if the instance is known not to have processed it.
 //
 // An app that does not read a body takes it for the next request. So an HTTP/1 connection is reused
 // after a routed request with a body only if the whole body was checked before it was sent, and
@@ -37,9 +37,11 @@ class Downstream {
   virtual bool flush() = 0;
   // The Exchange takes more of the body.
   virtual void resume_request() = 0;
-  // Either is the last call.
+  // Each is the last call.
   virtual void finish(const http::Headers& trailers) = 0;
   virtual void abort() = 0;
+  // Like abort(), but what the client has not taken is dropped, and it sees an error.
+  virtual void reset() { abort(); }
 };
 
 class Exchange final : public UpstreamHandler, public Disposable {
@@ -80,6 +82,7 @@ class Exchange final : public UpstreamHandler, public Disposable {
   bool is_repeatable() const { return is_safe() && !request_.has_body(); }
   std::string connection_owner() const;
   bool may_keep_connection() const;
+  const names::core::Instance* choose_instance(Instant now) const;
   bool has_other_instance(Instant now) const;
 
   void connect(Instant now);
@@ -118,6 +121,7 @@ class Exchange final : public UpstreamHandler, public Disposable {
   bool is_started_ = false;
   bool is_held_ = false;
   bool is_http2_ = false;  // towards the instance
+  bool is_bound_ = false;  // see Client::bound
   bool is_reused_ = false;
   bool is_body_kept_ = true;
   bool is_active_ = false;  // since the last tick

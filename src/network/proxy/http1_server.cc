@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "platform/ports/sockets/tcp_controls.h"
+
 namespace synod::proxy {
 
 Http1Server::Http1Server(ClientConnection& connection)
@@ -203,6 +205,11 @@ void Http1Server::abort() {
   context_.dispose(std::move(exchange_));
   reader_.reset();
   connection_.close_when_sent();
+}
+
+void Http1Server::reset() {
+  ports::reset(stream_);
+  abort();
 }
 
 void Http1Server::on_drained() {

@@ -35,6 +35,7 @@ class Http1Server final : public ClientProtocol, public Downstream {
   void resume_request() override;
   void finish(const http::Headers& trailers) override;
   void abort() override;
+  void reset() override;
 
   void advance();
   void advance_later();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "network/proxy/context.h"
+#include "platform/ports/sockets/tcp_controls.h"
 
 namespace synod::proxy {
 namespace {
@@ -13,14 +14,17 @@ constexpr Duration owned_idle_max = Duration::seconds(2);
 
 }  // namespace
 
-Http1Upstream::Http1Upstream(Context& context, Backend& backend,
-                             std::unique_ptr<ports::Stream> stream)
-    : context_(context), backend_(backend), stream_(std::move(stream)) {
+Http1Upstream::Http1Upstream(Context& context, Backend& backend, Dialed dialed)
+    : context_(context), backend_(backend), stream_(std::move(dialed.stream)) {
   stream_->attach(context_.lane(), *this);
+  watch_ = context_.losses().watch(backend.app, dialed.instance, *stream_);
 }
 
 void Http1Upstream::send(Outgoing outgoing, UpstreamHandler& handler) {
   handler_ = &handler;
+  is_reused_ = is_idle_;
+  request_size_ = 0;
+  is_bound_ = outgoing.is_bound;
   is_idle_ = is_reusable_ = has_response_bytes_ = false;
   keeps_alive_ = outgoing.keeps_alive;
   owner_ = std::move(outgoing.owner);
@@ -37,7 +41,7 @@ void Http1Upstream::send(Outgoing outgoing, UpstreamHandler& handler) {
   if (is_request_ended_) {
     http::append_body_end(&bytes, request_framing_, *outgoing.trailers);
   }
-  stream_->write(std::move(bytes));
+  put(std::move(bytes));
   using Expect = http::ResponseReader::Expect;
   reader_.emplace(request.method == "HEAD" ? Expect::no_body : Expect::body,
                   [this](ByteView piece) {
@@ -47,13 +51,18 @@ void Http1Upstream::send(Outgoing outgoing, UpstreamHandler& handler) {
                   });
 }
 
-void Http1Upstream::write(ByteView piece) { stream_->write(http::framed(request_framing_, piece)); }
+void Http1Upstream::put(Bytes bytes) {
+  request_size_ += bytes.size();
+  stream_->write(std::move(bytes));
+}
+
+void Http1Upstream::write(ByteView piece) { put(http::framed(request_framing_, piece)); }
 
 void Http1Upstream::end(const http::Headers& trailers) {
   is_request_ended_ = true;
   Bytes bytes;
   http::append_body_end(&bytes, request_framing_, trailers);
-  stream_->write(std::move(bytes));
+  put(std::move(bytes));
 }
 
 bool Http1Upstream::half_close() {
@@ -83,7 +92,7 @@ void Http1Upstream::close() {
 
 void Http1Upstream::tick(Instant now, bool is_unwanted) {
   const Duration idle_max = owner_.empty() ? shared_idle_max : owned_idle_max;
-  if (is_idle_ && (is_unwanted || now - idle_since_ > idle_max)) {
+  if (is_idle_ && (is_unwanted || (!is_bound_ && now - idle_since_ > idle_max))) {
     close();
   }
 }
@@ -139,7 +148,8 @@ void Http1Upstream::read_head() {
     request_framing_ = http::Framing::Kind::none;
   }
   // Servers often reject or redirect a request without reading its body.
-  keeps_alive_ = keeps_alive_ && !is_tunnel_ && (!has_request_body_ || head.status < 300);
+  keeps_alive_ = keeps_alive_ && !is_tunnel_ &&
+                 (!has_request_body_ || head.status < 300 || (is_bound_ && head.status == 401));
   handler_->on_head(head, reader_->is_done() && !is_tunnel_);
 }
 
@@ -153,10 +163,18 @@ void Http1Upstream::on_eof() {
   if (handler_ != nullptr && (is_tunnel_ || reader_->feed_end().ok())) {
     return handler_->on_end({});
   }
-  fail();
+  // Its FIN acknowledges nothing of the request: it had closed before that arrived.
+  const bool has_crossed = handler_ != nullptr && is_reused_ && !has_response_bytes_ &&
+                           ports::unacknowledged(*stream_) >= request_size_;
+  if (is_idle_ || has_crossed) {
+    context_.pool().note_closed_idle(backend_, idle_since_);
+  }
+  has_crossed ? handler_->on_failed(UpstreamFailure::unprocessed) : fail();
 }
 
-void Http1Upstream::on_closed(const Error&) { fail(); }
+void Http1Upstream::on_closed(const Error& reason) {
+  handler_ != nullptr&& is_loss(reason) ? handler_->on_failed(UpstreamFailure::lost) : fail();
+}
 
 void Http1Upstream::fail() {
   if (handler_ == nullptr) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "network/proxy/loss_watch.h"
 #include "network/proxy/pool.h"
 #include "platform/http/reader.h"
 
@@ -12,7 +13,7 @@ namespace synod::proxy {
 
 class Http1Upstream final : public Upstream, public BackendConnection, public ports::StreamHandler {
  public:
-  Http1Upstream(Context& context, Backend& backend, std::unique_ptr<ports::Stream> stream);
+  Http1Upstream(Context& context, Backend& backend, Dialed dialed);
 
   Instant idle_since() const { return idle_since_; }
   void close();
@@ -38,16 +39,21 @@ class Http1Upstream final : public Upstream, public BackendConnection, public po
   ByteView read_response(ByteView input);
   void read_head();
   void fail();
+  void put(Bytes bytes);
 
   Context& context_;
   Backend& backend_;
   std::unique_ptr<ports::Stream> stream_;
+  std::unique_ptr<LossWatch::Registration> watch_;
   UpstreamHandler* handler_ = nullptr;
   std::optional<http::ResponseReader> reader_;
   Bytes input_;  // that the reader could not use yet
   http::Framing::Kind request_framing_ = http::Framing::Kind::none;
   std::string owner_;
   Instant idle_since_;
+  std::size_t request_size_ = 0;  // written so far
+  bool is_reused_ = false;
+  bool is_bound_ = false;
   bool has_request_body_ = false;
   bool is_request_ended_ = false;
   bool has_response_bytes_ = false;

@@ -6,6 +6,13 @@
 #include "network/proxy/http2_fields.h"
 
 namespace synod::proxy {
+namespace {
+
+// A caller of a virtual IP gets what a server without a limit would give it. The streams are spread
+// over as many connections to instances as they need.
+constexpr std::uint32_t transparent_streams_max = 100'000;
+
+}  // namespace
 
 class Http2Server::Request final : public Downstream, public Disposable {
  public:
@@ -101,7 +108,8 @@ Http2Server::Http2Server(ClientConnection& connection)
     : connection_(connection),
       context_(connection.context()),
       session_(Http2Session::Role::server, context_.lane(), connection.stream(), *this,
-               context_.limits().header_size_max),
+               context_.limits().header_size_max,
+               connection.client().destination ? transparent_streams_max : usual_streams_max),
       active_at_(connection.accepted_at()) {}
 
 Http2Server::~Http2Server() = default;

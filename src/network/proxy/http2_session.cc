@@ -11,7 +11,6 @@
 namespace synod::proxy {
 namespace {
 
-constexpr std::uint32_t streams_max = 128;
 constexpr std::uint32_t stream_window = 256 << 10;
 constexpr std::int32_t connection_window = 8 << 20;
 constexpr std::size_t socket_buffered_max = 128 << 10;
@@ -154,7 +153,8 @@ struct Http2Session::Callbacks {
 };
 
 Http2Session::Http2Session(Role role, ports::Lane& lane, ports::Stream& stream,
-                           Http2Handler& handler, std::size_t header_size_max)
+                           Http2Handler& handler, std::size_t header_size_max,
+                           std::uint32_t streams_max)
     : role_(role),
       lane_(lane),
       stream_(stream),
@@ -282,7 +282,7 @@ bool Http2Session::can_open_stream() const {
   const std::uint32_t allowed =
       nghttp2_session_get_remote_settings(session_, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
   return !has_failed_ && !is_over_ && nghttp2_session_check_request_allowed(session_) != 0 &&
-         streams_.size() < std::min(allowed, streams_max);
+         streams_.size() < std::min(allowed, usual_streams_max);
 }
 
 void Http2Session::announce_shutdown() {

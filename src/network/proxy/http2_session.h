@@ -24,6 +24,9 @@ namespace synod::proxy {
 
 using StreamId = std::int32_t;
 
+// Open at once on one connection.
+inline constexpr std::uint32_t usual_streams_max = 128;
+
 // It may call the session, but not destroy it.
 class Http2Handler {
  public:
@@ -46,7 +49,7 @@ class Http2Session {
   enum class Role : std::uint8_t { client, server };
 
   Http2Session(Role role, ports::Lane& lane, ports::Stream& stream, Http2Handler& handler,
-               std::size_t header_size_max);
+               std::size_t header_size_max, std::uint32_t streams_max = usual_streams_max);
   ~Http2Session();
   Http2Session(const Http2Session&) = delete;
   Http2Session& operator=(const Http2Session&) = delete;

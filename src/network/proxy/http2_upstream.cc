@@ -78,9 +78,10 @@ class Http2Upstream::Call final : public Upstream, public Disposable {
   void on_sent() { handler_->on_request_taken(); }
 
   void on_closed(bool is_refused) {
-    handler_->on_failed(has_head_    ? UpstreamFailure::broken
-                        : is_refused ? UpstreamFailure::unprocessed
-                                     : UpstreamFailure::no_response);
+    handler_->on_failed(connection_.is_lost_ ? UpstreamFailure::lost
+                        : has_head_          ? UpstreamFailure::broken
+                        : is_refused         ? UpstreamFailure::unprocessed
+                                             : UpstreamFailure::no_response);
   }
 
  private:
@@ -95,15 +96,15 @@ class Http2Upstream::Call final : public Upstream, public Disposable {
   bool is_paused_ = false;
 };
 
-Http2Upstream::Http2Upstream(Context& context, Backend& backend,
-                             std::unique_ptr<ports::Stream> stream)
+Http2Upstream::Http2Upstream(Context& context, Backend& backend, Dialed dialed)
     : context_(context),
       backend_(backend),
-      stream_(std::move(stream)),
+      stream_(std::move(dialed.stream)),
       session_(Http2Session::Role::client, context.lane(), *stream_, *this,
                context.limits().header_size_max),
       used_at_(context.lane().now()) {
   stream_->attach(context_.lane(), *this);
+  watch_ = context_.losses().watch(backend.app, dialed.instance, *stream_);
 }
 
 Http2Upstream::~Http2Upstream() = default;
@@ -126,6 +127,11 @@ void Http2Upstream::on_bytes(ByteView bytes) {
     backend_.unanswered_since.reset();
     session_.receive(bytes);
   }
+}
+
+void Http2Upstream::on_closed(const Error& reason) {
+  is_lost_ = is_loss(reason);
+  close();
 }
 
 Http2Upstream::Call* Http2Upstream::find(StreamId id) {

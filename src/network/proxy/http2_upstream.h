@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "network/proxy/http2_session.h"
+#include "network/proxy/loss_watch.h"
 #include "network/proxy/pool.h"
 
 namespace synod::proxy {
@@ -13,7 +14,7 @@ class Http2Upstream final : public BackendConnection,
                             public ports::StreamHandler,
                             public Http2Handler {
  public:
-  Http2Upstream(Context& context, Backend& backend, std::unique_ptr<ports::Stream> stream);
+  Http2Upstream(Context& context, Backend& backend, Dialed dialed);
   ~Http2Upstream() override;
 
   bool has_room() const { return !is_retired_ && session_.can_open_stream(); }
@@ -27,7 +28,7 @@ class Http2Upstream final : public BackendConnection,
   void on_bytes(ByteView bytes) override;
   void on_eof() override { close(); }
   void on_drained() override { session_.on_drained(); }
-  void on_closed(const Error&) override { close(); }
+  void on_closed(const Error& reason) override;
 
   void on_fields(StreamId id, const http::Headers& fields, bool is_last) override;
   void on_data(StreamId id, ByteView piece) override;
@@ -42,11 +43,13 @@ class Http2Upstream final : public BackendConnection,
   Context& context_;
   Backend& backend_;
   std::unique_ptr<ports::Stream> stream_;
+  std::unique_ptr<LossWatch::Registration> watch_;
   Http2Session session_;
   std::unique_ptr<Call> opened_;  // until it has an id
   std::map<StreamId, std::unique_ptr<Call>> calls_;
   Instant used_at_;
   bool is_retired_ = false;
+  bool is_lost_ = false;
   bool is_closed_ = false;
 };
 

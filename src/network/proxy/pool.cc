@@ -1,5 +1,6 @@
 #include "network/proxy/pool.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "network/proxy/context.h"
@@ -12,6 +13,7 @@ namespace {
 constexpr std::size_t idle_connections_max = 4000;
 // Less than servers keep an idle connection: gunicorn 2 s, Node and Apache 5 s.
 constexpr Duration recently_used_within = Duration::seconds(1);
+constexpr Duration early_close_remembered_for = Duration::seconds(60);
 constexpr Duration probe_after = Duration::millis(500);
 constexpr Duration probe_timeout = Duration::millis(1500);  // allows for one lost SYN
 
@@ -42,7 +44,8 @@ Upstream* Pool::acquire(const std::string& instance, std::size_t port, const Wan
     return nullptr;
   }
   Backend& backend = by_port->second[port];
-  const Instant since = wanted.needs_recent ? now - recently_used_within : Instant();
+  const Duration recent = backend.closes_after ? *backend.closes_after / 2 : recently_used_within;
+  const Instant since = wanted.needs_recent ? now - recent : Instant();
   Upstream* found =
       wanted.is_http2 ? open_multiplexed(backend) : take_idle(backend, wanted.owner, since);
   if (found == nullptr && !wanted.is_http2 && wanted.takes_shared && !wanted.owner.empty()) {
@@ -73,7 +76,7 @@ Upstream& Pool::add(const Destination& to, Dialed dialed, bool is_http2) {
   backend.address = {dialed.instance.address,
                      static_cast<std::uint16_t>(dialed.instance.ports[to.port])};
   if (!is_http2) {
-    auto connection = std::make_unique<Http1Upstream>(context_, backend, std::move(dialed.stream));
+    auto connection = std::make_unique<Http1Upstream>(context_, backend, std::move(dialed));
     Http1Upstream* added = connection.get();
     backend.connections[added] = std::move(connection);
     return *added;
@@ -82,7 +85,7 @@ Upstream& Pool::add(const Destination& to, Dialed dialed, bool is_http2) {
   if (Upstream* shared = open_multiplexed(backend)) {
     return *shared;
   }
-  auto connection = std::make_unique<Http2Upstream>(context_, backend, std::move(dialed.stream));
+  auto connection = std::make_unique<Http2Upstream>(context_, backend, std::move(dialed));
   Http2Upstream* added = connection.get();
   backend.connections[added] = std::move(connection);
   backend.multiplexed.push_back(added);
@@ -100,6 +103,14 @@ bool Pool::keep(Backend& backend, const std::string& owner, Http1Upstream& conne
 
 void Pool::unkeep(Backend& backend, const std::string& owner, Http1Upstream& connection) {
   idle_count_ -= std::erase(backend.idle[owner], &connection);
+}
+
+void Pool::note_closed_idle(Backend& backend, Instant idle_since) {
+  const Instant now = context_.lane().now();
+  if (const Duration idle = now - idle_since; idle < recently_used_within * 2) {
+    backend.closes_after = std::min(idle, backend.closes_after.value_or(idle));
+    backend.closed_early_at = now;
+  }
 }
 
 void Pool::drop(Backend& backend, BackendConnection& connection) {
@@ -123,7 +134,7 @@ void Pool::tick(Instant now) {
       tick(backend, now);
     }
     std::erase_if(by_port, [](const auto& one) {
-      return one.second.connections.empty() && !one.second.is_probing;
+      return one.second.connections.empty() && !one.second.is_probing && !one.second.closes_after;
     });
   }
   std::erase_if(backends_, [](const auto& one) { return one.second.empty(); });
@@ -136,6 +147,9 @@ void Pool::tick(Backend& backend, Instant now) {
     (it++)->first->tick(now, is_unwanted);  // may drop itself
   }
   std::erase_if(backend.idle, [](const auto& one) { return one.second.empty(); });
+  if (now - backend.closed_early_at > early_close_remembered_for) {
+    backend.closes_after.reset();
+  }
   if (backend.unanswered_since && now - *backend.unanswered_since >= probe_after &&
       !backend.is_probing) {
     probe(backend);

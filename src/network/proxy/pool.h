@@ -37,6 +37,9 @@ struct Backend {
   std::map<std::string, std::vector<Http1Upstream*>> idle;  // by owner, the latest last
   std::vector<Http2Upstream*> multiplexed;
   std::optional<Instant> unanswered_since;
+  // How soon it has closed an idle connection, if that was early; forgotten after a while.
+  std::optional<Duration> closes_after;
+  Instant closed_early_at;
   std::unique_ptr<ports::Dial> probe;
   bool is_probing = false;
   bool is_silent = false;  // until the next tick
@@ -64,6 +67,7 @@ class Pool {
   // For connections. False: there are too many idle ones.
   bool keep(Backend& backend, const std::string& owner, Http1Upstream& connection);
   void unkeep(Backend& backend, const std::string& owner, Http1Upstream& connection);
+  void note_closed_idle(Backend& backend, Instant idle_since);
   void drop(Backend& backend, BackendConnection& connection);
 
   void tick(Instant now);

@@ -36,6 +36,7 @@ class ProxyTest : public testing::Test, public names::calls::Sink {
       for (const std::string name : {"a", "b"}) {
         names::core::Instance& one = row.instances[name];
         one.id = name;
+        one.host = "h1";
         one.address = "127.0.0.1";
         one.state = names::core::State::healthy;
         one.ports = {listen([this, name](auto stream) { adopt(served, std::move(stream), name); })};
@@ -139,6 +140,77 @@ TEST_F(ProxyTest, each_instance_that_does_not_respond_counts_once) {
   real.on_lane([this] { EXPECT_EQ((tally[{{"cart", "web"}}].failed), 2U); });
 }
 
+TEST_F(ProxyTest, a_connection_that_ntlm_has_authenticated_stays_with_its_instance) {
+  send("GET / HTTP/1.1\r\nHost: h\r\nAuthorization: NTLM TlRM\r\n\r\n");
+  ASSERT_TRUE(client_gets("a"));
+  for (int i = 0; i < 2; ++i) {
+    real.on_lane([this] { clients.front().received.clear(); });
+    send(plain_get);
+    ASSERT_TRUE(real.eventually([this] { return !clients.front().received.empty(); }));
+    real.on_lane([this] { EXPECT_EQ(served.size(), 1U); });
+  }
+}
+
+TEST_F(ProxyTest, the_502_for_a_malformed_response_names_the_label) {
+  real.on_lane([this] { are_instances_mute = true; });
+  send(plain_get);
+  ASSERT_TRUE(instance_gets(plain_get));
+  real.on_lane([this] { served.front().stream->write("HTTP/1.1 200 OK\r\nA b: c\r\n\r\n"); });
+  ASSERT_TRUE(client_gets(".\n"));
+  real.on_lane([this] {
+    EXPECT_NE(clients.front().received.find("discovery.balance=connection"), Bytes::npos);
+  });
+}
+
+TEST_F(ProxyTest, a_grpc_channel_may_have_100000_streams) {
+  real.on_lane([this] {
+    names::core::Row row = *table.find("web");
+    row.app.ports[0].name = "grpc";
+    table.take(row);
+  });
+  send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+  const Bytes setting("\x00\x03\x00\x01\x86\xa0", 6);
+  EXPECT_TRUE(
+      real.eventually([&] { return clients.front().received.find(setting) != Bytes::npos; }));
+}
+
+// Its body makes the instances respond.
+constexpr char plain_post[] = "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\n\r\nx\r\n\r\n";
+
+class KeptConnectionTest : public ProxyTest {
+ protected:
+  void SetUp() override {
+    ProxyTest::SetUp();
+    for (const char* name : {"a", "b"}) {
+      send(plain_post);
+      ASSERT_TRUE(client_gets(name));
+    }
+    real.on_lane([this] { clients.front().received.clear(); });
+  }
+  Bytes status() {
+    Bytes line;
+    EXPECT_TRUE(real.eventually([&] { return !(line = clients.front().received).empty(); }));
+    return line.substr(0, 12);
+  }
+};
+
+TEST_F(KeptConnectionTest, a_post_that_crosses_the_instances_close_is_repeated) {
+  real.on_lane([this] {
+    clients.front().stream->write(plain_post);
+    // After the request has left the client, and before the proxy hears of either.
+    real.lane().after(Duration(), [this] { served.front().stream.reset(); });
+  });
+  EXPECT_EQ(status(), "HTTP/1.1 200");
+}
+
+TEST_F(KeptConnectionTest, a_post_that_the_instance_has_read_is_not_repeated) {
+  real.on_lane([this] { served.front().name.clear(); });
+  send(plain_post);
+  ASSERT_TRUE(instance_gets(Bytes(plain_post) + plain_post));
+  real.on_lane([this] { served.front().stream.reset(); });
+  EXPECT_EQ(status(), "HTTP/1.1 502");
+}
+
 TEST_F(ProxyTest, another_protocol_is_tunneled_with_its_half_close) {
   send("\x16\x03\x01 hello");
   ASSERT_TRUE(instance_gets("\x16\x03\x01 hello"));
@@ -146,6 +218,21 @@ TEST_F(ProxyTest, another_protocol_is_tunneled_with_its_half_close) {
   ASSERT_TRUE(real.eventually([this] { return served.front().has_eof; }));
   real.on_lane([this] { served.front().stream->write("bye"); });
   EXPECT_TRUE(client_gets("bye"));
+}
+
+TEST_F(ProxyTest, a_machine_that_answers_loses_its_connections_only_with_its_agent) {
+  names::core::Row agent;
+  agent.app.name = names::core::other_row("h1.agent");
+  agent.instances["S0"].address = "127.0.0.1";
+  real.on_lane([&] { table.take(agent); });
+  send("\x16");
+  ASSERT_TRUE(instance_gets("\x16"));
+  real.on_lane([this] { table.put(table.find("web")->app, {}); });
+  ASSERT_TRUE(real.eventually([this] { return served.size() == 2; })) << "the probe";
+  send("more");
+  ASSERT_TRUE(instance_gets("\x16more"));
+  real.on_lane([&] { table.remove(agent.app.name); });
+  EXPECT_TRUE(real.eventually([this] { return clients.front().has_eof; }));
 }
 
 TEST_F(ProxyTest, an_upgrade_is_tunneled) {

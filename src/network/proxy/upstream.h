@@ -16,9 +16,10 @@ class Disposable {
 };
 
 enum class UpstreamFailure : std::uint8_t {
-  unprocessed,  // the instance says that it has not looked at the request
+  unprocessed,  // the instance has not looked at the request
   no_response,  // the connection or stream ended before the first byte
   broken,       // the response is malformed or incomplete
+  lost,         // the instance's machine is
 };
 
 // After on_end or on_failed it releases the Upstream; it may do so in any other call too.
@@ -45,6 +46,7 @@ struct Outgoing {
   // HTTP/1: whether the connection may be used again, and by whom ("": by any client).
   bool keeps_alive = false;
   std::string owner;
+  bool is_bound = false;  // the owner has authenticated it, and needs this very one again
 };
 
 struct Backend;

@@ -154,7 +154,8 @@ void NamesFeed::enter(zkclient::Client& client, names::RegistrarOptions options)
 }
 
 void NamesFeed::tell_others(OtherNames::Endpoints coordinators,
-                            std::function<std::string()> framework) {
+                            std::function<std::string()> framework,
+                            std::function<void(const std::string&)> agents_digest) {
   OtherNames::Sources sources;
   sources.master = master_;
   sources.scheduler = [this]() -> std::optional<ports::HostPort> {
@@ -163,6 +164,7 @@ void NamesFeed::tell_others(OtherNames::Endpoints coordinators,
   };
   sources.coordinators = std::move(coordinators);
   sources.own_framework = std::move(framework);
+  sources.agents_digest = std::move(agents_digest);
   sources.changed = [this] { changed(""); };
   others_ =
       std::make_unique<OtherNames>(lane_, network_, tls_, directory_, vouch_, std::move(sources));

@@ -61,7 +61,8 @@ class NamesFeed {
   // And enters apps in the coordination service, for those who look there. Borrows the client.
   void enter(zkclient::Client& client, names::RegistrarOptions options);
   // And tells of what is no app.
-  void tell_others(OtherNames::Endpoints coordinators, std::function<std::string()> framework);
+  void tell_others(OtherNames::Endpoints coordinators, std::function<std::string()> framework,
+                   std::function<void(const std::string&)> agents_digest);
   // For ingresses. Precondition: it leads.
   void put_host_owners(const names::core::HostOwners& owners);
   // Before the core hears it.
