@@ -23,7 +23,10 @@ from joining import SKIPPED, Machines  # noqa: E402
 from namespaces import CLIENTS, Unavailable, enter, run  # noqa: E402
 
 SERVER = r'''socket(S, 2, 1, 6); bind(S, pack("Sna4x8", 2, 80, "\0" x 4)) or die "bind: $!"; listen(S, 9);
-while (accept(C, S)) { sysread(C, $_, 9999); print C "HTTP/1.0 200 OK\r\n\r\n$ARGV[0]"; close C }
+while ($from = accept(C, S)) {
+  sysread(C, $_, 9999);
+  print C "HTTP/1.0 200 OK\r\n\r\n", /^GET \/client/ ? join(".", unpack("x4C4", $from)) : $ARGV[0]; close C
+}
 '''
 CURL = ['curl', '-s', '-m', '3', '--noproxy', '*']
 DOCKER = ['/usr/bin/docker', '--host=unix:///run/docker.sock']
@@ -140,7 +143,10 @@ class Scenario:
                     'container': {
                         'type': 'DOCKER',
                         'docker': {'image': self.layout},
-                        'portMappings': [{'containerPort': 80, 'hostPort': 0, 'servicePort': 80}],
+                        'portMappings': [
+                            {'containerPort': 80, 'hostPort': 0, 'servicePort': 80},
+                            {'containerPort': 80, 'hostPort': 8088, 'publish': True},
+                        ],
                     },
                 },
             ),
@@ -164,6 +170,7 @@ class Scenario:
 
     def check(self, when: str, docker: bool = True) -> None:
         outside = f'http://{self.switch.address(CLIENTS)}:8000/'
+        published = f'http://{self.switch.address(1)}:8088/'
         paths: dict[str, tuple[Callable[[], str], str]] = {
             'from the machine to a virtual IP': (lambda: self.from_machine(1, 'near'), 'near'),
             'from the machine to an app of another': (lambda: self.from_machine(1, 'far'), 'far'),
@@ -172,6 +179,11 @@ class Scenario:
             'from a container to the outside': (lambda: self.inside('near', outside), 'outside'),
             'out by the overlay': (lambda: self.between('near', 'far'), 'far'),
             'in by the overlay': (lambda: self.between('far', 'near'), 'near'),
+            "to a published port, with the client's address": (
+                lambda: self.output(*CURL, published + 'client'),
+                self.switch.address(CLIENTS),
+            ),
+            'from a container to its own published port': (lambda: self.inside('near', published), 'near'),
         }
         if docker:
             paths["to Docker's published port"] = (

@@ -12,16 +12,22 @@ from image_registry import Image, shell_files
 LOOK = r"""
 cat /sys/class/net/eth0/mtu /proc/sys/net/ipv4/ip_unprivileged_port_start /proc/sys/net/ipv4/ping_group_range
 cat /etc/hostname
+perl /ask
 grep -c wiki /etc/hosts
 grep -c -e '^127.0.0.1.localhost' -e '^192.0.2.7 storage' /etc/hosts
 echo done
 exec sleep 1000
 """
+# Asks Docker's name server for x.synod, and prints the id of the answer.
+ASK = r"""
+socket(S, 2, 2, 17); connect(S, pack("SnC4x8", 2, 53, 127, 0, 0, 11)); alarm 5;
+send(S, pack("n6", 77, 256, 1, 0, 0, 0) . "\1x\5synod\0\0\1\0\1", 0); recv(S, $_, 512, 0); print unpack("n"), "\n";
+"""
 
 
 def a_bridged_container_has_dockers_defaults(cluster, registry, images_of):
     """On a machine that is named like a service, behind a network with small frames."""
-    files = {**shell_files('cat', 'grep', 'sleep'), '/look': LOOK}
+    files = {**shell_files('cat', 'grep', 'sleep', 'perl'), '/look': LOOK, '/ask': ASK}
     registry.push('team/defaults', '1', Image({'User': '1000'}, [files]))
     hosts = os.path.join(cluster.directory, 'hosts')
     with open(hosts, 'w') as f:
@@ -35,12 +41,14 @@ def a_bridged_container_has_dockers_defaults(cluster, registry, images_of):
             images = images_of(cluster, registry)
             if wait_for('the trial', lambda: images.agent()['networks']) != 'host, none and bridge':
                 return
-            for name, first_port in ('plain', 0), ('own', 90):
+            for name, first_port, mtu in ('plain', 0, 1450), ('own', 90, 1300):
+                options = {'driver_opts': {'com.docker.network.driver.mtu': mtu}} if name == 'own' else {}
                 sysctls = {'net.ipv4.ip_unprivileged_port_start': first_port} if first_port else {}
                 path = os.path.join(cluster.directory, 'compose.yaml')
                 with open(path, 'w') as f:
                     json.dump({'services': {'look': {'image': f'{registry.host}/team/defaults:1', 'sysctls': sysctls,
-                                                     'command': ['/bin/sh', '/look'], 'hostname': 'box'}}}, f)
+                                                     'command': ['/bin/sh', '/look'], 'hostname': 'box'}},
+                               'networks': {'default': options}}, f)
                 cluster.run('apply', '-p', name, path)
 
                 def printed(name=name):
@@ -48,7 +56,7 @@ def a_bridged_container_has_dockers_defaults(cluster, registry, images_of):
                     return 'done' in text and text
 
                 seen = wait_for('the container to look around', printed).split()
-                if seen != ['1450', str(first_port), '0', '2147483647', 'box', '0', '2', 'done']:
+                if seen != [str(mtu), str(first_port), '0', '2147483647', 'box', '77', '0', '2', 'done']:
                     raise Failed(f'inside of {name}: {seen}')
     finally:
         subprocess.run(['ip', 'link', 'del', 'uplink'], check=True)

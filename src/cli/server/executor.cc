@@ -17,6 +17,7 @@
 #include "orchestration/executor/shim.h"
 #include "platform/machine/datagrams.h"
 #include "platform/machine/machine.h"
+#include "platform/machine/posix/dnat.h"
 #include "platform/machine/posix/mounts.h"
 #include "platform/machine/posix/untrusted_paths.h"
 #include "platform/machine/spawn.h"
@@ -121,6 +122,7 @@ int executor_main(const std::vector<std::string>& arguments) {
                                             : resolv_conf);
   machine::distrust_below(options->sandbox);
   options->image.listen_for_terminal = machine::listen_for_terminal;
+  options->redirect_ports = machine::redirect_ports;
   if (!options->image.bundle.empty()) {
     // A runtime leaves the container's first process to us, and we hear how it ends.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
@@ -135,7 +137,7 @@ int executor_main(const std::vector<std::string>& arguments) {
                                          machine.stop();
                                        });
   for (const int number : {SIGTERM, SIGINT}) {
-    machine.on_signal(number, [&node] { node->shutdown(); });
+    machine.on_signal(number, [&node] { node->terminate(); });
   }
   if (!barrier.wait()) {
     return exit_unwanted;

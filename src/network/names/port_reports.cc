@@ -28,8 +28,9 @@ void PortReports::look() {
   }
   json::Value list = json::Value::array();
   for (const PortFailure& one : failures) {
+    const std::string address = one.at.port == 0 ? one.at.host : ports::to_string(one.at);
     list.push(json::Value::object(
-        {{"app", "/" + one.app}, {"address", ports::to_string(one.at)}, {"reason", one.reason}}));
+        {{"app", "/" + one.app}, {"address", address}, {"reason", one.reason}}));
   }
   http::Request request;
   request.method = "POST";

@@ -80,6 +80,24 @@ void add_names(Draft* draft) {
   }
 }
 
+// A container has one interface for all its networks.
+void add_mtu(Draft* draft) {
+  std::set<std::int64_t> sizes;
+  for (const Node& network : draft->service["networks"].children) {
+    const Node& option = draft->project.model["networks"][network.key]["driver_opts"][mtu_option];
+    const std::int64_t size = read_integer(option.text).value_or(0);
+    if (size >= 68 && size <= 65535) {
+      sizes.insert(size);
+    } else if (!option.is_null()) {
+      draft->verdicts.reject(option, "networks." + network.key + ".driver_opts." + mtu_option,
+                             "must be a number from 68 to 65535");
+    }
+  }
+  if (!sizes.empty()) {
+    draft->parameter("label", fmt::format("{}={}", mtu_option, *sizes.begin()));
+  }
+}
+
 void add_hostname(Draft* draft) {
   const Node& written = draft->service["hostname"];
   std::string hostname = written.text;
@@ -209,6 +227,7 @@ void add_networking(Draft* draft) {
   }
   draft->app.set("networks", Json::array().push(Json::object({{"mode", "container/bridge"}})));
   add_names(draft);
+  add_mtu(draft);
   Json mappings = Json::array();
   for (const Node& port : service["ports"].children) {
     if (port["host_ip"].text.find(':') != std::string::npos) {

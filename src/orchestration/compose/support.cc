@@ -17,6 +17,10 @@ void judge_below(const Node& node, Form form, const std::string& pattern, const 
     if (key == nullptr || says_nothing(child)) {
       continue;
     }
+    if (key->path == "networks.*.driver_opts" && child.children.size() == 1 &&
+        child.find(mtu_option) != nullptr) {
+      continue;
+    }
     const std::string below = node.is_map() ? join_path(path, child.key) : path;
     if (key->support == Support::ignored) {
       verdicts->ignored.insert(short_key(key->path));

@@ -9,6 +9,9 @@
 
 namespace synod::compose {
 
+// The only one of a network's `driver_opts` that is honored.
+inline constexpr char mtu_option[] = "com.docker.network.driver.mtu";
+
 struct Verdicts {
   std::set<std::string> ignored;      // "logging.options"
   std::vector<std::string> rejected;  // messages

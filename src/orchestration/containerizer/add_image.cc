@@ -6,6 +6,7 @@
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/plan.h"
 #include "orchestration/containerizer/preparation.h"
+#include "orchestration/containerizer/shell_word.h"
 #include "orchestration/containerizer/task_files.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
@@ -241,6 +242,12 @@ Status choose_user(const Options& options, const Request& request, const HostFil
   return {};
 }
 
+// For connect_script. It travels as a label, which agents of release 0.5.0 accept too.
+std::string wanted_mtu(const Container& container) {
+  const auto label = container.labels.find("com.docker.network.driver.mtu");
+  return label == container.labels.end() ? "" : "wanted_mtu=" + quoted(label->second) + "\n";
+}
+
 // What its executor does between the container's creation and its start.
 void add_network(const Options& options, const Request& request, const std::string& directory,
                  Plan& plan) {
@@ -263,7 +270,8 @@ void add_network(const Options& options, const Request& request, const std::stri
   }
   // Programs such as nginx resolve a name once, so a restarted instance should keep its address.
   const std::string name = request.tasks.empty() ? "" : request.tasks.front().name();
-  plan.files.push_back({directory + "/connect", connect_script(request.key.container_id, addresses,
+  plan.files.push_back({directory + "/connect",
+                        wanted_mtu(container) + connect_script(request.key.container_id, addresses,
                                                                container.hostname, name)});
   plan.process.env["SYNOD_PORTS"] = ports_text(container.ports, options.agent_ip);
 }

@@ -18,10 +18,13 @@ delete table ip synod
 table ip synod {
   chain leave {
     type nat hook postrouting priority 100
+    # VXLAN packets must keep the address by which other machines know this one.
+    iifname "synodvx" udp dport 8487 return
     iifname "synod*" oifname != "synod*" masquerade
   }
   chain enter {
     type filter hook forward priority 0
+    ct status dnat accept
     iifname != "synod*" oifname "synod*" ct state != { established, related } drop
   }
   $1
@@ -47,14 +50,16 @@ constexpr char firewall[] = R"sh(firewall() {
     esac
   fi
   command -v iptables >/dev/null || return 0
-  rules "$@" FORWARD '-i synod+' '-o synod+ -m conntrack --ctstate RELATED,ESTABLISHED'
+  rules "$@" FORWARD '-i synod+' '-o synod+ -m conntrack --ctstate RELATED,ESTABLISHED' \
+    '-o synod+ -m conntrack --ctstate DNAT'
   rules "$@" INPUT '-i synod+ -p udp --dport 53' '-i synod+ -p tcp --dport 53' \
     '-i synod+ -m conntrack --ctstate DNAT'
 }
 rules() {
   action=$1 unless=$2 chain=$3
   shift 3
-  [ "$action" = -D ] || iptables -S "$chain" 2>/dev/null | grep -q -e "-P $chain DROP" || return 0
+  [ "$action" = -D ] || iptables -S "$chain" 2>/dev/null |
+    grep -q -e "-P $chain DROP" -e "^-A $chain -j DROP" -e "^-A $chain -j REJECT" || return 0
   for rule; do
     if iptables -C "$chain" $rule -j ACCEPT 2>/dev/null; then there=yes; else there=no; fi
     [ $there = "$unless" ] || iptables "$action" "$chain" $rule -j ACCEPT
@@ -74,6 +79,20 @@ fi
 constexpr char own_name_server[] = R"sh(ip route replace local "$resolver/32" dev lo proto 87
 others=$(grep -v '^[[:space:]]*nameserver' resolv.conf || true)
 printf 'nameserver %s\n%s\n' "$resolver" "$others" >resolv.conf
+# Programs that were configured for Docker ask at its address.
+nsenter "--net=$at" /bin/sh -c \
+  'echo 1 >/proc/sys/net/ipv4/conf/eth0/route_localnet && exec nft -f -' <<RULES || :
+table ip synod_dns {
+  chain ask {
+    type nat hook output priority -100
+    ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to $resolver
+  }
+  chain leave {
+    type nat hook postrouting priority 100
+    ip saddr 127.0.0.0/8 ip daddr $resolver masquerade
+  }
+}
+RULES
 )sh";
 
 // In another network they would hide a service that is named like the machine.
@@ -156,6 +175,7 @@ for word in $ways_out; do
   [ "$before" != mtu ] || [ "$word" = lock ] || [ "$word" -ge $mtu ] || mtu=$word
   [ "$word" = lock ] || before=$word
 done
+mtu=${wanted_mtu:-$mtu}
 ip link add "$name" mtu $mtu type veth peer name eth0 mtu $mtu netns "$pid"
 ip addr add "$net.0.1/32" dev "$name"
 ip link set "$name" up
@@ -231,11 +251,12 @@ std::string ports_text(const std::vector<PortMapping>& ports, const std::string&
   std::string text;
   for (const PortMapping& mapping : ports) {
     const std::vector<std::string> hosts = !mapping.address.empty() ? std::vector{mapping.address}
-                                           : mapping.is_published   ? published_addresses("0.0.0.0")
+                                           : mapping.is_published   ? published_addresses("::")
                                                                     : published_addresses(agent_ip);
     for (const std::string& host : hosts) {
       text += (text.empty() ? "" : " ") + to_string(ports::Address{host, mapping.host}) + "=" +
-              std::to_string(mapping.container) + (mapping.is_udp ? "/udp" : "");
+              std::to_string(mapping.container) + (mapping.is_published ? "/published" : "") +
+              (mapping.is_udp ? "/udp" : "");
     }
   }
   return text;
@@ -264,7 +285,7 @@ while read -r name _; do
 done </proc/self/net/dev
 [ -n "$any" ] || exit 0
 echo containers
-nft list table ip synod >/dev/null 2>&1 || {
+nft list table ip synod 2>/dev/null | grep -q dnat || {
 )sh" + std::string(firewall_rules) +
                            "}\nfirewall -I yes\n");
 }
@@ -293,7 +314,8 @@ nft list chains 2>/dev/null | while read -r word name hook rest; do
       ! nft list chain $table "$chain" | grep -q '"synod' || continue
       add="nft insert rule $table $chain"
       echo "the firewall's chain $table $chain keeps them from going out, until you say:" \
-        "$add iifname 'synod*' accept; $add oifname 'synod*' ct state established,related accept"
+        "$add iifname 'synod*' accept; $add oifname 'synod*' ct state established,related accept;" \
+        "$add oifname 'synod*' ct status dnat accept"
       break ;;
     'type hook input '*'policy drop'*)
       case "$table $chain" in

@@ -43,7 +43,7 @@ GroupNetwork group_network(const std::string& container_id, const std::string& d
                            const NetworkAddresses& addresses, const std::string& hostname);
 // In place of connect_script, for a container that joins it.
 std::string join_script(const GroupNetwork& network, const std::string& hostname);
-// "127.0.0.1:31000=80 10.0.0.5:31000=80/udp": what its executor leads into it.
+// "127.0.0.1:31000=80 [::]:53=53/published/udp": what its executor leads into it.
 std::string ports_text(const std::vector<PortMapping>& ports, const std::string& agent_ip);
 
 // Where the scripts of groups are run, a file in this directory is named after each group whose

@@ -118,7 +118,8 @@ TEST(TaskPorts, one_that_is_not_offered_must_be_published_and_allowed) {
   task.setup.ports = {{53, true, "", true}};
   EXPECT_TRUE(task.refusal().starts_with("the mapped port 53 is not among"));
   task.setup.ports.push_back({53, false, "127.0.0.1", true});
-  EXPECT_EQ(task.make()->process.env.at("SYNOD_PORTS"), "0.0.0.0:53=5/udp 127.0.0.1:53=5");
+  EXPECT_EQ(task.make()->process.env.at("SYNOD_PORTS"),
+            "[::]:53=5/published/udp 127.0.0.1:53=5/published");
   access::Walls walls;
   walls.place = "/shop/dns";
   walls.user = "70000";

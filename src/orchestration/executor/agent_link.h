@@ -63,6 +63,8 @@ class AgentLink {
   void hold_task(const ::mesos::v1::TaskInfo& task);
   // No update waits for its acknowledgement.
   bool settled() const { return updates_.empty(); }
+  // Where this machine reaches the agent.
+  ports::HostPort endpoint() const;
 
  private:
   struct Pending {
@@ -79,7 +81,6 @@ class AgentLink {
   void give_up(const std::string& why);
   void post_next();
   void posted(const std::string& uuid, mesosclient::Outcome outcome, const std::string& why);
-  ports::HostPort endpoint() const;
 
   AgentLinkOptions options_;
   ports::Lane& lane_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "platform/ports/sockets/tcp_controls.h"
+
 namespace synod::executor {
 
 namespace {
@@ -28,6 +30,7 @@ class Forwarder::Connection {
                            server_.stream = std::move(stream).value();
                            client_.stream->attach(lane_, client_);
                            server_.stream->attach(lane_, server_);
+                           ports::keep_alive(*client_.stream);  // the server's probes end here
                          }));
   }
 

@@ -1,7 +1,7 @@
 // Ports of this machine that lead into a container: connections are taken here and passed on.
 //
-// It ends with its process, which no rule of the kernel does, and a port that somebody else has is
-// an error at once. The container sees this machine as the client.
+// For the clients that no DNAT rule serves (mapped_ports.h). The container sees this machine as the
+// client.
 //
 // Threads  Confined to its Lane.
 // Memory   Two Streams a connection; who reads slowly slows the other side down.

@@ -40,10 +40,10 @@ Duration grace_of(const v1::KillPolicy& policy, Duration otherwise) {
 }
 
 constexpr Duration kill_grace = Duration::seconds(3);
+constexpr Duration terminated_wait = Duration::seconds(1);
 constexpr Duration taken_within = Duration::millis(50);
 // Also spares a task that is up by then the report of its first, refused, connections.
 constexpr Duration probe_report_delay = Duration::seconds(1);
-constexpr Duration shared_port_interval = Duration::seconds(1);
 constexpr Duration files_timeout = Duration::seconds(60);
 constexpr char init_pid_file[] = "init-step";  // in the bundle
 
@@ -51,7 +51,7 @@ constexpr char init_pid_file[] = "init-step";  // in the bundle
 void tell_ports(const Options& options, v1::NetworkInfo& network) {
   std::set<std::pair<std::uint16_t, bool>> told;
   for (const auto* ports : {&options.ports, &options.shared_ports}) {
-    for (const OpenPort& port : *ports) {
+    for (const ports::MappedPort& port : *ports) {
       if (told.emplace(port.at.port, port.is_udp).second) {
         auto& mapping = *network.add_port_mappings();
         mapping.set_host_port(port.at.port);
@@ -98,8 +98,8 @@ Node::Node(const Options& options, ports::Lane& lane, ports::Network& network,
                                shutdown();
                              }}),
       output_(options.output, lane, disk, processes),
-      forwarder_(lane, network),
-      udp_forwarder_(lane, datagrams) {}
+      mapped_ports_(lane, network, datagrams, options.redirect_ports,
+                    [this](const std::string& warning) { output_.complain(warning); }) {}
 
 Node::~Node() {
   lane_.cancel(kill_timer_);
@@ -278,19 +278,11 @@ void Node::launch_in_image() {
   in_image_->start();
 }
 
-Status Node::forward(const OpenPort& port) {
-  const ports::Address inside{address_, port.inside};
-  return port.is_udp ? udp_forwarder_.forward(port.at, inside)
-                     : forwarder_.forward(port.at, inside);
-}
-
 Status Node::on_connected(const std::string& address) {
   address_ = address;
-  for (const OpenPort& port : options_.ports) {
-    SYNOD_TRY(forward(port));
-  }
-  for (const OpenPort& port : options_.shared_ports) {
-    forward_when_free(port);
+  SYNOD_TRY(mapped_ports_.open(options_.ports, address));
+  for (const ports::MappedPort& port : options_.shared_ports) {
+    mapped_ports_.open_when_free(port, address);
   }
   return {};
 }
@@ -304,13 +296,6 @@ Status Node::join_network() {
                    ports::read_file(disk_, options_.network_directory + "/address", 64));
   address.erase(std::min(address.find('\n'), address.size()));
   return on_connected(address);
-}
-
-// Another task of the group may lead it in, and end before we do.
-void Node::forward_when_free(const OpenPort& port) {
-  if (!forward(port).ok()) {
-    lane_.after(shared_port_interval, scope_.wrap([this, port] { forward_when_free(port); }));
-  }
 }
 
 void Node::on_running(ports::ProcessId command) {
@@ -388,6 +373,11 @@ void Node::shutdown() {
   }
 }
 
+void Node::terminate() {
+  is_terminated_ = true;
+  shutdown();
+}
+
 // What it left running may write on, and is ended with us.
 void Node::on_exit(const ports::ExitStatus& status) {
   output_.settle([this, status] { ended(status); });
@@ -425,6 +415,7 @@ void Node::end(v1::TaskState state, const std::string& message, const ports::Exi
     lane_.log().error("executor", "cannot write the exit status to disk: {}",
                       to_string(written.error()));
   }
+  mapped_ports_.withdraw();
   link_.send(last);
   // An agent that is there takes it within milliseconds, and we are gone by then.
   lane_.after(taken_within, scope_.wrap([this] { keep_names(disk_, options_.state_directory); }));
@@ -501,12 +492,10 @@ void Node::start_checks() {
     return;
   }
   std::string address = address_;
-  const auto agent = ports::parse_host_port(options_.link.agent_endpoint, 0);
-  if (address.empty() && agent.ok() &&
-      std::ranges::any_of(task_->labels().labels(), [](const v1::Label& label) {
+  if (address.empty() && std::ranges::any_of(task_->labels().labels(), [](const v1::Label& label) {
         return label.key() == mesos::check_agent_address_label;
       })) {
-    address = agent->host;
+    address = link_.endpoint().host;
   }
   checks_ = std::make_unique<Checks>(
       *task_,
@@ -601,6 +590,8 @@ void Node::on_check(const v1::CheckStatusInfo& result) {
 void Node::finish_when_settled() {
   if (phase_ == Phase::ended && (link_.settled() || link_gone_)) {
     finish(0);
+  } else if (phase_ == Phase::ended && is_terminated_) {
+    lane_.after(terminated_wait, scope_.wrap([this] { finish(0); }));  // the end is on disk (X1)
   }
 }
 

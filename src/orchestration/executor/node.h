@@ -19,11 +19,10 @@
 
 #include "orchestration/executor/agent_link.h"
 #include "orchestration/executor/checks.h"
-#include "orchestration/executor/forwarder.h"
 #include "orchestration/executor/image_command.h"
 #include "orchestration/executor/init_steps.h"
+#include "orchestration/executor/mapped_ports.h"
 #include "orchestration/executor/output.h"
-#include "orchestration/executor/udp_forwarder.h"
 #include "orchestration/mesos/task_setup.h"
 #include "platform/base/instant.h"
 #include "platform/base/result.h"
@@ -42,13 +41,6 @@ enum TaskState : int;
 
 namespace synod::executor {
 
-// Of this machine, leading into the task's container.
-struct OpenPort {
-  ports::Address at;
-  std::uint16_t inside = 0;
-  bool is_udp = false;
-};
-
 struct Options {
   AgentLinkOptions link;
   std::string sandbox;
@@ -59,9 +51,10 @@ struct Options {
   ImageCommandOptions image;
   OutputOptions output;
   std::string network;  // "bridge", "none"; empty: the machine's
-  std::vector<OpenPort> ports;
+  std::vector<ports::MappedPort> ports;
   // Of the group's executor: whichever of its tasks comes first leads them in.
-  std::vector<OpenPort> shared_ports;
+  std::vector<ports::MappedPort> shared_ports;
+  ports::RedirectPorts redirect_ports;  // unset: they are all relayed
   // Of a network that the tasks of a group share; empty: there is none.
   std::string network_file;
   std::string network_directory;
@@ -88,6 +81,8 @@ class Node {
   void start();
   // As the agent's SHUTDOWN: ends the command within its grace, then ourselves.
   void shutdown();
+  // The same on a signal. Its agent may be gone for good, so it does not wait for one in the end.
+  void terminate();
 
  private:
   enum class Phase { waiting, starting, running, ended };
@@ -99,11 +94,9 @@ class Node {
   void initialize(std::function<void()> then);
   std::vector<InitSteps::Step> init_steps() const;
   void signal_step(ports::ProcessId process, int number);
-  Status forward(const OpenPort& port);
   void watch_lease();
   Status on_connected(const std::string& address);
   Status join_network();
-  void forward_when_free(const OpenPort& port);
   void on_running(ports::ProcessId command);
   void start_checks();
   void stop_checks();
@@ -140,8 +133,7 @@ class Node {
   std::unique_ptr<ports::ProcessWatch> watch_;
   std::unique_ptr<ImageCommand> in_image_;
   std::string address_;  // of a container with a network of its own
-  Forwarder forwarder_;
-  UdpForwarder udp_forwarder_;
+  MappedPorts mapped_ports_;
   mesos::TaskSetup setup_;
   std::unique_ptr<InitSteps> init_;
   std::optional<ports::ProcessId> command_;  // since it runs
@@ -162,6 +154,7 @@ class Node {
   ports::TimerId lease_timer_;
   std::string lease_expired_;  // in words; empty: it has not
   bool link_gone_ = false;
+  bool is_terminated_ = false;
   bool finishing_ = false;
   ports::Scope scope_;
 };

@@ -10,15 +10,18 @@ namespace synod::executor {
 
 namespace {
 
-// "127.0.0.1:31000=80 10.0.0.5:31000=80/udp"
-Result<std::vector<OpenPort>> read_ports(const std::string& text) {
-  std::vector<OpenPort> ports;
+// "127.0.0.1:31000=80 [::]:53=53/published/udp"
+Result<std::vector<ports::MappedPort>> read_ports(const std::string& text) {
+  std::vector<ports::MappedPort> ports;
   std::istringstream words(text);
   for (std::string word; words >> word;) {
     const std::size_t equals = word.find('=');
     SYNOD_TRY_ASSIGN(const ports::HostPort at, ports::parse_host_port(word.substr(0, equals), 0));
     const std::string port = equals == std::string::npos ? "" : word.substr(equals + 1);
-    OpenPort open{{at.host, at.port}, 0, port.ends_with("/udp")};
+    ports::MappedPort open{{at.host, at.port},
+                           0,
+                           port.ends_with("/udp"),
+                           port.find("/published") != std::string::npos};
     std::from_chars(port.data(), port.data() + port.size(), open.inside);
     ports.push_back(std::move(open));
   }

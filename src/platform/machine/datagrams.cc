@@ -3,6 +3,7 @@
 #include <array>
 #include <cstring>
 #include <map>
+#include <variant>
 
 #include "platform/machine/lane.h"
 #include "platform/machine/posix/descriptor.h"
@@ -18,7 +19,9 @@ constexpr std::size_t datagram_size_max = 65'536;
 
 constexpr std::size_t dialed_addresses_max = 4096;
 
-// A message header with room for an IP_PKTINFO.
+using PacketInfo = std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))>;
+
+// A message header with room for an IP_PKTINFO or IPV6_PKTINFO.
 struct PacketHeader {
   PacketHeader(SocketAddress& peer, char* bytes, std::size_t size) : part{bytes, size} {
     header.msg_name = peer.get();
@@ -30,7 +33,7 @@ struct PacketHeader {
   }
 
   iovec part;
-  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(in_pktinfo))> control{};
+  alignas(cmsghdr) PacketInfo control{};
   msghdr header{};
 };
 
@@ -55,13 +58,19 @@ class UdpSocket final : public ports::Datagrams {
     }
     PacketHeader packet(*target, const_cast<char*>(message.data()), message.size());
     if (const auto dialed = dialed_.find(to); dialed != dialed_.end()) {
-      in_pktinfo source{};
-      source.ipi_spec_dst = dialed->second;
       cmsghdr* control = CMSG_FIRSTHDR(&packet.header);
-      control->cmsg_level = IPPROTO_IP;
-      control->cmsg_type = IP_PKTINFO;
-      control->cmsg_len = CMSG_LEN(sizeof(source));
-      std::memcpy(CMSG_DATA(control), &source, sizeof(source));
+      const auto set = [&](int level, int type, const auto& source) {
+        control->cmsg_level = level;
+        control->cmsg_type = type;
+        control->cmsg_len = CMSG_LEN(sizeof(source));
+        std::memcpy(CMSG_DATA(control), &source, sizeof(source));
+        packet.header.msg_controllen = CMSG_SPACE(sizeof(source));
+      };
+      if (const auto* v4 = std::get_if<in_addr>(&dialed->second)) {
+        set(IPPROTO_IP, IP_PKTINFO, in_pktinfo{0, *v4, {}});
+      } else {
+        set(IPPROTO_IPV6, IPV6_PKTINFO, std::get<in6_pktinfo>(dialed->second));
+      }
     } else {
       packet.header.msg_control = nullptr;
       packet.header.msg_controllen = 0;
@@ -77,16 +86,23 @@ class UdpSocket final : public ports::Datagrams {
   // A client accepts a reply only from the address that it has sent to.
   void note_dialed_address(const ports::Address& peer, const msghdr& header) {
     const cmsghdr* control = CMSG_FIRSTHDR(&header);
-    if (control == nullptr || control->cmsg_level != IPPROTO_IP ||
-        control->cmsg_type != IP_PKTINFO) {
+    if (control == nullptr) {
       return;
     }
     if (dialed_.size() >= dialed_addresses_max && !dialed_.contains(peer)) {
       dialed_.clear();  // active clients are noted again with their next datagram
     }
-    in_pktinfo info{};
-    std::memcpy(&info, CMSG_DATA(control), sizeof(info));
-    dialed_[peer] = info.ipi_spec_dst;
+    if (control->cmsg_level == IPPROTO_IP && control->cmsg_type == IP_PKTINFO) {
+      in_pktinfo info{};
+      std::memcpy(&info, CMSG_DATA(control), sizeof(info));
+      dialed_[peer] = info.ipi_spec_dst;
+    } else if (control->cmsg_level == IPPROTO_IPV6 && control->cmsg_type == IPV6_PKTINFO) {
+      in6_pktinfo info{};
+      std::memcpy(&info, CMSG_DATA(control), sizeof(info));
+      in_addr mapped{};
+      std::memcpy(&mapped, &info.ipi6_addr.s6_addr[12], sizeof(mapped));
+      dialed_[peer] = IN6_IS_ADDR_V4MAPPED(&info.ipi6_addr) ? Dialed(mapped) : Dialed(info);
+    }
   }
 
   void receive_some() {
@@ -115,7 +131,8 @@ class UdpSocket final : public ports::Datagrams {
   Descriptor socket_;
   ports::DatagramNetwork::Received received_;
   Waiter waiter_;
-  std::map<ports::Address, in_addr> dialed_;  // by peer, if it listens at all addresses
+  using Dialed = std::variant<in_addr, in6_pktinfo>;
+  std::map<ports::Address, Dialed> dialed_;  // by peer, if it listens at all addresses
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // outlives us in receive_some
 };
 
@@ -132,6 +149,11 @@ class UdpNetwork final : public ports::DatagramNetwork {
     (void)::setsockopt(socket.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof(on));
     if (at.host == "0.0.0.0" && at.port != 0) {
       (void)::setsockopt(socket.get(), IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
+    }
+    if (at.host == "::" && at.port != 0) {
+      const int off = 0;
+      (void)::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
+      (void)::setsockopt(socket.get(), IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on));
     }
     if (::bind(socket.get(), address.get(), address.size) != 0) {
       return last_error("listen on " + ports::to_string(at) + " (UDP)");

@@ -9,6 +9,9 @@ namespace synod::machine {
 namespace {
 
 constexpr int spins_max = 200;
+// A writer that comes back at once would keep a sleeping reader out for ever. Waiting for the
+// reader each time would cost the writer a wake-up for each hold.
+constexpr int holds_before_yielding = 8;
 
 // Waits until the flag is down.
 void wait_for_zero(const std::atomic<std::uint32_t>& flag) {
@@ -31,14 +34,15 @@ class SharedGate final : public ports::Gate {
 
   void enter_read(std::size_t place) override {
     SYNOD_CHECK(place < places_.size());
-    std::atomic<std::uint32_t>& mine = places_[place].inside;
-    while (true) {
-      mine.store(1, std::memory_order_seq_cst);
-      if (writer_.inside.load(std::memory_order_seq_cst) == 0) {
-        return;
-      }
-      leave_read(place);
+    if (try_enter_read(place)) {
+      return;
+    }
+    waiting_.inside.fetch_add(1, std::memory_order_seq_cst);
+    do {
       wait_for_zero(writer_.inside);
+    } while (!try_enter_read(place));
+    if (waiting_.inside.fetch_sub(1, std::memory_order_seq_cst) == 1) {
+      waiting_.inside.notify_one();
     }
   }
 
@@ -51,6 +55,12 @@ class SharedGate final : public ports::Gate {
   }
 
   void enter_write() override {
+    if (waiting_.inside.load(std::memory_order_relaxed) == 0) {
+      holds_past_readers_ = 0;
+    } else if (++holds_past_readers_ > holds_before_yielding) {
+      holds_past_readers_ = 0;
+      wait_for_zero(waiting_.inside);
+    }
     SYNOD_CHECK(writer_.inside.exchange(1, std::memory_order_seq_cst) == 0);
     for (Place& place : places_) {
       if (place.inside.load(std::memory_order_seq_cst) != 0) {
@@ -68,8 +78,20 @@ class SharedGate final : public ports::Gate {
   struct alignas(64) Place {
     std::atomic<std::uint32_t> inside{0};
   };
+
+  bool try_enter_read(std::size_t place) {
+    places_[place].inside.store(1, std::memory_order_seq_cst);
+    if (writer_.inside.load(std::memory_order_seq_cst) == 0) {
+      return true;
+    }
+    leave_read(place);
+    return false;
+  }
+
   std::vector<Place> places_;
   Place writer_;
+  Place waiting_;  // the number of readers that the writer has turned away
+  int holds_past_readers_ = 0;
 };
 
 class TrivialGate final : public ports::Gate {

@@ -1,7 +1,9 @@
 #include "platform/machine/stream.h"
 
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -13,6 +15,7 @@
 #include "platform/machine/lane.h"
 #include "platform/machine/user_behind.h"
 #include "platform/machine/watch.h"
+#include "platform/ports/sockets/tcp_controls.h"
 
 namespace synod::machine {
 namespace {
@@ -105,6 +108,12 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
     schedule_flush();
   }
 
+  void reset() {
+    const ::linger at_once{1, 0};
+    (void)::setsockopt(descriptor(), SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
+    finish(Error{ErrorCode::unreachable, "reset"});
+  }
+
   // The user is gone: no callback from here on.
   void abandon() {
     handler_ = nullptr;
@@ -114,9 +123,8 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
   }
 
   const ports::Peer& peer() const { return peer_; }
-  std::optional<ports::UnixUser> user() const {
-    return user_behind(transport_ == nullptr ? -1 : transport_->descriptor(), peer_.address);
-  }
+  int descriptor() const { return transport_ == nullptr ? -1 : transport_->descriptor(); }
+  std::optional<ports::UnixUser> user() const { return user_behind(descriptor(), peer_.address); }
   bool by_tls() const { return transport_ != nullptr && transport_->by_tls(); }
 
  private:
@@ -419,7 +427,7 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
 // There may be ten thousand idle ones; 16 bytes more stand before each (std::make_shared).
 static_assert(sizeof(Core) <= 184);
 
-class CoreStream final : public ports::Stream {
+class CoreStream final : public ports::Stream, public ports::TcpControls {
  public:
   explicit CoreStream(std::shared_ptr<Core> core) : core_(std::move(core)) {}
   ~CoreStream() override { core_->abandon(); }
@@ -438,7 +446,24 @@ class CoreStream final : public ports::Stream {
   std::optional<ports::UnixUser> user() const override { return core_->user(); }
   bool by_tls() const override { return core_->by_tls(); }
 
+  void reset() override { core_->reset(); }
+  void keep_alive(Duration idle, Duration interval, int probes) override {
+    set_option(IPPROTO_TCP, TCP_KEEPIDLE, static_cast<int>(idle.seconds()));
+    set_option(IPPROTO_TCP, TCP_KEEPINTVL, static_cast<int>(interval.seconds()));
+    set_option(IPPROTO_TCP, TCP_KEEPCNT, probes);
+    set_option(SOL_SOCKET, SO_KEEPALIVE, 1);
+  }
+  std::size_t unacknowledged() const override {
+    int in_kernel = 0;
+    const bool is_known = !by_tls() && ::ioctl(core_->descriptor(), SIOCOUTQ, &in_kernel) == 0;
+    return is_known ? buffered() + static_cast<std::size_t>(in_kernel) : 0;
+  }
+
  private:
+  void set_option(int level, int name, int value) {
+    (void)::setsockopt(core_->descriptor(), level, name, &value, sizeof(value));
+  }
+
   std::shared_ptr<Core> core_;
 };
 

@@ -1,0 +1,65 @@
+#include "orchestration/executor/mapped_ports.h"
+
+#include <utility>
+
+namespace synod::executor {
+namespace {
+
+constexpr Duration shared_port_interval = Duration::seconds(1);
+
+}  // namespace
+
+MappedPorts::MappedPorts(ports::Lane& lane, ports::Network& network,
+                         ports::DatagramNetwork& datagrams, ports::RedirectPorts redirect,
+                         std::function<void(const std::string&)> warn)
+    : lane_(lane),
+      redirect_(std::move(redirect)),
+      warn_(std::move(warn)),
+      tcp_(lane, network),
+      udp_(lane, datagrams) {}
+
+Status MappedPorts::listen(const ports::MappedPort& port, const std::string& container) {
+  const auto at = [&](const std::string& host) {
+    const ports::Address outside{host, port.at.port};
+    const ports::Address inside{container, port.inside};
+    return port.is_udp ? udp_.forward(outside, inside) : tcp_.forward(outside, inside);
+  };
+  const Status listening = at(port.at.host);
+  // The machine may have no IPv6, or another program the port for IPv6 alone.
+  return !listening.ok() && port.at.host == "::" ? at("0.0.0.0") : listening;
+}
+
+Status MappedPorts::open(const std::vector<ports::MappedPort>& all, const std::string& container) {
+  std::vector<ports::MappedPort> by_rules;
+  for (ports::MappedPort port : all) {
+    SYNOD_TRY(listen(port, container));
+    port.at.host = port.at.host == "::" ? "0.0.0.0" : port.at.host;
+    if (!ports::is_loopback(port.at) && port.at.host.find(':') == std::string::npos) {
+      by_rules.push_back(std::move(port));
+    }
+  }
+  if (by_rules.empty() || !redirect_) {
+    return {};
+  }
+  if (auto made = redirect_(by_rules, container); made.ok()) {
+    redirects_.push_back(std::move(*made));
+  } else {
+    warn_("synod: warning: mapped ports are relayed, which hides the clients' addresses: " +
+          made.error().message);
+  }
+  return {};
+}
+
+void MappedPorts::open_when_free(const ports::MappedPort& port, const std::string& container) {
+  if (!open({port}, container).ok()) {
+    lane_.after(shared_port_interval,
+                scope_.wrap([this, port, container] { open_when_free(port, container); }));
+  }
+}
+
+void MappedPorts::withdraw() {
+  scope_.reset();
+  redirects_.clear();
+}
+
+}  // namespace synod::executor

@@ -1,0 +1,225 @@
+#include "platform/machine/posix/dnat.h"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/rtnetlink.h>
+
+#include <algorithm>
+#include <cstring>
+#include <set>
+
+#include "platform/machine/posix/conntrack.h"
+#include "platform/machine/posix/firewall.h"
+#include "platform/machine/posix/netfilter.h"
+#include "platform/machine/posix/socket_address.h"
+
+namespace synod::machine {
+namespace {
+
+namespace nf = netfilter;
+
+constexpr int dnat_priority = -100;  // after the virtual IPs
+constexpr int snat_priority = 100;
+constexpr std::uint32_t source_offset = 12;  // in the IPv4 header
+constexpr std::uint32_t destination_offset = 16;
+
+Bytes expression(ByteView name, const Bytes& data) {
+  return nf::nested(NFTA_LIST_ELEM,
+                    nf::text(NFTA_EXPR_NAME, name) + nf::nested(NFTA_EXPR_DATA, data));
+}
+
+// Of what the expression before has loaded. A mismatch ends the rule.
+Bytes comparison(nft_cmp_ops operation, ByteView value) {
+  return expression("cmp", nf::number(NFTA_CMP_SREG, NFT_REG_1) +
+                               nf::number(NFTA_CMP_OP, operation) +
+                               nf::nested(NFTA_CMP_DATA, nf::attribute(NFTA_DATA_VALUE, value)));
+}
+
+Bytes header_field(nft_payload_bases header, std::uint32_t offset, nft_cmp_ops operation,
+                   ByteView value) {
+  const auto size = static_cast<std::uint32_t>(value.size());
+  return expression("payload", nf::number(NFTA_PAYLOAD_DREG, NFT_REG_1) +
+                                   nf::number(NFTA_PAYLOAD_BASE, header) +
+                                   nf::number(NFTA_PAYLOAD_OFFSET, offset) +
+                                   nf::number(NFTA_PAYLOAD_LEN, size)) +
+         comparison(operation, value);
+}
+
+// `prefix`: the first bytes of the address.
+Bytes address_field(std::uint32_t offset, nft_cmp_ops operation, ByteView prefix) {
+  return header_field(NFT_PAYLOAD_NETWORK_HEADER, offset, operation, prefix);
+}
+
+Bytes immediate(nft_registers target, const Bytes& data) {
+  return expression(
+      "immediate", nf::number(NFTA_IMMEDIATE_DREG, target) + nf::nested(NFTA_IMMEDIATE_DATA, data));
+}
+
+Bytes destination_is_local() {
+  const std::uint32_t type = RTN_LOCAL;
+  Bytes in_host_order(sizeof(type), '\0');
+  std::memcpy(in_host_order.data(), &type, sizeof(type));
+  return expression("fib", nf::number(NFTA_FIB_DREG, NFT_REG_1) +
+                               nf::number(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE) +
+                               nf::number(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR)) +
+         comparison(NFT_CMP_EQ, in_host_order);
+}
+
+Result<Bytes> ipv4_bytes(const std::string& host) {
+  Bytes bytes(sizeof(in_addr), '\0');
+  if (::inet_pton(AF_INET, host.c_str(), bytes.data()) != 1) {
+    return Error{ErrorCode::invalid_argument, host + " is not an IPv4 address"};
+  }
+  return bytes;
+}
+
+Result<Bytes> dnat_rule(const ports::MappedPort& port, const Bytes& container) {
+  SYNOD_TRY_ASSIGN(const Bytes host, ipv4_bytes(port.at.host));
+  const Bytes loopback = nf::big_endian(127, 1);
+  Bytes rule =
+      expression("meta", nf::number(NFTA_META_DREG, NFT_REG_1) +
+                             nf::number(NFTA_META_KEY, NFT_META_L4PROTO)) +
+      comparison(NFT_CMP_EQ, nf::big_endian(port.is_udp ? IPPROTO_UDP : IPPROTO_TCP, 1)) +
+      header_field(NFT_PAYLOAD_TRANSPORT_HEADER, 2, NFT_CMP_EQ, nf::big_endian(port.at.port, 2));
+  // Virtual IPs and the containers' name server are local too, in 240.0.0.0/4.
+  rule += port.at.host == "0.0.0.0"
+              ? address_field(destination_offset, NFT_CMP_LT, nf::big_endian(240U << 24))
+              : address_field(destination_offset, NFT_CMP_EQ, host);
+  // The kernel routes no packet with a loopback address to another interface.
+  rule += address_field(destination_offset, NFT_CMP_NEQ, loopback) +
+          address_field(source_offset, NFT_CMP_NEQ, loopback) + destination_is_local();
+  return rule + immediate(NFT_REG_1, nf::attribute(NFTA_DATA_VALUE, container)) +
+         immediate(NFT_REG_2, nf::attribute(NFTA_DATA_VALUE, nf::big_endian(port.inside, 2))) +
+         expression("nat", nf::number(NFTA_NAT_TYPE, NFT_NAT_DNAT) +
+                               nf::number(NFTA_NAT_FAMILY, NFPROTO_IPV4) +
+                               nf::number(NFTA_NAT_REG_ADDR_MIN, NFT_REG_1) +
+                               nf::number(NFTA_NAT_REG_PROTO_MIN, NFT_REG_2));
+}
+
+class OwnedTable {
+ public:
+  explicit OwnedTable(std::string name) : name_(std::move(name)) {
+    add(NFT_MSG_NEWTABLE,
+        nf::text(NFTA_TABLE_NAME, name_) + nf::number(NFTA_TABLE_FLAGS, NFT_TABLE_F_OWNER));
+  }
+
+  void add_chain(ByteView chain, nf_inet_hooks hook, int priority,
+                 const std::vector<Bytes>& rules) {
+    add(NFT_MSG_NEWCHAIN,
+        nf::text(NFTA_CHAIN_TABLE, name_) + nf::text(NFTA_CHAIN_NAME, chain) +
+            nf::text(NFTA_CHAIN_TYPE, "nat") +
+            nf::nested(NFTA_CHAIN_HOOK,
+                       nf::number(NFTA_HOOK_HOOKNUM, hook) +
+                           nf::number(NFTA_HOOK_PRIORITY, static_cast<std::uint32_t>(priority))));
+    for (const Bytes& rule : rules) {
+      add(NFT_MSG_NEWRULE, nf::text(NFTA_RULE_TABLE, name_) + nf::text(NFTA_RULE_CHAIN, chain) +
+                               nf::nested(NFTA_RULE_EXPRESSIONS, rule));
+    }
+  }
+
+  const std::vector<nf::Message>& messages() const { return messages_; }
+
+ private:
+  void add(int type, Bytes attributes) {
+    messages_.push_back({NFNL_SUBSYS_NFTABLES, type, NFPROTO_IPV4, std::move(attributes),
+                         NLM_F_CREATE | (type == NFT_MSG_NEWRULE ? NLM_F_APPEND : 0)});
+  }
+
+  std::string name_;
+  std::vector<nf::Message> messages_;
+};
+
+class DnatTable final : public ports::PortRedirects {
+ public:
+  DnatTable(nf::Socket socket, std::vector<ports::MappedPort> ports, std::string container)
+      : owner_(std::make_unique<nf::Socket>(std::move(socket))),
+        ports_(std::move(ports)),
+        container_(std::move(container)) {}
+
+  // Otherwise packets of tracked flows would still go to that address, and its next owner.
+  ~DnatTable() override {
+    owner_.reset();
+    (void)forget_flows([this](const TrackedFlow& flow) {
+      return flow.served_at.host == container_ && flow.dialed.host != container_ &&
+             std::ranges::any_of(ports_, [&flow](const ports::MappedPort& port) {
+               return port.is_udp == flow.is_udp && port.at.port == flow.dialed.port &&
+                      port.inside == flow.served_at.port;
+             });
+    });
+  }
+
+  // A rule sees only the first packet of a flow, and a UDP flow lasts while its client sends.
+  void take_over_udp_flows() const {
+    if (std::ranges::none_of(ports_, &ports::MappedPort::is_udp)) {
+      return;
+    }
+    const std::set<std::string> own = interface_addresses();
+    (void)forget_flows([this, &own](const TrackedFlow& flow) {
+      return flow.is_udp && own.contains(flow.dialed.host) &&
+             std::ranges::any_of(ports_, [&flow](const ports::MappedPort& port) {
+               return port.is_udp && port.at.port == flow.dialed.port &&
+                      (port.at.host == "0.0.0.0" || port.at.host == flow.dialed.host);
+             });
+    });
+  }
+
+ private:
+  static std::set<std::string> interface_addresses() {
+    std::set<std::string> hosts;
+    ifaddrs* list = nullptr;
+    if (::getifaddrs(&list) == 0) {
+      for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
+        if (one->ifa_addr != nullptr) {
+          hosts.insert(from_socket_address(one->ifa_addr).host);
+        }
+      }
+      ::freeifaddrs(list);
+    }
+    return hosts;
+  }
+
+  std::unique_ptr<nf::Socket> owner_;
+  const std::vector<ports::MappedPort> ports_;
+  const std::string container_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<ports::PortRedirects>> redirect_ports(std::vector<ports::MappedPort> ports,
+                                                             const std::string& container) {
+  SYNOD_TRY_ASSIGN(const Firewall firewall, read_firewall());
+  std::erase_if(ports, [&firewall](const ports::MappedPort& port) {
+    return firewall.filters_input && !port.is_published;
+  });
+  if (ports.empty()) {
+    return std::make_unique<ports::PortRedirects>();
+  }
+  if (!firewall.closed_table.empty()) {
+    return Error{ErrorCode::permission_denied,
+                 "the nftables table " + firewall.closed_table +
+                     " drops forwarded packets, and has no rule `ct status dnat accept`"};
+  }
+  SYNOD_TRY_ASSIGN(const Bytes target, ipv4_bytes(container));
+  std::vector<Bytes> rules;
+  for (const ports::MappedPort& port : ports) {
+    SYNOD_TRY_ASSIGN(Bytes rule, dnat_rule(port, target));
+    rules.push_back(std::move(rule));
+  }
+  SYNOD_TRY_ASSIGN(nf::Socket socket, nf::Socket::open());
+  OwnedTable table("synod_ports_" + std::to_string(socket.id()));
+  table.add_chain("incoming", NF_INET_PRE_ROUTING, dnat_priority, rules);
+  table.add_chain("from_machine", NF_INET_LOCAL_OUT, dnat_priority, rules);
+  // A container that calls its own port would drop a packet that comes from its own address.
+  table.add_chain("hairpin", NF_INET_POST_ROUTING, snat_priority,
+                  {address_field(source_offset, NFT_CMP_EQ, target) +
+                   address_field(destination_offset, NFT_CMP_EQ, target) + expression("masq", "")});
+  SYNOD_TRY(socket.commit(table.messages()));
+  auto made = std::make_unique<DnatTable>(std::move(socket), std::move(ports), container);
+  made->take_over_udp_flows();
+  return std::unique_ptr<ports::PortRedirects>(std::move(made));
+}
+
+}  // namespace synod::machine

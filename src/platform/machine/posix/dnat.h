@@ -1,0 +1,17 @@
+// ports::RedirectPorts by nftables.
+//
+// Each call makes a table that belongs to its netlink socket (Linux 5.12). The kernel removes such
+// a table with the process, and nobody else can change or flush it.
+//
+// Source   docs/decisions/2541; linux/netfilter/nf_tables.h.
+#pragma once
+
+#include "platform/ports/sockets/port_redirects.h"
+
+namespace synod::machine {
+
+// Fails also if a firewall that Synod cannot open would drop the redirected packets.
+Result<std::unique_ptr<ports::PortRedirects>> redirect_ports(std::vector<ports::MappedPort> ports,
+                                                             const std::string& container);
+
+}  // namespace synod::machine

@@ -1,0 +1,42 @@
+// What a proxy needs of a TCP connection beyond Stream. Streams that are no sockets do without.
+//
+// Threads  As the Stream, which must be attached.
+#pragma once
+
+#include <cstddef>
+
+#include "platform/base/instant.h"
+#include "platform/ports/stream.h"
+
+namespace synod::ports {
+
+class TcpControls {
+ public:
+  virtual ~TcpControls() = default;
+  virtual void reset() = 0;
+  virtual void keep_alive(Duration idle, Duration interval, int probes) = 0;
+  virtual std::size_t unacknowledged() const = 0;
+};
+
+// Drops what is queued and sends RST. The handler's on_closed follows, with ErrorCode::unreachable.
+inline void reset(Stream& stream) {
+  auto* const tcp = dynamic_cast<TcpControls*>(&stream);
+  tcp != nullptr ? tcp->reset() : stream.close();
+}
+
+// After `idle` without traffic the kernel probes the peer. If none of six probes is answered, the
+// Stream ends with ErrorCode::timed_out.
+inline void keep_alive(Stream& stream, Duration idle = Duration::seconds(30),
+                       Duration interval = Duration::seconds(10)) {
+  if (auto* const tcp = dynamic_cast<TcpControls*>(&stream)) {
+    tcp->keep_alive(idle, interval, 6);
+  }
+}
+
+// How many of the last bytes written the peer's kernel has not confirmed; 0 if that is not known.
+inline std::size_t unacknowledged(const Stream& stream) {
+  const auto* const tcp = dynamic_cast<const TcpControls*>(&stream);
+  return tcp != nullptr ? tcp->unacknowledged() : 0;
+}
+
+}  // namespace synod::ports

@@ -1,0 +1,193 @@
+#!/usr/bin/python3
+"""Ports of a machine that lead into containers: DNAT rules where they can be used, and a relay elsewhere.
+
+    mapped_ports.py --synod PROGRAM
+
+The machine is a network namespace, and the clients are in another. Needs root and images; 77 without.
+"""
+import argparse
+import os
+import re
+import shutil
+import signal
+import socket
+import sys
+
+from cluster import Failed, wait_for, why_no_images
+from dataplane_clients import app_file, demand, works
+from image_registry import Image, shell_files
+from joining import SKIPPED, Machines
+from namespaces import CLIENTS, Unavailable, enter, run
+
+# Answers TCP and UDP at port 80 with its name and the client's address.
+SERVER = r'''$at = pack("Sna4x8", 2, 80, "\0" x 4);
+sub seen { "$ARGV[0] " . join(".", unpack("x4C4", $_[0])) }
+if (fork) {
+  socket(S, 2, 1, 6); bind(S, $at) or die "bind: $!"; listen(S, 9);
+  while ($from = accept(C, S)) { syswrite(C, seen($from)); close C }
+}
+socket(U, 2, 2, 17); bind(U, $at) or die "bind: $!";
+while ($from = recv(U, $_, 99, 0)) { send(U, seen($from), 0, $from) }
+'''
+CLIENT = r'''socket(S, 2, 1, 6); alarm 5;
+connect(S, pack("SnC4x8", 2, $ARGV[1], split(/\./, $ARGV[0]))) or die "connect: $!"; print <S>'''
+MACHINE, CLIENT_ADDRESS, GATEWAY = '10.0.0.1', f'10.0.0.{CLIENTS}', '10.87.0.1'
+MACHINE_V6 = ('fd00::1', 'fd00::2')
+
+
+def call(host, port):
+    with socket.create_connection((host, port), 2) as connection:
+        return connection.recv(99).decode()
+
+
+def udp_client(host, port):
+    """A function that asks, always from the same port."""
+    client = socket.socket(socket.AF_INET6 if ':' in host else socket.AF_INET, socket.SOCK_DGRAM)
+    client.settimeout(0.5)
+    client.connect((host, port))
+    return lambda: works(lambda: client.send(b'?') and client.recv(99).decode())
+
+
+def expect(what, ask, wanted):
+    try:
+        wait_for(what, lambda: works(ask) == wanted, timeout=15, interval=0.1)
+    except Failed:
+        raise Failed(f'{what}: {works(ask)!r}, not {wanted!r}') from None
+
+
+class Test:
+    def __init__(self, machines):
+        self.machines, self.switch = machines, machines.switch
+        self.layout = f'{machines.directory}/image'
+        Image({}, [{**shell_files('perl'), '/server': SERVER, '/client': CLIENT}]).write_layout(self.layout)
+
+    def synod(self, command, *words, code=0):
+        return self.machines.on(1, command, '--dir', self.machines.folder(1), *words, code=code)
+
+    def on_machine(self, *command):
+        return run(*self.switch.on(1), *command)
+
+    def locally(self, does):
+        return self.switch.visit(1, does)
+
+    def app(self, name, port, **mapping):
+        """With `port` published, and port + 31000 mapped for the cluster."""
+        return app_file(self.machines.directory, {
+            'id': name, 'args': ['perl', '/server', name], 'cpus': 0.05, 'mem': 64, 'taskKillGracePeriodSeconds': 0,
+            'networks': [{'mode': 'container/bridge'}],
+            'container': {'type': 'DOCKER', 'docker': {'image': self.layout}, 'portMappings': [
+                {'containerPort': 80, 'hostPort': port, 'publish': True, 'protocol': 'udp,tcp', **mapping},
+                {'containerPort': 80, 'hostPort': port + 31000}]}})
+
+    def tables(self):
+        return re.findall(r'synod_ports_\d+', self.on_machine('nft', 'list', 'tables'))
+
+    def clients_keep_their_address(self):
+        early = udp_client(MACHINE, 80)
+        self.synod('apply', self.app('other', 81, hostIp=MACHINE))
+        demand(early() is None, 'a port that nobody has published answers')
+        self.synod('apply', self.app('web', 80))
+        for port in 80, 31080:
+            expect(f'port {port}', lambda port=port: call(MACHINE, port), f'web {CLIENT_ADDRESS}')
+        expect('a UDP flow that is older than the port', early, f'web {CLIENT_ADDRESS}')
+        expect('a port at one address', lambda: call(MACHINE, 81), f'other {CLIENT_ADDRESS}')
+        expect("the machine's second address", lambda: call('10.0.0.51', 80), f'web {CLIENT_ADDRESS}')
+        demand(not works(lambda: call('10.0.0.51', 81)), 'a port at one address is open at another')
+        expect('from the machine', lambda: self.locally(lambda: call(MACHINE, 80)), f'web {MACHINE}')
+        for host in '127.0.0.1', '127.0.0.2', '::1':
+            expect(f'at {host}', lambda host=host: self.locally(lambda: call(host, 80)), f'web {GATEWAY}')
+            expect(f'UDP at {host}', self.locally(lambda host=host: udp_client(host, 80)), f'web {GATEWAY}')
+        for host in MACHINE_V6:
+            expect(f'at {host}', lambda host=host: call(host, 80), f'web {GATEWAY}')
+            expect(f'UDP at {host}', udp_client(host, 80), f'web {GATEWAY}')
+        for caller, wanted in ('web', f'web {GATEWAY}$'), ('other', r'web 10\.87\.[1-9]'):
+            got = self.synod('exec', caller, '--', 'perl', '/client', MACHINE, '80')
+            demand(re.match(wanted, got), f'from the container {caller}: {got}')
+        demand(not works(lambda: self.locally(lambda: call(CLIENT_ADDRESS, 80))), "another machine's port is taken")
+        self.synod('kill', 'other')
+        self.synod('kill', 'web')
+        wait_for('the rules to go', lambda: not self.tables())
+        self.synod('apply', self.app('next', 80))
+        expect('the UDP flow, at the next container', early, f'next {CLIENT_ADDRESS}')
+        self.synod('kill', 'next')
+        with self.locally(lambda: socket.socket(type=socket.SOCK_DGRAM)) as program:
+            wait_for('the port to be free', lambda: works(lambda: program.bind((MACHINE, 80)) or True))
+            program.settimeout(2)
+            early()
+            demand(works(lambda: program.recv(9)), 'the UDP flow does not reach a program of the machine')
+
+    def a_port_in_use_is_refused(self):
+        with self.locally(lambda: socket.create_server((MACHINE, 82))):
+            self.synod('apply', '--timeout', '1ms', self.app('late', 82), code=4)
+            wait_for('the failure', lambda: 'Address already in use' in self.synod('explain', 'late'), interval=0.2)
+            demand(not self.tables(), 'it has rules')
+            self.synod('kill', 'late')
+
+    def rules_end_with_their_executor(self):
+        self.synod('apply', self.app('web', 80))
+        table, = self.tables()
+        self.on_machine('nft', 'flush', 'ruleset')
+        expect('after a flush of the ruleset', lambda: call(MACHINE, 80), f'web {CLIENT_ADDRESS}')
+        os.kill(int(re.search(r'pid=(\d+)', self.on_machine('ss', '-Hltnp', 'sport = 31080'))[1]), signal.SIGKILL)
+        wait_for('the rules to go', lambda: table not in self.tables())
+        expect('the next instance', lambda: call(MACHINE, 80), f'web {CLIENT_ADDRESS}')
+        demand(len(self.tables()) == 1, f'{self.tables()}')
+        self.synod('kill', 'web')
+
+    def firewalls_are_respected(self):
+        self.on_machine('iptables', '-P', 'FORWARD', 'DROP')
+        self.on_machine('iptables', '-A', 'INPUT', '-s', CLIENT_ADDRESS, '-p', 'tcp', '--dport', '31080', '-j', 'DROP')
+        self.synod('apply', self.app('web', 80))
+        expect('with a FORWARD chain that drops', lambda: call(MACHINE, 80), f'web {CLIENT_ADDRESS}')
+        expect('from a permitted client', lambda: self.switch.visit(2, lambda: call(MACHINE, 31080)), f'web {GATEWAY}')
+        demand(not works(lambda: call(MACHINE, 31080)), 'a port that is not published bypasses the firewall')
+        self.on_machine('nft', 'add table inet own; add chain inet own forward '
+                        '{ type filter hook forward priority 0; policy drop; ct state established accept; }')
+        self.synod('apply', self.app('relayed', 81))
+        expect('with a firewall that forwards nothing', lambda: call(MACHINE, 81), f'relayed {GATEWAY}')
+        demand('table own drops forwarded packets' in self.synod('logs', 'relayed'), 'the relay is not explained')
+        self.on_machine('nft', 'add rule inet own forward ct status dnat accept')
+        self.synod('apply', self.app('direct', 82))
+        expect('with the advised rule', lambda: call(MACHINE, 82), f'direct {CLIENT_ADDRESS}')
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    options = parser.parse_args()
+    os.environ['PATH'] += ':/usr/sbin:/sbin'
+    try:
+        if os.geteuid() != 0:
+            raise Unavailable('not root')
+        enter()
+    except Unavailable as error:
+        print(f'skipped: {error}')
+        return SKIPPED
+    machines = Machines(options.synod)
+    os.chmod(machines.directory, 0o755)
+    run('ip', 'addr', 'add', 'fd00::100/64', 'dev', 'lan', 'nodad')
+    run('ip', *machines.switch.at(1), 'addr', 'add', '10.0.0.51/24', 'dev', 'lan')
+    for address in MACHINE_V6:
+        run('ip', *machines.switch.at(1), 'addr', 'add', f'{address}/64', 'dev', 'lan', 'nodad')
+    try:
+        machines.join(1, '--first', MACHINE)
+        if why_not := why_no_images([f'{MACHINE}:5051']):
+            print(f'skipped: {why_not}')
+            return SKIPPED
+        test = Test(machines)
+        for check in (test.clients_keep_their_address, test.a_port_in_use_is_refused,
+                      test.rules_end_with_their_executor, test.firewalls_are_respected):
+            check()
+            print(f' {check.__name__.replace("_", " ")}', flush=True)
+    finally:
+        machines.end()
+    demand(not test.tables() and 'synod' not in test.on_machine('iptables', '-S'), 'rules are left')
+    shutil.rmtree(machines.directory)
+    return 0
+
+
+if __name__ == '__main__':
+    try:
+        sys.exit(main())
+    except Failed as failed:
+        sys.exit(f'mapped_ports.py: {failed}')
