@@ -26,6 +26,8 @@ Dataplane::Dataplane(const DataplanePorts& ports, names::Directory& directory,
   if (options_.overlay) {
     overlay_ = std::make_unique<Overlay>(lane_, ports.processes, directory, *options_.overlay,
                                          options_.address);
+    overlay_probe_ = std::make_unique<OverlayProbe>(lane_, network_, directory.table(), *overlay_,
+                                                    *options_.overlay);
   }
   start_dns(ports, directory);
 }
@@ -131,8 +133,15 @@ void Dataplane::reserve(const ServerAddresses& reserved) {
 }
 
 std::vector<names::PortFailure> Dataplane::failures(std::size_t count_max) const {
-  return virtual_ips_ == nullptr ? std::vector<names::PortFailure>()
-                                 : virtual_ips_->failures(count_max);
+  std::vector<names::PortFailure> all;
+  if (virtual_ips_ != nullptr) {
+    all = virtual_ips_->failures(count_max);
+  }
+  if (overlay_probe_ != nullptr) {
+    const auto more = overlay_probe_->failures(count_max - all.size());
+    all.insert(all.end(), more.begin(), more.end());
+  }
+  return all;
 }
 
 std::string Dataplane::address_for_containers(const names::core::Row& row) const {
@@ -146,6 +155,7 @@ void Dataplane::retire(const Successor& successor) {
   if (overlay_ != nullptr) {
     successor.has_overlay ? overlay_->freeze() : overlay_->uninstall([] {});
   }
+  overlay_probe_.reset();
   gateway_.drain();
 }
 

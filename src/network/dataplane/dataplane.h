@@ -12,6 +12,7 @@
 #include "network/dataplane/gateway.h"
 #include "network/dataplane/group_names.h"
 #include "network/dataplane/overlay.h"
+#include "network/dataplane/overlay_probe.h"
 #include "network/dataplane/virtual_ips.h"
 #include "network/names/dns_server.h"
 
@@ -83,6 +84,7 @@ class Dataplane {
   std::unique_ptr<Steering> steering_;
   std::unique_ptr<VirtualIps> virtual_ips_;
   std::unique_ptr<Overlay> overlay_;
+  std::unique_ptr<OverlayProbe> overlay_probe_;
   std::unique_ptr<GroupNames> group_names_;
   std::unique_ptr<names::DnsServer> dns_;
   ports::TimerId timer_;

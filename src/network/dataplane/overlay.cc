@@ -11,8 +11,6 @@ namespace {
 
 using names::core::IpRange;
 
-// Not IANA's 4789: our filter would drop the packets of Docker's and Calico's overlays.
-constexpr int overlay_port = 8487;
 // Heals what others have removed, and retries what failed.
 constexpr Duration overlay_refresh_interval = Duration::seconds(30);
 constexpr std::string_view agent_rows = "@agent/";
@@ -41,9 +39,17 @@ std::string overlay_script(const IpRange& range, const std::string& machine,
         subnet.at(0), overlay_mac(peer), to_string(subnet));
     destinations += fmt::format("fdb replace {} dev synodvx dst {}\n", overlay_mac(peer), peer);
   }
-  return fmt::format(R"sh(set -e
-device=$(ip -o -4 addr show to {machine}/32 | sed -n '1s/^[0-9]*: \([^ ]*\).*/\1/p')
-[ -n "$device" ] || {{ echo "no interface has the address {machine}" >&2; exit 1; }}
+  return fmt::format(
+      R"sh(set -e
+# Behind NAT no interface has the address, and one that is routed may be on any interface.
+source=
+[ -z "$(ip -o -4 addr show to {machine}/32)" ] || source="local {machine}"
+device=$(ip -o route get {any_peer} 2>/dev/null | sed -n '1s/.* dev \([^ ]*\).*/\1/p')
+mtu=$(ip -o link show dev "$device" 2>/dev/null | sed -n 's/.* mtu \([0-9]*\).*/\1/p')
+[ "$device" != lo ] || mtu=
+# Release 0.5.0 tied it to the interface that has the address.
+tied=$(ip -d -o link show synodvx 2>/dev/null | sed -n 's/.* vxlan .* dev \([^ ]*\).*/\1/p')
+[ -z "$tied" ] || [ -z "$mtu" ] || [ "$tied" = "$device" ] || ip link del synodvx
 nft -f - <<END
 add table ip synod_overlay
 delete table ip synod_overlay
@@ -60,12 +66,11 @@ table ip synod_overlay {{
 END
 if ! ip -o addr show dev synodvx 2>/dev/null | grep -qF ' {own}/32 '; then
   ip link del synodvx 2>/dev/null || true
-  ip link add synodvx address {mac} type vxlan id 87 dev "$device" \
-    local {machine} dstport {port} nolearning
+  ip link add synodvx address {mac} type vxlan id 87 $source dstport {port} nolearning
   ip addr add {own}/32 dev synodvx
 fi
 ip -batch - <<END
-link set synodvx up
+link set synodvx ${{mtu:+mtu $((mtu - 50))}} up
 route replace unreachable {range} proto 89
 {routes}END
 bridge -batch - <<END
@@ -74,11 +79,11 @@ ip -o route show dev synodvx | while read -r subnet _; do
   case "{subnets} " in *" $subnet "*) ;; *) ip route del "$subnet" dev synodvx ;; esac
 done
 )sh",
-                     fmt::arg("machine", machine), fmt::arg("port", overlay_port),
-                     fmt::arg("senders", senders), fmt::arg("mac", overlay_mac(machine)),
-                     fmt::arg("own", overlay_subnet(range, machine)->at(0)),
-                     fmt::arg("range", to_string(range)), fmt::arg("routes", routes),
-                     fmt::arg("destinations", destinations), fmt::arg("subnets", subnets));
+      fmt::arg("machine", machine), fmt::arg("any_peer", peers.empty() ? machine : *peers.begin()),
+      fmt::arg("port", overlay_port), fmt::arg("senders", senders),
+      fmt::arg("mac", overlay_mac(machine)), fmt::arg("own", overlay_subnet(range, machine)->at(0)),
+      fmt::arg("range", to_string(range)), fmt::arg("routes", routes),
+      fmt::arg("destinations", destinations), fmt::arg("subnets", subnets));
 }
 
 }  // namespace

@@ -21,6 +21,9 @@
 
 namespace synod::dataplane {
 
+// Not IANA's 4789: our filter would drop the packets of Docker's and Calico's overlays.
+inline constexpr int overlay_port = 8487;
+
 // By the low bits of `machine`, as many as the range has room for. nullopt: it is no IPv4 address
 // that others could reach. Precondition: the range is larger than a /24.
 std::optional<names::core::IpRange> overlay_subnet(const names::core::IpRange& range,

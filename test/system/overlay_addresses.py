@@ -1,0 +1,102 @@
+#!/usr/bin/python3
+"""The container overlay between a plain machine, one with a routed address on lo, and one behind 1:1 NAT.
+
+    overlay_addresses.py --synod PROGRAM
+
+Every machine is a network namespace. Needs root and images; 77 without.
+"""
+import argparse
+import os
+import shutil
+import sys
+
+from cluster import Failed, wait_for, why_no_images
+from dataplane_clients import address_of, app_file
+from dataplane_machines import BIG_PAGE, DNS, SIZE, synod
+from image_registry import Image, shell_files
+from joining import SKIPPED, Machines
+from namespaces import Unavailable, enter, run
+
+ROUTED, PUBLIC = '192.0.2.2', '192.0.2.3'
+# It does not lead the machine's own packets back to it.
+NAT = f'''table ip provider {{
+  chain in {{ type nat hook prerouting priority -150; iifname lan ip daddr {PUBLIC} dnat to 10.0.0.3; }}
+  chain out {{ type nat hook postrouting priority 50; oifname lan snat to {PUBLIC}; }}
+}}'''
+
+
+def lay_out(switch):
+    for number, words in ((2, f'addr add {ROUTED}/32 dev lo'), (2, f'route add 10.0.0.1 dev lan src {ROUTED}'),
+                          (2, f'route add {PUBLIC} via 10.0.0.3 src {ROUTED}'), (3, f'route add {ROUTED} via 10.0.0.2'),
+                          (1, f'route add {ROUTED} via 10.0.0.2'), (1, f'route add {PUBLIC} via 10.0.0.3')):
+        run('ip', *switch.at(number), *words.split())
+    run(*switch.on(3), 'nft', '-f', '-', text=NAT)
+
+
+def play(machines):
+    switch, layout = machines.switch, os.path.join(machines.directory, 'image')
+    Image({}, [{**shell_files('perl'), '/server': BIG_PAGE}]).write_layout(layout)
+
+    def page(number, address):
+        try:
+            return run(*switch.on(number), 'curl', '-sS', '-m', '2', '--noproxy', '*', f'http://{address}:7777/')
+        except Failed:
+            return ''
+
+    for name, host, callers in ('routed', ROUTED, (1, 3)), ('natted', switch.address(3), (1, 2)):
+        synod(machines, 'apply', '--timeout', '30s', app_file(machines.directory, {
+            'id': name, 'args': ['perl', '/server'], 'cpus': 0.05, 'mem': 64, 'taskKillGracePeriodSeconds': 0,
+            'constraints': [['hostname', 'IS', host]], 'networks': [{'mode': 'container/bridge'}],
+            'container': {'type': 'DOCKER', 'docker': {'image': layout}, 'portMappings': []}}))
+        for number in callers:
+            wait_for(f'{name} from machine {number}', lambda number=number, name=name: len(page(
+                number, switch.visit(number, lambda: address_of(DNS, f'{name}.synod')))) == SIZE, interval=0.3)
+        print(f' {name}: its container is reached', flush=True)
+
+    def is_reported():
+        return f'the container overlay does not reach {PUBLIC}' in synod(machines, 'explain', 'natted')
+    run(*switch.on(3), 'nft', 'add table ip wall; add chain ip wall in { type filter hook input priority 0; }; '
+        'add rule ip wall in udp dport 8487 drop')
+    wait_for('the report of a broken overlay', is_reported, interval=0.5)
+    run(*switch.on(3), 'nft', 'delete table ip wall')
+    wait_for('the report to end', lambda: not is_reported(), interval=0.5)
+    print(' a broken overlay is reported', flush=True)
+
+
+def main():
+    parser = argparse.ArgumentParser()
+    parser.add_argument('--synod', required=True)
+    options = parser.parse_args()
+    os.environ['PATH'] += ':/usr/sbin:/sbin'
+    os.environ['MESOS_CONTAINER_OVERLAY'] = '10.128.0.0/9'
+    try:
+        if os.geteuid() != 0:
+            raise Unavailable('not root')
+        enter()
+    except Unavailable as error:
+        print(f'skipped: {error}')
+        return SKIPPED
+    machines = Machines(options.synod)
+    os.chmod(machines.directory, 0o755)
+    lay_out(machines.switch)
+    machines.environment[3]['MESOS_ADVERTISE_IP'] = PUBLIC
+    first = machines.switch.address(1)
+    try:
+        machines.join(1, '--first', first)
+        if why_not := why_no_images([f'{first}:5051']):
+            print(f'skipped: {why_not}')
+            return SKIPPED
+        for number in 2, 3:
+            machines.join(number, first)
+        play(machines)
+    finally:
+        machines.end()
+    shutil.rmtree(machines.directory)
+    return 0
+
+
+if __name__ == '__main__':
+    try:
+        sys.exit(main())
+    except Failed as failed:
+        sys.exit(f'overlay_addresses.py: {failed}')
