@@ -57,10 +57,12 @@ class Waits(threading.Thread):
     def __init__(self, port):
         super().__init__(daemon=True)
         self.client, self.ended, self.longest, self.failed = Client(port), False, 0.0, 0
+        self.asks = threading.Event()
+        self.asks.set()
         self.start()
 
     def run(self):
-        while not self.ended:
+        while self.asks.wait() and not self.ended:
             began = time.monotonic()
             answer = self.client.ask('GET', '/health', patience=10)
             self.failed += answer is None or answer[0] != 200
@@ -245,6 +247,8 @@ def measure(parts, options):
     pages(parts, options, table)
     lists(parts, table)
     names_of_agents(parts, options)
+    losses(parts, table)
+    idle(parts, options, table)
     successor(parts, table)
     lists_with_rights(parts, options, table)
 
@@ -306,6 +310,53 @@ def names_of_agents(parts, options):
     if len({agent['id'] for agent in json.loads(names)['slaves'] if agent['pid']}) != options.agents or \
             len(names) * 3 > len(whole):
         raise Failed(f'the names of agents take {len(names)} bytes of {len(whole)}: {names[:300]}')
+
+
+def losses(parts, table):
+    """What `synod plan --lose` and `synod doctor` ask for."""
+    def timed(target):
+        began = time.monotonic()
+        answer = parts.api.ask('GET', f'/synod/v1/plan/loss{target}')
+        if answer is None or answer[0] != 200:
+            raise Failed(f'the forecast of a loss was answered {answer}')
+        return json.loads(answer[1]), f'{(time.monotonic() - began) * 1000:.0f} ms'
+
+    agent = json.loads(parts.api.ask('GET', f'/v2/apps{app(0, 2)["id"]}')[1])['app']['tasks'][0]['slaveId']
+    table.begin()
+    loss, took = timed(f'?of={agent}')
+    instances = sum(len(one['instances']) for one in loss['apps'])
+    if loss['agents'] != 1 or instances == 0:
+        raise Failed(f'the loss of one agent takes {loss["agents"]} agents and {instances} instances')
+    table.add('plan --lose of one node', f'{took}, {instances} instances')
+    table.add('the loss of each node, as doctor asks', timed('')[1])
+
+
+def idle(parts, options, table):
+    """Processor time while nobody asks. An app that cannot be spread keeps the rebalancer interested."""
+    def watch(what):
+        servers = {'scheduler': parts.schedulers[0], 'master': parts.master}
+        for waits in table.waits.values():
+            waits.asks.clear()
+        time.sleep(settling)
+        table.begin()
+        before = {name: cpu_seconds(server) for name, server in servers.items()}
+        time.sleep(seconds)
+        table.add(what, 'processor time a second: ' + ', '.join(
+            f'{name} {(cpu_seconds(server) - before[name]) / seconds * 1000:.1f} ms'
+            for name, server in servers.items()))
+        for waits in table.waits.values():
+            waits.asks.set()
+        parts.api = Client(parts.leading_port)  # the server may have closed an idle connection
+
+    settling, seconds = (5, 100) if options.measure else (0, 1)
+    watch('nothing changes')
+    crowded = {**app(options.apps, 2), 'constraints': [['@agent', 'CLUSTER']]}
+    running = parts.running()
+    in_batches(parts, [crowded], lambda: parts.running() >= running + 2)
+    settling = 150 if options.measure else 0  # until the rebalancer has seen that all nodes are steady
+    watch('nothing changes, and an app is on one node')
+    parts.api.ask('DELETE', f'/v2/apps{crowded["id"]}?force=true')
+    wait_for('its end', lambda: parts.running() <= running)
 
 
 def successor(parts, table):

@@ -505,6 +505,7 @@ int serve(const AgentFlags& given) {
       machine.stop();
     }
   });
+  machine.on_signal(SIGUSR2, [&] { lane.post([&] { node->stop_with_machine(); }); });
   agent::Options options = given.options;
   if (const Status prepared = prepare_work_dir(machine.disk(), given.task_hardening, &options);
       !prepared.ok()) {

@@ -32,6 +32,15 @@ void Node::stop(const std::string& reason) {
   }
 }
 
+void Node::stop_with_machine() {
+  if (!core_->recovered()) {
+    return end({});
+  }
+  machine_stops_ = true;
+  set_pressure();  // first, so that no replacement is placed here
+  step(core::MachineStopping{});
+}
+
 void Node::step(core::EventBody body) {
   core::Effects effects;
   const core::Event event{ports_.lane.now(), ports_.lane.wall(), std::move(body)};
@@ -93,9 +102,9 @@ void Node::perform(const core::Effect& effect) {
                            : note->level == core::NoteLevel::warning ? LogLevel::warning
                                                                      : LogLevel::error;
     ports_.lane.log().write(level, "agent", note->text);
-  } else if (std::holds_alternative<core::Exit>(effect)) {
+  } else if (const auto* exit = std::get_if<core::Exit>(&effect)) {
     if (members_ != nullptr) {
-      members_->stop();
+      members_->stop(exit->machine_stops);
     }
     ports_.lane.after(end_patience, scope_.wrap([this] { end({}); }));
   }

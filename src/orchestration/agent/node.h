@@ -76,6 +76,8 @@ class Node {
   // Ends every executor and the agent, and tells the master so (SIGUSR1 in Mesos). Without it the
   // destruction of a Node leaves its tasks running, for the next one to find.
   void stop(const std::string& reason);
+  // The machine shuts down: ends every executor gracefully, and then the agent, which keeps its id.
+  void stop_with_machine();
 
   const core::Core& core() const { return *core_; }
   // Of its HTTP server.
@@ -205,6 +207,7 @@ class Node {
   Bytes executor_key_;
   std::set<std::string> without_token_;  // containers
   bool journal_full_ = false;
+  bool machine_stops_ = false;
   bool compacting_ = false;
   bool ended_ = false;
   ports::Scope scope_;

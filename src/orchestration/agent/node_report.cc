@@ -205,7 +205,9 @@ void Node::set_pressure() {
     return;
   }
   core::Pressure pressure;
-  if (journal_full_) {
+  if (machine_stops_) {
+    pressure.reason = "its machine is shutting down";
+  } else if (journal_full_) {
     pressure.reason = "the disk of --work_dir is full";
   } else if (!why_disk_low_.empty()) {
     pressure.reason = why_disk_low_;

@@ -20,16 +20,20 @@ constexpr Duration lock_attempt_interval = Duration::millis(100);
 constexpr std::size_t open_to_size_max = 4096;
 constexpr std::size_t executor_keys_size_max = 16 << 20;
 
-std::string advertised_host(const Options& options, const ports::Network& network) {
-  if (!options.advertise_ip.empty()) {
-    return options.advertise_ip;
-  }
+std::string own_host(const Options& options, const ports::Network& network) {
   if (options.ip != "0.0.0.0" && options.ip != "::") {
     return options.ip;
   }
   // Loopback comes last: it is no address for others.
   const auto addresses = network.local_addresses();
+  if (std::ranges::count(addresses, options.advertise_ip, &ports::Address::host) != 0) {
+    return options.advertise_ip;
+  }
   return addresses.empty() ? "127.0.0.1" : addresses.front().host;
+}
+
+std::string advertised_host(const Options& options, const ports::Network& network) {
+  return options.advertise_ip.empty() ? own_host(options, network) : options.advertise_ip;
 }
 
 // Each is busy for a while, and waits for the disk and for others in between.
@@ -446,10 +450,10 @@ Status Node::listen() {
   return options_.open_socket_to_all(options_.executor_socket);
 }
 
-// For executors that outlived us, should we come back on another port.
+// For executors that outlived us, should we come back on another port. Not the advertised address:
+// a NAT may not lead that back to this machine.
 void Node::write_endpoint() {
-  ports::Address reached = advertised_;
-  reached.port = server_->address().port;
+  const ports::Address reached{own_host(options_, ports_.network), server_->address().port};
   ports_.files_lane.post([disk = &ports_.disk, log = &ports_.lane.log(),
                           path = containerizer::endpoint_file(options_.work_dir),
                           text = to_string(reached) + "\n"] {

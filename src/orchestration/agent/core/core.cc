@@ -28,6 +28,7 @@ void Core::step(const Event& event, Effects& effects) {
   effects_ = &effects;
   std::visit([this](const auto& body) { on(body); }, event.body);
   end_doomed();
+  advance_machine_stop();
   effects_ = nullptr;
 }
 
@@ -175,7 +176,7 @@ Uuid Core::fresh_uuid() {
 }
 
 Instant Core::next_wake() const {
-  Instant wake = link_deadline_;
+  Instant wake = std::min(link_deadline_, machine_stop_deadline_);
   if (!due_executors_.empty()) {
     wake = std::min(wake, due_executors_.begin()->first);
   }

@@ -42,6 +42,10 @@ struct Options {
   Duration registration_backoff = Duration::seconds(1);
   Duration registration_backoff_max = Duration::seconds(15);
   Duration registration_timeout = Duration::seconds(15);
+  // When the machine shuts down: how long frameworks get to take tasks out of service themselves,
+  Duration withdrawal_time = Duration::seconds(5);
+  // and how long the agent waits in the end until they have heard how the tasks ended.
+  Duration last_updates_time = Duration::seconds(3);
   // Take orders from another lineage, forgetting the old one: the registry was founded anew.
   bool accept_new_lineage = false;
   PlantedBug planted = PlantedBug::none;
@@ -153,6 +157,7 @@ class Core {
 
  private:
   enum class Link { none, waiting, subscribing, registered };
+  enum class MachineStop : std::uint8_t { none, withdrawing, ending, reporting, done };
 
   // What happens once a position is durable, with the state checked anew at that time.
   struct Obey {
@@ -195,6 +200,11 @@ class Core {
   void note(NoteLevel level, std::string text);
   Uuid fresh_uuid();
   void finish_if_stopping();
+
+  // machine_stop.cc: a graceful shutdown of the machine
+  void on(const MachineStopping& event);
+  void advance_machine_stop();
+  void blame_machine_stop(const Task& task, Update& update) const;
 
   // master.cc: the link upwards and what comes down it
   void on(const MasterDetected& event);
@@ -318,6 +328,8 @@ class Core {
   Pressure pressure_;
   bool stopping_ = false;
   std::string stop_reason_;
+  MachineStop machine_stop_ = MachineStop::none;
+  Instant machine_stop_deadline_ = Instant::max();  // of its present phase
   Link link_ = Link::none;
   bool master_detected_ = false;
   std::uint64_t connection_ = 0;            // counts connections made and ended

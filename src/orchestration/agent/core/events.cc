@@ -83,6 +83,7 @@ void print(std::ostream& out, const VolumesRemoved& e) {
   out << "volumes-removed " << e.volumes.size();
 }
 void print(std::ostream& out, const StopAsked& e) { out << "stop-asked " << e.reason; }
+void print(std::ostream& out, const MachineStopping&) { out << "machine-stopping"; }
 
 void print(std::ostream& out, const ExecutorAccepted&) { out << "subscribed"; }
 void print(std::ostream& out, const ExecutorRefused& m) { out << "refused: " << m.reason; }

@@ -164,10 +164,13 @@ struct VolumesRemoved {
 struct StopAsked {
   std::string reason;
 };
+// The machine shuts down: end every executor, but stay its agent.
+struct MachineStopping {};
 
 SYNOD_ONE_OF(EventBody, Durable, Tick, RecoveryChecked, MasterDetected, MasterLost, MasterSaid,
              ExecutorSubscribed, ExecutorUpdated, ExecutorDisconnected, Spawned, SpawnFailed,
-             ContainerGone, LimitReached, PressureChanged, VolumesRemoved, StopAsked);
+             ContainerGone, LimitReached, PressureChanged, VolumesRemoved, StopAsked,
+             MachineStopping);
 
 struct Event {
   Instant now;
@@ -293,6 +296,7 @@ struct Note {
 // Everything of this agent has ended as it was told to.
 struct Exit {
   std::string reason;
+  bool machine_stops = false;
 };
 
 SYNOD_ONE_OF(Effect, Persist, Spawn, Release, Watch, Destroy, ArrangeVolumes, ToExecutor, Subscribe,

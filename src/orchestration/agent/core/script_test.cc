@@ -13,6 +13,7 @@
 //   gone durable [upto=N]                  the journal is flushed (so far) spawned e [pid=N] |
 //   spawn-failed e | gone e [code=|signal=] [exit=...] subscribe e [tasks=t1,t2]
 //   [updates=t1:TASK_RUNNING:u1,...] | update e TASK STATE uN | break e pressure [reason] | stop
+//   machine-stops
 //   crash [keep=N]                    a new core replays the first N records (default: all durable)
 //   state                             executors and tasks, one line each
 #include "test/script/script.h"
@@ -168,6 +169,9 @@ class AgentScript : public script::Handler {
     }
     if (verb == "pressure") {
       return step(PressureChanged{Pressure{command.words.size() > 1 ? command.word(0) : ""}});
+    }
+    if (verb == "machine-stops") {
+      return step(MachineStopping{});
     }
     if (verb == "stop") {
       return step(StopAsked{"asked to"});

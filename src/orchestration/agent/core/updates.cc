@@ -79,6 +79,7 @@ void Core::take_update(const TaskKey& key, const std::string& executor, Update u
   }
   if (task != nullptr) {
     blame_limit(*task, update);
+    blame_machine_stop(*task, update);
   }
   const Uuid uuid = update.uuid;
   const JournalSeq seq = persist(UpdateTaken{key, executor, std::move(update)});

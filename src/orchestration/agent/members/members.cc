@@ -349,10 +349,10 @@ void Members::answer(const Member& member) const {
        member.error});
 }
 
-void Members::stop() {
+void Members::stop(bool machine_stops) {
   stopped_ = true;
   for (const auto& [key, member] : members_) {
-    if (!member->order.holds_cluster) {
+    if (machine_stops || !member->order.holds_cluster) {
       terminate(*member);
     }
   }

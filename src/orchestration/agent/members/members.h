@@ -43,8 +43,9 @@ class Members {
   Members& operator=(const Members&) = delete;
 
   void obey(const std::string& framework, const mesos::MemberOrder& order);
-  // They end, and start again with the next agent. Those that hold the cluster's state run on.
-  void stop();
+  // They end, and start again with the next agent. Those that hold the cluster's state run on,
+  // unless the machine stops: then they hand over while its network is up.
+  void stop(bool machine_stops);
 
  private:
   struct Member;
