@@ -5,12 +5,14 @@
 #include <cctype>
 #include <cstdio>
 #include <memory>
+#include <set>
 
 #include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/session.h"
 #include "cli/client/typed_secret.h"
 #include "cli/config/commands.h"
+#include "cli/config/context_file.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
 #include "platform/access/token.h"
@@ -118,19 +120,47 @@ void print_who(const Json& who) {
   }
 }
 
-// Every server by which the cluster may be named next time.
-std::vector<std::string> all_servers(Session& session, const Target& target) {
-  std::vector<std::string> servers = known_servers(target);
-  if (const auto view = read_cluster_view(session, target); view.ok()) {
-    for (const char* list : {"coordinators", "masters"}) {
-      for (const Json& server : view->json[list].items()) {
-        servers.emplace_back(server["address"].as_string());
+// The master that was named comes first: its name may be the only one that this machine can reach.
+ClusterContext context_of(const Target& target, const Json& view) {
+  ClusterContext context{target.masters, {}, target.tls};
+  for (const Json& master : view["masters"].items()) {
+    const std::string address(master["address"].as_string());
+    if (!context.has_master(address)) {
+      context.masters.push_back(address);
+    }
+    const std::size_t colon = address.rfind(':');
+    for (const Json& agent : view["agents"].items()) {
+      if (colon != std::string::npos &&
+          agent["address"].as_string().starts_with(address.substr(0, colon + 1))) {
+        context.aliases.push_back(std::string(agent["hostname"].as_string()) +
+                                  address.substr(colon));
       }
     }
   }
-  std::sort(servers.begin(), servers.end());
-  servers.erase(std::unique(servers.begin(), servers.end()), servers.end());
-  return servers;
+  return context;
+}
+
+Status keep_login(Session& session, const Target& target, const std::string& token) {
+  const Json view = read_cluster_view(session, target).value_or({}).json;
+  const ClusterContext context = context_of(target, view);
+  // Every server by which the cluster may be named next time. Only TLS proves that a host name
+  // leads to it.
+  std::set<std::string> servers(context.masters.begin(), context.masters.end());
+  if (!target.tls.empty()) {
+    servers.insert(context.aliases.begin(), context.aliases.end());
+  }
+  servers.insert(target.coordinators.begin(), target.coordinators.end());
+  for (const Json& coordinator : view["coordinators"].items()) {
+    servers.emplace(coordinator["address"].as_string());
+  }
+  SYNOD_TRY(keep_proof({servers.begin(), servers.end()}, token));
+  if (target.file.has_value() || target.masters.empty()) {
+    return {};
+  }
+  SYNOD_TRY(write_context(context));
+  std::fprintf(stderr, " commands now use %s wherever they find no local cluster\n",
+               target.masters.front().c_str());
+  return {};
 }
 
 Result<Json> ask_who(Session& session, const Target& target) {
@@ -192,7 +222,7 @@ int login_main(const std::vector<std::string>& arguments) {
                                "the cluster does not accept this token: it has expired, was "
                                "revoked, or belongs to another cluster. Nothing was saved"});
   }
-  if (const Status kept = keep_proof(all_servers(session, *target), *token); !kept.ok()) {
+  if (const Status kept = keep_login(session, *target, *token); !kept.ok()) {
     return fail("login", kept.error());
   }
   if (options.output == "json") {
@@ -229,6 +259,11 @@ int logout_main(const std::vector<std::string>& arguments) {
       return fail("logout", with_context("the saved login was removed, but not revoked (signing "
                                          "out of the web console does that)",
                                          ended.error()));
+    }
+  }
+  if (const auto context = read_context(); context && kept_proof(context->masters).token.empty()) {
+    if (const Status removed = remove_context(); !removed.ok()) {
+      return fail("logout", removed.error());
     }
   }
   if (options.output == "json") {

@@ -33,6 +33,10 @@ bool is_running(const json::Value& agent) {
   return state == "active" || state == "draining" || state == "deactivated";
 }
 
+bool is_unreachable(const json::Value& agent) {
+  return agent["state"].as_string() == "unreachable";
+}
+
 const json::Value& node_at(const json::Value& state, const json::Value& agent) {
   static const json::Value none;
   const auto& nodes = state["nodes"].items();
@@ -145,8 +149,8 @@ Status ClusterCertificates::await(const Confirmation& wanted) {
       const json::Value& node = node_at(state, agent);
       const bool has_it = node["revision"].as_int() >= wanted.revision &&
                           (!wanted.renewed || node["issuer"] == state["issuer"]);
-      const bool counts =
-          is_running(agent) || (wanted.by_all && agent["state"].as_string() != "gone");
+      const bool counts = is_running(agent) || (wanted.by_all && !is_unreachable(agent) &&
+                                                agent["state"].as_string() != "gone");
       if (!has_it && counts && agent["address"].as_string() != wanted.except) {
         const std::string_view problem = node["problem"].as_string();
         missing +=
@@ -261,6 +265,29 @@ Status ClusterCertificates::check_rotatable() {
   return check_agents_everywhere("would keep the old CA. Install its new file yourself");
 }
 
+// They get the new CA if they return before the old one is retired, and are locked out otherwise.
+Status ClusterCertificates::check_unreachable(bool retires) {
+  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session_, target_));
+  std::string names;
+  for (const json::Value& agent : view.json["agents"].items()) {
+    if (is_unreachable(agent)) {
+      names += (names.empty() ? "" : ", ") + http::printable(agent["name"].as_string());
+    }
+  }
+  if (names.empty()) {
+    return {};
+  }
+  if (retires && !flags_.force) {
+    return Error{ErrorCode::busy,
+                 "these nodes are unreachable, and would be locked out: " + names +
+                     ". Start them, remove them with `synod drain --gone`, or pass --force"};
+  }
+  std::fprintf(stderr, " warning: unreachable, and not updated: %s. %s\n", names.c_str(),
+               retires ? "Before each one returns, copy its new file to it"
+                       : "Start or remove them before --finish");
+  return {};
+}
+
 // Until it is done, next/ holds the new CA; from its middle on, former/ holds the old one.
 Status ClusterCertificates::begin_rotation() {
   SYNOD_TRY(files_.open(false));
@@ -300,8 +327,10 @@ Status ClusterCertificates::begin_rotation() {
     SYNOD_TRY(files_.renew(name));
   }
   SYNOD_TRY(remove_directory(files_.path("next")));
+  SYNOD_TRY(check_unreachable(false));
   std::printf(
-      " all nodes trust both the old and the new CA, and %s has new files\n Give users and "
+      " all reachable nodes trust both the old and the new CA, and %s has new files\n Give users "
+      "and "
       "ingresses theirs, and the new authority.pem. Then: synod tls rotate --finish\n",
       short_path(files_.path("")).c_str());
   return {};
@@ -323,8 +352,10 @@ Status ClusterCertificates::finish_rotation() {
         target_.tls + " is from before the rotation, and would stop working: use its new file"};
   }
   SYNOD_TRY(check_rotatable());
+  SYNOD_TRY(check_unreachable(true));
   SYNOD_TRY_ASSIGN(const std::int64_t revision, install_intermediate());
   SYNOD_TRY(await({.revision = revision, .by_all = true, .renewed = true}));
+  SYNOD_TRY(flags_.force ? Status() : check_unreachable(true));  // one may have been lost meanwhile
   SYNOD_TRY_ASSIGN(const json::Value answer,
                    ask(json::Value::object({{"retire", former.front().key_id}})));
   SYNOD_TRY(await({.revision = answer["revision"].as_int(), .by_all = true}));
@@ -333,7 +364,8 @@ Status ClusterCertificates::finish_rotation() {
     SYNOD_TRY(files_.update_authority_in(name));
   }
   SYNOD_TRY(remove_directory(files_.path("former")));
-  std::printf(" all nodes have certificates of the new CA, and reject those of the old one\n");
+  std::printf(
+      " all reachable nodes have certificates of the new CA, and reject those of the old one\n");
   return {};
 }
 

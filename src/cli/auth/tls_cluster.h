@@ -56,6 +56,7 @@ class ClusterCertificates {
   Status await(const Confirmation& wanted);
   Status check_agents_everywhere(std::string_view consequence);
   Status check_rotatable();
+  Status check_unreachable(bool retires);
 
   Session& session_;
   const Target& target_;

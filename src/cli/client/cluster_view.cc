@@ -7,6 +7,7 @@
 
 #include "cli/client/etcd_usage.h"
 #include "cli/client/word.h"
+#include "cli/config/context_file.h"
 
 namespace synod::cli {
 namespace {
@@ -82,11 +83,26 @@ ClusterView ensemble_view(Session& session, const Target& target) {
 
 }  // namespace
 
+// So that the context outlives the masters of its login. One that is down now may return.
+static void add_new_masters_to_context(const Json& view) {
+  std::optional<ClusterContext> context = read_context();
+  for (const Json& master : view["masters"].items()) {
+    const std::string address(master["address"].as_string());
+    if (context.has_value() && !context->has_master(address)) {
+      context->masters.insert(context->masters.begin(), address);
+      static_cast<void>(write_context(*context));  // the directory may be read-only
+    }
+  }
+}
+
 Result<ClusterView> read_cluster_view(Session& session, const Target& target) {
   if (target.file && !target.joined && target.masters.empty()) {
     return ensemble_view(session, target);
   }
   SYNOD_TRY_ASSIGN(Json json, ask_master(session, target, "/synod/v1/cluster"));
+  if (target.is_of_context) {
+    add_new_masters_to_context(json);
+  }
   return ClusterView{std::move(json)};
 }
 

@@ -108,4 +108,23 @@ Result<std::string> leading_services(Session& session, const Target& target) {
   return Error{ErrorCode::unreachable, "the master does not know the app scheduler's address"};
 }
 
+void put_responsive_first(Session& session, const char* path, std::vector<std::string>& servers,
+                          std::string& responsive) {
+  constexpr Duration probe_timeout = Duration::millis(700);
+  if (servers.size() < 2) {
+    return;
+  }
+  for (auto next = servers.begin(); responsive.empty() && next != servers.end(); ++next) {
+    http::Request probe;
+    probe.target = path;
+    const auto answer = session.call(*next, std::move(probe), probe_timeout);
+    if (answer.ok() || answer.error().code == ErrorCode::permission_denied ||
+        session.interrupted()) {
+      responsive = *next;
+    }
+  }
+  std::rotate(servers.begin(), std::find(servers.begin(), servers.end(), responsive),
+              servers.end());
+}
+
 }  // namespace synod::cli

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cli/client/session.h"
 
@@ -20,5 +21,10 @@ Result<std::string> leading_master(Session& session, const std::string& zk);
 
 // host:port of the scheduler behind `synod run`, as the leading master knows it.
 Result<std::string> leading_services(Session& session, const Target& target);
+
+// Moves `responsive` to the front of the servers; if it is empty, first finds one that answers a
+// GET of `path` at once. A request that cannot be repeated must not go to a frozen or lost server.
+void put_responsive_first(Session& session, const char* path, std::vector<std::string>& servers,
+                          std::string& responsive);
 
 }  // namespace synod::cli

@@ -1,6 +1,5 @@
 #include "cli/client/proof.h"
 
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "cli/config/context_file.h"
 #include "cli/config/secret_file.h"
 #include "platform/access/identity.h"
 #include "platform/json/value.h"
@@ -32,15 +32,8 @@ std::string variable(const char* name) {
 
 // Empty if this user has no place for settings.
 std::string logins_folder() {
-  std::string settings = variable("XDG_CONFIG_HOME");
-  if (!settings.starts_with('/')) {  // relative ones do not count (XDG Base Directory)
-    std::string home = variable("HOME");
-    if (const passwd* entry = home.empty() ? ::getpwuid(::getuid()) : nullptr) {
-      home = entry->pw_dir;
-    }
-    settings = home.empty() ? "" : home + "/.config";
-  }
-  return settings.empty() ? "" : settings + "/synod/logins";
+  const std::string settings = user_settings_directory();
+  return settings.empty() ? "" : settings + "/logins";
 }
 
 struct Login {

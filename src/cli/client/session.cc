@@ -15,6 +15,7 @@
 #include "cli/client/word.h"
 #include "cli/config/commands.h"
 #include "cli/config/content.h"
+#include "cli/config/context_file.h"
 #include "cli/config/coordinators_file.h"
 #include "cli/config/escaped_output.h"
 #include "cli/config/expiry.h"
@@ -285,6 +286,20 @@ Status check_started(Session& session) {
                             "HOST`, or try it without systemd with `synod up`"});
 }
 
+// Where this machine has no cluster: that of the last login, or else `why_none`.
+Result<Target> target_of_context(Session& session, const TargetOptions& options, Error why_none) {
+  const std::optional<ClusterContext> context = read_context();
+  if (!context.has_value()) {
+    return why_none;
+  }
+  Target target;
+  target.masters = context->masters;
+  target.tls = tls_beside(session, options.tls);
+  target.tls = target.tls.empty() ? context->tls : target.tls;
+  target.is_of_context = true;
+  return target;
+}
+
 Result<Target> look_for_target(Session& session, const TargetOptions& options) {
   if (options.output != "text" && options.output != "json") {
     return Error{ErrorCode::invalid_argument,
@@ -298,6 +313,10 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
                     options.tls.empty() ? "" : "--tls=" + options.tls);
     const bool by_socket = ports::is_socket_path(options.master);
     target.tls = by_socket ? "" : tls_beside(session, options.tls);
+    if (const auto context = read_context(); target.tls.empty() && !target.masters.empty() &&
+                                             context && context->has_master(target.masters[0])) {
+      target.tls = context->tls;
+    }
     return target;
   }
   if (named) {
@@ -309,6 +328,7 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
     target.tls = options.tls.empty() ? task->authority : options.tls;
     return target;
   }
+  const bool may_use_context = !named && (of_environment == nullptr || *of_environment == '\0');
   if (!named) {
     directory = default_directory();
   }
@@ -319,14 +339,18 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
       target.zk = named ? "" : installed_zk(session.machine().disk());
       target.zk = with_kept_coordinators(target.zk, installed_work_dirs());
       if (!target.zk.empty()) {
-        SYNOD_TRY(check_started(session));
+        if (const Status started = check_started(session); !started.ok()) {
+          return may_use_context ? target_of_context(session, options, started.error())
+                                 : started.error();
+        }
         SYNOD_TRY_ASSIGN(target.coordinators, servers_of(target.zk));
         target.tls = tls_beside(session, options.tls);
         return target;
       }
-      return Error{ErrorCode::not_found,
-                   "no cluster in " + directory +
-                       "; start one with `synod up`, or select one with --dir, --zk or --master"};
+      const Error none{ErrorCode::not_found, "no cluster in " + directory +
+                                                 "; start one with `synod up`, or select one with "
+                                                 "--dir, --zk or --master"};
+      return may_use_context ? target_of_context(session, options, none) : none;
     }
     return std::move(file).error();
   }
@@ -353,6 +377,7 @@ Result<http::Response> ask_each(Session& session, const Target& target,
     }
     masters = {target.found->master};
   }
+  put_responsive_first(session, "/health", masters, target.found->master);
   for (const std::string& master : masters) {
     auto response = session.call(master, request, timeout);
     if (response.ok() && response->status == 307) {

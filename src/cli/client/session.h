@@ -94,7 +94,8 @@ struct Target {
   std::shared_ptr<Found> found = std::make_shared<Found>();
   // `file` tells of one machine of several: who leads is asked of the coordinators.
   bool joined = false;
-  bool patient = true;  // ask_master waits for the end of a change of leader
+  bool is_of_context = false;  // of the last login (config/context_file.h)
+  bool patient = true;         // ask_master waits for the end of a change of leader
 };
 
 struct TargetOptions {

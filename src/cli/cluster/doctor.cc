@@ -86,6 +86,11 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   }
   facts.coordinators_use_tls =
       zk.ok() ? zk->tls.enabled() : facts.masters_use_tls && !facts.coordinators.empty();
+  facts.coordinators_unseen = !zk.ok() && facts.masters_use_tls && facts.coordinators.empty() &&
+                              !session.proof().by_certificate;
+  if (facts.coordinators_unseen) {
+    facts.unanswered.clear();
+  }
   if (view.master_leader().empty()) {
     return facts;
   }

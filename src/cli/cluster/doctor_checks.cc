@@ -177,6 +177,10 @@ class Checklist {
       add("tls", "all servers use mutual TLS");
       return;
     }
+    if (facts_.coordinators_unseen) {
+      add("tls", "the masters use TLS; the coordinators are not checked without a certificate");
+      return;
+    }
     add("tls",
         facts_.masters_use_tls
             ? "the coordinators use plaintext"

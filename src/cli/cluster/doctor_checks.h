@@ -35,6 +35,8 @@ struct DoctorFacts {
   bool is_local = false;  // made by `synod up`
   bool masters_use_tls = false;
   bool coordinators_use_tls = false;
+  // Only a master was named, and no coordinator answers this client: it may lack a certificate.
+  bool coordinators_unseen = false;
   // Of the masters' routes; null if they did not answer.
   json::Value rights;
   json::Value tls;

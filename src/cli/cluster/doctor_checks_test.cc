@@ -33,6 +33,9 @@ std::string failed_checks(const std::function<void(DoctorFacts&)>& change) {
 TEST(Doctor, EachFlawFailsItsOwnCheck) {
   EXPECT_EQ(failed_checks([](auto&) {}), "");
   EXPECT_EQ(failed_checks([](auto& f) { f.coordinators_use_tls = false; }), "tls;");
+  EXPECT_EQ(
+      failed_checks([](auto& f) { f.coordinators_unseen = !(f.coordinators_use_tls = false); }),
+      "");
   EXPECT_EQ(failed_checks([](auto& f) { f.tls.set("automatic", false); }), "certificates;");
   EXPECT_EQ(failed_checks([](auto& f) { f.rights.set("state", "open"); }), "access;");
   EXPECT_EQ(failed_checks([](auto& f) { f.backup.set("last_at_ms", 9'000'000); }), "backup;");

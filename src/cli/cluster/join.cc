@@ -332,8 +332,12 @@ class Join {
     const auto rights = ensemble.read(wishes_.path + rights::records_path);
     const bool is_closed = !rights.ok() && rights.error().code == ErrorCode::permission_denied;
     wishes_.has_login = wishes_.closed || is_closed;  // a voter that is told of others stays one
+    // A control plane node brings a master, so it can join a cluster that has lost them all.
+    const bool needs_master = !wishes_.coordinator || !ensemble.children(wishes_.path).ok();
     ensemble.leave();
-    SYNOD_TRY(leading_master(session_, zk_through()));
+    if (needs_master) {
+      SYNOD_TRY(leading_master(session_, zk_through()));
+    }
     SYNOD_TRY_ASSIGN(coordinator::ZooConfig members, coordinator::parse_members(text));
     if (wishes_.coordinator && members.servers.empty()) {
       return Error{ErrorCode::invalid_argument,

@@ -192,7 +192,11 @@ void ApiServer::tell_cluster(const http::Request& request, http::Responder respo
     }
   });
   coordinators_.look(coordinators_age_max, ready);
-  request.query.contains("servers_only") ? ready() : with_app_health(app_health_age_max, ready);
+  // A task may have ended since the scheduler was asked, and the caller may know that already.
+  const bool has_changed = is_picture_outdated_ || app_health_at_ <= picture_at_;
+  request.query.contains("servers_only")
+      ? ready()
+      : with_app_health(has_changed ? Duration() : app_health_age_max, ready);
 }
 
 namespace {

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "orchestration/master/protocol/document_parts.h"
+#include "orchestration/master/views/why.h"
+#include "platform/base/checksum.h"
 #include "platform/base/text/utc.h"
 
 namespace synod::master {
@@ -96,6 +98,24 @@ void write_frameworks(JsonWriter& out, const core::View& view, const std::string
     }
   }
   out.end_array();
+}
+
+// Changes with the agents, their states and what they run; not with offers.
+std::string agents_digest(const core::View& view) {
+  std::uint64_t digest = 0;
+  for (const auto& agent : view.agents) {
+    digest = hash64(to_string(agent->total), hash64(agent->id.value, digest));
+    digest = hash_mix(digest, static_cast<std::uint64_t>(agent->state));
+    digest = hash_mix(digest, static_cast<std::uint64_t>(agent->reregistered_at.millis));
+    digest = hash_mix(digest, agent->drain ? 1 : 0);
+    digest = hash_mix(digest, is_silent(*agent) ? 1 : 0);
+    digest = hash_mix(digest, agent->accepts_tasks ? 1 : 0);
+    digest = hash_mix(digest, agent->executors.size());
+    for (const core::TaskView& task : agent->tasks) {
+      digest = hash_mix(hash64(task.id.value, digest), static_cast<std::uint64_t>(task.state));
+    }
+  }
+  return std::to_string(digest);
 }
 
 bool is_back(const core::AgentView& agent) {
@@ -267,7 +287,7 @@ std::string state_summary_page(const Facts& facts, bool names_only) {
     for (const std::string& credential : credentials) {
       out.string(credential);
     }
-    out.end_array();
+    out.end_array().field("agents_digest", agents_digest(view));
   }
   out.key("slaves").begin_array();
   for (const auto& agent : view.agents) {
