@@ -52,7 +52,7 @@ class Losses(Checks):
         self.exports('synod_survives_node_loss 1')
 
     def wrong_input_is_an_error(self):
-        expect_in(self.synod('plan', '--lose', 'a 9&', code=1), "no node or zone named 'a 9&'")
+        expect_in(self.synod('plan', '--lose', 'a 9&', code=1), "no node or zone named 'a 9&'; nodes: a1, a2, a3, c1")
         expect_in(self.synod('plan', '--lose', 'a1', 'web.yaml', code=1), 'and no FILE')
         expect_in(self.synod('plan', '--lose', code=1), '--lose')
 
@@ -69,6 +69,15 @@ class Losses(Checks):
         expect('spread', self.findings('spread'), [(False, 'all instances of pair run on one node, a2')])
         self.exports('synod_survives_node_loss 0', 'synod_critical_nodes{cause="no_capacity"} 3',
                      'synod_app_on_one_node{app="pair",node="a2"} 1')
+
+    def doctor_knows_at_once_that_a_drain_has_stopped_a_database(self):
+        self.start(self.spec('db', container=volume(10)))
+        home = self.nodes('db')['db.1']
+        for _ in range(3):  # a stale answer lasted for a quarter of a second
+            self.synod('drain', home)
+            expect('health', [ok for ok, _ in self.findings('health')], [False])
+            self.synod('drain', home, '--off')
+            self.healthy('db')
 
     def preemptions_are_named(self):
         self.start(self.spec('batch', instances=2, cpus=self.cpus * 0.6, priority=10),
@@ -141,6 +150,7 @@ class Losses(Checks):
 
 
 CHECKS = ['a_cluster_with_spare_capacity_survives', 'wrong_input_is_an_error', 'what_would_not_be_restored_is_named',
+          'doctor_knows_at_once_that_a_drain_has_stopped_a_database',
           'preemptions_are_named', 'rolling_maintenance_fails_no_request_and_leaves_apps_spread',
           'a_forecast_comes_true_and_a_cold_start_leaves_apps_spread']
 

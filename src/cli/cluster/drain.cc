@@ -291,6 +291,23 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
 
 namespace {
 
+// A new master waits minutes for the agents of its registry; those that are up return in seconds.
+bool stays_away(Session& session, const Target& target, const Json& agent) {
+  const Instant deadline = session.lane().now() + Duration::seconds(10);
+  for (Json seen = agent; seen["state"].as_string() == "recovering";) {
+    if (session.lane().now() >= deadline) {
+      return true;
+    }
+    if (!session.wait(Duration::millis(200))) {
+      break;
+    }
+    if (const auto view = read_cluster_view(session, target); view.ok()) {
+      seen = find_agent(*view, std::string(agent["id"].as_string())).value_or(Json());
+    }
+  }
+  return false;
+}
+
 int drain(Session& session, const Target& target, const DrainOptions& options,
           const std::string& which) {
   Waiting waiting(session, options.limit);
@@ -303,6 +320,11 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
     return fail("drain", agent.error(), "synod status --output json");
   }
   const std::string_view id = (*agent)["id"].as_string();
+  if (options.gone && !options.detach && stays_away(session, target, *agent)) {
+    const Status forgotten = forget_unreachable(session, *view, (*agent)["id"]);
+    return forgotten.ok() ? follow(session, target, *agent, true, waiting)
+                          : not_drained(session, *view, forgotten.error());
+  }
   if (!options.off && !options.keep && !options.now && !options.detach) {
     if (const Status kept = call_master(session, *view, keep_call(id)); !kept.ok()) {
       return not_drained(session, *view, kept.error());
