@@ -140,6 +140,9 @@ def check_page_example(api, kind, schema):
 def call_app_routes(api):
     app = {'id': '/tour/web', 'cmd': 'true', 'labels': {'ingress': 'tour.example.com'}}
     api.call('POST /synod/v1/plan', [app])
+    api.call('POST /synod/v1/plan/apps', [app])
+    api.call('PUT /synod/v1/apply/apps', [{'id': '/applied', 'cmd': 'true', 'instances': 0, 'applySet': 'tour'}])
+    api.call('POST /synod/v1/prune/apps', {'applySet': 'tour', 'keep': []})
     api.call('POST /v2/apps', app)
     api.call('GET /v2/apps', query='?embed=apps.tasks&label=ingress')
     deployment = api.call('PUT /v2/apps/{id}', {'instances': 2}, '?force=true', id='tour/web')['deploymentId']
@@ -164,6 +167,9 @@ def call_app_routes(api):
 
 def call_job_routes(api):
     job, schedule = {'id': 'tour', 'run': {'cmd': 'true'}}, {'id': 'yearly', 'cron': '@yearly', 'enabled': False}
+    api.call('POST /synod/v1/plan/jobs', [job])
+    api.call('PUT /synod/v1/apply/jobs', {**job, 'applySet': 'tour'})
+    api.call('POST /synod/v1/prune/jobs', {'applySet': 'tour', 'keep': []})
     api.call('POST /v0/scheduled-jobs', job)
     api.call('PUT /v1/jobs/{job}', job, job='tour')
     api.call('POST /v1/jobs/{job}/schedules', schedule, job='tour')

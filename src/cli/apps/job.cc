@@ -33,6 +33,7 @@ struct JobFlags {
   std::vector<std::string> after;
   bool no_overlap = false;
   bool retry = false;
+  Duration run_timeout;
   std::string cpus = "0.1";
   std::string mem = "128";
   std::vector<std::string> env;
@@ -249,6 +250,9 @@ Result<Json> JobCommand::whole_job() const {
   }
   run.set("env", env);
   run.set("restart", Json::object({{"policy", flags_.retry ? "ON_FAILURE" : "NEVER"}}));
+  if (flags_.run_timeout != Duration()) {
+    run.set("timeoutSeconds", (flags_.run_timeout.millis() + 999) / 1000);
+  }
   if (!flags_.image.empty()) {
     const bool is_path = flags_.image.starts_with("./") || flags_.image.starts_with("../");
     run.set("docker",
@@ -272,11 +276,7 @@ Result<Json> JobCommand::whole_job() const {
 }
 
 Status JobCommand::put(const std::string& id, const Json& job) {
-  const std::string path = "/v0/scheduled-jobs";
-  auto changed = change_jobs(session_, target_, "PUT", path + "/" + http::percent_encode(id), job);
-  if (!changed.ok() && changed.error().code == ErrorCode::not_found) {
-    changed = change_jobs(session_, target_, "POST", path, job);
-  }
+  const auto changed = put_job(session_, target_, id, job);
   return changed.ok() ? Status() : Status(changed.error());
 }
 
@@ -326,7 +326,12 @@ int JobCommand::start() {
         stderr);
   }
   const std::string id = text_in(*run, "id");
-  std::printf(" %s: run %s started\n", name().c_str(), id.c_str());
+  const Json job = find_job(session_, target_, name()).value_or({});
+  const bool is_queued = std::ranges::any_of(job["runs"].items(), [&id](const Json& one) {
+    return one["id"].as_string() == id && one["queued"].as_bool();
+  });
+  std::printf(" %s: run %s %s\n", name().c_str(), id.c_str(),
+              is_queued ? "is queued until the previous run has ended" : "started");
   std::fflush(stdout);
   return flags_.detach ? exit_success : wait_for(id);
 }
@@ -453,6 +458,11 @@ std::optional<int> job_usage_error(const JobFlags& flags) {
     return reject("--cron and --after need a command",
                   "synod job run NAME --cron '0 3 * * *' -- COMMAND");
   }
+  if (flags.given.contains("run-timeout") &&
+      (flags.run_timeout == Duration() || (flags.command.empty() && flags.image.empty()))) {
+    return reject("--run-timeout needs a command, and a time above 0",
+                  "synod job run NAME --run-timeout 1h -- COMMAND");
+  }
   return std::nullopt;
 }
 
@@ -483,8 +493,11 @@ int job_main(const std::vector<std::string>& arguments) {
   flags.text("timezone=ZONE", &job.timezone,
              "run: the schedule's time zone, such as Europe/Berlin");
   flags.list("after=JOB", &job.after, "run: run after each success of this job; may be repeated");
-  flags.toggle("no-overlap", &job.no_overlap, "run: skip a scheduled run while another is active");
+  flags.toggle("no-overlap", &job.no_overlap,
+               "run: while a run is active, skip scheduled runs and queue others");
   flags.toggle("retry", &job.retry, "run: retry a failed run");
+  flags.duration("run-timeout", &job.run_timeout,
+                 "run: kill a run that takes longer, and count it as failed");
   flags.text("cpus=NUMBER", &job.cpus, "run: CPUs");
   flags.text("mem=SIZE", &job.mem, "run: memory: MiB, or with a unit such as 2GB");
   flags.list("env=NAME=VALUE", &job.env, "run: an environment variable; may be repeated");

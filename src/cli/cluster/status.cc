@@ -256,9 +256,11 @@ int status_main(const std::vector<std::string>& arguments) {
   if (path.empty() || path.starts_with("notices")) {  // asks every master
     merged.set("notices", gather_notices(session, *target, *view));
   }
-  const bool judges = path.empty() || path.starts_with("health") || path.starts_with("ensembles");
+  const bool judges = path.empty() || path.starts_with("health") || path.starts_with("ensembles") ||
+                      path.starts_with("job_problems");
   const AppsHealth apps = judges ? apps_health(session, *target, *view) : AppsHealth();
   merged.set("health", cluster_health(*view, apps)).set("ensembles", apps.ensembles);
+  merged.set("job_problems", apps.jobs);
   if (!path.empty()) {
     return print_path(merged, path);
   }

@@ -96,6 +96,7 @@ Json part_view(const DeploymentPart& part, const Surroundings& around) {
                        {"desired", census.desired},
                        {"ready", census.ready},
                        {"updated", census.updated},
+                       {"counted", census.counted},
                        {"old", census.ready - census.updated},
                        {"deadline_at_ms", deadline_ms},
                        {"auto_revert", reverts},

@@ -59,6 +59,7 @@ void Core::on(const Lead& event, Effects& effects) {
   on(Learn{event.now, event.records}, effects);
   learning_ = false;
   leads_ = true;
+  leads_since_ = event.now;
   token_ = event.token;
   looked_at_ = "";
 }
@@ -221,6 +222,7 @@ void Core::on(const Put& event, Effects& effects) {
         before == record.used.end() ? jobs_.at(dependency).history.successes : before->second;
   }
   record.used = std::move(used);
+  record.apply_set = event.apply_set.value_or(record.apply_set);
   Plan& plan = plans_[id];
   plan.changed = true;
   plan.replies.push_back(Reply{event.request, Answer::done, ""});
@@ -318,6 +320,7 @@ void Core::settle(Effects& effects) {
     Record& record = jobs_.at(id);
     if (!record.removed) {
       give_up_late(record, effects);
+      begin_queued(record, effects);
       begin_due(record, effects);
       begin_dependent(record, effects);
     }
@@ -360,6 +363,9 @@ void Core::set_alarm(const std::string& id) {
   for (const Run& run : record.runs) {
     if (!run.started && run.start_by != WallTime()) {
       earlier(run.start_by);
+    }
+    if (const WallTime timeout = timeout_of(record.job, run); timeout != WallTime()) {
+      earlier(timeout);
     }
     if (record.job.active_deadline && idle_.contains(run.app)) {
       earlier(WallTime{run.created_at.millis + record.job.active_deadline->millis()});

@@ -47,8 +47,9 @@ struct Put {
   std::uint64_t request = 0;
   Job job;
   Must must = Must::be_new;
-  std::string by = {};   // who asks for it
-  std::string why = {};  // its schedule rests
+  std::string by = {};                        // who asks for it
+  std::string why = {};                       // its schedule rests
+  std::optional<std::string> apply_set = {};  // absent: as it is
 };
 struct Remove {
   WallTime now;
@@ -156,6 +157,9 @@ inline constexpr std::size_t runs_max = limits::job_runs.value;
 // What is wrong with the job regardless of other jobs; "" if nothing is.
 std::string definition_error(const Job& job);
 
+// The run because of which a start was skipped or is queued (FORBID); null if there is none.
+const Run* blocking_run(const Record& record);
+
 class Core {
  public:
   // The first start that a schedule wants after a time; nullopt: none.
@@ -214,6 +218,9 @@ class Core {
   void see_task(Record& record, Run& run, const Seen& event);
   void begin_due(Record& record, Effects& effects);
   void begin_dependent(Record& record, Effects& effects);
+  void begin_queued(Record& record, Effects& effects);
+  // When it is killed; 0: never.
+  WallTime timeout_of(const Job& job, const Run& run) const;
   void give_up_late(Record& record, Effects& effects);
   WallTime latest_start(const Schedule& schedule, WallTime first) const;
   std::string begin(Record& record, WallTime due, Effects& effects);
@@ -238,6 +245,7 @@ class Core {
   std::uint64_t serial_ = 0;
   WallTime now_;
   WallTime timer_;
+  WallTime leads_since_;
   bool learning_ = false;
   bool leads_ = false;
 };

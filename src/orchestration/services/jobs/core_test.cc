@@ -29,9 +29,9 @@ std::vector<std::string> list_of(const std::string& text) {
   return items;
 }
 
-// Commands: lead, put JOB cron= rests= by= why= zone= deadline= forbid= retries= active= after=A,B,
-// start JOB, stop JOB, remove JOB, see JOB SIGHT (its newest run), stored N, tick, take_over. `at=`
-// is the time in UTC, 2026-03-29T01:00:00 or its last part.
+// Commands: lead, put JOB cron= rests= by= why= zone= deadline= forbid= retries= active= after=A,B
+// timeout=, start JOB, stop JOB, remove JOB, see JOB SIGHT (its newest run), stored N, tick,
+// take_over. `at=` is the time in UTC, 2026-03-29T01:00:00 or its last part.
 class JobsScript : public script::Handler {
  public:
   std::string run(const script::Command& c) override {
@@ -119,6 +119,9 @@ class JobsScript : public script::Handler {
       job.schedule->enabled = c.text("rests") != "yes";
     }
     job.retries = c.text("retries") == "yes";
+    if (c.has("timeout")) {
+      job.timeout = Duration::seconds(c.number("timeout", 0));
+    }
     if (c.has("active")) {
       job.active_deadline = Duration::seconds(c.number("active", 0));
     }
@@ -147,6 +150,9 @@ class JobsScript : public script::Handler {
       if (c.word(1) == name) {
         event.sight = sight;
       }
+    }
+    if (c.has("app")) {
+      event.app = c.text("app");
     }
     event.task_id = c.text("task");
     event.agent_id = "A1";

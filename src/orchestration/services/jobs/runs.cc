@@ -12,6 +12,8 @@ constexpr std::size_t tasks_max = 10;
 // The clocks of two schedulers may differ by as much: what one has started the other does not start
 // again.
 constexpr Duration clocks_differ_max = Duration::seconds(60);
+// A new leader first has to learn which tasks ended while there was none.
+constexpr Duration timeout_respite = Duration::seconds(10);
 // An app's name has 63 characters: this much, a dash and the run's id.
 constexpr std::size_t name_in_app_max = 43;
 
@@ -45,7 +47,21 @@ bool is_open(const Task& task) {
   return task.state == TaskState::staging || task.state == TaskState::running;
 }
 
+bool forbids_overlap(const Job& job) { return job.schedule && job.schedule->forbid; }
+
+bool has_ending_task(const Record& record) {
+  return std::ranges::any_of(record.leftovers, [](const auto& left) { return left.second; });
+}
+
 }  // namespace
+
+const Run* blocking_run(const Record& record) {
+  if (!forbids_overlap(record.job) || record.runs.empty() || record.runs.front().queued) {
+    return nullptr;
+  }
+  const Run& first = record.runs.front();
+  return record.runs.back().queued || record.skipped.due_at > first.created_at ? &first : nullptr;
+}
 
 // --- what was seen
 
@@ -71,6 +87,9 @@ void Core::on(const Seen& event, Effects& effects) {
 
 void Core::see_run(Record& record, std::size_t index, const Seen& event, Effects& effects) {
   Run& run = record.runs[index];
+  if (run.queued) {
+    return;
+  }
   see_task(record, run, event);
   if (record.home.empty() && !event.home.empty()) {
     record.home = event.home;
@@ -119,6 +138,10 @@ void Core::see_task(Record& record, Run& run, const Seen& event) {
   if (!has_task) {
     return;
   }
+  if (run.launched_at == WallTime()) {
+    run.launched_at = now_;
+    plan(record).changed = plan(record).changed || record.job.timeout.has_value();
+  }
   if (run.tasks.empty() || run.tasks.back().id != event.task_id) {
     run.tasks.push_back(Task{event.task_id, event.agent_id, TaskState::staging, {}, {}});
     if (run.tasks.size() > tasks_max) {
@@ -137,9 +160,20 @@ void Core::see_task(Record& record, Run& run, const Seen& event) {
 // --- what is due
 
 // Whether a run is under way, or a task of one that was given up.
-bool Core::is_busy(const Record& record) {
-  return !record.runs.empty() || std::any_of(record.leftovers.begin(), record.leftovers.end(),
-                                             [](const auto& left) { return left.second; });
+bool Core::is_busy(const Record& record) { return !record.runs.empty() || has_ending_task(record); }
+
+// Runs are in the order of their starts, so those that are queued come last.
+void Core::begin_queued(Record& record, Effects& effects) {
+  for (Run& run : record.runs) {
+    const bool is_next = &run == &record.runs.front() && !has_ending_task(record);
+    if (run.queued && (is_next || !forbids_overlap(record.job))) {
+      run.queued = false;
+      run.why.clear();
+      plan(record).changed = true;
+      plan(record).after_store.push_back(CreateApp{run.app, record.job.id, run.id});
+      effects.push_back(Note{record.job.id, "run " + run.id + " begins"});
+    }
+  }
 }
 
 void Core::begin_due(Record& record, Effects& effects) {
@@ -218,6 +252,16 @@ void Core::begin_dependent(Record& record, Effects& effects) {
   begin(record, WallTime(), effects);
 }
 
+WallTime Core::timeout_of(const Job& job, const Run& run) const {
+  if (!job.timeout || run.launched_at == WallTime()) {
+    return {};
+  }
+  const std::int64_t limit = run.launched_at.millis + job.timeout->millis();
+  return WallTime{run.launched_at < leads_since_
+                      ? std::max(limit, leads_since_.millis + timeout_respite.millis())
+                      : limit};
+}
+
 void Core::give_up_late(Record& record, Effects& effects) {
   for (std::size_t i = record.runs.size(); i-- > 0;) {
     const Run& run = record.runs[i];
@@ -227,6 +271,11 @@ void Core::give_up_late(Record& record, Effects& effects) {
     } else if (deadline && idle_.contains(run.app) &&
                run.created_at.millis + deadline->millis() <= now_.millis) {
       end(record, i, false, "still failing after activeDeadlineSeconds", true, effects);
+    } else if (const WallTime at = timeout_of(record.job, run); at != WallTime() && at <= now_) {
+      end(record, i, false,
+          "killed: it exceeded its timeoutSeconds of " +
+              std::to_string(record.job.timeout->seconds()),
+          true, effects);
     }
   }
 }
@@ -248,8 +297,13 @@ std::string Core::begin(Record& record, WallTime due, Effects& effects) {
   apps_[run.app] = job;
   Plan& plan = this->plan(record);
   plan.changed = true;
-  plan.after_store.push_back(CreateApp{run.app, job, run.id});
-  effects.push_back(Note{job, "run " + run.id + " begins"});
+  run.queued = forbids_overlap(record.job) && is_busy(record);
+  if (run.queued) {
+    run.why = "queued until the previous run has ended (concurrencyPolicy FORBID)";
+  } else {
+    plan.after_store.push_back(CreateApp{run.app, job, run.id});
+  }
+  effects.push_back(Note{job, "run " + run.id + (run.queued ? " is queued" : " begins")});
   record.runs.push_back(run);
   touched_.insert(job);
   return run.id;
@@ -260,6 +314,7 @@ void Core::end(Record& record, std::size_t index, bool succeeded, const std::str
   Run run = std::move(record.runs[index]);
   record.runs.erase(record.runs.begin() + static_cast<std::ptrdiff_t>(index));
   run.overrides.clear();
+  run.queued = false;
   run.succeeded = succeeded;
   run.why = why;
   run.finished_at = now_;

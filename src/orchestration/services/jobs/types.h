@@ -36,7 +36,8 @@ struct Job {
   // Whether what fails is tried again, and for how long after the run began; absent: for ever.
   bool retries = false;
   std::optional<Duration> active_deadline;
-  bool keeps_all_output = false;  // as of apps (orchestration/services/core/types.h)
+  std::optional<Duration> timeout;  // from the launch of a run's first task until it is killed
+  bool keeps_all_output = false;    // as of apps (orchestration/services/core/types.h)
 
   friend bool operator==(const Job&, const Job&) = default;
 };
@@ -66,6 +67,8 @@ struct Run {
   std::string why;             // it failed, or waits
   std::vector<Task> tasks;     // the latest of them
   std::string overrides = {};  // of the job's `run`, as text; dropped when the run ends
+  WallTime launched_at = {};   // of its first task
+  bool queued = false;         // behind another run, by FORBID: it has no app yet
 
   friend bool operator==(const Run&, const Run&) = default;
 };
@@ -115,6 +118,7 @@ struct Record {
   // The agent that has the volumes of its runs, from the first run on: id and name.
   std::string home;
   std::string home_name;
+  std::string apply_set;  // the directory, or named set of files, that it was last applied from
 
   friend bool operator==(const Record&, const Record&) = default;
 };

@@ -6,7 +6,9 @@
 #include <set>
 
 #include "orchestration/services/jobs/cron.h"
+#include "orchestration/services/metronome/job_problem.h"
 #include "orchestration/services/metronome/run_app.h"
+#include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/quantities.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/output.h"
@@ -16,6 +18,8 @@ namespace synod::services {
 namespace {
 
 using Json = json::Value;
+
+constexpr char timeout_field[] = "timeoutSeconds";
 
 // As Metronome writes them: 2024-05-01T10:00:00.000+0000.
 Json time_of(WallTime time) {
@@ -104,6 +108,7 @@ class JobReader {
     for (const auto& [name, value] : json_.members()) {
       if (!known_.contains(name) && !says_nothing_at_all(value)) {
         fault(name, unknown_field_text(name, {known_.begin(), known_.end()}));
+        faults_.back().is_unknown_field = true;
       }
     }
   }
@@ -172,6 +177,10 @@ void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
                  "secrets", "placement", "artifacts", "restart", "taskKillGracePeriodSeconds",
                  "priority"});
   (void)reader.seconds("maxLaunchDelay", 1);
+  if (!says_nothing_at_all((*said)[timeout_field])) {
+    job->timeout = reader.seconds(timeout_field, 1);
+  }
+  reader.ignore({timeout_field});
   const Json* gpus = reader.take("gpus", Json::Kind::integer, "a whole number");
   if (gpus != nullptr && gpus->as_int() != 0) {
     reader.fault("gpus", "is not supported");
@@ -188,7 +197,7 @@ void read_run(const Json& json, jobs::Job* job, JobFaults* faults) {
   if (!faults->empty()) {
     return;
   }
-  const Json whole = without_default_priority(with_defaults(*said));
+  const Json whole = without_default_priority(with_defaults(without_member(*said, timeout_field)));
   job->run = json::to_string(whole);
   (void)app_of_run(whole, "job", faults);
 }
@@ -289,8 +298,11 @@ Json job_to_json(const jobs::Job& job) {
     dependencies.push(Json::object({{"id", id}}));
   }
   json.set("dependencies", dependencies).set("labels", labels_to_json(job.labels));
-  const auto run = json::parse(job.run);
-  return json.set("run", run.ok() ? *run : Json::object());
+  Json run = json::parse(job.run).value_or(Json::object());
+  if (job.timeout) {
+    run.set(timeout_field, job.timeout->seconds());
+  }
+  return json.set("run", std::move(run));
 }
 
 Json schedule_to_json(const jobs::Schedule& schedule, WallTime next) {
@@ -365,16 +377,20 @@ Json stored_run(const jobs::Run& run) {
                              {"started_ms", task.started_at.millis},
                              {"finished_ms", task.finished_at.millis}}));
   }
-  return Json::object({{"id", run.id},
-                       {"app", run.app},
-                       {"due_ms", run.due_at.millis},
-                       {"created_ms", run.created_at.millis},
-                       {"start_by_ms", run.start_by.millis},
-                       {"finished_ms", run.finished_at.millis},
-                       {"started", run.started},
-                       {"succeeded", run.succeeded},
-                       {"why", run.why},
-                       {"tasks", tasks}});
+  Json json = Json::object({{"id", run.id},
+                            {"app", run.app},
+                            {"due_ms", run.due_at.millis},
+                            {"created_ms", run.created_at.millis},
+                            {"start_by_ms", run.start_by.millis},
+                            {"finished_ms", run.finished_at.millis},
+                            {"started", run.started},
+                            {"succeeded", run.succeeded},
+                            {"why", run.why},
+                            {"tasks", tasks}});
+  if (run.launched_at != WallTime()) {
+    json.set("launched_ms", run.launched_at.millis);
+  }
+  return run.queued ? json.set("queued", true) : json;
 }
 
 jobs::Run run_stored(const Json& json) {
@@ -386,6 +402,8 @@ jobs::Run run_stored(const Json& json) {
   run.created_at = time(json, "created_ms");
   run.start_by = time(json, "start_by_ms");
   run.finished_at = time(json, "finished_ms");
+  run.launched_at = time(json, "launched_ms");
+  run.queued = json["queued"].as_bool();
   run.started = json["started"].as_bool();
   run.succeeded = json["succeeded"].as_bool();
   run.why = std::string(json["why"].as_string());
@@ -474,6 +492,14 @@ std::string job_record_to_json(const jobs::Record& record) {
     }
   }
   Json json = stored_record(record);
+  if (record.job.timeout) {  // beside the job: release 0.5.0 would not read it with this field
+    Json job = json["job"];
+    json.set("job", job.set("run", without_member(job["run"], timeout_field)));
+    json.set("timeout_seconds", record.job.timeout->seconds());
+  }
+  if (!record.apply_set.empty()) {
+    json.set("apply_set", record.apply_set);
+  }
   return json::to_string(overrides.members().empty() ? json : json.set("overrides", overrides));
 }
 
@@ -491,6 +517,10 @@ Result<jobs::Record> job_record_from_json(const std::string& text) {
     return Error{ErrorCode::malformed, faults.front().path + " " + faults.front().text};
   }
   record.job.keeps_all_output = !json["output_moved"].as_bool();
+  if (const Json* timeout = json.find("timeout_seconds")) {
+    record.job.timeout = Duration::seconds(timeout->as_int());
+  }
+  record.apply_set = std::string(json["apply_set"].as_string());
   record.removed = json["removed"].as_bool();
   record.decided = WallTime{json["decided_ms"].as_int()};
   for (const auto& [id, successes] : json["used"].members()) {
@@ -528,6 +558,9 @@ Result<jobs::Record> job_record_from_json(const std::string& text) {
 
 Json job_for_commands(const jobs::Record& record, WallTime next) {
   Json json = stored_record(record);
+  if (Json problem = job_problem(record); !problem.is_null()) {
+    json.set("problem", std::move(problem));
+  }
   return json.set("next_ms", next.millis);
 }
 

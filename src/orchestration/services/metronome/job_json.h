@@ -19,6 +19,7 @@ namespace synod::services {
 struct JobFault {
   std::string path;  // "/run/cpus"
   std::string text;
+  bool is_unknown_field = false;
 };
 using JobFaults = std::vector<JobFault>;
 

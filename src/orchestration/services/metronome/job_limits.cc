@@ -55,7 +55,10 @@ jobs::Job job_of_user(const Json& json, const CheckZone& check_zone, JobFaults* 
     Faults found;
     check_job_types(json, &found);
     for (const Fault& fault : found) {
-      faults->push_back({fault.path, fault.text});
+      faults->push_back({fault.path, fault.text, fault.is_unknown_field});
+      if (!fault.allowed.empty()) {
+        faults->push_back({fault.path, "must be one of " + fault.allowed});
+      }
     }
   }
   if (faults->empty()) {
