@@ -13,7 +13,8 @@ synod_unite(synod_sim_parts)
 add_executable(synod_sim_program ${sources})
 set_target_properties(synod_sim_program PROPERTIES OUTPUT_NAME synod_sim
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/sim")
-target_link_libraries(synod_sim_program PRIVATE synod_sim_parts synod_sim_auth synod_sim_ensembles)
+target_link_libraries(synod_sim_program PRIVATE synod_sim_parts synod_sim_auth synod_sim_ensembles
+  synod_sim_placement)
 synod_jemalloc(synod_sim_program)  # 8 % faster with it
 synod_precompile(synod_sim_program)
 synod_unite(synod_sim_program)
@@ -62,6 +63,8 @@ if(SYNOD_TESTS)
   synod_sim_test(auth BOTH --kind auth --seeds ${aimed})
   # Managed ensembles, and the adoption of the cluster's state.
   synod_sim_test(ensembles BOTH --kind ensembles --seeds ${aimed})
+  # Where apps run, rebalancing, preemption, and predictions of a node's loss.
+  synod_sim_test(placement BOTH --kind placement --seeds ${aimed})
   # Seeds that lead to moments at which code was wrong, with the mistake. What a seed plays changes
   # with the code, so each mistake also has a test of its own; as seeds they cost nothing to keep.
   set(past_coordination
@@ -109,6 +112,7 @@ if(SYNOD_TESTS)
     synod_sim_test(hunt BOTH HUNT --minutes "\${SYNOD_HUNT_MINUTES:-5}")
     synod_sim_test(auth_hunt BOTH HUNT --kind auth --seeds 20)
     synod_sim_test(ensembles_hunt BOTH HUNT --kind ensembles --seeds 60)
+    synod_sim_test(placement_hunt BOTH HUNT --kind placement --seeds 100)
     foreach(bug revoked_token_stays_valid open_request_outlives_credential
         serves_before_rights_are_known restarts_without_gate
         deletes_before_release member_answers_before_flush)

@@ -48,11 +48,12 @@ struct Flags {
 };
 
 int usage() {
-  std::cerr << "usage: synod_sim [--seed N [--shrink] [--trace]]... [--seeds N] [--minutes N] "
-               "[--drawn-from TEXT] [--twice]\n"
-               "                 [--planted [--bug NAME] [--within N] [--seconds N]] [--jobs N]\n"
-               "                 [--kind coordination|resources|auth|ensembles] [--aim NAME]\n"
-               "                 [--strikes N] [--skip N]... [--clients N] [--operations N]\n";
+  std::cerr
+      << "usage: synod_sim [--seed N [--shrink] [--trace]]... [--seeds N] [--minutes N] "
+         "[--drawn-from TEXT] [--twice]\n"
+         "                 [--planted [--bug NAME] [--within N] [--seconds N]] [--jobs N]\n"
+         "                 [--kind coordination|resources|auth|ensembles|placement] [--aim NAME]\n"
+         "                 [--strikes N] [--skip N]... [--clients N] [--operations N]\n";
   return 2;
 }
 
@@ -76,8 +77,9 @@ bool is_aim(const std::string& name) {
 bool read_text(const std::string& name, const std::string& value, Flags& flags) {
   if (name == "--drawn-from" && !value.empty()) {
     flags.drawn_from = value;
-  } else if (name == "--kind" && (value == "coordination" || value == "resources" ||
-                                  value == "auth" || value == "ensembles")) {
+  } else if (name == "--kind" &&
+             (value == "coordination" || value == "resources" || value == "auth" ||
+              value == "ensembles" || value == "placement")) {
     flags.run.kind = value;
   } else if (name == "--bug" && find_bug(value) != nullptr) {
     flags.bug = value;

@@ -154,6 +154,9 @@ Program start_agent(SimProcess& process, const resources::AgentPlan& plan) {
   options.port = plan.listen.port;
   options.hostname = plan.name;
   options.resources = plan.resources;
+  options.attributes = plan.attributes;
+  options.region = plan.zone.empty() ? "" : "sim";
+  options.zone = plan.zone;
   options.switch_user = false;
   options.registration_backoff_factor = Duration::millis(300);
   options.zk_session_timeout = Duration::seconds(4);

@@ -7,6 +7,7 @@
 #include "sim/auth/scenario.h"
 #include "sim/coordination/scenario.h"
 #include "sim/ensembles/scenario.h"
+#include "sim/placement/scenario.h"
 #include "sim/program/parts.h"
 
 namespace synod::sim {
@@ -38,6 +39,9 @@ Verdict run_once(const RunOptions& options) {
   }
   if (options.kind == "ensembles") {
     return ensembles::run_scenario(scenario, options.planted.ensemble_bug);
+  }
+  if (options.kind == "placement") {
+    return placement::run_scenario(scenario);
   }
   if (is_resources(options)) {
     return resources::run_scenario(scenario, starters, options.planted.task_bug);
@@ -73,6 +77,10 @@ constexpr NamedBug bug_table[] = {
     {{PlantedBug::lessons_pile_up}, "lessons_pile_up", "coordination", true},
     {{PlantedBug::turns_not_taken}, "turns_not_taken", "coordination", true},
     {{PlantedBug::election_timeout_fixed}, "election_timeout_fixed", "coordination"},
+    {{PlantedBug::early_commit_across_change}, "early_commit_across_change", "coordination", true},
+    {{PlantedBug::early_commit_before_flush}, "early_commit_before_flush", "coordination", true},
+    {{PlantedBug::early_commit_not_read}, "early_commit_not_read", "coordination", true},
+    {{PlantedBug::early_commit_as_chosen}, "early_commit_as_chosen", "coordination", true},
     {{PlantedBug::sync_without_quorum}, "sync_without_quorum", "coordination", true},
     {{PlantedBug::sync_not_awaited}, "sync_not_awaited", "coordination", true},
     {{PlantedBug::reorder_forwarded}, "reorder_forwarded", "coordination"},

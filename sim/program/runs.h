@@ -23,8 +23,8 @@ struct Planted {
 
 struct RunOptions {
   std::uint64_t seed = 1;
-  std::string
-      kind;  // "coordination", "resources", "auth", "ensembles"; empty: one of the first two
+  // "coordination", "resources", "auth", "ensembles", "placement"; empty: one of the first two.
+  std::string kind;
   Planted planted;
   // Ensembles only: see coordination/scenario.h.
   std::string aim;

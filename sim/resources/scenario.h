@@ -35,6 +35,8 @@ struct AgentPlan {
   ports::Address listen;
   std::string resources;  // as --resources
   PlantedBug planted = PlantedBug::none;
+  std::string attributes = {};  // as --attributes
+  std::string zone = {};
 };
 
 // Of `synod services`.

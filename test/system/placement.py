@@ -159,6 +159,7 @@ class Checks:
         os.chmod(self.cluster.directory, 0o755)
         os.mkdir(os.path.join(self.cluster.directory, 'broken'))
         tasks = [task['task_id'] for task in self.running('fragile')]
+        version = self.app('web')['version']
         self.explains('web', 'all instances of web run on one node, a1')
         expect_in(self.synod('rebalance', '--dry-run'), 'would move web.3 from a1', 'would move web.2', 'is off')
         expect('after a dry run', self.spread('web'), [3])
@@ -167,6 +168,9 @@ class Checks:
         expect('tasks that stay', [task['task_id'] for task in self.running('fragile')], tasks)
         os.rmdir(os.path.join(self.cluster.directory, 'broken'))
         expect_in(self.synod('rebalance'), 'moved fragile.2', 'nothing to move', 'fixed has all its instances on one')
+        expect('versions of its tasks', {task['version'] for task in self.running('web')}, {version})
+        self.synod('scale', 'web', '2')
+        expect_in(self.synod('rollback', 'web', str(version)), f'version {version}')
         self.synod('rebalance', '--auto=on')
 
     def a_steady_node_gets_its_share_and_no_instance_is_missing(self):

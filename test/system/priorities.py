@@ -14,8 +14,8 @@ import urllib.request
 from cluster import Cluster, Failed, wait_for
 from placement import Checks, expect, expect_in
 
-CHECKS = ['a_namespace_has_a_maximum', 'the_fewest_are_preempted_and_return', 'a_job_is_preempted_and_runs_again',
-          'capacity_is_held_through_a_failover']
+CHECKS = ['a_namespace_has_a_maximum', 'the_fewest_are_preempted_and_return', 'a_preempted_job_follows_its_policy',
+          'the_label_of_an_ensemble_member_protects_no_app', 'capacity_is_held_through_a_failover']
 
 
 class Priorities(Checks):
@@ -87,21 +87,34 @@ class Priorities(Checks):
         self.healthy('large')
         expect('others were left alone', self.tasks('small'), small)
 
-    def a_job_is_preempted_and_runs_again(self):
-        starts = os.path.join(self.cluster.directory, 'starts')
+    def the_label_of_an_ensemble_member_protects_no_app(self):
+        self.put(self.sized('team/batch', 1, priority=10, labels={'synod.ensemble': 'team'}))
+        self.runs('team/batch', 1)
+        self.put(self.spec('web'))
+        self.runs('web', 1)
+        self.explains('team/batch', 'preempted by web')
+
+    def preempt_job(self, name, policy):
+        """Returns its successes, failures and starts. Its second start succeeds."""
+        starts = os.path.join(self.cluster.directory, name)
         command = f'trap "exit 0" TERM; echo >> {starts}; [ $(wc -l < {starts}) = 2 ] || {{ sleep 1000 & wait; }}'
-        self.request('POST', '/v1/jobs', self.job('batch', cmd=command, cpus=self.cpus, priority=0))
-        self.request('POST', '/v1/jobs/batch/runs', {})
+        self.request('POST', '/v1/jobs',
+                     self.job(name, cmd=command, cpus=self.cpus, priority=0, restart={'policy': policy}))
+        self.request('POST', f'/v1/jobs/{name}/runs', {})
         wait_for('the run starts', lambda: os.path.exists(starts), 60, 0.1)
         self.put(self.spec('web'))
         self.runs('web', 1)
         self.request('DELETE', '/v2/apps/web?force=true')
 
         def counts():
-            history = self.request('GET', '/v1/jobs/batch?embed=history')['history']
+            history = self.request('GET', f'/v1/jobs/{name}?embed=history')['history']
             return history['successCount'], history['failureCount']
         wait_for('the run ends', lambda: counts() != (0, 0), 60, 0.1)
-        expect('successes, failures and starts', (*counts(), os.path.getsize(starts)), (1, 0, 2))
+        return (*counts(), os.path.getsize(starts))
+
+    def a_preempted_job_follows_its_policy(self):
+        expect('ON_FAILURE', self.preempt_job('again', 'ON_FAILURE'), (1, 0, 2))
+        expect('NEVER', self.preempt_job('once', 'NEVER'), (0, 1, 1))
 
     def capacity_is_held_through_a_failover(self):
         release = os.path.join(self.cluster.directory, 'release')

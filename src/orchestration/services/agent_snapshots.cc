@@ -56,7 +56,7 @@ placement::Node node_from(const ListedAgent& agent) {
     if (resource.role() != "*" && !resource.has_reservation() &&
         !node.reserved.contains(resource.role())) {
       offer.mutable_allocation_info()->set_role(resource.role());
-      node.reserved[resource.role()] = core::pool_of(offer_from(offer).reserved);
+      node.reserved[resource.role()] = offer_from(offer).reserved;
     }
   }
   node.may_reserve = true;

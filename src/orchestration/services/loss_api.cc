@@ -31,6 +31,19 @@ std::vector<forecast::Server> servers_in(const json::Value& page) {
   return servers;
 }
 
+// "; nodes: a1, a2"
+std::string known_names(const std::string& kind,
+                        const std::vector<forecast::FailureDomain>& domains) {
+  constexpr std::size_t named_max = 20;
+  std::string text;
+  for (std::size_t i = 0; i < std::min(domains.size(), named_max); ++i) {
+    text += (i == 0 ? "; " + kind + ": " : ", ") + domains[i].name;
+  }
+  return domains.size() <= named_max
+             ? text
+             : text + " and " + std::to_string(domains.size() - named_max) + " more";
+}
+
 }  // namespace
 
 void LossApi::serve(http::Router& router, access::Voucher vouch) {
@@ -112,7 +125,9 @@ void LossApi::tell_loss(const std::string& name, const SeesApp& sees, const Repl
     const auto topology = std::make_shared<forecast::Topology>(topology_of(servers, *snapshot));
     const forecast::FailureDomain* domain = topology->find(name);
     if (domain == nullptr) {
-      to->respond(refusal(422, "there is no node or zone named '" + name + "'"));
+      to->respond(refusal(422, "there is no node or zone named '" + name + "'" +
+                                   known_names("nodes", topology->nodes) +
+                                   known_names("zones", topology->zones)));
       return;
     }
     const auto run =

@@ -158,6 +158,7 @@ void OtherNames::heard(std::size_t size) {
 void OtherNames::heard_summary(const json::Value& summary) {
   std::map<std::string, Instances> agents;  // by name: several may share a machine
   present_.clear();
+  sources_.agents_digest(std::string(summary["agents_digest"].as_string()));
   std::set<std::string> credentials;
   for (const json::Value& credential : summary["agent_user_credentials"].items()) {
     credentials.emplace(credential.as_string());

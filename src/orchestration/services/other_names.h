@@ -36,7 +36,8 @@ class OtherNames {
     Endpoint scheduler;
     Endpoints coordinators;
     std::function<std::string()> own_framework;
-    std::function<void()> changed;  // the table is to be told
+    std::function<void()> changed;                          // the table is to be told
+    std::function<void(const std::string&)> agents_digest;  // "" from masters that have none
   };
 
   OtherNames(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,

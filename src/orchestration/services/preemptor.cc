@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 
-#include "orchestration/services/core/requests.h"
 #include "orchestration/services/forecast/preemption_plan.h"
 
 namespace synod::services {
@@ -23,8 +22,7 @@ void Preemptor::hear(const core::Event& event) {
   // Offers are the only sign that another framework has released something.
   if (const auto* offers = std::get_if<core::Offers>(&event)) {
     for (const core::Offer& offer : offers->offers) {
-      const placement::Pool free =
-          core::pool_of({offer.cpus_milli, offer.mem_milli, offer.disk_milli, offer.ports});
+      const placement::Pool free{offer.scalars, offer.ports};
       has_news_ |= std::exchange(offered_[offer.agent_id + "/" + offer.folder], free) != free;
     }
   }

@@ -74,6 +74,7 @@ void RebalanceKeeper::start_moves(const forecast::SnapshotPtr& snapshot) {
   const forecast::Basis basis(core_, snapshot);
   const forecast::RebalanceLimits limits = rebalancer_.limits(*snapshot, lane_.now());
   if (!rebalancer_.is_requested() && limits == limits_at_rest_ && basis.is_same(at_rest_)) {
+    rebalancer_.started({});
     tick_later();
     return;
   }

@@ -28,6 +28,8 @@ class RebalanceKeeper {
   void serve(http::Router& router);
   // `stored`: the setting, if there is one. A new cluster turns it on.
   void lead(RecordStore& store, std::optional<bool> stored, bool is_new_cluster);
+  // The master's digest of its agents, which the scheduler reads anyway for their names.
+  void hear_agents(const std::string& digest) { rebalancer_.hear_agents(digest); }
 
  private:
   using Work = void (RebalanceKeeper::*)(const http::Request&, http::Responder);

@@ -154,10 +154,7 @@ std::map<std::string, core::Kept> kept_in(const v1::Offer& offer) {
       continue;
     }
     core::Kept& kept = all[instance];
-    const std::int64_t amount = amount_of(resource);
-    kept.cpus_milli += resource.name() == "cpus" ? amount : 0;
-    kept.mem_milli += resource.name() == "mem" ? amount : 0;
-    kept.disk_milli += resource.name() == "disk" && !resource.has_disk() ? amount : 0;
+    kept.scalars.add(resource.name(), resource.has_disk() ? 0 : amount_of(resource));
     v1::Resource* held = bags[instance].add_resources();
     *held = resource;
     held->clear_allocation_info();  // as with all else that is asked for: the offer says it

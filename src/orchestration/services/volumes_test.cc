@@ -48,7 +48,7 @@ TEST(Volumes, an_offer_brings_them_back) {
   EXPECT_EQ(offer.resources_size(), 3);  // cpus, mem, the volume
   const auto kept = kept_in(offer);
   ASSERT_EQ(kept.size(), 1u);
-  EXPECT_EQ(kept.at("shop/db.1").cpus_milli, 500);
+  EXPECT_EQ(kept.at("shop/db.1").scalars.of("cpus"), 500);
 
   const v1::scheduler::Call second = call_for(launch_of(kept.at("shop/db.1")));
   ASSERT_EQ(second.accept().operations_size(), 1);

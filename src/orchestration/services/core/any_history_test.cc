@@ -302,8 +302,11 @@ class World {
     Offers offers{now_, {}};
     for (const char* agent : agents) {
       if (is_here(agent)) {
-        offers.offers.push_back(
-            Offer{"o" + std::to_string(++offers_), agent, agent, 1000, 1'024'000, 0, {}});
+        offers.offers.push_back(Offer{"o" + std::to_string(++offers_),
+                                      agent,
+                                      agent,
+                                      {{"cpus", 1000}, {"mem", 1'024'000}},
+                                      {}});
       }
     }
     step(offers);

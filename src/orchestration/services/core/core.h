@@ -154,6 +154,7 @@ class Core {
   using Place = std::pair<std::string, std::uint32_t>;  // app, index
   // Instances with a nomination.
   const std::set<Place>& nominees() const { return nominees_; }
+  const std::set<std::string>& ensembles() const { return ensembles_; }
   // Another one whenever an app may have changed.
   std::uint64_t revision() const { return revisions_; }
   // The entry and instance of a task; null if it is of none.
@@ -431,6 +432,7 @@ class Core {
   void withdraw(Entry& entry, Instance& instance, Instant now);
   void want_offers(Effects& effects);
   void on(const Preempt& event, Effects& effects);
+  void on(const SetEnsembles& event, Effects& /*effects*/) { ensembles_ = event.names; }
   void mark_victims(const Place& nominee);
   void drop_nomination(Entry& entry, Instance& instance);
 
@@ -444,8 +446,6 @@ class Core {
   void add_unneeded(const Offer& offer, Accept* accept);
   void add_superseded(Entry& entry, Instance& instance, const Kept& kept, bool is_wiped,
                       Accept* accept);
-  // Why the app cannot have the volumes that it names; "": it can.
-  std::string why_not_these_volumes(const App& app) const;
 
   PlantedTaskBug planted_;
   std::map<std::string, Entry> apps_;
@@ -485,6 +485,7 @@ class Core {
   std::map<std::string, Place> lost_;  // tasks given up whose instance has no other one yet
   placement::PendingQueue queue_;
   std::set<Place> nominees_;
+  std::set<std::string> ensembles_;
   std::set<std::string> port_claimers_;  // apps that demand fixed ports, or once did
   std::set<Place> releasing_;  // taken down, and an offer is to bring what they had reserved
   std::set<Place> wiping_;     // with has_wiped_volumes
@@ -503,6 +504,7 @@ class Core {
   std::map<std::string, Acknowledge> unacknowledged_;
 
   Reconciler reconciler_;
+  Strays strays_;
   std::set<std::string> untold_;  // tasks of the records of which no master has told yet
   Instant known_at_ = Instant::max();
 
@@ -522,8 +524,13 @@ class Core {
 // Whether users of apps see it: it is wanted, and by them.
 bool is_shown(const Core::Entry& entry);
 
+// The version_number() of what it runs, or ran last; 0 if it never did.
+std::uint64_t version_number_of(const Core::Entry& entry, const Instance& instance);
+
 // Which places are wanted. `chosen`: tasks that go first where there are to be fewer.
 void choose_places(Core::Entry& entry, const std::set<std::string>& chosen);
+// Why the app cannot have the volumes that it names; "": it can.
+std::string why_not_these_volumes(const Core& core, const App& app);
 // Whether its deployment has nothing left to do.
 bool is_there(Core::Entry& entry);
 // The core's quotas, with what its apps want counted anew.

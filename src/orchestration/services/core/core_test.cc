@@ -311,22 +311,22 @@ class CoreScript : public script::Handler {
       offer.id = c.words[i].substr(0, at);
       offer.agent_id = c.words[i].substr(at + 1);
       offer.agent_name = "a" + offer.agent_id.substr(1);
-      offer.cpus_milli = c.number("cpus_milli", 1000);
-      offer.mem_milli = c.number("mem_milli", 1'024'000);
+      offer.scalars = {{"cpus", c.number("cpus_milli", 1000)},
+                       {"mem", c.number("mem_milli", 1'024'000)},
+                       {"disk", c.number("disk_milli", 1'000'000)}};
       offer.ports = ports_of(c.text("ports"));
       offer.host = offer.agent_name;
       offer.folder = c.text("folder");
       offer.traits["hostname"] = offer.host;
-      offer.disk_milli = c.number("disk_milli", 1'000'000);
       offer.may_reserve = c.has("role");  // role=1, and kept=db.1,db.2: what is reserved there
       for (const std::string& name : words_of(c.text("kept"))) {
-        offer.kept[name] = Kept{100, 128'000, 0, "reserved for " + name};
+        offer.kept[name] = Kept{{{"cpus", 100}, {"mem", 128'000}}, "reserved for " + name};
       }
       for (const std::string& name : words_of(c.text("only_volumes"))) {
-        offer.kept[name] = Kept{0, 0, 0, "reserved for " + name};
+        offer.kept[name] = Kept{{}, "reserved for " + name};
       }
       for (const std::string& name : words_of(c.text("no_volumes"))) {
-        offer.kept[name] = Kept{100, 128'000, 0, "reserved for " + name, false};
+        offer.kept[name] = Kept{{{"cpus", 100}, {"mem", 128'000}}, "reserved for " + name, false};
       }
       if (c.has("rack")) {
         offer.traits["rack"] = c.text("rack");

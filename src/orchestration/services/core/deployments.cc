@@ -145,6 +145,9 @@ void Core::remove(const std::string& name, const Deploy& event, Effects& effects
 
 void Core::put(const App& app, const Deploy& event, Instant now, Effects& effects) {
   Entry& entry = apps_[app.name];
+  if (entry.removed || app.apply_set.applied_ms > entry.app.apply_set.applied_ms) {
+    entry.app.apply_set = app.apply_set;
+  }
   const App before = entry.app;
   const bool is_new = before.version == 0 || entry.removed;
   if (entry.removed) {

@@ -129,6 +129,29 @@ void Reconciler::sweep(const Tasks& all, Instant now, Effects& effects) {
   ask(all, std::move(some), now, effects);
 }
 
+void Strays::add(const App& app, const std::string& task, const std::string& agent_id) {
+  if (!task.empty() && app.keeps == Keeps::volumes && app.volumes.empty()) {
+    by_app_[app.name][task] = agent_id;
+  }
+}
+
+bool Strays::ended(const std::string& task) {
+  const auto app = by_app_.empty() ? by_app_.end() : by_app_.find(app_of_task(task));
+  if (app == by_app_.end() || app->second.erase(task) == 0) {
+    return false;
+  }
+  if (app->second.empty()) {
+    by_app_.erase(app);
+  }
+  return true;
+}
+
+const std::map<std::string, std::string>& Strays::of(const std::string& app) const {
+  static const std::map<std::string, std::string> none;
+  const auto found = by_app_.find(app);
+  return found == by_app_.end() ? none : found->second;
+}
+
 void Core::on(const Subscribed& event, Effects& effects) {
   (void)effects;
   subscribed_ = true;
@@ -177,6 +200,7 @@ void Core::on(const AgentLost& event, Effects& effects) {
 
 // Of a task that no instance has any more. Not what is told of an agent that nobody hears.
 void Core::surely_ended(const Update& event) {
+  offers_.want_again(!event.agent_gone && strays_.ended(event.task_id));
   const auto lost = lost_.find(event.task_id);
   if (lost == lost_.end() || event.agent_gone) {
     return;
@@ -211,6 +235,9 @@ void Core::found_stray(const Update& event, Effects& effects) {
   if (planted_ == PlantedTaskBug::removed_app_runs_on &&
       (app == apps_.end() || app->second.removed)) {
     return;  // or the next sweep would mend it, and leave the simulator nothing to find
+  }
+  if (app != apps_.end()) {
+    strays_.add(app->second.app, event.task_id, event.agent_id);
   }
   effects.push_back(Note{name, 0, "superfluous",
                          event.task_id + " is running but no longer needed: killing it",

@@ -56,4 +56,20 @@ class Reconciler {
   std::optional<std::string> asked_;
 };
 
+// Tasks that no instance waits for any more, and that may still write to a named volume. Their app
+// starts nothing on their agent until they have ended. The next leader learns of them from the
+// master.
+class Strays {
+ public:
+  // Does nothing unless there is such a task, and the app has named volumes.
+  void add(const App& app, const std::string& task, const std::string& agent_id);
+  // True if it was one.
+  bool ended(const std::string& task);
+  // Their agents, by task.
+  const std::map<std::string, std::string>& of(const std::string& app) const;
+
+ private:
+  std::map<std::string, std::map<std::string, std::string>> by_app_;
+};
+
 }  // namespace synod::services::core

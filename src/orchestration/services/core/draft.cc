@@ -122,7 +122,7 @@ void Draft::judge_app(std::size_t index) {
              !above.empty() && !change_.passing &&
              (!exists || app.priority > now->second.app.priority)) {
     refuse(above);  // what it has already it may keep
-  } else if (const std::string why = core_.why_not_these_volumes(app); !why.empty()) {
+  } else if (const std::string why = why_not_these_volumes(core_, app); !why.empty()) {
     refuse(why);
   }
   look_for_lock(app.name, now != core_.apps_.end() && runs_the_same(app, now->second.app) &&

@@ -171,6 +171,11 @@ struct SetQuotas {
   std::set<std::string> guaranteed = {};  // folders for whose roles the masters keep room
   std::map<std::string, Quotas::Amounts> of_frameworks = {};  // what these use, by role
 };
+// The managed ensembles that exist. Anybody can give an app the label of a member.
+struct SetEnsembles {
+  Instant now;
+  std::set<std::string> names;
+};
 // What callers of apps were answered.
 struct Answered {
   struct Of {
@@ -198,7 +203,7 @@ struct GoOn {
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn, MoveInstance, Preempt);
+             GoOn, MoveInstance, Preempt, SetEnsembles);
 
 // --- effects
 

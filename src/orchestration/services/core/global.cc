@@ -45,7 +45,7 @@ void Core::discover_nodes(Entry& entry, Instant now) {
 void Core::follow_nodes(const Offer& offer, Instant now) {
   for (const std::string& name : globals_) {
     Entry& entry = apps_.at(name);
-    const bool has_resources = uses_unreserved(entry.app) || offer.reserved.cpus_milli > 0;
+    const bool has_resources = uses_unreserved(entry.app) || offer.reserved.scalars.of("cpus") > 0;
     const bool matches = placement::meets(entry.app.constraints, offer.traits, matches_);
     const auto known = entry.place_on.find(offer.agent_id);
     if (known == entry.place_on.end()) {

@@ -53,6 +53,7 @@ bool settle_preemption(const App& app, const Update& event, Instance* instance) 
     return false;
   }
   instance->last = "preempted by " + instance->preempted_by;
+  instance->ends_for_good |= runs_once(app);
   return true;
 }
 
@@ -376,6 +377,7 @@ void Core::erase(Entry& entry, std::uint32_t index) {
   const auto it = entry.instances.find(index);
   mark(entry, index);
   drop_nomination(entry, it->second);
+  strays_.add(entry.app, it->second.lost_task, it->second.home);
   lost_.erase(it->second.lost_task);
   if (it->second.alarm != Instant::max()) {
     alarms_.erase({it->second.alarm, entry.app.name, index});
@@ -443,8 +445,7 @@ void Core::on(const Update& event, Effects& effects) {
     instance->home_is_new = false;  // also if it is to end by now: it may have written
     machines_.began(instance->agent_id, entry->app.name);
     // A single run that was late has been, after all.
-    instance->ends_for_good |=
-        instance->is_late && entry->app.restart == RestartPolicy::never && !is_service(entry->app);
+    instance->ends_for_good |= instance->is_late && runs_once(entry->app);
   }
   if (instance == nullptr) {
     found_stray(event, effects);
@@ -468,6 +469,9 @@ void Core::on(const Update& event, Effects& effects) {
   }
   if (instance != nullptr && instance->phase == Phase::running) {
     hear_checks(*entry, *instance, event, effects);
+    if (event.agent_restarted && is_service(entry->app)) {  // its machine is shutting down
+      stop(*entry, *instance, event.now, effects);
+    }
   }
 }
 

@@ -43,7 +43,15 @@ std::optional<Need> Need::of(const App& app) {
       app.colocated || !reserved_role(app).empty()) {
     return std::nullopt;
   }
-  return Need{app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size()};
+  return need_of(app);
+}
+
+Need need_of(const App& app) {
+  Need need{{}, app.ports.size()};
+  for (const resources::Quantity& resource : resources_of(app)) {
+    need.scalars.add(resource.name, resource.amount);
+  }
+  return need;
 }
 
 void Round::add_nodes(const placement::Occupancy& occupancy, const Machines& machines,

@@ -40,20 +40,19 @@ Kept kept_for(const Offer& offer, const App& app, const Instance& instance);
 
 // What an app asks for that has no wishes but room: many are alike.
 struct Need {
-  std::int64_t cpus_milli = 0;
-  std::int64_t mem_milli = 0;
-  std::int64_t disk_milli = 0;
+  resources::Quantities scalars;
   std::size_t ports = 0;
 
   // Nullopt: it has other wishes.
   static std::optional<Need> of(const App& app);
   // Whether whatever has no room for the other has none for this one.
   bool is_at_least(const Need& other) const {
-    return cpus_milli >= other.cpus_milli && mem_milli >= other.mem_milli &&
-           disk_milli >= other.disk_milli && ports >= other.ports;
+    return scalars.contains(other.scalars) && ports >= other.ports;
   }
-  friend bool operator==(const Need&, const Need&) = default;
+  friend auto operator<=>(const Need&, const Need&) = default;
 };
+// Whatever else the app asks for.
+Need need_of(const App& app);
 
 // Why the offers of a round did not suit an app; of the next one that is like it the same is true.
 struct Told {

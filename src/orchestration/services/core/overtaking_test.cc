@@ -139,7 +139,7 @@ class Hurried {
       const std::string where = agent();
       const std::string id = "o" + std::to_string(++serial_);
       if (wants_offers_) {
-        step(Offers{now_, {Offer{id, where, where, 1000, 1'024'000, 0, {}}}});
+        step(Offers{now_, {Offer{id, where, where, {{"cpus", 1000}, {"mem", 1'024'000}}, {}}}});
       }
       for (const auto& [task, how] : std::map(tasks_)) {
         const bool has_news = how.is_killed || untold_.contains(task) || !how.serves();

@@ -27,7 +27,9 @@ class Nothing : public Past {
 };
 
 // Whether the app began with this; else something older has been forgotten.
-bool is_first(const App& app) { return app.version == 1 && app.configured_ms == app.changed_ms; }
+bool is_first(const App& app) {
+  return version_number(app) == 1 && app.configured_ms == app.changed_ms;
+}
 
 // Calls back with what lies in the group, or is called so.
 template <typename Items, typename Look>
@@ -86,6 +88,13 @@ const Past& nothing_kept() {
 
 bool is_shown(const Core::Entry& entry) {
   return !entry.removed && !entry.app.name.starts_with(run_prefix);
+}
+
+std::uint64_t version_number_of(const Core::Entry& entry, const Instance& instance) {
+  const App& app = Core::ran(entry, instance);
+  // An instance without a task may be of a version that is gone, with fewer relocations.
+  return instance.version > app.relocations ? instance.version - app.relocations
+                                            : std::min<std::uint64_t>(instance.version, 1);
 }
 
 std::vector<std::int64_t> versions_of(const Core& core, const std::string& group) {

@@ -46,13 +46,29 @@ void prepare_turn(const Core& core, const Core::Entry& entry, InLine* in_line) {
 
 // An agent that was given up offers room again, and may still run what writes to the volumes there:
 // nothing begins beside it before the master has said what became of it.
-void ask_at_home(const Core::Entry& entry, const Round& round, Reconcile* asked) {
+void ask_at_home(const Core::Entry& entry, const Strays& strays, const Round& round,
+                 Reconcile* asked) {
+  for (const auto& [task, agent] : strays.of(entry.app.name)) {
+    if (round.nodes.find(agent)) {
+      asked->tasks.emplace_back(task, agent);
+    }
+  }
   for (const std::uint32_t index : entry.waiting) {
     const Instance& instance = entry.instances.at(index);
     if (!instance.lost_task.empty() && round.nodes.find(instance.home)) {
       asked->tasks.emplace_back(instance.lost_task, instance.home);
     }
   }
+}
+
+placement::Request request_in(const InLine& in_line, const Core::Entry& entry,
+                              const Strays& strays) {
+  placement::Request request =
+      request_for(entry, entry.instances.at(in_line.looked_at), in_line.required.agent_id);
+  for (const auto& [task, agent] : strays.of(in_line.app)) {
+    request.shares_volumes_on.insert(agent);
+  }
+  return request;
 }
 
 // What others' offers can show does not hold for an instance with capacity of its own.
@@ -171,7 +187,7 @@ void Core::join(Round* round, Instant now, Reconcile* asked) {
       });
   entry.in_line = true;
   if (is_bound_to_home(entry.app)) {
-    ask_at_home(entry, *round, asked);
+    ask_at_home(entry, strays_, *round, asked);
   }
   take_turn(round, std::move(in_line), now);
 }
@@ -198,7 +214,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     const App& app = definition(entry, in_line.looked_at);
     prepare_turn(*this, entry, &in_line);
     Instance& instance = entry.instances.at(in_line.looked_at);
-    const placement::Request request = request_for(entry, instance, in_line.required.agent_id);
+    const placement::Request request = request_in(in_line, entry, strays_);
     const placement::Query query{request, in_line.peers, occupancy_, matches_};
     // Agents on which the app has just failed are the last choice.
     const auto avoids = [&](const placement::Node& node) {
@@ -239,7 +255,7 @@ void Core::take_turn(Round* round, InLine in_line, Instant now) {
     prepare_turn(*this, entry, &in_line);
     const Instance& next = entry.instances.at(in_line.looked_at);
     work_left_ -= round->note_misfits(
-        {request_for(entry, next, in_line.required.agent_id), in_line.peers, occupancy_, matches_},
+        {request_in(in_line, entry, strays_), in_line.peers, occupancy_, matches_},
         plain_need(definition(entry, next.index), next), &entry.tried);
     entry.tried.required_agent = in_line.required.name;
   }
@@ -417,7 +433,7 @@ void Core::mark_victims(const Place& nominee) {
   const Entry& preemptor = apps_.at(nominee.first);
   for (const std::string& task : preemptor.instances.at(nominee.second).nomination->victims) {
     const auto [entry, victim] = find_task(task);
-    if (victim != nullptr && is_preemptible(*entry, *victim) &&
+    if (victim != nullptr && is_preemptible(*this, *entry, *victim) &&
         entry->app.priority < preemptor.app.priority) {
       victim->preempted_by = shown_name(preemptor.app);
       mark(*entry, victim->index);

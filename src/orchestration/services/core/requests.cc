@@ -6,6 +6,10 @@
 
 namespace synod::services::core {
 
+std::vector<resources::Quantity> resources_of(const App& app) {
+  return {{"cpus", app.cpus_milli}, {"mem", app.mem_milli}, {"disk", app.disk_milli}};
+}
+
 std::vector<placement::HostPort> host_ports_of(const App& app) {
   std::vector<placement::HostPort> ports;
   ports.reserve(app.ports.size());
@@ -21,7 +25,7 @@ bool needs_own_agent(const App& app) {
 
 placement::Request request_for(const App& app, const Instance& instance) {
   placement::Request request;
-  request.resources = {{"cpus", app.cpus_milli}, {"mem", app.mem_milli}, {"disk", app.disk_milli}};
+  request.resources = resources_of(app);
   request.ports = host_ports_of(app);
   request.volumes = app.volumes;
   request.constraints = app.constraints;
@@ -92,6 +96,10 @@ Node agent_of_group(const Apps& apps, const std::string& group) {
       if (found.agent_id.empty() && !one.task_id.empty() && stays) {
         found = {one.agent_id, one.agent_name};
       }
+      // Else a victim of the same group would start elsewhere, and take the group with it.
+      if (found.agent_id.empty() && one.task_id.empty() && one.nomination) {
+        found = {one.nomination->agent_id, one.nomination->agent_name};
+      }
     }
   }
   return found;
@@ -141,15 +149,15 @@ bool is_held_back(const Core::Entry& entry) {
   return !entry.after.empty() && (entry.app.completes || (entry.app.global && !entry.former));
 }
 
-bool is_preemptible(const Core::Entry& entry, const Instance& instance) {
+bool is_preemptible(const Core& core, const Core::Entry& entry, const Instance& instance) {
   return (instance.phase == Phase::running || instance.phase == Phase::launching) &&
-         instance.preempted_by.empty() && ensemble_of(entry.app).empty();
+         instance.preempted_by.empty() && !core.ensembles().contains(ensemble_of(entry.app));
 }
 
 bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomination& nomination) {
   return std::ranges::all_of(nomination.victims, [&](const std::string& task) {
     const auto [entry, victim] = core.look_up(task);
-    return victim != nullptr && is_preemptible(*entry, *victim) &&
+    return victim != nullptr && is_preemptible(core, *entry, *victim) &&
            entry->app.priority < preemptor.app.priority;
   });
 }
@@ -181,7 +189,7 @@ std::vector<placement::Candidate> candidates_on(const Core& core, const std::str
   std::vector<std::pair<const Core::Entry*, const Instance*>> found;
   for (const auto& [task, ports] : core.occupancy().tasks_on(agent_id)) {
     const auto [entry, instance] = core.look_up(task);
-    if (is_preemptible(*entry, *instance)) {
+    if (is_preemptible(core, *entry, *instance)) {
       found.emplace_back(entry, instance);
     }
   }
@@ -201,11 +209,6 @@ bool may_preempt(const Core::Entry& entry, const Instance& instance) {
   return !entry.removed && !is_held_back(entry) && !(entry.move && is_next(instance.index));
 }
 
-placement::Pool pool_of(const Pool& pool) {
-  return {{{"cpus", pool.cpus_milli}, {"mem", pool.mem_milli}, {"disk", pool.disk_milli}},
-          pool.ports};
-}
-
 placement::Node node_of(const std::shared_ptr<const Offer>& offer) {
   placement::Node node;
   node.id = offer->agent_id;
@@ -213,25 +216,22 @@ placement::Node node_of(const std::shared_ptr<const Offer>& offer) {
   node.host = offer->host;
   node.attributes = {offer, &offer->traits};
   node.may_reserve = offer->may_reserve;
-  node.unreserved = pool_of({offer->cpus_milli, offer->mem_milli, offer->disk_milli, offer->ports});
+  node.unreserved = {offer->scalars, offer->ports};
   if (!offer->folder.empty()) {
-    node.reserved[offer->folder] = pool_of(offer->reserved);
+    node.reserved[offer->folder] = offer->reserved;
   }
   node.disks = offer->disks;
   for (const auto& [name, kept] : offer->kept) {
     if (kept.has_volumes && !kept.resources.empty()) {
-      node.reservations[name] =
-          pool_of({kept.cpus_milli, kept.mem_milli, kept.disk_milli, {}}).scalars;
+      node.reservations[name] = kept.scalars;
     }
   }
   return node;
 }
 
 Allotment allotment_of(const placement::Allocation& allocation) {
-  const resources::Quantities& share = allocation.reserved;
   return {allocation.unoffered_ports,
-          {allocation.role, share.of("cpus"), share.of("mem"), share.of("disk"),
-           allocation.reserved_ports},
+          {allocation.role, allocation.reserved, allocation.reserved_ports},
           allocation.disks};
 }
 

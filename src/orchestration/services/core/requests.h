@@ -16,6 +16,8 @@ namespace synod::services::core {
 
 using Apps = std::map<std::string, Core::Entry>;
 
+// In the order in which they are checked.
+std::vector<resources::Quantity> resources_of(const App& app);
 std::vector<placement::HostPort> host_ports_of(const App& app);
 
 // Named volumes belong to an agent: two instances with stable identities would share them there.
@@ -39,7 +41,7 @@ placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machin
 // What the end of its task releases.
 placement::Allocation allocation_of(const Core::Entry& entry, const Instance& instance);
 // It runs, is not being stopped, and is no member of an ensemble.
-bool is_preemptible(const Core::Entry& entry, const Instance& instance);
+bool is_preemptible(const Core& core, const Core::Entry& entry, const Instance& instance);
 bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomination& nomination);
 bool has_nominee(const Core& core, const std::string& app);
 // By agent, the requests that capacity is held for.
@@ -53,7 +55,6 @@ std::vector<placement::Candidate> candidates_on(const Core& core, const std::str
 // Whether the instance may preempt others if it fits nowhere.
 bool may_preempt(const Core::Entry& entry, const Instance& instance);
 
-placement::Pool pool_of(const Pool& pool);
 placement::Node node_of(const std::shared_ptr<const Offer>& offer);
 Allotment allotment_of(const placement::Allocation& allocation);
 void claim_ports(const App& app, placement::PortClaims* claims);

@@ -45,6 +45,12 @@ bool serves(const Core::Entry& entry, const Instance& instance) {
                                                : Core::is_good(entry, instance);
 }
 
+// Returns the version that the relocated instances will have.
+std::uint64_t begin_relocation(App* app) {
+  ++app->relocations;
+  return ++app->version;
+}
+
 struct Serving {
   std::uint32_t instances = 0;
   std::uint32_t twice = 0;  // places in which two serve: the next change would end one of them
@@ -63,18 +69,40 @@ Serving count_serving(const Core::Entry& entry) {
   return serving;
 }
 
+void copy_bookkeeping(const App& from, App* to) {
+  to->version = from.version;
+  to->relocations = from.relocations;
+  to->changed_ms = from.changed_ms;
+  to->configured_ms = from.configured_ms;
+  to->scaled_ms = from.scaled_ms;
+  to->changed_by = from.changed_by;
+  to->keeps_all_output = from.keeps_all_output;
+  to->apply_set = from.apply_set;
+}
+
+void inherit_bookkeeping(const App& before, bool is_new, App* app) {
+  copy_bookkeeping(before, app);
+  if (!is_new && app->applied_fields.empty()) {
+    app->applied_fields = before.applied_fields;  // it was replaced, but not by a file
+  }
+}
+
+void raise_version(App* app) {
+  ++app->version;
+  if (app->canary_override && app->canary_override->version != app->version) {
+    end_canary_override(app);
+  }
+}
+
 }  // namespace
 
 bool runs_the_same(App a, const App& b) {
   if (reserved_role(a) != reserved_role(b) || uses_unreserved(a) != uses_unreserved(b)) {
     return false;
   }
-  a.version = b.version;
-  a.changed_ms = b.changed_ms;
-  a.configured_ms = b.configured_ms;
-  a.scaled_ms = b.scaled_ms;
-  a.changed_by = b.changed_by;
-  a.keeps_all_output = b.keeps_all_output;
+  copy_bookkeeping(b, &a);
+  a.applied_fields = b.applied_fields;
+  a.canary_override = b.canary_override;
   a.instances = b.instances;
   a.dependencies = b.dependencies;
   a.conditions = b.conditions;
@@ -140,12 +168,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   if (app.global) {
     entry.app.instances = static_cast<std::uint32_t>(entry.nodes.size());
   }
-  entry.app.version = before.version;
-  entry.app.changed_ms = before.changed_ms;
-  entry.app.configured_ms = before.configured_ms;
-  entry.app.scaled_ms = before.scaled_ms;
-  entry.app.changed_by = before.changed_by;
-  entry.app.keeps_all_output = before.keeps_all_output;
+  inherit_bookkeeping(before, is_new, &entry.app);
   if (!is_new && entry.app == before) {
     return;
   }
@@ -159,7 +182,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   }
   entry.app.configured_ms = event.at_ms;
   entry.app.keeps_all_output = app.keeps_all_output;
-  ++entry.app.version;
+  raise_version(&entry.app);
   entry.canary_step = 0;
   entry.canary_passed = entry.canary_is_overdue = entry.goes_back = false;
   entry.canary_since.reset();
@@ -192,7 +215,7 @@ void Core::take(const Leave& event, Effects& effects) {
       entry.former = before;
       entry.canary_step = without_canary;
     }
-    ++entry.app.version;
+    begin_relocation(&entry.app);
     for (auto& [index, instance] : entry.instances) {
       const bool stays = instance.task_id.empty() || instance.agent_id != event.agent_id;
       if (!stays) {
@@ -249,7 +272,7 @@ void Core::on(const MoveInstance& event, Effects& effects) {
   Entry& entry = app->second;
   entry.former = entry.app;
   entry.canary_step = without_canary;
-  entry.move = Move{event.index, event.agent_id, event.agent_name, ++entry.app.version};
+  entry.move = Move{event.index, event.agent_id, event.agent_name, begin_relocation(&entry.app)};
   for (auto& [index, instance] : entry.instances) {
     if (index != event.index) {
       instance.version = entry.app.version;
@@ -434,6 +457,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
     }
   }
   if (done) {
+    end_canary_override(&entry.app);
     entry.former.reset();
     entry.overtaken.clear();
     store(entry);

@@ -108,8 +108,8 @@ class Wishes {
       Offer offer;
       offer.id = "o" + std::to_string(++offers_);
       offer.agent_id = offer.agent_name = agent;
-      offer.cpus_milli = static_cast<std::int64_t>(500 * prng_.between(1, 6));
-      offer.mem_milli = 2'000'000;
+      offer.scalars = {{"cpus", static_cast<std::int64_t>(500 * prng_.between(1, 6))},
+                       {"mem", 2'000'000}};
       offer.ports = {{31000, 31000 + static_cast<std::uint32_t>(prng_.below(5))}};
       offer.traits = {{"hostname", agent}, {"zone", "z" + agent.substr(agent.size() - 1)}};
       some.offers.push_back(std::move(offer));
@@ -195,7 +195,8 @@ TEST(ServicesCore, an_offer_that_is_taken_back_in_the_middle_of_its_round_runs_n
   }
   Offers offers{now, {}};
   for (const char* agent : {"a", "b"}) {
-    offers.offers.push_back(Offer{std::string("o-") + agent, agent, agent, 1000, 1'000'000, 0, {}});
+    offers.offers.push_back(
+        Offer{std::string("o-") + agent, agent, agent, {{"cpus", 1000}, {"mem", 1'000'000}}, {}});
   }
   core.step(offers, effects);
   const auto task_on = [&core](const std::string& agent) {

@@ -140,6 +140,14 @@ bool reverts_at_once(const Core& core, const Core::Entry& entry) {
          last_stable_version(core, entry.app.name).has_value();
 }
 
+// Fewer instances were part of what has failed, unless the app was scaled afterwards.
+std::uint32_t instances_after_revert(const Core::Entry& entry) {
+  const bool is_scaled = entry.app.scaled_ms > entry.app.configured_ms;
+  return is_scaled || !entry.former || entry.former->scaled_ms >= entry.app.scaled_ms
+             ? entry.app.instances
+             : std::max(entry.app.instances, entry.former->instances);
+}
+
 // Returns when the deadline expires; nullopt: the clock is stopped.
 std::optional<Instant> advance_clock(Core::Entry& entry, const Census& census, Instant now,
                                      std::int64_t now_ms) {
@@ -213,7 +221,7 @@ void Core::begin_deployment(Entry& entry, const App* before, const Deploy& event
     end_deployments(entry, DeploymentState::failed,
                     {reasons::superseded, "the app was created again"}, event.at_ms, event.id);
   }
-  AppDeployment deployment{event.id, event.at_ms, 0, entry.app.version};
+  AppDeployment deployment{event.id, event.at_ms, 0, version_number(entry.app)};
   deployment.is_revert = event.reverts;
   status.deployments.push_back(std::move(deployment));
   if (status.deployments.size() > app_deployments_max) {
@@ -268,7 +276,7 @@ void Core::update_status(Entry& entry, Instant now, Effects& effects) {
   if (entry.status.deployments.empty() && plans_.contains(entry.deployment)) {
     // Begun by an earlier release.
     entry.status.deployments.push_back(
-        {entry.deployment, plans_.at(entry.deployment).at_ms, 0, entry.app.version});
+        {entry.deployment, plans_.at(entry.deployment).at_ms, 0, version_number(entry.app)});
   }
   // An assessment looks at every instance, so a large app does not get one for each event.
   constexpr std::size_t few = 200;
@@ -397,7 +405,7 @@ std::optional<Instant> Core::fail_deployment(Entry& entry, const Cause& cause, I
   if (target) {
     effects.push_back(Note{entry.app.name, 0, "went_back",
                            "deployment failed (" + cause.message + "): rolling back to version " +
-                               std::to_string(target->version),
+                               std::to_string(version_number(*target)),
                            "", ""});
     revert(entry, *target, cause, now);
     return now + deadline_respite;
@@ -425,7 +433,7 @@ void Core::revert(Entry& entry, App target, const Cause& cause, Instant now) {
                                             : entry.deployment + "-" + own + "-back";
   back.force = back.reverts = true;
   back.by = "synod";
-  target.instances = entry.app.instances;
+  target.instances = instances_after_revert(entry);
   back.apps = {std::move(target)};
   newest_ms_ = back.at_ms;
   wishes_.emplace_back(std::move(back));

@@ -90,7 +90,7 @@ struct AppDeployment {
   std::string id;
   std::int64_t started_ms = 0;
   std::int64_t ended_ms = 0;
-  std::uint64_t version = 0;  // App::version that it leads to
+  std::uint64_t version = 0;  // the version_number() that it leads to
   DeploymentState state = DeploymentState::running;
   Cause cause = {};                             // once it has ended
   std::string next = {};                        // the deployment that superseded or reverted it

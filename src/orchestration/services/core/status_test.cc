@@ -76,7 +76,11 @@ class StatusRig {
       now = now + Duration::millis(250);
       if (has_capacity) {
         step(Offers{now,
-                    {{"o" + std::to_string(++offers_), "A1", "a1", 64'000, 64'000'000, 0, {}}},
+                    {{"o" + std::to_string(++offers_),
+                      "A1",
+                      "a1",
+                      {{"cpus", 64'000}, {"mem", 64'000'000}},
+                      {}}},
                     wall()});
       }
       for (const auto& [id, task] : std::map(tasks_)) {

@@ -30,6 +30,13 @@ const char* to_string(Phase phase) {
   return "unknown";
 }
 
+void end_canary_override(App* app) {
+  if (app->canary_override) {
+    app->canary = std::move(app->canary_override->own);
+    app->canary_override.reset();
+  }
+}
+
 std::uint32_t demanded_port(const App& app, const Port& port) {
   return app.bridged ? port.outside : app.ports_required || port.published ? port.number : 0;
 }

@@ -23,6 +23,7 @@ using placement::Disk;
 using placement::DiskType;
 using placement::Matches;
 using placement::operator_from;
+using placement::Pool;
 using placement::PortRange;
 using placement::remove_port;
 using placement::to_string;
@@ -72,6 +73,22 @@ inline constexpr std::uint32_t without_canary = UINT32_MAX;  // a step behind al
 inline constexpr std::int64_t without_limit = INT64_MAX;
 inline constexpr Duration never = Duration::nanos(INT64_MAX);
 inline constexpr Duration default_progress_deadline = Duration::seconds(600);
+
+// The directory, or named set of files, that an app was last applied from.
+struct ApplySet {
+  std::string name;
+  std::int64_t applied_ms = 0;
+
+  friend bool operator==(const ApplySet&, const ApplySet&) = default;
+};
+
+// App::canary is that of one deployment.
+struct CanaryOverride {
+  std::uint64_t version = 0;       // that it leads to
+  std::vector<std::uint32_t> own;  // the app's weights, which return afterwards
+
+  friend bool operator==(const CanaryOverride&, const CanaryOverride&) = default;
+};
 
 // What is wanted. A record of it lies in the coordination service; the newest version counts.
 struct App {
@@ -158,15 +175,25 @@ struct App {
   Duration min_healthy;        // a new instance counts once it has been ready for so long
   bool auto_revert = false;    // a failed deployment is rolled back
   std::uint64_t version = 0;   // raised by every change; an instance of an older one is replaced
+  // How often a drain or a move has raised `version`, which changes nothing that users define.
+  std::uint64_t relocations = 0;
   // When it became what it is, as users name versions (WallTime), and of that: when anything but
   // the number of instances changed last, and when that did. 0: before times were kept.
   std::int64_t changed_ms = 0;
   std::int64_t configured_ms = 0;
   std::int64_t scaled_ms = 0;
   std::string changed_by;  // who made it what it is, by their own words; may be empty
+  std::vector<std::string> applied_fields;  // that the last applied file set, sorted
+  ApplySet apply_set;                       // no part of a version: a rollback leaves it as it is
+  std::optional<CanaryOverride> canary_override;
 
   friend bool operator==(const App&, const App&) = default;
 };
+
+void end_canary_override(App* app);
+
+// The number by which users know its version.
+inline std::uint64_t version_number(const App& app) { return app.version - app.relocations; }
 
 // The port of its agent that it has to be; 0: any.
 std::uint32_t demanded_port(const App& app, const Port& port);
@@ -188,6 +215,10 @@ bool uses_unreserved(const App& app);
 
 // Whether an instance that its machine ends is started elsewhere: it is no single run.
 bool is_service(const App& app);
+// Whether an instance that has run is not started again, also if it was preempted.
+inline bool runs_once(const App& app) {
+  return app.restart == RestartPolicy::never && !is_service(app);
+}
 // Whether an old instance ends before its successor starts.
 bool replaces_in_turn(const App& app);
 // Whether an instance with a home starts nowhere else, and not beside a task that was lost there.
@@ -262,9 +293,7 @@ struct CheckResults {
 // The part of a task's resources that is statically reserved for a role.
 struct ReservedShare {
   std::string role;
-  std::int64_t cpus_milli = 0;
-  std::int64_t mem_milli = 0;
-  std::int64_t disk_milli = 0;
+  resources::Quantities scalars;
   std::set<std::uint32_t> ports;
 
   friend bool operator==(const ReservedShare&, const ReservedShare&) = default;
@@ -398,28 +427,16 @@ struct Record {
 
 // What is reserved for one instance on an agent, as an offer brings it.
 struct Kept {
-  std::int64_t cpus_milli = 0;
-  std::int64_t mem_milli = 0;
-  std::int64_t disk_milli = 0;  // beside that of its volumes
-  std::string resources;        // for the face alone; empty: nothing is reserved yet
-  bool has_volumes = true;      // else they were never created, or a task holds them
-};
-
-// Resources of an offer that are alike in who may use them.
-struct Pool {
-  std::int64_t cpus_milli = 0;
-  std::int64_t mem_milli = 0;
-  std::int64_t disk_milli = 0;
-  std::vector<PortRange> ports;
+  synod::resources::Quantities scalars;  // beside the disk of its volumes
+  std::string resources;                 // for the face alone; empty: nothing is reserved yet
+  bool has_volumes = true;               // else they were never created, or a task holds them
 };
 
 struct Offer {
   std::string id;
   std::string agent_id;
   std::string agent_name;
-  std::int64_t cpus_milli = 0;
-  std::int64_t mem_milli = 0;
-  std::int64_t disk_milli = 0;
+  resources::Quantities scalars;  // unreserved, like `ports`
   std::vector<PortRange> ports;
   std::string host = {};
   std::map<std::string, std::string> traits = {};  // by the names that constraints use

@@ -43,9 +43,7 @@ std::optional<Reservation> parse_reservation(std::string_view name) {
   return parsed;
 }
 
-bool is_only_volumes(const Kept& kept) {
-  return kept.cpus_milli == 0 && kept.mem_milli == 0 && kept.disk_milli == 0;
-}
+bool is_only_volumes(const Kept& kept) { return kept.scalars.empty(); }
 
 }  // namespace
 
@@ -130,6 +128,7 @@ void Core::relocate(Entry& entry, const Wipe& event, Effects& effects) {
         abandon_volumes(entry, instance, event.sets_aside);
       }
     }
+    strays_.add(entry.app, instance.lost_task, instance.home);
     lost_.erase(std::exchange(instance.lost_task, ""));
     instance.home = instance.agent_id = agent;
     instance.home_name = instance.agent_name = name;
@@ -241,9 +240,9 @@ void Core::rest(Entry& entry, Instance& instance, Instant now) {
 }
 
 // Instances have them already, of the size that they were given.
-std::string Core::why_not_these_volumes(const App& app) const {
-  const auto known = apps_.find(app.name);
-  const bool has_others = known != apps_.end() && known->second.app.version != 0 &&
+std::string why_not_these_volumes(const Core& core, const App& app) {
+  const auto known = core.apps().find(app.name);
+  const bool has_others = known != core.apps().end() && known->second.app.version != 0 &&
                           !(known->second.app.volumes == app.volumes) &&
                           (!known->second.removed || !known->second.instances.empty());
   return has_others

@@ -1,282 +1,11 @@
 // Global apps, runs to completion, conditions of dependencies, stable identities, published ports,
 // colocation, roles and disks: with agents that come and go, and leaders that change.
-#include <gtest/gtest.h>
+#include "orchestration/services/core/workloads_test.h"
 
-#include <algorithm>
-#include <deque>
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
-#include "orchestration/services/core/core.h"
-#include "orchestration/services/core/health.h"
+#include <functional>
 
 namespace synod::services::core {
 namespace {
-
-// Commands: "ok..." passes its check, "sick" never does, "exit N" ends with N after two seconds,
-// "slow" fails after 100.
-class Workloads : public testing::Test {
- protected:
-  Workloads() {
-    for (const char* name : {"a1", "a2", "a3"}) {
-      join(name);
-    }
-    fail_over();
-  }
-
-  static App app(const std::string& name, const std::string& command = "ok") {
-    App made;
-    made.name = name;
-    made.command = command;
-    made.backoff_max = Duration::seconds(1);
-    return made;
-  }
-  static App once(const std::string& name, const std::string& command) {
-    App made = app(name, command);
-    made.restart = RestartPolicy::never;
-    made.keeps_result = made.completes = true;
-    return made;
-  }
-  static App after(App made, const std::string& other, Condition condition) {
-    made.dependencies.push_back(other);
-    made.conditions[other] = condition;
-    return made;
-  }
-  static App global(const std::string& command = "ok") {
-    App made = app("each", command);
-    made.global = true;
-    return made;
-  }
-  static App stable(const std::string& command = "ok") {
-    App made = app("zk", command);
-    made.stable_identity = true;
-    made.instances = 3;
-    made.health_checks = "check";
-    return made;
-  }
-  static App publishing(const std::string& name, const std::string& protocol,
-                        const std::string& address) {
-    App made = app(name);
-    made.bridged = true;
-    made.ports = {{0, protocol, "", {}, 80, 8080, true, address}};
-    return made;
-  }
-
-  Offer& join(const std::string& name) {
-    return agents_[name] = {"",
-                            name,
-                            name,
-                            4000,
-                            4'000'000,
-                            1'000'000,
-                            {{31000, 31009}},
-                            name,
-                            {{"name", name}}};
-  }
-  // Its tasks run on, unheard.
-  void lose(const std::string& agent) {
-    away_.insert(agent);
-    for (const auto& [id, task] : std::map(tasks_)) {
-      if (task.agent == agent) {
-        report(id, "");
-      }
-    }
-    step(AgentLost{now_, agent});
-  }
-  void come_back(const std::string& agent) { away_.erase(agent); }
-  void drain(const std::string& agent) {
-    agents_.erase(agent);
-    step(Leave{now_, 1, agent});
-    pass(10);
-    for (const auto& [id, task] : std::map(tasks_)) {
-      if (task.agent == agent) {
-        end(id, TaskState::killed, true);
-      }
-    }
-  }
-
-  void deploy(std::vector<App> apps, std::vector<std::string> restarted = {}) {
-    const std::int64_t at_ms = std::max(wall(), core_.next_version_ms());
-    step(Deploy{now_,
-                1,
-                "d" + std::to_string(at_ms),
-                at_ms,
-                true,
-                std::move(apps),
-                {},
-                std::move(restarted)});
-  }
-  void fail_over() {
-    Lead lead{now_, "t" + std::to_string(++serial_), {}};
-    for (const auto& [name, record] : records_) {
-      lead.records.push_back(record);
-    }
-    for (const auto& [id, plan] : plans_) {
-      lead.plans.push_back(plan);
-    }
-    lead.at_ms = wall();
-    suppressed_ = false;
-    roles_.clear();
-    step(lead);
-    step(Subscribed{now_});
-  }
-  void pass(int seconds) {
-    for (int i = 0; i < seconds * 4; ++i) {
-      now_ = now_ + Duration::millis(250);
-      offer();
-      for (const auto& [id, task] : std::map(tasks_)) {
-        const Duration age = now_ - task.started;
-        if ((task.command.starts_with("exit") && age >= Duration::seconds(2)) ||
-            (task.command == "slow" && age >= Duration::seconds(100))) {
-          end(id, task.command.starts_with("exit 0") ? TaskState::finished : TaskState::failed);
-        }
-      }
-      step(Tick{now_});
-    }
-  }
-  void step(const Event& event) {
-    queue_.push_back(event);
-    if (queue_.size() > 1) {
-      return;
-    }
-    for (; !queue_.empty(); queue_.pop_front()) {
-      Effects effects;
-      core_.step(queue_.front(), effects);
-      EXPECT_EQ(core_.check(), "");
-      for (const Effect& effect : effects) {
-        std::visit([this](const auto& one) { perform(one); }, effect);
-      }
-    }
-  }
-
-  // "1@a1 2@a2"
-  std::string where(const std::string& name) const {
-    std::multiset<std::string> all;
-    for (const auto& [id, task] : tasks_) {
-      if (task.app == name) {
-        all.insert(std::to_string(task.launch.index) + "@" + task.agent);
-      }
-    }
-    std::string text;
-    for (const std::string& one : all) {
-      text += (text.empty() ? "" : " ") + one;
-    }
-    return text;
-  }
-  Health health(const std::string& name) const {
-    return health_of(core_.apps().at(name), census_of(core_.apps().at(name)));
-  }
-  std::string state(const std::string& name) const {
-    return to_string(health(name).state) + (" " + health(name).cause.reason);
-  }
-  std::string outcome(const std::string& name) const {
-    const AppDeployment& last = core_.apps().at(name).status.deployments.back();
-    return to_string(last.state) + (last.cause.reason.empty() ? "" : " " + last.cause.reason);
-  }
-
-  Core core_;
-  Instant now_ = Instant::from_millis(1);
-  std::map<std::string, Offer> agents_;
-  std::map<std::string, std::vector<TaskLaunch>> launches_;  // by app
-  std::map<std::string, std::size_t> most_;                  // tasks of each app at once
-  std::size_t fewest_ = SIZE_MAX;                            // tasks of all apps at once
-  std::string refusal_;
-
- private:
-  struct Task {
-    std::string app;
-    std::string command;
-    std::string agent;
-    TaskLaunch launch;
-    Instant started;
-  };
-
-  std::int64_t wall() const { return 1'000'000 + now_.millis(); }
-  void offer() {
-    Offers offers{now_, {}, wall()};
-    for (const auto& [name, agent] : agents_) {
-      if (!suppressed_ && !away_.contains(name) &&
-          (agent.folder.empty() || roles_.contains(agent.folder))) {
-        offers.offers.emplace_back(agent).id = "o" + std::to_string(++serial_);
-      }
-    }
-    if (!offers.offers.empty()) {
-      step(offers);
-    }
-  }
-  void end(const std::string& id, TaskState how, bool drained = false) {
-    Update update{now_, id, tasks_.at(id).agent, how, "u", "exit status 3", "", wall()};
-    update.drained = drained;
-    tasks_.erase(id);
-    fewest_ = std::min(fewest_, tasks_.size());
-    step(update);
-  }
-  void report(const std::string& id, const std::string& uuid) {
-    const Task& task = tasks_.at(id);
-    Update update{now_, id, task.agent, TaskState::running, uuid, "", "", wall()};
-    if (away_.contains(task.agent)) {
-      update.state = TaskState::lost;
-      update.agent_gone = true;
-    } else if (task.command != "sick") {
-      update.healthy = true;
-    }
-    step(update);
-  }
-
-  void perform(const Accept& accept) {
-    for (const AppLaunch& launch : accept.apps) {
-      const std::string& name = launch.app.name;
-      for (const TaskLaunch& task : launch.tasks) {
-        tasks_[task.task_id] = {name, launch.app.command, accept.agent_id, task, now_};
-        launches_[name].push_back(task);
-        const auto count =
-            std::ranges::count_if(tasks_, [&](const auto& one) { return one.second.app == name; });
-        most_[name] = std::max(most_[name], static_cast<std::size_t>(count));
-        report(task.task_id, "u");
-      }
-    }
-  }
-  void perform(const Kill& kill) {
-    if (tasks_.contains(kill.task_id) && !away_.contains(kill.agent_id)) {
-      end(kill.task_id, TaskState::killed);
-    }
-  }
-  void perform(const Reconcile& reconcile) {
-    for (const auto& [id, agent] : reconcile.tasks) {
-      if (tasks_.contains(id)) {
-        report(id, "");
-      } else {
-        step(Update{now_, id, agent, TaskState::lost, "", "", "master"});
-      }
-    }
-  }
-  void perform(const Store& store) {
-    records_[store.record.app.name] = store.record;
-    step(Stored{now_, store.serial});
-  }
-  void perform(const StorePlan& store) { plans_[store.plan.id] = store.plan; }
-  void perform(const ErasePlan& erase) { plans_.erase(erase.id); }
-  void perform(const Suppress& /*effect*/) { suppressed_ = true; }
-  void perform(const Revive& revive) {
-    suppressed_ = false;
-    roles_ = revive.folders;
-  }
-  void perform(const Reply& reply) { refusal_ = reply.error; }
-  void perform(const Continue& /*effect*/) { step(GoOn{now_}); }
-  template <typename Other>
-  void perform(const Other& /*effect*/) {}
-
-  std::deque<Event> queue_;
-  std::map<std::string, Record> records_;
-  std::map<std::string, Plan> plans_;
-  std::map<std::string, Task> tasks_;
-  std::set<std::string> away_;
-  std::set<std::string> roles_;
-  bool suppressed_ = false;
-  int serial_ = 0;
-};
 
 TEST_F(Workloads, a_global_app_follows_its_agents) {
   pass(1);
@@ -319,7 +48,7 @@ TEST_F(Workloads, a_global_app_is_updated_one_agent_at_a_time_and_leaves_those_t
 }
 
 TEST_F(Workloads, a_global_app_names_the_agent_without_room_until_that_is_gone) {
-  agents_["a2"].cpus_milli = 10;
+  set_free(agents_["a2"], "cpus", 10);
   deploy({global()});
   pass(40);
   EXPECT_EQ(health("each").cause.message, "each.2 cannot be placed on a2: not enough CPU");
@@ -540,7 +269,7 @@ class Moves : public Workloads {
 };
 
 TEST_F(Moves, the_old_instance_stops_once_the_new_one_is_ready_also_over_a_failover) {
-  join("a2").cpus_milli = 200;
+  set_free(join("a2"), "cpus", 200);
   join("a3");
   move();
   move();
@@ -555,7 +284,7 @@ TEST_F(Moves, the_old_instance_stops_once_the_new_one_is_ready_also_over_a_failo
 }
 
 TEST_F(Moves, it_is_given_up_if_the_target_has_no_capacity) {
-  join("a2").cpus_milli = 1;
+  set_free(join("a2"), "cpus", 1);
   move();
   pass(40);
   EXPECT_EQ(where("web"), "1@a1 2@a1");
@@ -642,7 +371,7 @@ TEST_F(Workloads, colocated_apps_start_and_move_together) {
   EXPECT_EQ(most_["p/b"], 2U);
   App large = app("p/large");
   large.colocated = true;
-  agents_["a3"].mem_milli = 1;
+  set_free(agents_["a3"], "mem", 1);
   deploy({large});
   pass(1);
   EXPECT_EQ(health("p/large").cause.message,
@@ -659,7 +388,7 @@ TEST_F(Workloads, a_higher_priority_is_served_whole_before_the_next) {
   deploy({low, high});
   high.priority = 30;
   deploy({high});
-  step(Offers{now_, {{"o", "a1", "a1", 300, 4'000'000, 0, {}}}});
+  step(Offers{now_, {{"o", "a1", "a1", {{"cpus", 300}, {"mem", 4'000'000}}, {}}}});
   EXPECT_EQ(where("z") + ", " + where("a"), "1@a1 2@a1, 1@a1");
 }
 
@@ -671,12 +400,15 @@ TEST_F(Workloads, capacity_is_held_for_a_preemptor_by_the_next_leader_too) {
   App web = app("web");
   web.cpus_milli = 200;
   const auto offer = [this](std::int64_t cpus) {
-    step(Offers{now_, {{"o" + std::to_string(cpus), "a1", "a1", cpus, 4'000'000, 0, {}}}});
+    step(Offers{
+        now_,
+        {{"o" + std::to_string(cpus), "a1", "a1", {{"cpus", cpus}, {"mem", 4'000'000}}, {}}}});
   };
   const auto preempt = [this](const std::string& victim) {
     step(Preempt{now_, "web", 1, Nomination{"a1", "a1", {launches_[victim].at(0).task_id}}});
   };
   agents_.clear();
+  step(SetEnsembles{now_, {"zk"}});
   deploy({batch, member});
   offer(250);
   deploy({web});
@@ -693,10 +425,56 @@ TEST_F(Workloads, capacity_is_held_for_a_preemptor_by_the_next_leader_too) {
   EXPECT_TRUE(core_.nominees().empty());
 }
 
+TEST_F(Workloads, a_colocated_victim_does_not_take_its_group_away_from_the_preemptor) {
+  App low = app("pair/low");
+  App high = app("pair/high");
+  low.colocated = high.colocated = true;
+  low.priority = 10;
+  deploy({low});
+  pass(1);
+  agents_.erase("a1");  // it is full
+  deploy({high});
+  step(
+      Preempt{now_, "pair/high", 1, Nomination{"a1", "a1", {launches_["pair/low"].at(0).task_id}}});
+  pass(5);
+  EXPECT_EQ(where("pair/low") + where("pair/high"), "");
+  join("a1");
+  pass(1);
+  EXPECT_EQ(where("pair/low") + ", " + where("pair/high"), "1@a1, 1@a1");
+}
+
+TEST_F(Workloads, a_named_volume_that_was_given_up_gets_no_second_writer) {
+  agents_.erase("a2");
+  agents_.erase("a3");
+  App db = app("db");
+  db.keeps = Keeps::volumes;
+  App stopped = db;
+  stopped.instances = 0;
+  const std::vector<std::function<void()>> ways = {
+      [&] {
+        step(Wipe{now_, 1, "db", {1}, 1, std::pair<std::string, std::string>()});
+      },
+      [&] {
+        deploy({stopped});
+        deploy({db});
+      }};
+  deploy({db});
+  pass(1);
+  for (const auto& give_up : ways) {
+    const std::size_t launches = launches_["db"].size();
+    lose("a1");
+    give_up();
+    come_back("a1");
+    pass(10);
+    EXPECT_EQ(launches_["db"].size(), launches + 1);
+    EXPECT_EQ(most_["db"], 1U);
+  }
+}
+
 TEST_F(Workloads, reserved_resources_go_to_their_role_alone) {
   Offer& edge = join("edge");
   edge.folder = "public";
-  edge.reserved = {60, 200'000, 0, {{80, 80}}};
+  edge.reserved = {{{"cpus", 60}, {"mem", 200'000}}, {{80, 80}}};
   App only = app("only");
   only.accepted_roles = {"public"};
   only.cpus_milli = 50;
@@ -704,7 +482,8 @@ TEST_F(Workloads, reserved_resources_go_to_their_role_alone) {
   deploy({only});
   pass(1);
   EXPECT_EQ(where("only"), "1@edge");
-  EXPECT_EQ(launches_["only"].at(0).reserved, (ReservedShare{"public", 50, 128'000, 0, {80}}));
+  EXPECT_EQ(launches_["only"].at(0).reserved,
+            (ReservedShare{"public", {{"cpus", 50}, {"mem", 128'000}}, {80}}));
   only.name = "large";
   only.cpus_milli = 100;
   App mixed = app("mixed");
@@ -714,7 +493,7 @@ TEST_F(Workloads, reserved_resources_go_to_their_role_alone) {
   pass(1);
   EXPECT_EQ(health("large").cause.message,
             "large.1 cannot be placed: not enough CPU reserved for the role public");
-  EXPECT_EQ(launches_["mixed"].at(0).reserved.cpus_milli, 60);
+  EXPECT_EQ(launches_["mixed"].at(0).reserved.scalars.of("cpus"), 60);
 }
 
 TEST_F(Workloads, a_port_that_an_app_names_is_the_last_dynamic_port) {

@@ -56,9 +56,9 @@ void Rooms::ask(const ports::HostPort& master, const Need& need, std::function<v
   }
   http::Request request;
   request.target = fmt::format("/synod/v1/explain?cpus={}&mem={}&disk={}&ports={}",
-                               static_cast<double>(need.cpus_milli) / 1000,
-                               static_cast<double>(need.mem_milli) / 1000,
-                               static_cast<double>(need.disk_milli) / 1000, need.ports);
+                               static_cast<double>(need.scalars.of("cpus")) / 1000,
+                               static_cast<double>(need.scalars.of("mem")) / 1000,
+                               static_cast<double>(need.scalars.of("disk")) / 1000, need.ports);
   http::sign(&request.headers, vouch_, access::of_the_cluster());
   http::CallOptions options;
   options.timeout = room_patience;

@@ -432,10 +432,6 @@ std::vector<std::string> Surroundings::avoided_by(const std::string& app) const 
                                                               : std::vector<std::string>();
 }
 
-Need need_of(const core::App& app) {
-  return {app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size()};
-}
-
 // One that has taken its place in a change was heard when it was the next one.
 const Heard* heard_of(const Entry& entry, const core::Instance& instance,
                       const Surroundings& around) {

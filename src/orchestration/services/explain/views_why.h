@@ -5,7 +5,6 @@
 // Threads  plain functions of the core's state and of what was heard beside it.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -44,16 +43,8 @@ json::Value to_json(const std::optional<Why>& why);
 // The text without it stays in "summary", for masters that pass it on to other callers.
 json::Value with_output(const json::Value& told);
 
-// What an instance needs of one agent.
-struct Need {
-  std::int64_t cpus_milli = 0;
-  std::int64_t mem_milli = 0;
-  std::int64_t disk_milli = 0;
-  std::uint64_t ports = 0;
-
-  friend auto operator<=>(const Need&, const Need&) = default;
-};
-Need need_of(const core::App& app);
+using core::Need;
+using core::need_of;
 
 // What the leading master says of room for it.
 struct RoomFor {

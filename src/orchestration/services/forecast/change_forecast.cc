@@ -26,14 +26,23 @@ ChangeForecast::ChangeForecast(const core::Core& core, const Snapshot& snapshot,
   std::ranges::sort(apps, {}, &core::App::name);
   apps_.reserve(apps.size());
   for (core::App& app : apps) {
+    lowest_ = std::min(lowest_, app.priority);
     apps_.push_back({std::move(app)});
+  }
+  for (const auto& [name, entry] : core.apps()) {
+    lowest_ = std::min(lowest_, entry.app.priority);
   }
 }
 
 const AppForecast* ChangeForecast::of(const std::string& app) const {
+  const Changed* changed = find(app);
+  return changed == nullptr ? nullptr : &changed->forecast;
+}
+
+const ChangeForecast::Changed* ChangeForecast::find(const std::string& app) const {
   const auto found = std::ranges::lower_bound(
       apps_, app, {}, [](const Changed& one) -> const std::string& { return one.app.name; });
-  return found == apps_.end() || found->app.name != app ? nullptr : &found->forecast;
+  return found == apps_.end() || found->app.name != app ? nullptr : &*found;
 }
 
 const core::Core::Entry* ChangeForecast::entry_of(const Changed& changed) const {
@@ -44,13 +53,18 @@ const core::Core::Entry* ChangeForecast::entry_of(const Changed& changed) const 
 bool ChangeForecast::step() {
   if (prepared_ < apps_.size()) {
     prepare(&apps_[prepared_]);
-    line_.push_back(prepared_++);
+    line_.emplace(apps_[prepared_].app.priority, prepared_);
+    ++prepared_;
+  } else if (search_ && search_->next < run_.nodes().size()) {
+    continue_search(&*search_);
+  } else if (search_) {
+    end_search(*search_);
+    search_.reset();
   } else if (!line_.empty()) {
-    const std::size_t next = line_.front();
-    line_.pop_front();
-    if (!apps_[next].starts.empty()) {
-      start_next(&apps_[next]);
-      line_.push_back(next);
+    auto turn = line_.extract(line_.begin());
+    if (Changed& changed = apps_[turn.mapped()]; !changed.starts.empty()) {
+      start_next(&changed);
+      line_.insert(std::move(turn));
     }
   }
   return prepared_ < apps_.size() || !line_.empty();
@@ -157,10 +171,66 @@ void ChangeForecast::start_next(Changed* changed) {
       forecast.stops_early = forecast.stops_early || node != nullptr;
     }
   }
+  if (node == nullptr && changed->may_preempt && app.priority > lowest_) {
+    search_ = Search{changed, start.index, request};
+  } else {
+    record(changed, request, node);
+  }
+}
+
+// With the priorities that the change gives them.
+const std::vector<placement::Candidate>& ChangeForecast::candidates_on(
+    const std::string& agent_id) {
+  const auto [known, is_new] = candidates_.try_emplace(agent_id);
+  if (is_new) {
+    known->second = core::candidates_on(core_, agent_id);
+    for (placement::Candidate& candidate : known->second) {
+      if (const Changed* changed = find(core_.look_up(candidate.task).first->app.name)) {
+        candidate.priority = changed->app.priority;
+      }
+    }
+  }
+  return known->second;
+}
+
+void ChangeForecast::continue_search(Search* search) {
+  const placement::Node& node = run_.nodes()[search->next++];
+  std::optional<placement::Preemption>& best = search->best;
+  auto here = run_.preempt_on(search->request, search->changed->peers, node, candidates_on(node.id),
+                              best ? best->cost.victims : SIZE_MAX);
+  if (here && (!best || here->cost < best->cost)) {
+    best = std::move(here);
+  }
+  if (best && best->cost <= placement::Preemption::Cost{1, lowest_, {}}) {
+    search->next = SIZE_MAX;  // no other node can be cheaper
+  }
+}
+
+void ChangeForecast::end_search(const Search& search) {
+  Changed* changed = search.changed;
+  if (!search.best) {
+    changed->may_preempt = core::is_bound_to_home(changed->app) || changed->app.global;
+    record(changed, search.request, nullptr);
+    return;
+  }
+  for (const placement::Candidate& victim : search.best->victims) {
+    run_.release(victim.task, search.best->agent_id, victim.allocation);
+    ++changed->forecast.victims;
+  }
+  record(changed, search.request, run_.place(search.request, &changed->peers));
+  const core::Core::Entry* entry = entry_of(*changed);
+  if (entry != nullptr && entry->instances.contains(search.index)) {
+    stop_in(&run_, *entry, entry->instances.at(search.index));
+  }
+}
+
+void ChangeForecast::record(Changed* changed, const placement::Request& request,
+                            const placement::Node* node) {
+  AppForecast& forecast = changed->forecast;
   if (node != nullptr) {
     ++forecast.placed[node->name];
-    if (app.colocated) {
-      group_agents_.emplace(core::group_of(app.name), node->id);
+    if (changed->app.colocated) {
+      group_agents_.emplace(core::group_of(changed->app.name), node->id);
     }
   } else if (forecast.unplaced++ == 0) {
     forecast.reason = placement::describe(run_.rejections(request, changed->peers));
@@ -184,6 +254,11 @@ std::string to_text(const AppForecast& forecast) {
   }
   if (agents > named_max) {
     text += " and " + std::to_string(agents - named_max) + " more";
+  }
+  // Their apps are not named: the caller may not be allowed to see them.
+  if (forecast.victims != 0) {
+    text += ", by preempting " + std::to_string(forecast.victims) +
+            (forecast.victims == 1 ? " instance" : " instances") + " of lower priority";
   }
   if (forecast.unplaced != 0) {
     return text + ", for " + std::to_string(placed) + " of " +

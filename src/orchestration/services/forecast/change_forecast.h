@@ -1,5 +1,5 @@
-// Where the instances that a change starts would be placed. As in the scheduler, its apps take
-// turns, an instance each.
+// Where the instances that a change starts would be placed. As in the scheduler, higher
+// priorities go first and may preempt, and apps of one priority take turns, an instance each.
 //
 // Purity  Same calls, same answers. The core may change between steps.
 // Memory  Borrows the core.
@@ -7,7 +7,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,8 +20,9 @@ namespace synod::services::forecast {
 struct AppForecast {
   std::map<std::string, std::uint32_t> placed;  // by the agent's name
   std::uint32_t unplaced = 0;
-  std::string reason;        // of the first that fits nowhere
-  bool stops_early = false;  // an old instance must stop to make room for its replacement
+  std::uint32_t victims = 0;  // instances of other apps that it preempts
+  std::string reason;         // of the first that fits nowhere
+  bool stops_early = false;   // an old instance must stop to make room for its replacement
 };
 
 class ChangeForecast {
@@ -41,22 +44,40 @@ class ChangeForecast {
     std::deque<Start> starts = {};
     placement::Peers peers = {};
     AppForecast forecast = {};
+    bool may_preempt = true;  // false once that was of no use
+  };
+  // For the victims of one instance, a node a step.
+  struct Search {
+    Changed* changed = nullptr;
+    std::uint32_t index = 0;
+    placement::Request request;
+    std::size_t next = 0;  // node
+    std::optional<placement::Preemption> best = {};
   };
 
   // Null if there is none of that name.
+  const Changed* find(const std::string& app) const;
   const core::Core::Entry* entry_of(const Changed& changed) const;
   void prepare(Changed* changed);
   void prepare_global(Changed* changed);
   placement::Request request_of(const Changed& changed, const core::Instance& instance,
                                 const Start& start) const;
   void start_next(Changed* changed);
+  const std::vector<placement::Candidate>& candidates_on(const std::string& agent_id);
+  void continue_search(Search* search);
+  void end_search(const Search& search);
+  // `node` is null if the instance fits nowhere.
+  void record(Changed* changed, const placement::Request& request, const placement::Node* node);
 
   const core::Core& core_;
   placement::DryRun run_;
   std::vector<Changed> apps_;  // by name
   std::size_t prepared_ = 0;
-  std::deque<std::size_t> line_;
-  std::map<std::string, std::string> group_agents_;  // of colocated apps
+  std::multimap<std::uint32_t, std::size_t, std::greater<>> line_;  // by priority
+  std::uint32_t lowest_ = UINT32_MAX;                               // priority of all apps
+  std::optional<Search> search_;
+  std::map<std::string, std::vector<placement::Candidate>> candidates_;  // by agent
+  std::map<std::string, std::string> group_agents_;                      // of colocated apps
 };
 
 // "capacity on a1, a2", or why there is none.

@@ -39,12 +39,18 @@ class Forecasts : public testing::Test {
     step(core::Subscribed{now_});
   }
 
-  void join(const std::string& name, const std::string& zone = "") {
-    agents_[name] = {"", name, name, 2000, 4'000'000, 1'000'000, {{31000, 31009}}, name};
+  core::Offer& join(const std::string& name, const std::string& zone = "") {
+    agents_[name] = {"",
+                     name,
+                     name,
+                     {{"cpus", 2000}, {"mem", 4'000'000}, {"disk", 1'000'000}},
+                     {{31000, 31009}},
+                     name};
     agents_[name].traits = {{"hostname", name}, {"@agent", name}};
     if (!zone.empty()) {
       agents_[name].traits["@zone"] = zone;
     }
+    return agents_[name];
   }
   void join_three() {
     for (const char* name : {"a1", "a2", "a3"}) {
@@ -106,9 +112,11 @@ class Forecasts : public testing::Test {
   Loss loss_of(const std::string& agent) { return forecast({AgentIds{agent}}).front(); }
   // One look of the rebalancer; how many moves it began.
   std::size_t rebalance() {
+    rebalancer_.hear_agents(std::to_string(agents_.size()));
     if (!rebalancer_.review(core_, true, now_)) {
       return 0;
     }
+    ++plans_;
     RebalancePlan plan(core_, *snapshot(), rebalancer_.limits(*snapshot(), now_));
     while (plan.step()) {
     }
@@ -146,6 +154,7 @@ class Forecasts : public testing::Test {
 
   core::Core core_;
   Rebalancer rebalancer_;
+  int plans_ = 0;
   std::size_t fewest_ = SIZE_MAX;  // tasks of all apps, after any was killed
 
  private:
@@ -158,7 +167,7 @@ class Forecasts : public testing::Test {
   std::vector<core::Offer> offers() {
     std::map<std::string, core::Offer> free = agents_;
     for (const auto& [id, task] : tasks_) {
-      free.at(task.agent).cpus_milli -= task.cpus_milli;
+      free.at(task.agent).scalars.subtract("cpus", task.cpus_milli);
     }
     std::vector<core::Offer> all;
     all.reserve(free.size());
@@ -206,6 +215,31 @@ TEST_F(Forecasts, a_change_starts_where_it_was_forecast) {
   EXPECT_EQ(run.of("two")->placed, spread("two"));
   EXPECT_EQ(to_text(*run.of("two")),
             "capacity on a2, for 1 of 2; then no agent has 1.2 cpus free (the most is 0.8, on a1)");
+}
+
+TEST_F(Forecasts, a_change_goes_by_priority_and_preempts_only_what_it_needs) {
+  join_three();
+  const auto ranked = [](App app, std::uint32_t priority) {
+    app.priority = priority;
+    return app;
+  };
+  const App batch = ranked(service("batch", 4, 1000), 10);
+  deploy({service("full", 1, 2000)});
+  deploy({batch});
+  const auto text_of = [this](const std::vector<App>& apps, const std::string& app) {
+    ChangeForecast run(core_, *snapshot(), apps);
+    while (run.step()) {
+    }
+    return to_text(*run.of(app));
+  };
+  EXPECT_EQ(text_of({service("web", 1, 1000)}, "web"),
+            "capacity on a2, by preempting 1 instance of lower priority");
+  EXPECT_EQ(
+      text_of({ranked(service("api", 2, 2000), 30), service("web", 1, 2000)}, "api"),
+      "capacity on a3, by preempting 2 instances of lower priority, for 1 of 2; then no agent "
+      "has 2 cpus free (the most is 0, on a1)");
+  EXPECT_TRUE(text_of({service("web", 1, 2500)}, "web").starts_with("insufficient"));
+  EXPECT_TRUE(text_of({ranked(batch, 50), service("web", 1)}, "web").starts_with("insufficient"));
 }
 
 TEST_F(Forecasts, a_volume_moves_only_where_its_app_may_run) {
@@ -321,6 +355,47 @@ TEST_F(Forecasts, higher_priorities_go_first_and_preempt_the_lowest) {
   EXPECT_EQ(two.apps.at("batch").instances.at(0).fate, Fate::no_capacity);
 }
 
+TEST_F(Forecasts, free_capacity_is_given_out_before_anybody_preempts) {
+  join("a1");
+  deploy({service("large", 1, 750), service("small", 2, 500)});
+  join("a2");
+  App batch = service("batch", 1, 500);
+  batch.priority = 10;
+  deploy({batch, service("rest", 1, 1000)});
+  const Loss loss = loss_of("a1");
+  EXPECT_EQ(loss.apps.at("large").instances.at(0).fate, Fate::no_capacity);
+  EXPECT_TRUE(loss.apps.at("small").is_restored());
+  EXPECT_EQ(loss.apps.at("batch").instances.at(0).preempted_by, "small");
+}
+
+TEST_F(Forecasts, a_colocated_victim_restarts_elsewhere_if_its_group_is_gone) {
+  join("a1");
+  deploy({service("web", 1, 2000)});
+  join("a2");
+  App low = service("group/low", 1, 500);
+  low.priority = 10;
+  low.colocated = true;
+  deploy({low});
+  join("a3").scalars.subtract("cpus", 1000);
+  EXPECT_EQ(loss_of("a1").apps.at("group/low").instances.at(0).to, "a3");
+}
+
+TEST_F(Forecasts, a_victim_with_a_volume_is_tried_on_its_own_agent) {
+  join("a1");
+  deploy({service("web", 1, 1000)});
+  join("a2");
+  App batch = service("batch", 1, 500);
+  batch.priority = 10;
+  batch.constraints = {{"hostname", Operator::is, "a2"}};
+  App db = with_named_volume(service("db", 1, 1500));
+  db.priority = 30;
+  db.constraints = batch.constraints;
+  deploy({batch, db});
+  const DisplacedInstance victim = loss_of("a1").apps.at("db").instances.at(0);
+  EXPECT_EQ(victim.fate, Fate::no_capacity);
+  EXPECT_NE(victim.reason.find("cpus free"), std::string::npos) << victim.reason;
+}
+
 TEST_F(Forecasts, many_losses_at_once_are_each_as_if_alone) {
   join_three();
   deploy({service("a", 3, 500), service("b", 2, 700), service("c", 4, 200), service("d", 1, 900)});
@@ -375,6 +450,34 @@ TEST_F(Forecasts, zones_come_before_nodes_and_a_spread_cluster_is_not_examined) 
   EXPECT_EQ(rebalance_for(200), 1U);
   EXPECT_EQ(spread("web").count("a3"), 1U);
   EXPECT_FALSE(rebalancer_.review(core_, true, Instant()));
+}
+
+TEST_F(Forecasts, an_app_that_cannot_be_spread_costs_no_snapshot_until_something_changes) {
+  join("a1");
+  deploy({service("web", 2)});
+  EXPECT_EQ(rebalance_for(70), 0U);
+  plans_ = 0;
+  EXPECT_EQ(rebalance_for(600), 0U);
+  EXPECT_EQ(plans_, 0);
+  deploy({service("other", 1)});
+  EXPECT_EQ(rebalance_for(600), 0U);
+  EXPECT_EQ(plans_, 1);
+  join("a2");
+  EXPECT_EQ(rebalance_for(100), 1U);
+}
+
+TEST_F(Forecasts, an_instance_moves_from_the_agent_that_its_constraints_let_it_leave) {
+  const auto join_rack = [this](const char* agent, const char* rack) {
+    join(agent).traits["rack"] = rack;
+  };
+  join_rack("a1", "r1");
+  join_rack("a2", "r2");
+  App web = service("web", 4);
+  web.constraints = {{"rack", Operator::group_by, "2"}};
+  deploy({web});
+  join_rack("a3", "r2");
+  EXPECT_EQ(rebalance_for(200), 1U);
+  EXPECT_EQ(spread("web"), (Counts{{"a1", 2}, {"a2", 1}, {"a3", 1}}));
 }
 
 TEST_F(Forecasts, few_move_at_a_time_and_some_never) {

@@ -66,10 +66,16 @@ bool LossForecast::step() {
     }
   } else if (!line_.empty()) {
     auto turn = line_.extract(line_.begin());
-    take_turn(turn.mapped());
-    if (!queues_.at(turn.mapped()).waiting.empty()) {
+    std::deque<std::size_t>& waiting = queues_.at(turn.mapped()).waiting;
+    attempt({{turn.key(), turn.mapped()}, waiting.front()}, Attempt::on_free_capacity);
+    waiting.pop_front();
+    if (!waiting.empty()) {
       line_.insert(std::move(turn));
     }
+  } else if (!preemptors_.empty()) {
+    attempt(preemptors_.extract(preemptors_.begin()).value(), Attempt::by_preemption);
+  } else if (std::exchange(needs_round_, false)) {
+    begin_round();
   } else if (!queues_.empty()) {
     undo();
   } else if (losses_.size() < lost_.size()) {
@@ -158,12 +164,10 @@ void LossForecast::displace(const Entry& entry) {
     ended_.push_back({instance.task_id, instance.agent_id, instance.host, instance.ports,
                       core::host_ports_of(core::Core::ran(entry, instance))});
     if (is_wanted(entry, instance)) {
-      queue.waiting.push_back(loss.instances.size());
+      queue.unplaced.push_back(loss.instances.size());
       loss.instances.push_back({number, instance.agent_name});
+      needs_round_ = true;
     }
-  }
-  if (!queue.waiting.empty()) {
-    line_.emplace(entry.app.priority, entry.app.name);
   }
   queues_[entry.app.name] = std::move(queue);
   losses_.back().apps[entry.app.name] = std::move(loss);
@@ -185,15 +189,27 @@ void LossForecast::count_members(const std::string& ensemble) {
   }
 }
 
-void LossForecast::take_turn(const std::string& app) {
-  Queue& queue = queues_.at(app);
-  DisplacedInstance& displaced = losses_.back().apps.at(app).instances.at(queue.waiting.front());
-  queue.waiting.pop_front();
-  const Entry* entry = find(app);
-  if (entry == nullptr || !entry->instances.contains(displaced.index)) {
-    displaced.fate = Fate::dropped;  // since the forecast began
+DisplacedInstance& LossForecast::displaced(const Waiter& who) {
+  return losses_.back().apps.at(who.position.app).instances.at(who.displaced);
+}
+
+void LossForecast::begin_round() {
+  for (auto& [app, queue] : queues_) {
+    const std::vector<std::size_t> unplaced = std::exchange(queue.unplaced, {});
+    queue.waiting.assign(unplaced.begin(), unplaced.end());
+    if (const Entry* entry = find(app); !unplaced.empty()) {
+      line_.emplace(entry == nullptr ? 0 : entry->app.priority, app);
+    }
+  }
+}
+
+void LossForecast::attempt(const Waiter& who, Attempt how) {
+  DisplacedInstance& one = displaced(who);
+  const Entry* entry = find(who.position.app);
+  if (entry == nullptr || !entry->instances.contains(one.index)) {
+    one.fate = Fate::dropped;  // since the forecast began
   } else {
-    place(*entry, entry->instances.at(displaced.index), &queue.peers, &displaced);
+    place(*entry, entry->instances.at(one.index), who, how);
   }
 }
 
@@ -202,9 +218,9 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
     const Entry& entry, const core::Instance& instance, const std::string& required) const {
   const core::App& app = entry.app;
   if (!lost().contains(instance.agent_id)) {  // it is preempted
-    return app.global || !instance.home.empty()
-               ? std::optional(Verdict{Fate::no_capacity, "it runs only on " + instance.agent_name})
-               : std::nullopt;
+    return core::runs_once(app) ? std::optional(Verdict{Fate::no_capacity,
+                                                        "its restart policy allows no second run"})
+                                : std::nullopt;
   }
   if (app.global) {
     return Verdict{Fate::dropped, ""};
@@ -230,42 +246,44 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
   return std::nullopt;
 }
 
-// Colocated apps leave a lost agent together, unless one of them has volumes there.
+// Colocated apps leave an agent together once all of them are lost or preempted, unless one of
+// them has volumes there.
 std::string LossForecast::required_agent(const Entry& entry, const core::Instance& instance) const {
   std::string agent = core::required_agent(core_.apps(), entry, instance).agent_id;
-  if (!lost().contains(agent)) {
+  if (agent.empty() || (!lost().contains(agent) && !entry.app.colocated)) {
     return agent;
   }
   const std::string group = core::group_of(entry.app.name);
-  const auto has_volumes = [&](const auto& other) {
+  const auto stays = [&](const auto& other) {
     const core::App& app = other.second.app;
-    return app.colocated && app.keeps == core::Keeps::volumes && !other.second.removed &&
-           core::group_of(app.name) == group &&
-           std::ranges::any_of(other.second.instances,
-                               [&](const auto& one) { return one.second.home == agent; });
+    return app.colocated && !other.second.removed && core::group_of(app.name) == group &&
+           std::ranges::any_of(other.second.instances, [&](const auto& one) {
+             return (app.keeps == core::Keeps::volumes && one.second.home == agent) ||
+                    (!lost().contains(agent) &&
+                     occupancy_.tasks_on(agent).contains(one.second.task_id));
+           });
   };
   if (entry.app.colocated && std::any_of(core::begin_below(core_.apps(), group),
-                                         core::end_below(core_.apps(), group), has_volumes)) {
+                                         core::end_below(core_.apps(), group), stays)) {
     return agent;
   }
   const auto chosen = group_agents_.find(group);
   return chosen == group_agents_.end() ? "" : chosen->second;
 }
 
-void LossForecast::place(const Entry& entry, const core::Instance& instance,
-                         placement::Peers* peers, DisplacedInstance* displaced) {
+void LossForecast::place(const Entry& entry, const core::Instance& instance, const Waiter& who,
+                         Attempt how) {
   const core::App& app = core::Core::definition(entry, instance.index);
   const std::string required = required_agent(entry, instance);
-  const auto need = required.empty() ? core::Need::of(app) : std::nullopt;
-  const Size key(app.cpus_milli, app.mem_milli, app.disk_milli, app.ports.size(),
-                 entry.app.priority);
-  std::optional<Verdict> verdict = without_placement(entry, instance, required);
-  if (!verdict && need && hopeless_.contains(key)) {
-    verdict = hopeless_.at(key);
+  DisplacedInstance& one = displaced(who);
+  if (const std::optional<Verdict> verdict = without_placement(entry, instance, required)) {
+    std::tie(one.fate, one.reason) = std::tie(verdict->fate, verdict->reason);
+    return;
   }
   core::Instance fresh;
   fresh.index = instance.index;
-  placement::Request request = core::request_for(entry, fresh, required);
+  const bool is_victim = !lost().contains(instance.agent_id);  // it returns to its volumes
+  placement::Request request = core::request_for(entry, is_victim ? instance : fresh, required);
   // A member is pinned to its agent. Another one takes its place, on an agent that has none.
   AgentIds* members = nullptr;
   if (const std::string ensemble = core::ensemble_of(app); !ensemble.empty()) {
@@ -277,33 +295,64 @@ void LossForecast::place(const Entry& entry, const core::Instance& instance,
     return lost().contains(node.id) || (members != nullptr && members->contains(node.id));
   };
   const placement::Avoidance avoidance{is_unusable, true};
-  const placement::Query query{request, *peers, occupancy_, core_.matches()};
-  auto chosen = verdict ? std::nullopt : nodes_.select(query, avoidance).node;
-  if (!chosen && !verdict && core::may_preempt(entry, instance)) {
-    chosen = preempt(entry, query, avoidance);
-  }
-  if (!chosen) {
-    if (!verdict) {
-      verdict = why_unplaced(query, avoidance);
-      if (need && members == nullptr) {
-        hopeless_[key] = *verdict;
-      }
+  Queue& queue = queues_.at(entry.app.name);
+  const placement::Query query{request, queue.peers, occupancy_, core_.matches()};
+  const bool is_plain = required.empty() && members == nullptr && core::Need::of(app);
+  const Size size(core::need_of(app), entry.app.priority);
+  const bool is_hopeless = is_plain && hopeless_.contains(size);
+  const auto free = is_hopeless ? std::nullopt : nodes_.select(query, avoidance).node;
+  if (how == Attempt::by_preemption) {
+    // What an earlier victim has left over is given out in the next round.
+    if (free) {
+      preemptors_.clear();
+      return;
     }
-    displaced->fate = verdict->fate;
-    displaced->reason = verdict->reason;
+    if (is_plain && futile_.contains(size)) {
+      return;
+    }
+    if (const auto freed = preempt(entry, query, avoidance)) {
+      std::erase(queue.unplaced, who.displaced);
+      occupy(entry, who, *freed, query);
+    } else if (is_plain) {
+      futile_.insert(size);
+    }
+  } else if (free) {
+    occupy(entry, who, *free, query);
+  } else {
+    const Verdict verdict = is_hopeless ? hopeless_.at(size) : why_unplaced(query, avoidance);
+    std::tie(one.fate, one.reason) = std::tie(verdict.fate, verdict.reason);
+    if (is_plain) {
+      hopeless_.emplace(size, verdict);
+    }
+    queue.unplaced.push_back(who.displaced);
+    if (core::may_preempt(entry, instance) && request.priority > *priorities_.begin()) {
+      preemptors_.insert(who);
+    }
+  }
+}
+
+void LossForecast::occupy(const Entry& entry, const Waiter& who, std::size_t index,
+                          const placement::Query& query) {
+  placed_.push_back(
+      {who, index, "#" + std::to_string(placed_.size()), nodes_.take(index, query, claims_)});
+  const Placed& placed = placed_.back();
+  const placement::Node& node = nodes_.nodes()[index];
+  occupancy_.add(placed.task, node.id, node.host, placed.allocation.ports, query.request.ports);
+  queues_.at(entry.app.name).peers.add(query.request.constraints, node);
+  DisplacedInstance& one = displaced(who);
+  one.fate = Fate::restarted;
+  one.to = node.name;
+  one.reason.clear();
+  if (const std::string ensemble = core::ensemble_of(entry.app); !ensemble.empty()) {
+    member_agents_[ensemble].insert(node.id);
     return;
   }
-  placed_.push_back(
-      {*chosen, "#" + std::to_string(placed_.size()), nodes_.take(*chosen, query, claims_)});
-  const placement::Node& node = nodes_.nodes()[*chosen];
-  occupancy_.add(placed_.back().task, node.id, node.host, placed_.back().allocation.ports,
-                 request.ports);
-  peers->add(request.constraints, node);
-  displaced->to = node.name;
-  if (members != nullptr) {
-    members->insert(node.id);
-  } else if (app.colocated) {
-    group_agents_.emplace(core::group_of(app.name), node.id);
+  if (entry.app.colocated) {
+    group_agents_.emplace(core::group_of(entry.app.name), node.id);
+  }
+  if (!candidates_.empty()) {  // the youngest are preempted first
+    candidates_[index].insert(candidates_[index].begin(),
+                              {placed.task, entry.app.priority, placed.allocation});
   }
 }
 
@@ -342,14 +391,20 @@ std::optional<std::size_t> LossForecast::preempt(const Entry& entry, const place
   return where;
 }
 
-// The victim waits for its own turn, after all apps of higher priority.
+// The victim waits for the next round.
 void LossForecast::evict(std::size_t node, const placement::Candidate& victim,
                          const std::string& by) {
-  has_preempted_ = true;
+  has_preempted_ = needs_round_ = true;
   hopeless_.clear();
+  futile_.clear();
   nodes_.release(node, victim.allocation);
   const placement::Node& agent = nodes_.nodes()[node];
   occupancy_.remove(victim.task, agent.id, agent.host);
+  if (const auto placed = std::ranges::find(placed_, victim.task, &Placed::task);
+      placed != placed_.end()) {
+    take_back(*placed);
+    return;
+  }
   const auto [entry, instance] = core_.look_up(victim.task);
   if (instance == nullptr) {
     return;  // it has ended since the forecast began
@@ -370,11 +425,21 @@ void LossForecast::evict(std::size_t node, const placement::Candidate& victim,
   if (!is_wanted(*entry, *instance)) {
     return;
   }
-  if (queue.waiting.empty()) {
-    line_.emplace(entry->app.priority, app);
-  }
-  queue.waiting.push_back(loss.instances.size());
+  queue.unplaced.push_back(loss.instances.size());
   loss.instances.push_back({instance->index, agent.name, Fate::restarted, "", "", by});
+}
+
+// An instance that has just been restarted is preempted.
+void LossForecast::take_back(const Placed& placed) {
+  Queue& queue = queues_.at(placed.who.position.app);
+  DisplacedInstance& one = displaced(placed.who);
+  one.to.clear();
+  queue.unplaced.push_back(placed.who.displaced);
+  if (const Entry* entry = find(placed.who.position.app)) {
+    const core::App& app = core::Core::definition(*entry, one.index);
+    queue.peers.by_constraint.resize(app.constraints.size());
+    queue.peers.remove(app.constraints, nodes_.nodes()[placed.node]);
+  }
 }
 
 LossForecast::Verdict LossForecast::why_unplaced(const placement::Query& query,
@@ -406,6 +471,10 @@ void LossForecast::undo() {
     const placement::Node& node = nodes_.nodes()[one.node];
     occupancy_.remove(one.task, node.id, node.host);
     nodes_.release(one.node, one.allocation);
+    if (!candidates_.empty()) {
+      std::erase_if(candidates_[one.node],
+                    [&](const auto& other) { return other.task == one.task; });
+    }
   }
   for (const Ended& one : std::exchange(ended_, {})) {
     occupancy_.add(one.task, one.agent_id, one.host, one.ports, one.requested);
@@ -420,6 +489,7 @@ void LossForecast::undo() {
   group_agents_.clear();
   member_agents_.clear();
   hopeless_.clear();
+  futile_.clear();
 }
 
 }  // namespace synod::services::forecast

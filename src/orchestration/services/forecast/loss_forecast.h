@@ -1,5 +1,6 @@
 // What the loss of some agents would do to apps: their instances are placed again, in the
-// scheduler's order, on what the other agents have free.
+// scheduler's order, on what the other agents have free. Only then do those that fit nowhere
+// preempt, and the victims and the rest have another round.
 //
 // Purity  Same calls, same answers. The core may change between steps.
 // Cost    One look at each app, and then only at the instances that a loss takes. Several losses
@@ -91,11 +92,22 @@ class LossForecast {
   };
   // An app whose instances wait for their turns.
   struct Queue {
-    std::deque<std::size_t> waiting;  // in AppLoss::instances
+    std::deque<std::size_t> waiting;    // in AppLoss::instances
+    std::vector<std::size_t> unplaced;  // these wait for the next round, if there is one
     placement::Peers peers;
   };
+  struct Waiter {
+    placement::PendingQueue::Position position;
+    std::size_t displaced = 0;  // in AppLoss::instances
+
+    friend bool operator<(const Waiter& a, const Waiter& b) {
+      return std::tie(a.position, a.displaced) < std::tie(b.position, b.displaced);
+    }
+  };
+  enum class Attempt : std::uint8_t { on_free_capacity, by_preemption };
   // What is undone after a loss.
   struct Placed {
+    Waiter who;
     std::size_t node = 0;
     std::string task;
     placement::Allocation allocation;
@@ -116,16 +128,20 @@ class LossForecast {
   void begin_loss();
   void displace(const Entry& entry);
   void count_members(const std::string& ensemble);
-  void take_turn(const std::string& app);
+  void begin_round();
+  void attempt(const Waiter& who, Attempt how);
   std::optional<Verdict> without_placement(const Entry& entry, const core::Instance& instance,
                                            const std::string& required) const;
   std::string required_agent(const Entry& entry, const core::Instance& instance) const;
-  void place(const Entry& entry, const core::Instance& instance, placement::Peers* peers,
-             DisplacedInstance* displaced);
+  void place(const Entry& entry, const core::Instance& instance, const Waiter& who, Attempt how);
+  void occupy(const Entry& entry, const Waiter& who, std::size_t index,
+              const placement::Query& query);
+  DisplacedInstance& displaced(const Waiter& who);
   // The node on which it then fits; nullopt: preemption does not help.
   std::optional<std::size_t> preempt(const Entry& entry, const placement::Query& query,
                                      const placement::Avoidance& avoidance);
   void evict(std::size_t node, const placement::Candidate& victim, const std::string& by);
+  void take_back(const Placed& placed);
   Verdict why_unplaced(const placement::Query& query, const placement::Avoidance& avoidance) const;
   void undo();
 
@@ -143,14 +159,17 @@ class LossForecast {
   std::vector<std::vector<placement::Candidate>> candidates_;  // by node, if priorities differ
   // Of the loss under way.
   bool has_preempted_ = false;
+  bool needs_round_ = false;     // for instances that are displaced, or for what a victim has left
+  std::set<Waiter> preemptors_;  // that have fitted nowhere in this round
   std::set<std::string> touched_;  // apps that are still to be looked at
   std::map<std::string, Queue> queues_;
   std::multimap<std::uint32_t, std::string, std::greater<>> line_;  // apps, by priority
   std::map<std::string, std::string> group_agents_;                 // of colocated apps
   std::map<std::string, AgentIds> member_agents_;                   // by ensemble
-  // By the core::Need and the priority of apps that ask for nothing else.
-  using Size = std::tuple<std::int64_t, std::int64_t, std::int64_t, std::size_t, std::uint32_t>;
+  // By the need and the priority of apps that ask for nothing else.
+  using Size = std::pair<core::Need, std::uint32_t>;
   std::map<Size, Verdict> hopeless_;
+  std::set<Size> futile_;  // preemption does not help either
   std::vector<Placed> placed_;
   std::vector<Ended> ended_;
 };

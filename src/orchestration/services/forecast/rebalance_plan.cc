@@ -60,23 +60,28 @@ bool RebalancePlan::load(const core::Core::Entry& entry) {
   return true;
 }
 
-// The most crowded agent of each zone; the most crowded of these first.
+// The most crowded first. Agents of one zone that look alike to the constraints have the same
+// targets, so one stands for all.
 std::vector<const placement::Node*> RebalancePlan::sources() const {
-  const auto crowding = [this](const placement::Node* node) {
-    return placement::crowding_on(*node, peers_);
-  };
-  std::map<std::string, const placement::Node*> by_zone;
+  constexpr std::size_t per_zone_max = 8;
+  const auto& constraints = core_.apps().at(app_).app.constraints;
+  std::vector<std::pair<placement::Crowding, const placement::Node*>> all;
+  all.reserve(unmoved_.size());
   for (const auto& [agent, instances] : unmoved_) {
     const placement::Node* node = run_.find(agent);
-    const placement::Node*& worst = by_zone[node->zone()];
-    worst = worst == nullptr || crowding(worst) < crowding(node) ? node : worst;
+    all.emplace_back(placement::crowding_on(*node, peers_), node);
   }
+  std::ranges::stable_sort(all, [](const auto& a, const auto& b) { return b.first < a.first; });
+  std::map<std::string, std::set<std::vector<placement::Spread>>> kinds;  // by zone
   std::vector<const placement::Node*> nodes;
-  nodes.reserve(by_zone.size());
-  for (const auto& [zone, node] : by_zone) {
-    nodes.push_back(node);
+  for (const auto& [crowding, node] : all) {
+    placement::Peers alone;
+    alone.count_attributes(constraints, *node->attributes);
+    auto& known = kinds[node->zone()];
+    if (known.size() < per_zone_max && known.insert(std::move(alone.by_constraint)).second) {
+      nodes.push_back(node);
+    }
   }
-  std::ranges::stable_sort(nodes, [&](auto* a, auto* b) { return crowding(b) < crowding(a); });
   return nodes;
 }
 

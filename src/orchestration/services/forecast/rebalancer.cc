@@ -28,6 +28,12 @@ void Rebalancer::request() {
   }
 }
 
+void Rebalancer::hear_agents(const std::string& digest) {
+  if (std::exchange(agents_digest_, digest) != digest || digest.empty()) {
+    reviewed_ = at_rest_ = std::nullopt;
+  }
+}
+
 bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) {
   std::erase_if(paused_, [now](const auto& one) { return one.second <= now; });
   std::erase_if(started_, [&](const auto& one) {
@@ -53,8 +59,13 @@ bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) 
   });
   if (!is_automatic && !is_requested_) {
     active_.clear();
+    at_rest_.reset();
     return false;
   }
+  if (!is_requested_ && at_rest_ == core.revision()) {
+    return false;
+  }
+  reviewed_ = core.revision();
   moving_ = 0;
   bool may_be_crowded = false;
   for (const auto& [name, entry] : core.apps()) {
@@ -93,6 +104,9 @@ RebalanceLimits Rebalancer::limits(const Snapshot& snapshot, Instant now) {
   for (const auto& [app, move] : started_) {
     limits.skipped_apps.insert(app);
   }
+  if (is_requested_ || moving_ != 0 || !limits.skipped_agents.empty() || !paused_.empty()) {
+    reviewed_.reset();  // time alone may make a move possible
+  }
   return limits;
 }
 
@@ -100,6 +114,7 @@ void Rebalancer::started(const std::vector<PlannedMove>& moves) {
   for (const PlannedMove& move : moves) {
     started_[move.app] = move;
   }
+  at_rest_ = moves.empty() ? reviewed_ : std::nullopt;
   is_requested_ = is_requested_ && (!started_.empty() || moving_ != 0);
 }
 

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,7 +34,10 @@ class Rebalancer {
   // Since the last request.
   const std::vector<Outcome>& outcomes() const { return outcomes_; }
 
-  // Notes the moves that have ended. True if a plan is worth a snapshot.
+  // Any text that changes with the agents or their tasks; "": nobody knows whether they have.
+  void hear_agents(const std::string& digest);
+  // Notes the moves that have ended. True if a plan is worth a snapshot. After a plan without moves
+  // that is so only once an app or an agent has changed.
   bool review(const core::Core& core, bool is_automatic, Instant now);
   // For the next plan.
   RebalanceLimits limits(const Snapshot& snapshot, Instant now);
@@ -52,6 +56,10 @@ class Rebalancer {
   std::map<std::string, Instant> paused_;       // apps whose last move failed: until when
   std::map<std::string, Watch> active_;         // by agent
   std::vector<Outcome> outcomes_;
+  std::string agents_digest_;
+  // The core's revision at the last review; nullopt if the plan of that review cannot be the last.
+  std::optional<std::uint64_t> reviewed_;
+  std::optional<std::uint64_t> at_rest_;  // the same, once that plan has found no move
 };
 
 }  // namespace synod::services::forecast

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/services/placement/ranking.h"
+#include "orchestration/services/placement/preemption.h"
 
 namespace synod::services::placement {
 
@@ -31,6 +31,10 @@ class DryRun {
   const Node* place(const Request& request, Peers* peers, const Avoidance& avoidance = {});
   // A task of the real cluster ends.
   void release(const std::string& task, const std::string& agent_id, const Allocation& allocation);
+  // As placement::preempt_on(), with those of the candidates that have not been released.
+  std::optional<Preemption> preempt_on(const Request& request, const Peers& peers, const Node& node,
+                                       std::vector<Candidate> candidates,
+                                       std::size_t victims_max) const;
   // Empty if a node fits.
   std::vector<RejectedNode> rejections(const Request& request, const Peers& peers) const;
 

@@ -1,0 +1,12 @@
+# Placement, rebalancing and preemption under the simulator.
+file(GLOB sources CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cc")
+set(tests ${sources})
+list(FILTER tests INCLUDE REGEX "_test\\.cc$")
+list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
+add_library(synod_sim_placement STATIC ${sources})
+target_link_libraries(synod_sim_placement PUBLIC synod_sim_ensembles)
+synod_precompile(synod_sim_placement)
+synod_unite(synod_sim_placement)
+if(SYNOD_TESTS)
+  synod_test(sim_placement_test SOURCES ${tests} LINKS synod_sim_placement)
+endif()
