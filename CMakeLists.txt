@@ -136,6 +136,7 @@ set(SYNOD_FOLDERS
   network/names/ads
   orchestration/services/forecast
   orchestration/services/spec orchestration/services/records orchestration/services/explain
+  orchestration/services/apply
   orchestration/services/marathon orchestration/services/metronome orchestration/compose
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dataplane

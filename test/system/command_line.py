@@ -277,8 +277,9 @@ def speaks_as_files_are_written(cluster, folder):
     cluster.run('rollback', 'written', '1')
     out = cluster.run('rollback', 'written', '99', check=False).stderr
     require('unknown version', 'has no version "99"; there are 3, 2, 1' in out, out)
-    out = cluster.run('apply', folder, check=False)
-    require('a folder', out.returncode == 2 and 'is a directory' in out.stderr, out)
+    with tempfile.TemporaryDirectory() as empty:
+        out = cluster.run('apply', empty, check=False)
+    require('an empty folder', out.returncode == 2 and 'has no .json, .yaml or .yml file' in out.stderr, out)
     require('help', '--instances' in cluster.run('help', 'run').stdout, '')
     cluster.run('kill', 'written')
 

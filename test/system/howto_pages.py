@@ -63,7 +63,7 @@ PAGES = [
                                  'synod tls rotate': 'in certificates.py'}),
     Page('docs/ci.md', before={'sed': f"RELEASE=1; {saves('docs/ci.md', 'yaml', 'web.yaml.in')}"},
          after='synod inspect shop/web | grep "RELEASE.*1" && synod delete shop/web'),
-    Page('docs/sidecars.md', before={'curl': saves('docs/sidecars.md', 'json', 'site.json')}),
+    Page('docs/sidecars.md', before={'synod apply': saves('docs/sidecars.md', 'json', 'site.json')}),
     # Last: it kills the leading master.
     Page('README.md', before={'build/synod run': 'mkdir build && ln -s "$(command -v synod)" build/synod'},
          skipped={'./dev': 'the cluster is running already'}),

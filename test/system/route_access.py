@@ -46,10 +46,13 @@ JOB = {'id': 'shop.report', 'run': {'cmd': 'echo ' + PRIVATE, 'cpus': 0.1, 'mem'
 POD = {'id': '/shop/pod', 'containers': [
     {'name': 'c', 'exec': {'command': {'shell': 'true'}}, 'resources': {'cpus': 0.1, 'mem': 32}}]}
 SCHEDULE = {'id': 'x', 'cron': '0 0 1 1 *'}
+PRUNE = {'applySet': 'shop', 'keep': []}
 # Valid ones, where a handler reads the body before it knows which permission to ask for.
 BODIES = {
     'POST /v2/apps': {**APP, 'id': '/shop/new'}, 'PUT /v2/apps': [APP], 'PATCH /v2/apps': [APP],
     'PUT /v2/apps/{id...}': APP, 'PATCH /v2/apps/{id...}': APP, 'POST /synod/v1/plan': [APP],
+    'POST /synod/v1/plan/apps': [APP], 'PUT /synod/v1/apply/apps': [APP], 'POST /synod/v1/prune/apps': PRUNE,
+    'POST /synod/v1/plan/jobs': [JOB], 'PUT /synod/v1/apply/jobs': JOB, 'POST /synod/v1/prune/jobs': PRUNE,
     'POST /v2/pods': POD, 'POST /v1/jobs': {**JOB, 'id': 'shop.new'}, 'PUT /v1/jobs/{job}': JOB,
     'POST /v0/scheduled-jobs': {**JOB, 'id': 'shop.new'}, 'PUT /v0/scheduled-jobs/{job}': JOB,
     'POST /v1/jobs/{job}/schedules': SCHEDULE, 'PUT /v1/jobs/{job}/schedules/{schedule}': SCHEDULE,

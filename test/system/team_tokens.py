@@ -31,6 +31,19 @@ def a_team_has_its_own_ci(story: Company) -> None:
     ann.refused('token', 'rekey')
 
 
+def the_forecast_of_a_loss_hides_other_teams(story: Company) -> None:
+    story.olga.run('run', '--name', 'pay/ledger', '--instances', '2', *SLEEP)
+
+    def forecast(name: str, query: str) -> str:
+        status, text, _ = story.ask('services', 'GET', '/synod/v1/plan/loss' + query, story.as_bearer(name))
+        demand(status == 200, f'the forecast for {name}: {status} {text}')
+        return text
+    for query in ('?of=a1', ''):  # of one node, and of each
+        whole, part = forecast('olga', query), forecast('ann', query)
+        demand('pay/ledger' in whole and 'shop/web' in whole, f'olga is told: {whole}')
+        demand('pay' not in part and 'shop/web' in part, f'ann is told: {part}')
+
+
 def the_login_key_is_rotated(story: Company) -> None:
     def log_in() -> dict[str, str]:
         headers = story.ask('master', 'POST', '/synod/v1/login', {'X-Synod-Console': '1'},
@@ -58,6 +71,7 @@ def main() -> int:
         story = Company(cluster, folder)
         story.olga_turns_rights_on()
         a_team_has_its_own_ci(story)
+        the_forecast_of_a_loss_hides_other_teams(story)
         the_login_key_is_rotated(story)
     return 0
 

@@ -220,6 +220,24 @@ groups:
         gives: {200: {tasks: [Task], deploymentId: string}}
       POST /synod/v1/plan:
         {at: {scheduler: read}, does: Preview a change without making it, body: [AppUpdate], gives: {200: Plan}}
+      POST /synod/v1/plan/apps:
+        at: {scheduler: read}
+        does: Preview what applying files of apps and pods would change
+        body: [object]
+        gives: {200: Plan}
+      PUT /synod/v1/apply/apps:
+        at: {scheduler: change}
+        does: Apply files of apps and pods as one deployment
+        note: Fields that the last applied file set, and this one omits, return to their defaults.
+        query: [force]
+        body: [object]
+        gives: {200: DeploymentStarted}
+      POST /synod/v1/prune/apps:
+        at: {scheduler: read}
+        does: Delete the apps and pods that have left a set of files
+        note: Without `?dry_run=true` it takes only those that the caller may change.
+        body: {applySet!: string, keep!: [string], only: [string], namespaces: [string]}
+        gives: {200: {pruned!: [object]}}
 
   - name: Deployments and events
     parameters:
@@ -332,6 +350,18 @@ groups:
       GET /v1/jobs/{job}/runs/{run}:
         {at: {scheduler: see}, does: Get a run in progress, note: A finished run gives 404., gives: {200: Run}}
       POST /v1/jobs/{job}/runs/{run}/actions/stop: {at: {scheduler: change}, does: Stop a run, gives: {200: Run}}
+      POST /synod/v1/plan/jobs:
+        at: {scheduler: read}
+        does: Preview what applying jobs would change
+        body: [object]
+        gives: {200: {jobs!: [object]}}
+      PUT /synod/v1/apply/jobs: {at: {scheduler: change}, does: Create or replace a job from a file, body: object}
+      POST /synod/v1/prune/jobs:
+        at: {scheduler: read}
+        does: Delete the jobs that have left a set of files
+        note: Without `?dry_run=true` it takes only those that the caller may change.
+        body: {applySet!: string, keep!: [string], only: [string], namespaces: [string]}
+        gives: {200: {pruned!: [object]}}
       GET /v1/queue: {at: {scheduler: see}, does: List the runs that wait for capacity}
 
   - name: Ensembles and volumes

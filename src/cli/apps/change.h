@@ -1,12 +1,15 @@
 // Deployments, submitted and followed to their end.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "cli/client/session.h"
 #include "platform/base/instant.h"
+#include "platform/http/message.h"
 #include "platform/json/value.h"
 
 namespace synod::cli {
@@ -20,6 +23,25 @@ struct ChangeOptions {
 
   bool as_json() const { return target.output == "json"; }
 };
+
+// A request that starts or resumes the deployment of some apps.
+struct Submission {
+  std::vector<std::string> apps;
+  std::string method;
+  std::string path;
+  json::Value body;
+  std::function<Error(const http::Response&)> rejection;
+  std::string deployment = {};  // empty: the response names it
+};
+
+// The exit code.
+int submit_and_follow(Session& session, const Target& target, const ChangeOptions& options,
+                      const Submission& submission);
+ErrorCode code_of_rejection(const http::Response& response);
+// With force: what a user types supersedes a deployment in progress.
+std::string forced_path(const std::string& app, const std::string& action = "");
+
+int promote_apps(const ChangeOptions& options, const std::vector<std::string>& names);
 
 // Sends `fields` of the app, and follows the deployment. The exit code.
 int change_app(Session& session, const Target& target, const ChangeOptions& options,

@@ -171,7 +171,14 @@ class DeploymentFollower {
 
   void show_progress(const Json& app) {
     const std::string name(app["name"].as_string());
-    const std::int64_t updated = app["updated"].as_int();
+    // A new instance may yet fail to count, and a deployment succeeds once all have. A scheduler of
+    // 0.5.0 tells only how many are ready.
+    const bool has_succeeded = app["state"].as_string() == "succeeded";
+    const std::int64_t updated =
+        app[has_succeeded || app.find("counted") == nullptr ? "updated" : "counted"].as_int();
+    if (!has_succeeded && updated >= app["desired"].as_int() && app["old"].as_int() == 0) {
+      return;
+    }
     const auto [shown, is_first] = updated_.try_emplace(name, updated);
     if (app["desired"].as_int() == 0 || app["runs_to_completion"].as_bool() ||
         (!is_first && shown->second == updated)) {

@@ -103,6 +103,28 @@ Json absolute_dependency(Json item, const std::string& app, const std::string& g
   return dependency_id(item).empty() ? item : item.set("id", id);
 }
 
+Status complete_job(Spec* job) {
+  job->is_job = true;
+  if (job->name().empty()) {
+    return unfit_at(*job, {}, "a job has no \"id\"");
+  }
+  if (Json run = job->json["run"]; run.is_object()) {
+    SYNOD_TRY(count_in_mebibytes(*job, {"run"}, &run));
+    job->json.set("run", std::move(run));
+  }
+  return {};
+}
+
+bool waits_for(const Spec& spec, const Spec& other) {
+  return &spec != &other && spec.is_job == other.is_job &&
+         std::ranges::any_of(spec.json["dependencies"].items(), [&](const Json& item) {
+           const std::string_view id = dependency_id(item);
+           return spec.is_job ? job_id_of(std::string(id)) == job_id_of(other.name())
+                              : services::core::is_within(other.name(),
+                                                          services::core::absolute_name(id, ""));
+         });
+}
+
 class Gatherer {
  public:
   explicit Gatherer(std::shared_ptr<const SpecFile> file) { at_.file = std::move(file); }
@@ -114,29 +136,7 @@ class Gatherer {
     return {};
   }
 
-  // Those first whom others wait for; where they wait for each other, as they stand.
-  std::vector<Spec> in_order() {
-    std::vector<Spec> sorted;
-    std::vector<Spec> left = std::move(apps_);
-    while (!left.empty()) {
-      const auto waits = [&left](const Spec& app) {
-        for (const Json& name : app.json["dependencies"].items()) {
-          const std::string other = services::core::absolute_name(dependency_id(name), "");
-          for (const Spec& candidate : left) {
-            if (&candidate != &app && services::core::is_within(candidate.name(), other)) {
-              return true;
-            }
-          }
-        }
-        return false;
-      };
-      auto next = std::find_if_not(left.begin(), left.end(), waits);
-      next = next == left.end() ? left.begin() : next;
-      sorted.push_back(std::move(*next));
-      left.erase(next);
-    }
-    return sorted;
-  }
+  std::vector<Spec> release() { return std::move(apps_); }
 
  private:
   Status take(const Json& json, const std::string& group) {
@@ -153,7 +153,30 @@ class Gatherer {
       return take_child("app", json["app"], group);
     }
     const bool is_group = json.find("apps") != nullptr || json.find("groups") != nullptr;
+    if (!is_group && json["jobs"].is_array() && json.find("id") == nullptr) {
+      return take_jobs(json["jobs"]);
+    }
+    if (!is_group && group.empty() &&
+        (!json["run"].members().empty() || !json["schedules"].items().empty()) &&
+        json.find("cmd") == nullptr && json.find("container") == nullptr) {
+      return take_job(json);
+    }
     return is_group ? take_group(json, group) : take_app(json, group);
+  }
+
+  Status take_job(const Json& json) {
+    apps_.push_back(at_);
+    apps_.back().json = json;
+    return complete_job(&apps_.back());
+  }
+
+  Status take_jobs(const Json& jobs) {
+    for (std::size_t i = 0; i < jobs.items().size(); ++i) {
+      at_.steps.insert(at_.steps.end(), {"jobs", std::to_string(i)});
+      SYNOD_TRY(take_job(jobs.items()[i]));
+      at_.steps.resize(at_.steps.size() - 2);
+    }
+    return {};
   }
 
   Status take_child(const std::string& step, const Json& json, const std::string& group) {
@@ -193,12 +216,6 @@ class Gatherer {
                       id.is_null()
                           ? "an app has no \"id\"" + hint
                           : "the \"id\" of an app must be text, not " + json::to_string(id));
-    }
-    if (json.find("containers") != nullptr) {
-      return unfit_at(at_, {"containers"},
-                      std::string(id.as_string()) +
-                          " is a pod; send it to an app scheduler's /v2/pods, or write "
-                          "\"container\" for an app");
     }
     Json app = json;
     const std::string name = services::core::absolute_name(id.as_string(), group);
@@ -277,10 +294,10 @@ Result<std::shared_ptr<const SpecFile>> read_spec_file(const std::string& path) 
   return std::make_shared<const SpecFile>(SpecFile{path, to_utf8(text), std::move(*documents)});
 }
 
-Result<std::vector<Spec>> apps_in(const std::shared_ptr<const SpecFile>& file) {
+Result<std::vector<Spec>> specs_in(const std::shared_ptr<const SpecFile>& file) {
   Gatherer gatherer(file);
   SYNOD_TRY(gatherer.take_all());
-  std::vector<Spec> apps = gatherer.in_order();
+  std::vector<Spec> apps = in_dependency_order(gatherer.release());
   if (apps.empty()) {
     return with_context(file->path, unfit("contains no app"));
   }
@@ -303,25 +320,24 @@ Result<std::vector<Spec>> jobs_in(const std::shared_ptr<const SpecFile>& file) {
     }
   }
   for (Spec& job : jobs) {
-    if (job.name().empty()) {
-      return unfit_at(job, {}, "a job has no \"id\"");
-    }
-    if (Json run = job.json["run"]; run.is_object()) {
-      SYNOD_TRY(count_in_mebibytes(job, {"run"}, &run));
-      job.json.set("run", std::move(run));
-    }
+    SYNOD_TRY(complete_job(&job));
   }
   return jobs;
 }
 
-Result<std::vector<Spec>> read_apps(const std::vector<std::string>& paths) {
-  std::vector<Spec> all;
-  for (const std::string& path : paths) {
-    SYNOD_TRY_ASSIGN(const auto file, read_spec_file(path));
-    SYNOD_TRY_ASSIGN(const std::vector<Spec> apps, apps_in(file));
-    all.insert(all.end(), apps.begin(), apps.end());
+std::vector<Spec> in_dependency_order(std::vector<Spec> specs) {
+  std::vector<Spec> sorted;
+  while (!specs.empty()) {
+    auto next = std::ranges::find_if(specs, [&specs](const Spec& spec) {
+      return spec.json["dependencies"].items().empty() ||
+             std::ranges::none_of(specs,
+                                  [&spec](const Spec& other) { return waits_for(spec, other); });
+    });
+    next = next == specs.end() ? specs.begin() : next;
+    sorted.push_back(std::move(*next));
+    specs.erase(next);
   }
-  return all;
+  return sorted;
 }
 
 }  // namespace synod::cli

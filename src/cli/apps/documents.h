@@ -25,12 +25,15 @@ struct SpecFile {
 // "-" is standard input. Messages begin with the path.
 Result<std::shared_ptr<const SpecFile>> read_spec_file(const std::string& path);
 
-// An app or a job, and where it is written.
+// An app, a pod, an ensemble or a job, and where it is written.
 struct Spec {
   json::Value json;
   std::shared_ptr<const SpecFile> file;
   std::size_t document = 0;
   std::vector<std::string> steps;  // member names and list indexes, from the document to it
+  bool is_job = false;
+
+  bool is_pod() const { return json.find("containers") != nullptr; }
 
   // Its id, without a slash in front.
   std::string name() const;
@@ -43,12 +46,12 @@ struct Spec {
 // The apps that the documents hold, "id" absolute in each: an app, a list, {"app": ...},
 // {"apps": [...]} or groups, as Marathon exports them. An app that depends on others of them stands
 // behind these. Sizes with a unit, as `mem: 1GB`, become the MiB that the API takes. Messages begin
-// with path and line.
-Result<std::vector<Spec>> apps_in(const std::shared_ptr<const SpecFile>& file);
+// with path and line. Pods and ensembles may stand wherever apps do, and jobs outside of groups.
+Result<std::vector<Spec>> specs_in(const std::shared_ptr<const SpecFile>& file);
 // The same of jobs: one, a list, or {"jobs": [...]}, as Metronome exports them.
 Result<std::vector<Spec>> jobs_in(const std::shared_ptr<const SpecFile>& file);
 
-// The apps of all these files, in their order.
-Result<std::vector<Spec>> read_apps(const std::vector<std::string>& paths);
+// Those first whom others wait for; where they wait for each other, as they stand.
+std::vector<Spec> in_dependency_order(std::vector<Spec> specs);
 
 }  // namespace synod::cli

@@ -27,7 +27,7 @@ std::string read(const std::string& text, const std::string& name = "f.yaml") {
 std::string apps_of_text(const std::string& text) {
   const auto documents = parse_documents(text, "f.yaml");
   EXPECT_TRUE(documents.ok()) << documents.error().message;
-  const auto apps = apps_in(std::make_shared<SpecFile>(SpecFile{"f.yaml", text, *documents}));
+  const auto apps = specs_in(std::make_shared<SpecFile>(SpecFile{"f.yaml", text, *documents}));
   std::string all;
   for (const Spec& app : apps.ok() ? *apps : std::vector<Spec>()) {
     all += (all.empty() ? "" : " ") + json::to_string(app.json);
@@ -221,7 +221,7 @@ TEST(Yaml, json_is_yaml_and_nonsense_is_survived) {
 TEST(Apps, know_their_lines_whatever_their_order) {
   const std::string text =
       "id: shop\napps:\n- id: web\n  dependencies: [db]\n  cpu: 1\n- id: db\n\n  memory: 1\n";
-  const auto apps = apps_in(
+  const auto apps = specs_in(
       std::make_shared<SpecFile>(SpecFile{"f.yaml", text, *parse_documents(text, "f.yaml")}));
   ASSERT_EQ(apps->front().name(), "shop/db");
   EXPECT_EQ(apps->front().location_of({"memory"}), "f.yaml:8");

@@ -10,6 +10,7 @@
 #include "cli/apps/job.h"
 #include "cli/apps/names.h"
 #include "cli/client/cluster_view.h"
+#include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
@@ -115,6 +116,8 @@ AppsHealth apps_health(Session& session, const Target& target, const ClusterView
     health.lines +=
         as_typed(fmt::format("          {} more: synod ps\n", listed.size() - apps_max));
   }
+  health.jobs = job_problems(session, target);
+  health.lines += job_problem_lines(health.jobs, session.lane().wall().millis);
   return health;
 }
 
@@ -360,6 +363,18 @@ int explain_named(Session& session, const Target& target, const std::string& nam
       return *exit;
     }
   }
+  // A namespace is also the beginning of its tasks' IDs.
+  if (named.ok() ? named->name != plain_name(typed)
+                 : named.error().code != ErrorCode::unreachable) {
+    if (const auto apps = apps_in_namespace(session, target, typed); !apps.empty()) {
+      int exit = exit_success;
+      for (const std::string& app : apps) {
+        exit =
+            std::max(exit, explain_app(session, target, {Named::Kind::app, app, app, ""}, as_json));
+      }
+      return exit;
+    }
+  }
   if (!named.ok()) {
     return fail("explain", named.error(), "synod ps");
   }
@@ -386,10 +401,10 @@ int explain_main(const std::vector<std::string>& arguments) {
   std::vector<std::string> names;
   Flags flags("explain");
   add_target_flags(flags, &options);
-  flags.rest(
-      "NAME", &names,
-      "an app (web), its name (web.synod), an instance (web.1), a job, an ensemble or a task ID "
-      "(default: the cluster)");
+  flags.rest("NAME", &names,
+             "an app (web), its name (web.synod), an instance (web.1), a namespace, a job, an "
+             "ensemble or a task ID "
+             "(default: the cluster)");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

@@ -21,6 +21,8 @@ struct AppsHealth {
   bool ok = true;     // no app is degraded, pending or failed, and the scheduler answers
   std::string lines;  // one for each app that is neither healthy nor stopped, and each ensemble
   json::Value ensembles = json::Value::array();
+  json::Value jobs =
+      json::Value::array();  // that have failed or are blocked; they leave `ok` alone
 };
 AppsHealth apps_health(Session& session, const Target& target, const ClusterView& view);
 

@@ -1,12 +1,16 @@
-// `synod inspect`: an app as a file that `synod apply` accepts.
+// `synod inspect`: an app, a pod, a job or an ensemble as a file that `synod apply` accepts.
 #include <cstdio>
 #include <functional>
 
+#include "cli/apps/ensembles.h"
+#include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
+#include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/pods.h"
 #include "platform/yaml/yaml.h"
 
 namespace synod::cli {
@@ -90,6 +94,68 @@ Result<Json> definition_of(Session& session, const Target& target, const std::st
   return without_member(without_member(stored, "version"), "versionInfo");
 }
 
+Result<Json> pod_definition(Session& session, const Target& target, const std::string& name,
+                            bool with_defaults) {
+  http::Request request;
+  request.target = "/v2/pods/" + http::percent_encode(name);
+  SYNOD_TRY_ASSIGN(const http::Response response,
+                   call_services(session, target, std::move(request)));
+  if (response.status != 200) {
+    return Error{ErrorCode::not_found, message_of(response)};
+  }
+  SYNOD_TRY_ASSIGN(const Json stored, json::parse(response.body));
+  const auto meaning = [](const Json& json) {
+    services::Faults faults;
+    const auto pod = services::pod_from_json(json, services::PodFrom::user, &faults);
+    return faults.empty() ? services::pod_to_json(pod) : Json();
+  };
+  const Json pod = without_member(stored, "version");
+  const Json whole = meaning(pod);
+  return with_defaults || whole.is_null()
+             ? pod
+             : pruned(pod, [&](const Json& less) { return meaning(less) == whole; });
+}
+
+Json job_definition(const Json& job, bool with_defaults) {
+  const auto meaning = [](const Json& json) {
+    services::JobFaults faults;
+    const auto read = services::job_from_json(
+        json, [](const std::string&) { return ""; }, &faults);
+    return faults.empty() ? std::optional(read) : std::nullopt;
+  };
+  const auto whole = meaning(job);
+  return with_defaults || !whole
+             ? job
+             : pruned(job, [&](const Json& less) { return meaning(less) == whole; });
+}
+
+Result<Json, NoApp> inspected(Session& session, const Target& target, const std::string& typed,
+                              bool with_defaults) {
+  const auto name = name_of_app(session, target, "inspect", typed);
+  if (name.ok()) {
+    auto app = definition_of(session, target, *name);
+    if (app.ok() && app->find("pod") != nullptr) {
+      app = pod_definition(session, target, *name, with_defaults);
+    } else if (app.ok() && !with_defaults) {
+      app = without_defaults(*app);
+    }
+    return app.ok() ? Result<Json, NoApp>(std::move(*app)) : NoApp{app.error(), ""};
+  }
+  if (name.error().error.code == ErrorCode::unreachable) {
+    return name.error();
+  }
+  if (const auto job = find_job(session, target, job_id_of(typed)); job.ok()) {
+    return job_definition((*job)["job"], with_defaults);
+  }
+  const Json ensembles = all_ensembles(session, target);
+  for (const Json& one : ensembles.items()) {
+    if (one["name"].as_string() == plain_name(typed)) {
+      return one["definition"];
+    }
+  }
+  return name.error();
+}
+
 }  // namespace
 
 int inspect_main(const std::vector<std::string>& arguments) {
@@ -99,7 +165,8 @@ int inspect_main(const std::vector<std::string>& arguments) {
   Flags flags("inspect");
   add_target_flags(flags, &options);
   flags.toggle("defaults", &all, "include the fields that have their default value");
-  flags.rest("APP", &names, "an app; its environment variables are printed, its secrets are not");
+  flags.rest("APP", &names,
+             "an app, pod, job or ensemble; environment variables are printed, secrets are not");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -113,15 +180,11 @@ int inspect_main(const std::vector<std::string>& arguments) {
   }
   Json::Array apps;
   for (const std::string& typed : names) {
-    const auto name = name_of_app(session, *target, "inspect", typed);
-    if (!name.ok()) {
-      return fail("inspect", name.error().error, name.error().advice);
+    const auto one = inspected(session, *target, typed, all);
+    if (!one.ok()) {
+      return fail("inspect", one.error().error, one.error().advice);
     }
-    const auto app = definition_of(session, *target, *name);
-    if (!app.ok()) {
-      return fail("inspect", app.error());
-    }
-    apps.push_back(all ? *app : without_defaults(*app));
+    apps.push_back(*one);
   }
   const Json document = apps.size() == 1 ? apps.front() : Json(apps);
   const std::string text =

@@ -8,11 +8,14 @@
 namespace synod::cli {
 
 bool is_secret(std::string_view field) {
-  constexpr std::string_view variables = "env.";
-  if (!field.starts_with(variables)) {
-    return false;
-  }
-  const std::string name = text::to_upper(field.substr(variables.size()));
+  // Of an app, of a job, and of a pod or its containers.
+  constexpr std::string_view of_pod = ".environment.";
+  const std::size_t in_pod = field.starts_with("pod.") ? field.find(of_pod) : field.npos;
+  const std::size_t start = field.starts_with("env.")       ? 4
+                            : field.starts_with("run.env.") ? 8
+                            : in_pod != field.npos          ? in_pod + of_pod.size()
+                                                            : field.size();
+  const std::string name = text::to_upper(field.substr(start));
   constexpr std::array<std::string_view, 7> marks = {"PASS",       "SECRET", "TOKEN", "KEY",
                                                      "CREDENTIAL", "AUTH",   "PWD"};
   return std::any_of(marks.begin(), marks.end(), [&name](std::string_view mark) {

@@ -75,7 +75,7 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
   Flags flags(command);
   add_target_flags(flags, &options);
   add_timeout_flag(flags, &change.limit);
-  flags.rest("APP", &names, "one or more apps");
+  flags.rest("APP", &names, "one or more apps, or namespaces");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
@@ -88,15 +88,22 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
     return fail(command, target.error());
   }
   for (const std::string& typed : names) {
-    const auto name = name_of_app(session, *target, command, typed);
-    if (!name.ok()) {
-      return fail(command, name.error().error, name.error().advice);
+    const auto apps = names_of_apps(session, *target, command, typed);
+    if (!apps.ok()) {
+      return fail(command, apps.error().error, apps.error().advice);
     }
-    const auto app = find_app(session, *target, *name);
-    if (!app.ok()) {
-      return fail(command, app.error());
+    int exit = exit_success;
+    // One that fails, such as a global app, does not keep the others of its namespace as they are.
+    for (const std::string& name : *apps) {
+      const auto app = find_app(session, *target, name);
+      const int own =
+          app.ok() ? act(session, *target, change, name, *app) : fail(command, app.error());
+      exit = own == exit_success ? exit : own;
+      if (session.interrupted()) {
+        break;
+      }
     }
-    if (const int exit = act(session, *target, change, *name, *app); exit != exit_success) {
+    if (exit != exit_success) {
       return exit;
     }
   }

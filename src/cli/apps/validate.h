@@ -6,9 +6,15 @@
 #include <vector>
 
 #include "cli/apps/documents.h"
+#include "orchestration/services/validate.h"
 #include "platform/http/message.h"
 
 namespace synod::cli {
+
+services::SpecKind kind_of(const Spec& spec);
+std::string problem_line(const Spec& spec, const services::SpecProblem& problem);
+// Warnings about unknown fields whose value is 0, false or empty.
+std::vector<std::string> ignored_field_lines(const Spec& spec);
 
 // What the scheduler would reject, a line for each error.
 std::vector<std::string> problems_of_app(const Spec& app);

@@ -67,7 +67,10 @@ std::string changes_in_words(const Json& version, const Json& app, bool with_val
       text += hidden ? " changed" : " " + shortened(from) + " -> " + shortened(to);
     }
   }
-  return version["first"].as_bool() ? "first recorded version" : text.empty() ? "restart" : text;
+  if (text.empty()) {  // the first file that is applied to an app may set what it has already
+    text = version["kind"].as_string() == "scale" ? "no value changed" : "restart";
+  }
+  return version["first"].as_bool() ? "first recorded version" : text;
 }
 
 int print_whole_versions(Session& session, const Target& target, const std::string& name,

@@ -1,6 +1,10 @@
 #include "cli/client/job_client.h"
 
+#include <fmt/format.h>
+
+#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
+#include "cli/config/typed.h"
 #include "platform/http/message.h"
 
 namespace synod::cli {
@@ -8,11 +12,9 @@ namespace {
 
 using Json = json::Value;
 
-}  // namespace
-
-Result<Json> ask_jobs(Session& session, const Target& target, const std::string& job) {
+Result<Json> query_jobs(Session& session, const Target& target, const std::string& query) {
   http::Request request;
-  request.target = "/synod/v1/jobs" + (job.empty() ? "" : "?job=" + http::percent_encode(job));
+  request.target = "/synod/v1/jobs" + query;
   SYNOD_TRY_ASSIGN(const http::Response response,
                    call_services(session, target, std::move(request)));
   if (response.status != 200) {
@@ -21,6 +23,40 @@ Result<Json> ask_jobs(Session& session, const Target& target, const std::string&
                                              response.body.substr(0, 200)};
   }
   return json::parse(response.body, {.size_bytes_max = 64 << 20, .values_max = SIZE_MAX});
+}
+
+}  // namespace
+
+Result<Json> ask_jobs(Session& session, const Target& target, const std::string& job) {
+  return query_jobs(session, target, job.empty() ? "" : "?job=" + http::percent_encode(job));
+}
+
+Json job_problems(Session& session, const Target& target) {
+  const Json answer = query_jobs(session, target, "?problems=true").value_or({});
+  Json problems = Json::array();
+  for (const Json& job : answer["jobs"].items()) {
+    if (Json problem = job["problem"]; problem.is_object()) {
+      problems.push(problem.set("job", job["job"]["id"]));
+    }
+  }
+  return problems;
+}
+
+std::string job_problem_lines(const Json& problems, std::int64_t now_ms) {
+  constexpr std::size_t listed_max = 5;
+  const Json::Array& all = problems.items();
+  std::string lines;
+  for (std::size_t i = 0; i < std::min(all.size(), listed_max); ++i) {
+    const std::string_view state = all[i]["state"].as_string();
+    lines += fmt::format(" job      {}: {}{} {} ago: {}\n", all[i]["job"].as_string(), state,
+                         state == "Blocked" ? " by a run started" : "",
+                         age_in_words(now_ms - all[i]["since_ms"].as_int()),
+                         all[i]["message"].as_string());
+  }
+  return all.size() <= listed_max
+             ? lines
+             : lines + as_typed(fmt::format("          {} more: synod job ls\n",
+                                            all.size() - listed_max));
 }
 
 Result<Json> find_job(Session& session, const Target& target, const std::string& job) {
@@ -51,6 +87,15 @@ Result<Json> change_jobs(Session& session, const Target& target, const std::stri
                          : response.status / 100 == 4 ? ErrorCode::invalid_argument
                                                       : ErrorCode::internal;
   return Error{code, message_of(response, body)};
+}
+
+Result<Json> put_job(Session& session, const Target& target, const std::string& id,
+                     const Json& job) {
+  const std::string path = "/v0/scheduled-jobs";
+  auto changed = change_jobs(session, target, "PUT", path + "/" + http::percent_encode(id), job);
+  return !changed.ok() && changed.error().code == ErrorCode::not_found
+             ? change_jobs(session, target, "POST", path, job)
+             : changed;
 }
 
 const Json& newest_run(const Json& job) {

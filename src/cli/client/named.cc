@@ -266,4 +266,47 @@ Result<std::string, NoApp> name_of_app(Session& session, const Target& target,
                  "synod explain " + named->name);
 }
 
+std::vector<std::string> apps_in_namespace(Session& session, const Target& target,
+                                           const std::string& typed) {
+  const std::string prefix = plain_name(typed) + "/";
+  const Json all = ask_services(session, target, "").value_or({});
+  std::vector<std::string> names;
+  for (const Json& app : all["apps"].items()) {
+    if (app["name"].as_string().starts_with(prefix) && !app["removed"].as_bool()) {
+      names.emplace_back(app["name"].as_string());
+    }
+  }
+  if (names.empty() || find_job(session, target, job_id_of(typed)).ok()) {
+    return {};
+  }
+  http::Request request;
+  request.target = "/synod/v1/ensembles";
+  const auto response = call_services(session, target, std::move(request));
+  if (!response.ok()) {
+    return {};
+  }
+  const Json answer = json::parse(response->body).value_or({});
+  for (const Json& ensemble : answer["ensembles"].items()) {
+    std::erase_if(names, [&ensemble](const std::string& name) {
+      return services::core::group_of(name) == ensemble["name"].as_string();
+    });
+  }
+  return names;
+}
+
+Result<std::vector<std::string>, NoApp> names_of_apps(Session& session, const Target& target,
+                                                      const std::string& command,
+                                                      const std::string& typed) {
+  const auto name = name_of_app(session, target, command, typed);
+  if (name.ok()) {
+    return std::vector{*name};
+  }
+  if (name.error().error.code != ErrorCode::unreachable) {
+    if (auto names = apps_in_namespace(session, target, typed); !names.empty()) {
+      return names;
+    }
+  }
+  return name.error();
+}
+
 }  // namespace synod::cli

@@ -53,4 +53,13 @@ struct NoApp {
 Result<std::string, NoApp> name_of_app(Session& session, const Target& target,
                                        const std::string& command, const std::string& typed);
 
+// The apps at any depth below a namespace, without the members of ensembles. None if `typed` is no
+// namespace, or is also the name of a job.
+std::vector<std::string> apps_in_namespace(Session& session, const Target& target,
+                                           const std::string& typed);
+// name_of_app(), or else those.
+Result<std::vector<std::string>, NoApp> names_of_apps(Session& session, const Target& target,
+                                                      const std::string& command,
+                                                      const std::string& typed);
+
 }  // namespace synod::cli

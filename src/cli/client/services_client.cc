@@ -57,6 +57,7 @@ Result<http::Response> call_services(Session& session, const Target& target,
       }
       services = {target.found->services};
     }
+    put_responsive_first(session, "/ping", services, target.found->services);
     for (const std::string& address : services) {
       auto response = session.call(address, request, Duration::seconds(5));
       if (response.ok() && response->status == 307) {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "cli/apps/file_commands.h"
+#include "cli/apply/file_commands.h"
 #include "cli/apps/validate.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"

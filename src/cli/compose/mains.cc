@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cli/apps/file_commands.h"
+#include "cli/apply/file_commands.h"
 #include "cli/client/waiting.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/up.h"

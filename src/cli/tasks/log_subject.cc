@@ -62,6 +62,7 @@ void LogSubject::add_current(const Launch& launch, const std::string& name, cons
 // waits for its next start is shown by its last.
 bool LogSubject::read_app(const Json& app, bool first) {
   current_.clear();
+  is_stopped_ = app["instances"].as_int() == 0 && !app["global"].as_bool();
   bool any = false;
   goes_on_ = false;
   for (const Json& instance : app["tasks"].items()) {
@@ -139,6 +140,30 @@ bool LogSubject::find_task() {
   return true;
 }
 
+bool LogSubject::find_members() {
+  for (const std::string& app : apps_in_namespace(session_, target_, typed_)) {
+    if (!members_.emplace_back(session_, target_, app).find().ok()) {
+      members_.pop_back();  // deleted meanwhile
+    }
+  }
+  if (members_.empty()) {
+    return false;
+  }
+  kind_ = Kind::group;
+  gather_members();
+  return true;
+}
+
+void LogSubject::gather_members() {
+  current_.clear();
+  for (const LogSubject& member : members_) {
+    launches_.insert(member.launches_.begin(), member.launches_.end());
+    current_.insert(member.current_.begin(), member.current_.end());
+  }
+  goes_on_ = std::ranges::any_of(members_, &LogSubject::goes_on);
+  is_stopped_ = std::ranges::all_of(members_, &LogSubject::is_stopped);
+}
+
 Status LogSubject::find() {
   const std::string typed = typed_.starts_with('/') ? typed_.substr(1) : typed_;
   Error silent{ErrorCode::not_found, "no task \"" + typed_ + "\" is known"};
@@ -167,6 +192,9 @@ Status LogSubject::find() {
     return read_job(*job, true) ? Status()
                                 : Status(Error{ErrorCode::not_found, typed + " has not run yet"});
   }
+  if (silent.code == ErrorCode::not_found && find_members()) {
+    return {};
+  }
   // The beginning of a task's id; else the names that come nearest.
   const auto named = find_named(session_, target_, typed_);
   if (named.ok() && !named->task_id.empty() && named->task_id != typed_) {
@@ -177,6 +205,11 @@ Status LogSubject::find() {
 }
 
 void LogSubject::look() {
+  if (kind_ == Kind::group) {
+    std::ranges::for_each(members_, &LogSubject::look);
+    gather_members();
+    return;
+  }
   if (kind_ == Kind::task) {
     return;
   }
@@ -210,6 +243,13 @@ Result<std::map<Launch, std::string>> LogSubject::previous_run() const {
 }
 
 Result<std::map<Launch, std::string>> LogSubject::previous(AgentBook& agents) const {
+  if (kind_ == Kind::group) {
+    std::map<Launch, std::string> all;
+    for (const LogSubject& member : members_) {
+      all.merge(member.previous(agents).value_or({}));
+    }
+    return all.empty() ? members_.front().previous(agents) : all;
+  }
   if (kind_ == Kind::job) {
     return previous_run();
   }

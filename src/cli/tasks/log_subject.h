@@ -27,6 +27,8 @@ class LogSubject {
   const std::map<Launch, std::string>& launches() const { return launches_; }
   // Whether another launch may follow: an app is wanted, a run is not over.
   bool goes_on() const { return goes_on_; }
+  // It is an app that is scaled to 0.
+  bool is_stopped() const { return is_stopped_; }
   // False of one that another has replaced, or that will never begin.
   bool is_current(const Launch& launch) const { return current_.contains(launch); }
 
@@ -35,11 +37,13 @@ class LogSubject {
   Result<std::map<Launch, std::string>> previous(AgentBook& agents) const;
 
  private:
-  enum class Kind { app, job, task };
+  enum class Kind { app, job, task, group };
 
   bool read_app(const json::Value& app, bool first);
   bool read_job(const json::Value& job, bool first);
   bool find_task();
+  bool find_members();
+  void gather_members();
   void add(const Launch& launch, const std::string& name);
   void add_current(const Launch& launch, const std::string& name, const json::Value& app);
   Result<std::map<Launch, std::string>> previous_run() const;
@@ -55,6 +59,8 @@ class LogSubject {
   std::map<Launch, std::string> launches_;
   std::set<Launch> current_;
   bool goes_on_ = false;
+  bool is_stopped_ = false;
+  std::vector<LogSubject> members_;  // of a namespace: the apps that it had at first
 };
 
 }  // namespace synod::cli

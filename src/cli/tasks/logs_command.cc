@@ -145,6 +145,12 @@ int print_logs(Session& session, const Target& target, const LogsOptions& option
   if (!launches.ok()) {
     return fail("logs", launches.error());
   }
+  if (launches->empty() && subject.is_stopped()) {
+    launches = subject.previous(agents);
+    if (!launches.ok()) {
+      return fail("logs", with_context(options.names.front() + " is stopped", launches.error()));
+    }
+  }
   if (launches->empty()) {
     return fail("logs",
                 Error{ErrorCode::not_found, options.names.front() + " has not been started yet"},
@@ -168,8 +174,9 @@ int logs_main(const std::vector<std::string>& arguments) {
   flags.text("stream=stdout|stderr", &options.only, "print only this stream");
   flags.number("tail,-n", &options.tail,
                "only the last N lines of each stream of each task; -1 is all");
-  flags.rest("NAME", &options.names,
-             "an app (web), one of its tasks (web.1), a task id, or a job: its last run");
+  flags.rest(
+      "NAME", &options.names,
+      "an app (web), one of its tasks (web.1), a namespace, a task id, or a job: its last run");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }

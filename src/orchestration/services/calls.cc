@@ -36,13 +36,8 @@ bool is_static_reservation(const v1::Resource& resource, const std::string& role
 
 void add_to_pool(const v1::Resource& resource, core::Pool* pool) {
   const std::int64_t amount = translate::milli_from_double(resource.scalar().value()).value_or(0);
-  if (resource.name() == "cpus") {
-    pool->cpus_milli += amount;
-  } else if (resource.name() == "mem") {
-    pool->mem_milli += amount;
-  } else if (resource.name() == "disk") {
-    pool->disk_milli += amount;
-  } else if (resource.name() == "ports") {
+  pool->scalars.add(resource.name(), amount);
+  if (resource.name() == "ports") {
     for (const v1::Value::Range& range : resource.ranges().range()) {
       if (range.begin() <= range.end() && range.end() <= 65535) {
         pool->ports.push_back(
@@ -79,12 +74,9 @@ void draw_reserved(core::ReservedShare* share,
         *(is_reserved ? reserved : rest).mutable_ranges()->add_range() = range;
       }
     } else {
-      std::int64_t& left = whole.name() == "cpus"  ? share->cpus_milli
-                           : whole.name() == "mem" ? share->mem_milli
-                                                   : share->disk_milli;
       const std::int64_t amount = translate::milli_from_double(whole.scalar().value()).value_or(0);
-      const std::int64_t part = std::min(left, amount);
-      left -= part;
+      const std::int64_t part = std::min(share->scalars.of(whole.name()), amount);
+      share->scalars.subtract(whole.name(), part);
       reserved.mutable_scalar()->set_value(translate::milli_to_double(part));
       rest.mutable_scalar()->set_value(translate::milli_to_double(amount - part));
     }
@@ -259,9 +251,7 @@ core::Offer offer_from(const v1::Offer& message) {
       add_to_pool(resource, &unreserved);
     }
   }
-  offer.cpus_milli = unreserved.cpus_milli;
-  offer.mem_milli = unreserved.mem_milli;
-  offer.disk_milli = unreserved.disk_milli;
+  offer.scalars = std::move(unreserved.scalars);
   offer.ports = std::move(unreserved.ports);
   return offer;
 }

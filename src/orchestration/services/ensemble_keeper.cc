@@ -43,11 +43,23 @@ void EnsembleKeeper::lead(RecordStore& store, const std::vector<Bytes>& records)
     kept.record = std::move(*ensemble);
     look_later(kept, Duration());
   }
+  announce_names();
+}
+
+void EnsembleKeeper::announce_names() {
+  core::SetEnsembles event{lane_.now(), {}};
+  for (const auto& [name, kept] : all_) {
+    event.names.insert(name);
+  }
+  if (event.names != apps_.ensembles()) {
+    callbacks_.submit(event);
+  }
 }
 
 void EnsembleKeeper::store(const ensembles::Ensemble& ensemble, std::function<void()> done) {
   Kept& kept = all_[ensemble.name];
   kept.record = ensemble;
+  announce_names();
   kept.state = kept.state == ensembles::State::healthy ? ensembles::State::progressing : kept.state;
   kept.stored_at = lane_.now();
   ++kept.writes;
@@ -94,6 +106,7 @@ void EnsembleKeeper::look(Kept& kept) {
     lane_.log().info("services", "ensemble {}: it is deleted", name);
     store_->erase_ensemble(name);
     all_.erase(name);
+    announce_names();
     return;
   }
   ensembles::View view;

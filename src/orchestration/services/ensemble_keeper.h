@@ -91,6 +91,7 @@ class EnsembleKeeper {
     std::string zone;
   };
 
+  void announce_names();
   void look_later(Kept& kept, Duration delay);
   void look(Kept& kept);
   void act(Kept& kept, const ensembles::Ensemble& seen, const ensembles::View& view);

@@ -296,9 +296,13 @@ void Node::on_refused(const std::string& why) { tell_store(why); }
 
 std::string Node::why_not_yet(const http::Request& request) const {
   const std::string& path = request.path;
+  const bool of_files = path.starts_with("/synod/v1/apply/") ||
+                        path.starts_with("/synod/v1/prune/") || path == "/synod/v1/plan/apps" ||
+                        path == "/synod/v1/plan/jobs";
   const bool needs_leader =
-      path.starts_with("/v0/") || path.starts_with("/v1/jobs") || path.starts_with("/v1/queue") ||
-      path.starts_with("/synod/v1/deployments") || path.starts_with("/synod/v1/ensembles") ||
+      of_files || path.starts_with("/v0/") || path.starts_with("/v1/jobs") ||
+      path.starts_with("/v1/queue") || path.starts_with("/synod/v1/deployments") ||
+      path.starts_with("/synod/v1/ensembles") ||
       (path.starts_with("/v2/") && path != "/v2/info" && path != "/v2/leader");
   if (!needs_leader) {
     return "";
@@ -321,8 +325,9 @@ std::string Node::why_not_yet(const http::Request& request) const {
     return "a deployment of many apps is being applied";  // those that it has reached may be done
                                                           // already
   }
-  if (path.starts_with("/v2/") && ((is_read && between_since_ && !lasts) ||
-                                   (!is_read && (core_.is_taking() || api_.reads_change())))) {
+  if ((of_files || path.starts_with("/v2/")) &&
+      ((is_read && between_since_ && !lasts) ||
+       (!is_read && (core_.is_taking() || api_.reads_change())))) {
     return "a deployment of many apps is being applied";
   }
   const bool lists = is_read && (path.starts_with("/v2/apps") || path.starts_with("/v2/pods") ||
@@ -428,7 +433,8 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});
   names_.tell_others([this] { return zkclient::member_servers(options_.zk); },
-                     [this] { return stored_framework_id_; });
+                     [this] { return stored_framework_id_; },
+                     [this](const std::string& digest) { rebalancing_.hear_agents(digest); });
   election::DetectorOptions detector;
   detector.connect = options_.zk;
   detector.session_timeout = options_.session_timeout;

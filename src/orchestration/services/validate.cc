@@ -1,6 +1,8 @@
 #include "orchestration/services/validate.h"
 
 #include <algorithm>
+#include <array>
+#include <functional>
 #include <string_view>
 #include <utility>
 
@@ -12,6 +14,7 @@
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/names_feed.h"
 #include "orchestration/services/spec/app_json.h"
+#include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/container.h"
 #include "orchestration/services/spec/pods.h"
 
@@ -39,7 +42,7 @@ Faults job_definition_faults(const json::Value& definition) {
       definition, [](const std::string&) { return std::string(); }, &found);
   Faults faults;
   for (const JobFault& fault : found) {
-    faults.push_back({fault.path, fault.text});
+    faults.push_back({fault.path, fault.text, false, fault.is_unknown_field});
   }
   if (const std::string error = faults.empty() ? jobs::definition_error(job) : ""; !error.empty()) {
     faults.push_back({"/", error});
@@ -63,6 +66,29 @@ Faults definition_faults(SpecKind kind, const json::Value& definition) {
     case SpecKind::job: faults = job_definition_faults(definition); break;
   }
   return faults;
+}
+
+// Calls back with `value`, in which one empty member after the other is true.
+void probe_empty_fields(const json::Value& value,
+                        const std::function<void(const json::Value&)>& probe) {
+  // Marathon's exports have these; and maps, whose keys are the user's.
+  constexpr std::array<std::string_view, 8> skipped = {"gpus", "tty",    "executor",    "storeUrls",
+                                                       "env",  "labels", "environment", "tasks"};
+  for (std::size_t i = 0; i < value.items().size(); ++i) {
+    probe_empty_fields(value.items()[i], [&](const json::Value& item) {
+      json::Value::Array items = value.items();
+      items[i] = item;
+      probe(items);
+    });
+  }
+  for (const json::Value::Member& member : value.members()) {
+    const auto with = [&](const json::Value& other) {
+      probe(json::Value(value).set(member.first, other));
+    };
+    if (std::ranges::count(skipped, member.first) == 0) {
+      says_nothing(member.second) ? with(true) : probe_empty_fields(member.second, with);
+    }
+  }
 }
 
 }  // namespace
@@ -101,9 +127,28 @@ SpecProblem spec_problem(const std::string& path, const std::string& error) {
 std::vector<SpecProblem> validate_spec(SpecKind kind, const json::Value& definition) {
   std::vector<SpecProblem> problems;
   for (const Fault& fault : definition_faults(kind, definition)) {
-    problems.push_back(spec_problem(fault.path, fault.text));
+    problems.push_back(spec_problem(
+        fault.path, fault.allowed.empty() ? fault.text : "must be one of " + fault.allowed));
   }
   return problems;
+}
+
+// The readers know their fields, so each empty one is given a value in turn, for them to judge.
+std::vector<SpecProblem> ignored_fields(SpecKind kind, const json::Value& definition) {
+  std::vector<SpecProblem> ignored;
+  if (!definition_faults(kind, definition).empty()) {
+    return ignored;
+  }
+  std::size_t probes_left = 200;
+  probe_empty_fields(definition, [&](const json::Value& probe) {
+    for (const Fault& fault : probes_left == 0 ? Faults() : definition_faults(kind, probe)) {
+      if (fault.is_unknown_field) {
+        ignored.push_back(spec_problem(fault.path, fault.text));
+      }
+    }
+    probes_left -= probes_left == 0 ? 0 : 1;
+  });
+  return ignored;
 }
 
 }  // namespace synod::services

@@ -26,6 +26,9 @@ std::vector<SpecProblem> validate_spec(SpecKind kind, const json::Value& definit
 // What an app's labels for discovery and the ingress fail to do; none if the app is invalid.
 std::vector<std::string> label_warnings(const json::Value& app);
 
+// Unknown fields that are accepted because their value is 0, false or empty.
+std::vector<SpecProblem> ignored_fields(SpecKind kind, const json::Value& definition);
+
 // From one error of a 422 response: "/healthChecks(0)/path", "error.expected.jsstring".
 SpecProblem spec_problem(const std::string& path, const std::string& error);
 

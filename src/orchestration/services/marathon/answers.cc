@@ -31,8 +31,11 @@ http::Response refusal(const Faults& faults) {
   Json details = Json::array();
   for (const Fault& fault : faults) {
     if (fault.form == form && details.items().size() < faults_told_max) {
-      details.push(
-          Json::object({{"path", fault.path}, {"errors", Json::array().push(fault.text)}}));
+      Json errors = Json::array().push(fault.text);
+      if (!fault.allowed.empty()) {
+        errors.push("must be one of " + fault.allowed);
+      }
+      details.push(Json::object({{"path", fault.path}, {"errors", std::move(errors)}}));
     }
   }
   return answer(422, Json::object({{"message", form ? "Invalid JSON" : "Object is not valid"},

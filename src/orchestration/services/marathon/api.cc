@@ -77,6 +77,42 @@ void add_warning_fields(const std::vector<std::string>& warnings, http::Response
   }
 }
 
+http::Action names_wipe(const http::Request& request) {
+  return {.subject = flag(request, "wipe") ? "wipe" : ""};
+}
+
+http::Action unless_dry_run(const http::Request& request) {
+  return {.changes = !flag(request, "dry_run")};
+}
+
+Json last_failure_of(const core::Core::Entry& entry, const core::Instance& instance,
+                     const core::Update& update) {
+  return Json::object({{"appId", "/" + entry.app.name},
+                       {"host", instance.host},
+                       {"message", update.message},
+                       {"state", to_string(update.state)},
+                       {"taskId", update.task_id},
+                       {"slaveId", instance.agent_id},
+                       {"timestamp", time_text(update.at_ms)},
+                       {"version", task_view(entry, instance)["version"]}});
+}
+
+// Of a reply with an error.
+http::Response rejection_by_core(const core::Reply& reply) {
+  if (reply.locked.empty()) {
+    return refusal(Faults{{"/", reply.error}});
+  }
+  Json deployments = Json::array();
+  for (const std::string& id : reply.locked) {
+    deployments.push(Json::object({{"id", id}}));
+  }
+  return answer(
+      409, Json::object({{"message", reply.error +
+                                         " Override with the option '?force=true'. View details at "
+                                         "'/v2/deployments/<DEPLOYMENT_ID>'."},
+                         {"deployments", deployments}}));
+}
+
 }  // namespace
 
 Api::Api(ports::Lane& lane, ports::Network& network, const ports::Tls& tls, const core::Core& core,
@@ -154,9 +190,6 @@ void Api::serve(http::Router& router,
   on("DELETE", pod, changes, &Api::delete_pod);
   on("GET", "/v2/tasks", sees, &Api::list_tasks);
   on("POST", "/v2/tasks/delete", changes, &Api::end_tasks);
-  const auto names_wipe = [](const http::Request& request) {
-    return http::Action{.subject = flag(request, "wipe") ? "wipe" : ""};
-  };
   router.describe("DELETE", app, names_wipe);
   router.describe("POST", "/v2/tasks/delete", names_wipe);
   on("GET", "/v2/groups/{id...}", sees, &Api::get_group);
@@ -169,6 +202,11 @@ void Api::serve(http::Router& router,
   on("POST", "/synod/v1/volumes/{id...}", {Right::read, Where::app}, &Api::check_volumes);
   router.describe("POST", "/synod/v1/volumes/{id...}", http::read_only);
   on("POST", "/synod/v1/plan", {Right::read, Where::behind}, &Api::plan_if_read);
+  on("POST", "/synod/v1/plan/apps", {Right::read, Where::behind}, &Api::plan_if_read);
+  router.describe("POST", "/synod/v1/plan/apps", http::read_only);
+  on("PUT", "/synod/v1/apply/apps", changes, &Api::change_apps);
+  on("POST", "/synod/v1/prune/apps", {Right::read, Where::behind}, &Api::prune);
+  router.describe("POST", "/synod/v1/prune/apps", unless_dry_run);
   on("GET", "/synod/v1/deployments", sees, &Api::deployment_status);
   on("GET", "/synod/v1/deployments/{id}", sees, &Api::deployment_status);
   on("GET", "/synod/v1/health", sees, &Api::app_health);
@@ -377,23 +415,7 @@ void Api::on_reply(const core::Reply& reply) {
   Waiting waiting = std::move(it->second);
   waiting_.erase(it);
   refuse_waiting();
-  if (reply.error.empty()) {
-    waiting.responder.respond(waiting.success());
-    return;
-  }
-  if (reply.locked.empty()) {
-    waiting.responder.respond(refusal(Faults{{"/", reply.error}}));
-    return;
-  }
-  Json deployments = Json::array();
-  for (const std::string& id : reply.locked) {
-    deployments.push(Json::object({{"id", id}}));
-  }
-  waiting.responder.respond(answer(
-      409, Json::object({{"message", reply.error +
-                                         " Override with the option '?force=true'. View details at "
-                                         "'/v2/deployments/<DEPLOYMENT_ID>'."},
-                         {"deployments", deployments}})));
+  waiting.responder.respond(reply.error.empty() ? waiting.success() : rejection_by_core(reply));
 }
 
 // --- what happens
@@ -439,19 +461,11 @@ void Api::hear(const core::Event& event) {
     }
     around_.runs.add({entry->app.name, core::place_of(instance->index)}, instance->restarts,
                      {0, update->task_id, instance->agent_id, instance->agent_name,
-                      instance->version, instance->started_ms, update->at_ms, failed && !asked,
-                      update->message, update->last_lines});
+                      core::version_number_of(*entry, *instance), instance->started_ms,
+                      update->at_ms, failed && !asked, update->message, update->last_lines});
   }
   if (failed) {
-    const Json task = task_view(*entry, *instance);
-    failures_[entry->app.name] = Json::object({{"appId", "/" + entry->app.name},
-                                               {"host", instance->host},
-                                               {"message", update->message},
-                                               {"state", to_string(update->state)},
-                                               {"taskId", update->task_id},
-                                               {"slaveId", instance->agent_id},
-                                               {"timestamp", time_text(update->at_ms)},
-                                               {"version", task["version"]}});
+    failures_[entry->app.name] = last_failure_of(*entry, *instance, *update);
   }
 }
 

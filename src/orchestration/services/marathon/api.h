@@ -4,7 +4,7 @@
 // durable. Only the leader answers for apps; others hand requests on. What is long is made a few
 // apps at a time: whatever else comes is done between.
 //
-//   api_apps.cc     /v2/apps
+//   api_apps.cc     /v2/apps, /synod/v1/apply/apps, /synod/v1/prune/apps
 //   api_tasks.cc    /v2/tasks, /v2/apps/ID/tasks
 //   api_groups.cc   /v2/groups
 //   api_pods.cc     /v2/pods
@@ -191,6 +191,7 @@ class Api {
   void get_app(const http::Request& request, http::Responder responder);
   void change_app(const http::Request& request, http::Responder responder);
   void delete_app(const http::Request& request, http::Responder responder);
+  void prune(const http::Request& request, http::Responder responder);
   void post_to_app(const http::Request& request, http::Responder responder);
   void get_version(const http::Request& request, const std::string& name,
                    const std::string& version, http::Responder responder);

@@ -1,6 +1,8 @@
 // /v2/apps: what is wanted, and how it changes.
 #include <algorithm>
 
+#include "orchestration/services/apply/merge.h"
+#include "orchestration/services/apply/prune.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/marathon/answers.h"
@@ -32,6 +34,45 @@ bool wants_version(const Json& json) {
          std::all_of(json.members().begin(), json.members().end(), [](const Json::Member& member) {
            return member.first == "version" || member.first == "id" || member.second.is_null();
          });
+}
+
+bool applies_files(const http::Request& request) {
+  return request.path.starts_with("/synod/v1/") && request.path.find("/apps") != std::string::npos;
+}
+
+core::App read_applied(const http::Request& request, const Json& json,
+                       const core::Core::Entry* there, WallTime now, Faults* faults) {
+  return applied_app(json,
+                     {.current = there == nullptr ? nullptr : &there->app,
+                      .is_rolling_out = there != nullptr && there->former.has_value(),
+                      .canary = query_of(request, "canary"),
+                      .now_ms = now.millis},
+                     faults);
+}
+
+// Listeners hear of a file's single app or pod as if it had come through /v2.
+void tell_applied(Events& events, const http::Request& request, const core::Deploy& change) {
+  if (!applies_files(request) || change.apps.size() != 1 || !events.has_listeners()) {
+    return;
+  }
+  if (const core::App& app = change.apps.front(); is_pod(app)) {
+    events.tell_pod(request, app.name, "pod_updated_event");
+  } else {
+    events.tell_post(request, app);
+  }
+}
+
+// With `check` the plan precedes a change, and so needs the same permission.
+std::optional<http::Response> forbidden_plan(const http::Request& request) {
+  const access::Right right = flag(request, "check") ? access::Right::change : access::Right::read;
+  const Json apps = json::parse(request.body).value_or({});
+  for (const Json& app : apps.items()) {
+    const std::string name = core::absolute_name(app["id"].as_string(), "");
+    if (auto no = forbidden(request.pass, right, "/" + name)) {
+      return no;
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -196,6 +237,9 @@ void Api::create_app(const http::Request& request, http::Responder responder) {
 core::App Api::read_change(const http::Request& request, const Json& json, const std::string& name,
                            Faults* faults) const {
   const Entry* there = find(name);
+  if (applies_files(request)) {
+    return read_applied(request, json, there, lane_.wall(), faults);
+  }
   const bool partial = flag(request, "partialUpdate", true);
   core::App base = there != nullptr && partial ? there->app : new_app();
   base.name = name;
@@ -314,24 +358,20 @@ void Api::change_apps(const http::Request& request, http::Responder responder) {
       return;
     }
   }
-  const auto reading = std::make_shared<Reading>(
-      Reading{without_body(request), std::move(responder), std::move(*json)});
+  const auto reading =
+      std::make_shared<Reading>(Reading{applies_files(request) ? request : without_body(request),
+                                        std::move(responder), std::move(*json)});
   read_changes(reading, PathsBy::number, [this, reading] {
+    tell_applied(events_, reading->request, reading->change);
     deploy(reading->request, std::move(reading->responder), std::move(reading->change));
   });
 }
 
 // What is planned is compared with what is there.
 void Api::plan_if_read(const http::Request& request, http::Responder responder) {
-  const auto json = json::parse(request.body);
-  if (json.ok()) {
-    for (const Json& app : json->items()) {
-      const std::string name = core::absolute_name(app["id"].as_string(), "");
-      if (auto no = forbidden(request.pass, access::Right::read, "/" + name)) {
-        responder.respond(std::move(*no));
-        return;
-      }
-    }
+  if (auto no = forbidden_plan(request)) {
+    responder.respond(std::move(*no));
+    return;
   }
   plan(request, std::move(responder));
 }
@@ -349,6 +389,24 @@ void Api::delete_app(const http::Request& request, http::Responder responder) {
   core::Deploy change;
   change.removed.push_back(asked.name);
   deploy(request, std::move(responder), std::move(change), nullptr, true);
+}
+
+void Api::prune(const http::Request& request, http::Responder responder) {
+  http::Response refused;
+  const auto json = body_of(request, &refused);
+  Faults faults;
+  Pruning pruning(json.ok() ? *json : Json(), request.pass, flag(request, "dry_run"), &faults);
+  if (!faults.empty()) {
+    responder.respond(json.ok() ? refusal(faults) : std::move(refused));
+    return;
+  }
+  core::Deploy change = pruning.prune_apps(core_);
+  const Success success = [told = pruning.answer()] { return answer(200, told); };
+  if (flag(request, "dry_run") || (change.apps.empty() && change.removed.empty())) {
+    responder.respond(success());
+  } else {
+    deploy(request, std::move(responder), std::move(change), success, true);
+  }
 }
 
 void Api::post_to_app(const http::Request& request, http::Responder responder) {

@@ -1,9 +1,13 @@
 // /synod/v1/plan: what a change of apps would do, without doing it.
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <memory>
 #include <set>
 #include <utility>
 
+#include "orchestration/services/apply/fields.h"
+#include "orchestration/services/apply/merge.h"
 #include "orchestration/services/explain/differences.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
@@ -108,6 +112,54 @@ Json where_of(const forecast::AppForecast* forecast) {
       {{"text", to_text(*forecast)}, {"rooms", rooms}, {"unplaced", forecast->unplaced}});
 }
 
+// The texts of `files` that change, by path.
+Json changed_files(const core::App* before, const core::App& after) {
+  std::map<std::string, Json> files;
+  for (const auto& [when, app] : {std::pair("before", before), {"after", &after}}) {
+    const Json setup = app == nullptr ? Json() : json::parse(app->setup).value_or({});
+    for (const Json& file : setup["files"].items()) {
+      const Json& text = file.find("template") != nullptr ? file["template"] : file["content"];
+      files[std::string(file["path"].as_string())].set("path", file["path"]).set(when, text);
+    }
+  }
+  Json changed = Json::array();
+  for (const auto& [path, file] : files) {
+    if (!(file["before"] == file["after"])) {
+      changed.push(file);
+    }
+  }
+  return changed;
+}
+
+Json list_of_texts(const std::vector<std::string>& texts) {
+  return Json::Array(texts.begin(), texts.end());
+}
+
+// `file`: null unless it is applied.
+Json planned_in_full(const core::Core::Entry* there, const core::App& app, const Json* file,
+                     const forecast::ChangeForecast* forecast) {
+  Json one = planned(there, app);
+  if (one["started"].as_int() > 0 && (!app.global || one["action"].as_string() != "scale")) {
+    one.set("where", where_of(forecast != nullptr ? forecast->of(app.name) : nullptr));
+  }
+  if (file != nullptr) {
+    if (Json files = changed_files(there == nullptr ? nullptr : &there->app, app);
+        !files.items().empty()) {
+      one.set("files", std::move(files));
+    }
+    std::vector<std::string> reset;
+    if (there != nullptr) {
+      std::ranges::set_difference(there->app.applied_fields, app.applied_fields,
+                                  std::back_inserter(reset));
+    }
+    one.set("reset", list_of_texts(reset));
+    one.set("kept", list_of_texts(kept_fields(app, *file)));
+    one.set("partial", !is_complete_app(*file, there == nullptr ? nullptr : &there->app) &&
+                           file->find("containers") == nullptr);
+  }
+  return one;
+}
+
 }  // namespace
 
 // The body is a list of apps, each as PUT /v2/apps/ID takes it.
@@ -158,6 +210,10 @@ void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft)
   }
   const std::string steps = json::to_string(steps_to_json(draft.plan()));
   reading->change = std::move(draft.change());
+  if (flag(reading->request, "check")) {
+    answer_plan(reading, steps, nullptr);
+    return;
+  }
   snapshots_(
       forecast::Freshness::current, [this, reading, steps](const forecast::SnapshotPtr& snapshot) {
         if (snapshot == nullptr) {
@@ -179,29 +235,23 @@ void Api::tell_plan(const std::shared_ptr<Reading>& reading, core::Draft& draft)
 
 void Api::answer_plan(const std::shared_ptr<Reading>& reading, const std::string& steps,
                       const std::shared_ptr<const forecast::ChangeForecast>& forecast) {
+  const bool are_files = reading->request.path.ends_with("/apps");
+  auto write = [this, steps, forecast, reading, are_files,
+                next = std::size_t{0}](Bytes& text) mutable {
+    const std::vector<core::App>& apps = reading->change.apps;
+    text += next == 0 ? "{\"steps\":" + steps + ",\"apps\":[" : "";
+    if (next < apps.size()) {
+      const core::App& app = apps[next];
+      const Json* file = are_files ? &reading->json.items()[next] : nullptr;
+      Json one = planned_in_full(find(app.name), app, file, forecast.get());
+      one.set("warnings", list_of_texts(warnings_of(app)));
+      text += (next++ == 0 ? "" : ",") + json::to_string(one);
+    }
+    text += next == apps.size() ? "]}" : "";
+    return next < apps.size();
+  };
   http::answer_at_length(turns_, http::json_response(200, ""), std::move(reading->responder),
-                         [this, steps, forecast, apps = std::move(reading->change.apps),
-                          next = std::size_t{0}](Bytes& text) mutable {
-                           text += next == 0 ? "{\"steps\":" + steps + ",\"apps\":[" : "";
-                           if (next < apps.size()) {
-                             const core::App& app = apps[next];
-                             Json warnings = Json::array();
-                             for (const std::string& warning : warnings_of(app)) {
-                               warnings.push(warning);
-                             }
-                             Json one = planned(find(app.name), app);
-                             if (one["started"].as_int() > 0 &&
-                                 (!app.global || one["action"].as_string() != "scale")) {
-                               one.set("where",
-                                       where_of(forecast ? forecast->of(app.name) : nullptr));
-                             }
-                             one.set("warnings", std::move(warnings));
-                             text += (next == 0 ? "" : ",") + json::to_string(one);
-                             ++next;
-                           }
-                           text += next == apps.size() ? "]}" : "";
-                           return next < apps.size();
-                         });
+                         std::move(write));
 }
 
 }  // namespace synod::services

@@ -169,6 +169,21 @@ TEST_F(ReachTest, definitions_are_for_those_who_may_read) {
               StartsWith("200"));
 }
 
+TEST_F(ReachTest, pruning_leaves_the_apps_of_another_team_in_a_set_of_the_same_name) {
+  const std::string in_set = R"(","cmd":"run","applySet":"ci"}])";
+  for (const std::string app : {"shop/api", "pay/db"}) {
+    EXPECT_THAT(ask("olga", "PUT", "/synod/v1/apply/apps?force=true",
+                    std::string(R"([{"id":"/)").append(app).append(in_set)),
+                StartsWith("200"));
+  }
+  const std::string body = R"({"applySet":"ci","keep":[]})";
+  EXPECT_THAT(ask("gil", "POST", "/synod/v1/prune/apps", body), Not(HasSubstr("delete")));
+  EXPECT_EQ(ask("ann", "POST", "/synod/v1/prune/apps", body),
+            R"(200 {"pruned":[{"id":"/shop/api","action":"delete","why":""}]})");
+  EXPECT_THAT(apps(), AllOf(testing::Contains("pay/db"), testing::Contains("shop/web"),
+                            Not(testing::Contains("shop/api"))));
+}
+
 TEST_F(ReachTest, a_call_that_touches_several_apps_needs_the_right_at_each) {
   const std::string both = "[" + definition("shop/x") + "," + definition("pay/y") + "]";
   const std::string refused = R"(403 {"message":"ann may not change /pay/y"})";

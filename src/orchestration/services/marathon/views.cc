@@ -182,9 +182,9 @@ Json unused_offers(const core::Tried& tried) {
                                  {"hostname", offer.host},
                                  {"agentId", offer.agent_id},
                                  {"resources", Json::array()
-                                                   .push(scalar("cpus", offer.cpus_milli))
-                                                   .push(scalar("mem", offer.mem_milli))
-                                                   .push(scalar("disk", offer.disk_milli))},
+                                                   .push(scalar("cpus", offer.scalars.of("cpus")))
+                                                   .push(scalar("mem", offer.scalars.of("mem")))
+                                                   .push(scalar("disk", offer.scalars.of("disk")))},
                                  {"attributes", attributes}})},
          {"reason", Json::array().push(misfit_name(core::misfit_of(one.rejection)))},
          {"timestamp", time_text(one.at_ms)}}));

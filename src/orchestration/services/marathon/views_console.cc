@@ -211,7 +211,7 @@ Json app_row(const Entry& entry, const Surroundings& around) {
                        {"misfits", misfits_in_words(entry)},
                        {"waits_for", texts_of({entry.after.begin(), entry.after.end()})},
                        {"deployment", entry.deployment},
-                       {"version", app.version},
+                       {"version", core::version_number(app)},
                        {"since_at_ms", since_ms(entry, around)},
                        {"configured_at_ms", app.configured_ms},
                        {"changed_at_ms", app.changed_ms},
@@ -254,7 +254,7 @@ Json instance_row(const Entry& entry, const core::Instance& instance, const Surr
       began_ms == 0 || began_ms > now_ms ? around.wall_of(instance.since) : began_ms;
   Json row =
       Json::object({{"name", name_of(entry, instance)},
-                    {"version", instance.version},
+                    {"version", core::version_number_of(entry, instance)},
                     {"phase", core::to_string(has_begun ? Phase::running : instance.phase)},
                     {"state", state_in_console(entry, instance)},
                     {"old", is_old(entry, instance)},
@@ -384,7 +384,7 @@ Json versions_view(const core::Core& core, const std::string& name, const Surrou
   if (now != core.apps().end()) {
     for (const auto& [index, instance] : now->second.instances) {
       if (instance.phase == Phase::running) {
-        ran.insert(instance.version);
+        ran.insert(core::version_number_of(now->second, instance));
       }
     }
   }
@@ -398,15 +398,15 @@ Json versions_view(const core::Core& core, const std::string& name, const Surrou
     if (app) {  // else it was taken down then
       const core::VersionMark* mark =
           exists ? core::mark_of(now->second.status, app->configured_ms) : nullptr;
-      const Json fared =
-          around.fares.tell(name, times[i], i == 0 ? 0 : times[i - 1],
-                            ran.contains(app->version) || (mark != nullptr && mark->is_stable));
+      const Json fared = around.fares.tell(
+          name, times[i], i == 0 ? 0 : times[i - 1],
+          ran.contains(core::version_number(*app)) || (mark != nullptr && mark->is_stable));
       if (fared["ran"].as_bool()) {
-        ran.insert(app->version);
+        ran.insert(core::version_number(*app));
       }
       versions.push_back(Json::object(
           {{"version", time_text(times[i])},
-           {"number", app->version},
+           {"number", core::version_number(*app)},
            {"at_ms", times[i]},
            {"by", app->changed_by},
            {"kind", app->configured_ms == times[i] ? "config" : "scale"},

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "orchestration/services/metronome/job_answers.h"
 #include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/metronome/job_limits.h"
+#include "orchestration/services/metronome/job_problem.h"
 #include "orchestration/services/metronome/run_app.h"
 #include "orchestration/services/metronome/run_overrides.h"
 #include "orchestration/services/metronome/seen_job.h"
@@ -16,30 +18,11 @@ namespace synod::services {
 namespace {
 
 using Json = json::Value;
-
-http::Response said(int status, const Json& json) {
-  return http::json_response(status, json::to_string(json));
-}
-
-http::Response refused(int status, const std::string& message) {
-  return said(status, Json::object({{"message", message}}));
-}
-
-http::Response not_there(const std::string& id, const std::string& what) {
-  return said(404, Json::object({{"id", id}, {"message", what + " not found"}}));
-}
-
-http::Response faulty(const JobFaults& faults) {
-  std::map<std::string, Json> errors;
-  for (std::size_t i = 0; i < std::min(faults.size(), faults_told_max); ++i) {
-    errors[faults[i].path].push(faults[i].text);
-  }
-  Json details = Json::array();
-  for (const auto& [path, texts] : errors) {
-    details.push(Json::object({{"path", path}, {"errors", texts}}));
-  }
-  return said(422, Json::object({{"message", "Object is not valid"}, {"details", details}}));
-}
+using job_answers::faulty;
+using job_answers::json_in;
+using job_answers::not_there;
+using job_answers::refused;
+using job_answers::said;
 
 std::string matched(const http::Request& request, const std::string& name) {
   const auto it = request.params.find(name);
@@ -91,8 +74,10 @@ std::string JobApi::carried_run(const std::string& app) const {
 
 void JobApi::serve(http::Router& router) {
   const auto on = [&](const char* method, const char* pattern, Work work) {
-    const access::Right right =
-        method == std::string_view("GET") ? access::Right::see : access::Right::change;
+    const bool may_only_read = work == &JobApi::plan || work == &JobApi::prune;
+    const access::Right right = method == std::string_view("GET") ? access::Right::see
+                                : may_only_read                   ? access::Right::read
+                                                                  : access::Right::change;
     const auto handler = [this, work](const http::Request& request, http::Responder to) {
       const std::string elsewhere = elsewhere_();
       if (elsewhere.empty()) {
@@ -123,6 +108,13 @@ void JobApi::serve(http::Router& router) {
   on("POST", "/v0/scheduled-jobs", &JobApi::create_job);
   on("PUT", "/v0/scheduled-jobs/{job}", &JobApi::change_whole_job);
   on("GET", "/synod/v1/jobs", &JobApi::for_commands);
+  on("POST", "/synod/v1/plan/jobs", &JobApi::plan);
+  router.describe("POST", "/synod/v1/plan/jobs", http::read_only);
+  on("PUT", "/synod/v1/apply/jobs", &JobApi::apply);
+  on("POST", "/synod/v1/prune/jobs", &JobApi::prune);
+  router.describe("POST", "/synod/v1/prune/jobs", [](const http::Request& request) {
+    return http::Action{.changes = !job_answers::is_set(request, "dry_run")};
+  });
 }
 
 // --- answers
@@ -249,25 +241,6 @@ void JobApi::get_job(const http::Request& request, http::Responder responder) {
   }
 }
 
-namespace {
-
-// The body; nullopt, and answered, if it is no JSON. A page of another site can make a browser post
-// text, but not JSON, without asking first.
-std::optional<Json> json_in(const http::Request& request, http::Responder& responder) {
-  if (!request.headers.get("content-type").starts_with("application/json")) {
-    responder.respond(refused(415, "The body must be application/json"));
-    return std::nullopt;
-  }
-  auto json = json::parse(request.body);
-  if (!json.ok()) {
-    responder.respond(refused(400, "Invalid JSON: " + json.error().message));
-    return std::nullopt;
-  }
-  return std::move(*json);
-}
-
-}  // namespace
-
 std::optional<jobs::Job> JobApi::read(const http::Request& request, const std::string& id,
                                       http::Responder& responder) {
   auto json = json_in(request, responder);
@@ -288,18 +261,14 @@ std::optional<jobs::Job> JobApi::read(const http::Request& request, const std::s
   return job;
 }
 
-void JobApi::put(const http::Request& asked, jobs::Job job, jobs::Must must,
-                 http::Responder responder, Success success) {
-  const access::Pass& pass = asked.pass;
-  if (turn_away(responder)) {
-    return;
-  }
-  const auto because = asked.query.find("because");
-  const std::string why = because == asked.query.end() ? "" : because->second;
+std::optional<http::Response> JobApi::why_not(const access::Pass& pass, access::Right right,
+                                              const jobs::Job& job, jobs::Must must,
+                                              const std::string& pause_reason) const {
+  const std::string place = access::place_of_job(job.id);
   JobFaults faults;
-  check_pause(job, why, &faults);
+  check_pause(job, pause_reason, &faults);
   const std::string no_secrets =
-      why_no_secrets_ ? why_no_secrets_(app_of_run(job, "job"), access::place_of_job(job.id)) : "";
+      why_no_secrets_ ? why_no_secrets_(app_of_run(job, "job"), place) : "";
   if (!no_secrets.empty()) {
     faults.push_back({"/run/secrets", no_secrets});
   }
@@ -307,19 +276,16 @@ void JobApi::put(const http::Request& asked, jobs::Job job, jobs::Must must,
     faults.push_back({"/run/priority", above});
   }
   if (!faults.empty()) {
-    responder.respond(faulty(faults));
-    return;
+    return faulty(faults);
   }
   if (const auto wrong = too_large(job)) {
-    responder.respond(refused(413, *wrong));
-    return;
+    return refused(413, *wrong);
   }
-  if (must == jobs::Must::be_there && !pass.may(access::Right::see, access::place_of_job(job.id))) {
-    responder.respond(not_there(job.id, "Job"));
-    return;
+  if (must == jobs::Must::be_there && !pass.may(access::Right::see, place)) {
+    return not_there(job.id, "Job");
   }
-  if (!may_change(pass, job.id, responder)) {
-    return;
+  if (const auto no = pass.judge(right, place)) {
+    return refused(403, no->text);
   }
   // To wait for another job tells whether it is there, and how it fares.
   const jobs::Record* before = keeper_.core().find(job.id);
@@ -328,20 +294,32 @@ void JobApi::put(const http::Request& asked, jobs::Job job, jobs::Must must,
                                                         before->job.dependencies.end(), other) == 0;
     const auto no = pass.judge(access::Right::see, access::place_of_job(other));
     if (is_new && no) {
-      responder.respond(refused(403, no->text));
-      return;
+      return refused(403, no->text);
     }
   }
   const bool runs_another = before == nullptr || before->job.run != job.run;
-  const auto walls =
-      runs_another ? pass.walls_at(access::place_of_job(job.id)) : std::optional<access::Walls>();
+  const auto walls = runs_another ? pass.walls_at(place) : std::optional<access::Walls>();
   if (const auto beyond = walls ? why_beyond(*walls, app_of_run(job, "job")) : std::nullopt) {
-    responder.respond(refused(422, *beyond));
+    return refused(422, *beyond);
+  }
+  return std::nullopt;
+}
+
+void JobApi::put(const http::Request& asked, jobs::Job job, jobs::Must must,
+                 http::Responder responder, Success success, std::optional<std::string> apply_set) {
+  if (turn_away(responder)) {
+    return;
+  }
+  const auto because = asked.query.find("because");
+  const std::string why = because == asked.query.end() ? "" : because->second;
+  if (auto no = why_not(asked.pass, access::Right::change, job, must, why)) {
+    responder.respond(std::move(*no));
     return;
   }
   const std::uint64_t request =
       keep(std::move(responder), Waiting{{}, std::move(success), job.id, ""});
-  keeper_.submit(jobs::Put{lane_.wall(), request, std::move(job), must, author_of_(asked), why});
+  keeper_.submit(jobs::Put{lane_.wall(), request, std::move(job), must, author_of_(asked), why,
+                           std::move(apply_set)});
 }
 
 void JobApi::create_job(const http::Request& request, http::Responder responder) {
@@ -357,8 +335,10 @@ void JobApi::change_whole_job(const http::Request& request, http::Responder resp
   auto job = read(request, matched(request, "job"), responder);
   if (job) {
     const std::string id = job->id;
-    put(request, std::move(*job), jobs::Must::be_there, std::move(responder),
-        [this, id](const jobs::Reply&) { return said(200, with_schedules(id)); });
+    // `synod job apply` may have taken it from another directory, so it leaves its set.
+    put(
+        request, std::move(*job), jobs::Must::be_there, std::move(responder),
+        [this, id](const jobs::Reply&) { return said(200, with_schedules(id)); }, "");
   }
 }
 
@@ -575,10 +555,11 @@ Json JobApi::for_commands(const jobs::Record& record) const {
 void JobApi::for_commands(const http::Request& request, http::Responder responder) {
   const access::Area sees(request.pass, access::Right::see);
   const auto only = request.query.find("job");
+  const bool lists_all = !job_answers::is_set(request, "problems");
   Json jobs = Json::array();
   for (const auto& [id, record] : keeper_.core().jobs()) {
     if (!record.removed && (only == request.query.end() || only->second == id) &&
-        sees.holds(access::place_of_job(id))) {
+        (lists_all || !job_problem(record).is_null()) && sees.holds(access::place_of_job(id))) {
       Json job = for_commands(record);
       jobs.push(job.set("job", job_for(request.pass, job["job"])));
     }

@@ -72,6 +72,11 @@ class JobApi {
   void list_queue(const http::Request& request, http::Responder responder);
   void for_commands(const http::Request& request, http::Responder responder);
 
+  // job_apply.cc
+  void apply(const http::Request& request, http::Responder responder);
+  void plan(const http::Request& request, http::Responder responder);
+  void prune(const http::Request& request, http::Responder responder);
+
   // Null, and answered, if there is no such job, or no such schedule of it, for the caller, or they
   // may not do to it what they ask.
   const jobs::Record* find(const http::Request& request, http::Responder& responder) const;
@@ -85,7 +90,11 @@ class JobApi {
   // Once the caller has been judged by its place. `because` in the query says why its schedule
   // rests.
   void put(const http::Request& asked, jobs::Job job, jobs::Must must, http::Responder responder,
-           Success success);
+           Success success, std::optional<std::string> apply_set = {});
+  // Why the caller cannot have the job so. `right`: what they need for it.
+  std::optional<http::Response> why_not(const access::Pass& pass, access::Right right,
+                                        const jobs::Job& job, jobs::Must must,
+                                        const std::string& pause_reason) const;
   static bool may_change(const access::Pass& pass, const std::string& job,
                          http::Responder& responder);
   std::uint64_t keep(http::Responder responder, Waiting waiting);

@@ -240,6 +240,19 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
   if (app.priority != placement::default_priority) {
     json->set(prefix + "priority", app.priority);
   }
+  if (!app.applied_fields.empty()) {
+    json->set(prefix + "applied_fields", list(app.applied_fields));
+  }
+  if (const core::ApplySet& set = app.apply_set; set != core::ApplySet()) {
+    json->set(prefix + "apply_set", Json::object({{"name", set.name}, {"ms", set.applied_ms}}));
+  }
+  if (const auto& once = app.canary_override) {
+    json->set(prefix + "canary_override",
+              Json::object({{"version", once->version}, {"own", list(once->own)}}));
+  }
+  if (app.relocations != 0) {
+    json->set(prefix + "relocations", app.relocations);
+  }
 }
 
 void read_upgrade_beside(const Json& json, const std::string& prefix, core::App* app) {
@@ -247,6 +260,17 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
   read_canary(json[prefix + "canary"], app, &ignored);
   read_upgrade_policy(json[prefix + "upgrade"], app, &ignored);
   app->priority = static_cast<std::uint32_t>(json[prefix + "priority"].as_int(app->priority));
+  const std::set<std::string> fields = words(json[prefix + "applied_fields"]);
+  app->applied_fields.assign(fields.begin(), fields.end());
+  const Json& set = json[prefix + "apply_set"];
+  app->apply_set = {std::string(set["name"].as_string()), set["ms"].as_int()};
+  if (const Json* once = json.find(prefix + "canary_override")) {
+    app->canary_override = {(*once)["version"].as_unsigned(), {}};
+    for (const Json& weight : (*once)["own"].items()) {
+      app->canary_override->own.push_back(static_cast<std::uint32_t>(weight.as_int()));
+    }
+  }
+  app->relocations = json[prefix + "relocations"].as_unsigned();
 }
 
 Json stored_app(const core::App& app) {

@@ -19,6 +19,8 @@ struct Fault {
   std::string path;  // "/constraints(0)"; "/" is the app itself
   std::string text;
   bool form = false;  // a wrong type or range, not a broken rule
+  bool is_unknown_field = false;
+  std::string allowed = {};  // the values that it may have: "tcp, udp"
 };
 using Faults = std::vector<Fault>;
 // Of one request: nobody reads more.

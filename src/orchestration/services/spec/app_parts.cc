@@ -1,5 +1,7 @@
 #include "orchestration/services/spec/app_parts.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
@@ -99,7 +101,8 @@ Json check_from(const Json& json, std::size_t ports, const std::string& where, F
                                                               : json["protocol"].as_string());
   Json check = Json::object({{"protocol", protocol}});
   if (std::find(protocols.begin(), protocols.end(), protocol) == protocols.end()) {
-    faults->push_back({where + "/protocol", "error.unknown.enum.literal", true});
+    faults->push_back(
+        not_allowed(where + "/protocol", fmt::format("{}", fmt::join(protocols, ", "))));
   }
   if (json["ipProtocol"].as_string() == "IPv6") {
     check.set("ipProtocol", "IPv6");

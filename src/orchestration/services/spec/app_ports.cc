@@ -129,7 +129,7 @@ class PortReader {
       port.protocol = std::string(json["protocol"].as_string());
       if (port.protocol != "tcp" && port.protocol != "udp" && port.protocol != "udp,tcp" &&
           port.protocol != "tcp,udp") {
-        form(path + "/protocol", "error.unknown.enum.literal");
+        faults_.push_back(not_allowed(path + "/protocol", R"(tcp, udp, "udp,tcp")"));
       }
     }
     port.published = json["publish"].as_bool();

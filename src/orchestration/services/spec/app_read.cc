@@ -227,6 +227,7 @@ class AppReader {
       std::string field = what.substr(0, space);
       std::replace(field.begin(), field.end(), '.', '/');
       rule(field, what.substr(std::min(space + 1, what.size())));
+      faults_.back().is_unknown_field = text.error().code == ErrorCode::unsupported;
     }
   }
 
@@ -297,7 +298,7 @@ class AppReader {
       const std::string word = text::to_upper(selection->as_string());
       app_.oldest_end_first = word == "OLDEST_FIRST";
       if (!app_.oldest_end_first && word != "YOUNGEST_FIRST") {
-        form("killSelection", "error.unknown.enum.literal");
+        faults_.push_back(not_allowed("/killSelection", "YOUNGEST_FIRST, OLDEST_FIRST"));
       }
     }
     if (const Json* unreachable = given("unreachableStrategy")) {
@@ -392,6 +393,7 @@ class AppReader {
       if (!harmless && !(name == "executor" && value.as_string() == "//cmd") &&
           faults_.size() < faults_told_max) {
         rule(name, unknown_field_text(name, known_));
+        faults_.back().is_unknown_field = true;
       }
     }
   }

@@ -32,6 +32,7 @@ std::int64_t canary_number(const Json& json, const char* name, std::int64_t kept
 void read_canary(const Json& json, core::App* app, Faults* faults) {
   const core::App defaults;
   app->canary.clear();
+  app->canary_override.reset();
   app->canary_time = defaults.canary_time;
   app->canary_holds = defaults.canary_holds;
   app->canary_failed_percent = defaults.canary_failed_percent;

@@ -27,7 +27,8 @@ Status refuse_others(const Json& json, const std::string& where,
                      const std::vector<std::string>& known) {
   for (const auto& [name, value] : json.members()) {
     if (std::count(known.begin(), known.end(), name) == 0 && !says_nothing(value)) {
-      return unfit(where + "." + name, unknown_field_text(name, known));
+      return Error{ErrorCode::unsupported,
+                   unfit(where + "." + name, unknown_field_text(name, known)).message};
     }
   }
   return {};

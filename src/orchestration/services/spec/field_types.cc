@@ -1,5 +1,7 @@
 #include "orchestration/services/spec/field_types.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iterator>
 #include <span>
@@ -8,6 +10,7 @@
 
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/unknown_fields.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::services {
 // Its own namespace: the names of the types are common words.
@@ -184,7 +187,8 @@ void check_field(const Json& value, const FieldRule& rule, const std::string& pa
     return;
   }
   if (value.is_string() && !is_listed(value.as_string())) {
-    faults->push_back({path, "error.unknown.enum.literal", true});
+    faults->push_back(
+        not_allowed(path, fmt::format("{}", fmt::join(text::fields(rule.only, " "), ", "))));
   }
   if (value.is_object() && !rule.only.empty()) {
     std::istringstream words{std::string(rule.only)};

@@ -78,12 +78,16 @@ std::string unknown_field_text(std::string_view name, const std::vector<std::str
                   : "is not supported";
 }
 
+Fault not_allowed(std::string path, std::string allowed) {
+  return {std::move(path), "error.unknown.enum.literal", true, false, std::move(allowed)};
+}
+
 void reject_unknown_fields(const json::Value& object, const std::string& path,
                            const std::vector<std::string>& known, Faults* faults) {
   for (const auto& [name, value] : object.members()) {
     if (!says_nothing(value) && faults->size() < faults_told_max &&
         std::find(known.begin(), known.end(), name) == known.end()) {
-      faults->push_back({(path + "/").append(name), unknown_field_text(name, known)});
+      faults->push_back({(path + "/").append(name), unknown_field_text(name, known), false, true});
     }
   }
 }

@@ -14,6 +14,9 @@ namespace synod::services {
 // is what Kubernetes, Nomad or Compose call `name`.
 std::string unknown_field_text(std::string_view name, const std::vector<std::string>& known);
 
+// Of a value that is none of `allowed`: "tcp, udp".
+Fault not_allowed(std::string path, std::string allowed);
+
 // Adds a fault for each member of `object` that is not in `known` and has a value.
 void reject_unknown_fields(const json::Value& object, const std::string& path,
                            const std::vector<std::string>& known, Faults* faults);

@@ -28,8 +28,12 @@ int validate_files(const std::vector<std::string>& arguments, OtherFormat& other
 // that they lack return to their defaults.
 Result<json::Value> ask_for_plan(Session& session, const Target& target,
                                  const std::vector<Spec>& apps, bool are_whole = false);
-// Prints that answer behind the entries of `apps`; `files` are what `apply` would need. The exit
-// code of `plan`.
+// A list of strings, with commas between.
+std::string joined_names(const json::Value& names);
+// Of one app of that answer: "keeps env, which the file does not set".
+std::string kept_in_words(const json::Value& app);
+// Prints that answer behind the entries of `apps`, then its `pruned`; `files` are what `apply`
+// would need. The exit code of `plan`.
 int show_plan(const json::Value& planned, json::Value apps, const std::vector<std::string>& files,
               bool as_json);
 

@@ -1,4 +1,4 @@
-#include "cli/apps/plan_loss.h"
+#include "cli/apply/plan_loss.h"
 
 #include <fmt/format.h>
 

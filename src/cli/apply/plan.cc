@@ -4,10 +4,13 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/apply/file_commands.h"
+#include "cli/apply/line_diff.h"
+#include "cli/apply/plan_loss.h"
+#include "cli/apply/requests.h"
+#include "cli/apply/sources.h"
 #include "cli/apps/documents.h"
 #include "cli/apps/ensembles.h"
-#include "cli/apps/file_commands.h"
-#include "cli/apps/plan_loss.h"
 #include "cli/apps/redact.h"
 #include "cli/apps/validate.h"
 #include "cli/client/services_client.h"
@@ -16,6 +19,7 @@
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
 #include "platform/http/message.h"
+#include "platform/http/printable.h"
 
 namespace synod::cli {
 namespace {
@@ -28,8 +32,8 @@ constexpr int exit_error = 1;
 constexpr int exit_changes = 2;
 
 std::string change_in_words(const Json& app) {
-  if (app["kind"].as_string() == "ensemble" && app["action"].as_string() != "none") {
-    return std::string(app["action"].as_string()) + " the ensemble";
+  if (app.find("kind") != nullptr && app["action"].as_string() != "none") {
+    return fmt::format("{} the {}", app["action"].as_string(), app["kind"].as_string());
   }
   const std::string_view action = app["action"].as_string();
   const std::int64_t before = app["instances"]["before"].as_int();
@@ -75,11 +79,49 @@ std::string value_in_words(const Json& value) {
   return text.empty() ? "\"\"" : text;
 }
 
+// The texts of files are shown as line diffs instead. Null: nothing else is left of the field.
+Json without_file_texts(const Json& field) {
+  const std::string_view path = field["path"].as_string();
+  if (path.starts_with("files.") && (path.ends_with(".content") || path.ends_with(".template"))) {
+    return {};
+  }
+  Json shown = field;
+  for (const char* when : {"before", "after"}) {
+    if (path != "files" || !field[when].is_array()) {
+      continue;
+    }
+    Json::Array files = field[when].items();
+    for (Json& file : files) {
+      for (const char* text : {"content", "template"}) {
+        if (file.find(text) != nullptr) {
+          file.set(text, "...");
+        }
+      }
+    }
+    shown.set(when, std::move(files));
+  }
+  return shown;
+}
+
+void print_file_diffs(const Json& app) {
+  for (const Json& file : app["files"].items()) {
+    fmt::print("    file {}\n", http::printable(file["path"].as_string()));
+    for (const std::string& line :
+         line_diff(file["before"].as_string(), file["after"].as_string())) {
+      fmt::print("      {}\n", http::printable(line));
+    }
+  }
+}
+
 void print(const Json& app) {
   std::printf(" %s: %s\n", std::string(app["name"].as_string()).c_str(),
               change_in_words(app).c_str());
   std::vector<std::vector<std::string>> rows;
-  for (const Json& field : app["fields"].items()) {
+  for (const Json& whole : app["fields"].items()) {
+    const Json field = app.find("files") != nullptr ? without_file_texts(whole) : whole;
+    if (field.is_null()) {
+      continue;
+    }
     const Json& before = field["before"];
     const Json& after = field["after"];
     const bool is_new = before.is_null() || app["action"].as_string() == "create";
@@ -92,6 +134,10 @@ void print(const Json& app) {
                                       : value_in_words(before) + " -> " + value_in_words(after)});
   }
   std::printf("%s", rows.empty() ? "" : table(rows).c_str());
+  print_file_diffs(app);
+  if (!app["kept"].items().empty()) {
+    fmt::print("   {}\n", kept_in_words(app));
+  }
   for (const Json& warning : app["warnings"].items()) {
     std::printf("   warning: %s\n", std::string(warning.as_string()).c_str());
   }
@@ -120,36 +166,75 @@ int fail_to_plan(const Error& error, const std::string& advice = "") {
   return exit_error;
 }
 
-int plan(const TargetOptions& options, const std::vector<std::string>& files) {
-  const auto wanted = read_apps(files);
-  if (!wanted.ok()) {
-    return fail_to_plan(wanted.error());
+// A scheduler of 0.5.0 plans only apps. `unsupported`: what it has said to the others.
+Result<Json> plan_by_old_scheduler(Session& session, const Target& target,
+                                   const std::vector<Spec>& specs, const Error& unsupported) {
+  Json all = Json::array();
+  std::vector<Spec> apps;
+  for (const Spec& spec : specs) {
+    if (spec.is_job || spec.is_pod()) {
+      return with_context(spec.name(), unsupported);
+    }
+    if (is_ensemble(spec)) {
+      SYNOD_TRY_ASSIGN(Json ensemble, plan_ensemble(session, target, spec));
+      all.push(std::move(ensemble));
+    } else {
+      apps.push_back(spec);
+    }
   }
+  SYNOD_TRY_ASSIGN(Json planned, ask_for_plan(session, target, apps));
+  for (const Json& app : planned["apps"].items()) {
+    all.push(app);
+  }
+  return planned.set("apps", std::move(all));
+}
+
+int plan(const TargetOptions& options, const SetFlags& set, std::vector<std::string> files) {
+  const auto specs = read_sources(files);
+  if (!specs.ok()) {
+    return fail_to_plan(specs.error());
+  }
+  warn_of_ignored_fields(*specs);
   Session session;
   const auto target = find_target(session, options);
   if (!target.ok()) {
     return fail_to_plan(target.error());
   }
-  Json apps = Json::array();
-  std::vector<Spec> plain;
-  for (const Spec& spec : *wanted) {
-    if (!is_ensemble(spec)) {
-      plain.push_back(spec);
-    } else if (const auto ensemble = plan_ensemble(session, *target, spec); ensemble.ok()) {
-      apps.push(*ensemble);
-    } else {
-      return fail_to_plan(ensemble.error());
-    }
+  auto planned = plan_specs(session, *target, *specs);
+  if (!planned.ok() && planned.error().code == ErrorCode::unsupported) {
+    planned = plan_by_old_scheduler(session, *target, *specs, planned.error());
   }
-  const auto planned = plain.empty() ? Result<Json>(Json::object({{"steps", Json::array()}}))
-                                     : ask_for_plan(session, *target, plain);
   if (!planned.ok()) {
     return fail_to_plan(planned.error());
   }
-  return show_plan(*planned, std::move(apps), files, options.output == "json");
+  if (set.prunes) {
+    const auto pruned = prune_set(session, *target, set, *specs);
+    if (!pruned.ok()) {
+      return fail_to_plan(pruned.error());
+    }
+    planned->set("pruned", *pruned);
+    files.emplace_back("--prune");
+  }
+  if (!set.name.empty()) {
+    files.insert(files.end(), {"--set", set.name});
+  }
+  return show_plan(*planned, Json::array(), files, options.output == "json");
 }
 
 }  // namespace
+
+std::string joined_names(const Json& names) {
+  std::string text;
+  for (const Json& name : names.items()) {
+    text.append(text.empty() ? "" : ", ").append(name.as_string());
+  }
+  return text;
+}
+
+std::string kept_in_words(const Json& app) {
+  return fmt::format("keeps {}, which the {}file does not set", joined_names(app["kept"]),
+                     app["partial"].as_bool() ? "partial " : "");
+}
 
 Result<Json> ask_for_plan(Session& session, const Target& target, const std::vector<Spec>& apps,
                           bool are_whole) {
@@ -177,6 +262,9 @@ int show_plan(const Json& planned, Json apps, const std::vector<std::string>& fi
   for (Json app : planned["apps"].items()) {
     changes += app["action"].as_string() == "none" ? 0 : 1;
     app.set("fields", for_others(app["fields"]));
+    if (const Json* texts = app.find("files")) {
+      app.set("files", without_secrets("files", *texts));
+    }
     if (app["started"].as_int() > 0 && app.find("where") == nullptr && !app["global"].as_bool()) {
       app.set("where",
               Json::object(
@@ -185,16 +273,21 @@ int show_plan(const Json& planned, Json apps, const std::vector<std::string>& fi
     }
     apps.push(std::move(app));
   }
+  changes += std::ranges::count_if(planned["pruned"].items(), [](const Json& one) {
+    return one["action"].as_string() != "keep";
+  });
   if (as_json) {
-    std::printf(
-        "%s\n",
-        json::to_pretty_string(
-            Json::object({{"changes", changes != 0}, {"steps", planned["steps"]}, {"apps", apps}}))
-            .c_str());
+    Json all =
+        Json::object({{"changes", changes != 0}, {"steps", planned["steps"]}, {"apps", apps}});
+    if (const Json* pruned = planned.find("pruned")) {
+      all.set("pruned", *pruned);
+    }
+    std::printf("%s\n", json::to_pretty_string(all).c_str());
   } else {
     for (const Json& app : apps.items()) {
       print(app);
     }
+    fmt::print("{}", prune_lines(planned["pruned"], false));
     if (changes != 0) {
       std::string command = "synod apply";
       for (const std::string& file : files) {
@@ -215,9 +308,10 @@ int plan_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   flags.list("file,-f=FILE", &named, "the same as FILE");
   std::string lost;
   flags.text("lose=NODE|ZONE", &lost, "in place of FILE: show what that loss would do");
+  SetFlags set;
+  set.add_to(flags);
   other.add_flags(flags);
-  flags.rest("FILE", &files,
-             "JSON or YAML with one or more apps, or a Compose file; - is standard input");
+  flags.rest("FILE", &files, files_help);
   flags.footer(
       "Exit code: 0 nothing would change, 2 something would, 1 an error.\n"
       "With --lose: 0 everything would be restored, 2 not everything, 1 an error.");
@@ -240,10 +334,13 @@ int plan_files(const std::vector<std::string>& arguments, OtherFormat& other) {
     return fail_to_plan(Error{ErrorCode::invalid_argument, "missing argument FILE"},
                         "synod plan web.yaml");
   }
-  if (const auto exit = other.run(files, flags, {"plan", {}, options})) {
+  if (const Status right = set.check(files); !right.ok()) {
+    return fail_to_plan(right.error(), "synod plan --prune deploy/");
+  }
+  if (const auto exit = run_other_format(other, files, flags, {"plan", {}, options})) {
     return *exit;
   }
-  return plan(options, files);
+  return plan(options, set, files);
 }
 
 }  // namespace synod::cli

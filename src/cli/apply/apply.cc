@@ -1,0 +1,275 @@
+// `synod apply`: has the scheduler check everything, submits it, and follows the deployments.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <set>
+
+#include "cli/apply/file_commands.h"
+#include "cli/apply/requests.h"
+#include "cli/apply/sources.h"
+#include "cli/apps/ensembles.h"
+#include "cli/apps/validate.h"
+#include "cli/client/job_client.h"
+#include "cli/client/named.h"
+#include "cli/client/waiting.h"
+#include "cli/config/commands.h"
+#include "orchestration/services/apply/prune.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+using services::SpecKind;
+
+struct ApplyFlags {
+  std::string canary;
+  bool atomic = false;
+  SetFlags set;
+};
+
+// Of several apps: those before the one at `at` are deployed, those after it were not sent.
+void tell_how_far(const std::vector<Spec>& apps, std::size_t at) {
+  std::string done;
+  std::string untouched;
+  for (std::size_t i = 0; i < apps.size(); ++i) {
+    std::string& names = i < at ? done : untouched;
+    if (i != at) {
+      names += (names.empty() ? "" : ", ") + apps[i].name();
+    }
+  }
+  if (!done.empty()) {
+    std::printf(" done: %s\n", done.c_str());
+  }
+  if (!untouched.empty()) {
+    std::printf(" not changed: %s\n", untouched.c_str());
+  }
+}
+
+// For a scheduler of 0.5.0, which stores it. What else the file says of a canary stays.
+Json with_stored_canary(Json app, const std::string& weights) {
+  if (weights.empty()) {
+    return app;
+  }
+  Json strategy = app["upgradeStrategy"].is_object() ? app["upgradeStrategy"] : Json::object();
+  Json canary = strategy["canary"].is_object() ? strategy["canary"] : Json::object();
+  strategy.set("canary", canary.set("weight", json::parse("[" + weights + "]").value_or({})));
+  return app.set("upgradeStrategy", strategy);
+}
+
+// Lists that fit into one request each. A later file may change what an earlier one defines, and
+// can be judged only then.
+std::vector<std::vector<Spec>> batches_to_check(const std::vector<Spec>& specs) {
+  constexpr std::size_t batch_size_max = 2 << 20;
+  std::vector<std::vector<Spec>> batches(1);
+  std::set<std::pair<bool, std::string>> seen;
+  std::size_t size = 0;
+  for (const Spec& spec : specs) {
+    if (!seen.emplace(spec.is_job, spec.name()).second) {
+      continue;
+    }
+    // Jobs stay together: they may depend on each other.
+    const std::size_t own = spec.is_job ? 0 : json::to_string(spec.json).size();
+    if (size + own > batch_size_max) {
+      batches.emplace_back();
+      size = 0;
+    }
+    size += own;
+    batches.back().push_back(spec);
+  }
+  return batches;
+}
+
+class Applier {
+ public:
+  Applier(Session& session, const Target& target, const ChangeOptions& options,
+          const ApplyFlags& flags, const std::vector<Spec>& specs)
+      : session_(session), target_(target), options_(options), flags_(flags), specs_(specs) {}
+
+  int run() {
+    const auto to_prune = flags_.set.prunes ? prune_set(session_, target_, flags_.set, specs_)
+                                            : Result<Json>(Json::array());
+    if (const Status checked = to_prune.ok() ? check() : to_prune.error(); !checked.ok()) {
+      return fail("apply", checked.error());
+    }
+    const int exit = flags_.atomic ? submit_apps(specs_) : apply_in_order();
+    if (exit != exit_success || to_prune->items().empty()) {
+      return exit;
+    }
+    const auto pruned = prune_set(session_, target_, flags_.set, specs_, &*to_prune);
+    if (!pruned.ok()) {
+      return fail("apply", with_context("all is applied, but pruning failed", pruned.error()));
+    }
+    fmt::print("{}", options_.as_json()
+                         ? json::to_string(Json::object({{"pruned", *pruned}})) + "\n"
+                         : prune_lines(*pruned, true));
+    return exit_success;
+  }
+
+ private:
+  std::string canary_query() const {
+    return flags_.canary.empty() ? "" : "&canary=" + http::percent_encode(flags_.canary);
+  }
+
+  Status check() {
+    std::string notes;
+    for (const std::vector<Spec>& batch : batches_to_check(specs_)) {
+      const auto planned = plan_specs(session_, target_, batch, "check=true" + canary_query());
+      if (!planned.ok()) {
+        is_old_scheduler_ = planned.error().code == ErrorCode::unsupported;
+        return is_old_scheduler_ ? Status() : planned.error();
+      }
+      for (const Json& app : (*planned)["apps"].items()) {
+        if (!app["reset"].items().empty() && app["action"].as_string() != "none") {
+          notes += fmt::format(" {}: resets {}, which the file no longer sets\n",
+                               app["name"].as_string(), joined_names(app["reset"]));
+        }
+        if (!app["kept"].items().empty() && !app["partial"].as_bool()) {
+          notes += fmt::format(" {}: {}\n", app["name"].as_string(), kept_in_words(app));
+        }
+      }
+    }
+    fmt::print("{}", options_.as_json() ? "" : notes);
+    return {};
+  }
+
+  int apply_in_order() {
+    for (std::size_t i = 0; i < specs_.size(); ++i) {
+      const Spec& spec = specs_[i];
+      const SpecKind kind = kind_of(spec);
+      const int exit = kind == SpecKind::job ? submit_job(spec)
+                       : kind == SpecKind::ensemble
+                           ? apply_ensemble(session_, target_, options_, spec)
+                           : submit_apps({spec});
+      if (exit != exit_success) {
+        if (!options_.as_json()) {
+          tell_how_far(specs_, i);
+        }
+        return exit;
+      }
+    }
+    return exit_success;
+  }
+
+  Json with_set(const Spec& spec) {
+    return Json(spec.json).set(services::apply_set_field, flags_.set.set_of(session_, spec));
+  }
+
+  // As one deployment.
+  int submit_apps(const std::vector<Spec>& apps) {
+    const auto rejection = [&apps](const http::Response& response) {
+      return Error{code_of_rejection(response), rejection_of_list(response, apps)};
+    };
+    Submission all{
+        {}, "PUT", "/synod/v1/apply/apps?force=true" + canary_query(), Json::array(), rejection};
+    for (const Spec& app : apps) {
+      all.apps.push_back(app.name());
+      all.body.push(is_old_scheduler_ ? with_stored_canary(app.json, flags_.canary)
+                                      : with_set(app));
+    }
+    if (is_old_scheduler_ && flags_.atomic) {
+      all.path = "/v2/apps?force=true";
+    } else if (is_old_scheduler_) {
+      const std::string name = apps.front().name();
+      all.path = apps.front().is_pod() ? "/v2/pods/" + http::percent_encode(name) + "?force=true"
+                                       : forced_path(name);
+      all.body = Json(all.body.items().front());
+    }
+    return submit_and_follow(session_, target_, options_, all);
+  }
+
+  int submit_job(const Spec& job) {
+    const auto stored =
+        is_old_scheduler_
+            ? put_job(session_, target_, job_id_of(job.name()), job.json)
+            : change_jobs(session_, target_, "PUT", "/synod/v1/apply/jobs", with_set(job));
+    if (!stored.ok()) {
+      return fail("apply", rejection_of_job(job, stored.error()));
+    }
+    fmt::print("{}\n", options_.as_json()
+                           ? json::to_string(*stored)
+                           : fmt::format(" {}: applied from {}", job.name(), job.file->path));
+    return exit_success;
+  }
+
+  Session& session_;
+  const Target& target_;
+  const ChangeOptions& options_;
+  const ApplyFlags& flags_;
+  const std::vector<Spec>& specs_;
+  bool is_old_scheduler_ = false;  // 0.5.0 or earlier, which merges every file as a partial one
+};
+
+int apply_paths(const ChangeOptions& options, const ApplyFlags& flags,
+                const std::vector<std::string>& paths) {
+  const auto specs = read_sources(paths);
+  if (!specs.ok()) {
+    return fail("apply", specs.error());
+  }
+  if (!json::parse("[" + flags.canary + "]").ok()) {
+    return fail("apply",
+                Error{ErrorCode::invalid_argument,
+                      "--canary is a percentage of the requests, or several: 20,50"},
+                "synod apply web.yaml --canary 20");
+  }
+  for (const Spec& spec : *specs) {
+    if (flags.atomic && (spec.is_job || is_ensemble(spec))) {
+      return fail("apply", Error{ErrorCode::invalid_argument,
+                                 fmt::format("{} is {}, which --atomic cannot include", spec.name(),
+                                             spec.is_job ? "a job" : "an ensemble")});
+    }
+  }
+  warn_of_ignored_fields(*specs);
+  Session session;
+  const auto target = find_target(session, options.target);
+  return target.ok() ? Applier(session, *target, options, flags, *specs).run()
+                     : fail("apply", target.error());
+}
+
+}  // namespace
+
+int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
+  TargetOptions options;
+  ChangeOptions change{"apply", {}, options};
+  ApplyFlags how;
+  std::vector<std::string> promoted;
+  std::vector<std::string> files;
+  std::vector<std::string> named;  // by -f
+  Flags flags("apply");
+  add_target_flags(flags, &options);
+  add_timeout_flag(flags, &change.limit);
+  flags.list("file,-f=FILE", &named, "the same as FILE");
+  flags.text("canary=PERCENT", &how.canary,
+             "first send this percentage of the requests to the new version: 20, or 20,50");
+  flags.toggle("atomic", &how.atomic,
+               "submit all apps as one deployment: if one is invalid, none is changed");
+  flags.list("go-on=APP", &promoted, "the same as `synod promote APP`");
+  how.set.add_to(flags);
+  other.add_flags(flags);
+  flags.rest("FILE", &files, files_help);
+  flags.footer(
+      "All files are checked first. Without --atomic, apps are then deployed one after another:\n"
+      "dependencies first, then in the order of the files, and jobs last. The first failure stops\n"
+      "the command.\n"
+      "Exit code: 0 succeeded or paused, 1 failed or rolled back, 2 invalid, 4 timed out.");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  files.insert(files.end(), named.begin(), named.end());
+  if (!promoted.empty() && files.empty()) {
+    return promote_apps(change, promoted);
+  }
+  if (files.empty()) {
+    return fail("apply", Error{ErrorCode::invalid_argument, "missing argument FILE"},
+                "synod apply web.yaml");
+  }
+  if (const Status right = how.set.check(files); !right.ok()) {
+    return fail("apply", right.error(), "synod apply --prune deploy/");
+  }
+  if (const auto exit = run_other_format(other, files, flags, change)) {
+    return *exit;
+  }
+  return apply_paths(change, how, files);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,43 @@
+// What the paths on a command line define, and the set that each object belongs to.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cli/apply/file_commands.h"
+#include "cli/apps/documents.h"
+
+namespace synod::cli {
+
+inline constexpr const char* files_help =
+    "JSON or YAML with apps, pods, jobs or ensembles, a directory of such files, or a Compose "
+    "file; - is standard input";
+
+bool names_directory(const std::string& path);
+
+// The path itself, or the *.json, *.yaml and *.yml directly in that directory, sorted by name.
+Result<std::vector<std::string>> files_at(const std::string& path);
+
+// In the order in which they are applied: by path, those of one file or directory after their
+// dependencies, and jobs last.
+Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths);
+
+// OtherFormat::run(), which gets a directory only if that has a Compose file.
+std::optional<int> run_other_format(OtherFormat& other, const std::vector<std::string>& paths,
+                                    const Flags& flags, const ChangeOptions& options);
+
+// --prune and --set.
+struct SetFlags {
+  bool prunes = false;
+  std::string name;
+
+  void add_to(Flags& flags);
+  Status check(const std::vector<std::string>& paths) const;
+  // `name`, else "host:/directory" of the file; "" for a pipe.
+  std::string set_of(Session& session, const Spec& spec) const;
+};
+
+void warn_of_ignored_fields(const std::vector<Spec>& specs);
+
+}  // namespace synod::cli

@@ -1,0 +1,103 @@
+#include "orchestration/services/apply/prune.h"
+
+#include <utility>
+
+#include "orchestration/services/core/past.h"
+#include "orchestration/services/spec/unknown_fields.h"
+
+namespace synod::services {
+namespace {
+
+constexpr std::size_t apply_set_size_max = 1000;
+
+std::optional<std::set<std::string>> paths_in(const json::Value& body, const std::string& name,
+                                              Faults* faults) {
+  const json::Value* list = body.find(name);
+  if (list == nullptr) {
+    return std::nullopt;
+  }
+  std::set<std::string> paths;
+  bool is_valid = list->is_array();
+  for (const json::Value& path : list->items()) {
+    is_valid = is_valid && path.as_string().starts_with('/');
+    paths.emplace(path.as_string());
+  }
+  if (!is_valid) {
+    faults->push_back({"/" + name, "must be a list of paths, such as /shop/web"});
+  }
+  return paths;
+}
+
+}  // namespace
+
+std::string apply_set_of(const json::Value& object, Faults* faults) {
+  const json::Value& set = object[apply_set_field];
+  if (!set.is_null() && (!set.is_string() || set.as_string().size() > apply_set_size_max)) {
+    faults->push_back({"/applySet", "must be a string of at most " +
+                                        std::to_string(apply_set_size_max) + " bytes"});
+  }
+  return std::string(set.as_string());
+}
+
+std::string top_namespace_of(const std::string& path) {
+  const std::size_t slash = path.find('/', 1);
+  return slash == std::string::npos ? "/" : path.substr(0, slash);
+}
+
+Pruning::Pruning(const json::Value& body, access::Pass pass, bool is_dry_run, Faults* faults)
+    : pass_(std::move(pass)),
+      right_(is_dry_run ? access::Right::read : access::Right::change),
+      set_(apply_set_of(body, faults)),
+      keep_(paths_in(body, "keep", faults).value_or(Paths())),
+      only_(paths_in(body, "only", faults)),
+      namespaces_(paths_in(body, "namespaces", faults)) {
+  reject_unknown_fields(body, "", {"applySet", "keep", "only", "namespaces"}, faults);
+  if (set_.empty() || body.find("keep") == nullptr) {
+    faults->push_back({set_.empty() ? "/applySet" : "/keep", "error.path.missing", true});
+  }
+}
+
+bool Pruning::selects(const std::string& path, const std::string& set) {
+  if (set != set_ || keep_.contains(path) || (only_ && !only_->contains(path)) ||
+      !pass_.may(access::Right::read, path)) {
+    return false;
+  }
+  if (const std::string top = top_namespace_of(path); namespaces_ && !namespaces_->contains(top)) {
+    report(path, "keep", "no file has anything else in the namespace " + top);
+    return false;
+  }
+  if (!pass_.may(right_, path)) {
+    report(path, "keep", "you may not change it");
+    return false;
+  }
+  return true;
+}
+
+void Pruning::report(const std::string& path, const char* action, const std::string& why) {
+  reports_.push(json::Value::object({{"id", path}, {"action", action}, {"why", why}}));
+}
+
+core::Deploy Pruning::prune_apps(const core::Core& core) {
+  core::Deploy change;
+  for (const auto& [name, entry] : core.apps()) {
+    const std::string path = "/" + name;
+    if (!core::is_shown(entry) || !selects(path, entry.app.apply_set.name)) {
+      continue;
+    }
+    if (entry.app.labels.contains("compose.project")) {
+      report(path, "keep", "it belongs to a Compose project");
+    } else if (entry.app.keeps != core::Keeps::volumes) {
+      report(path, "delete");
+      change.removed.push_back(name);
+    } else if (entry.app.global || entry.app.instances == 0) {
+      report(path, "keep", "it has volumes");
+    } else {
+      report(path, "stop", "it has volumes");
+      change.apps.push_back(entry.app);
+      change.apps.back().instances = 0;
+    }
+  }
+  return change;
+}
+
+}  // namespace synod::services
