@@ -42,6 +42,12 @@ if(TARGET synod_agent AND TARGET synod_master AND TARGET synod_services AND TARG
     LINKS synod_agent synod_master synod_services synod_coordinator synod_machine FOLDER test/access)
 endif()
 
+# For the thread sanitizer.
+if(TARGET synod_coordinator AND TARGET synod_zkclient AND TARGET synod_machine)
+  synod_test(coordinator_threads_test SOURCES threads/coordinator_threads_test.cc
+    LINKS synod_coordinator synod_zkclient synod_http synod_json synod_machine FOLDER test/threads)
+endif()
+
 # What users may send, and the page that tells it.
 if(TARGET synod_cli)
   synod_test(limits_test SOURCES limits/limits_test.cc LINKS synod_cli FOLDER test/limits)
@@ -92,6 +98,8 @@ synod_system_test(system_priorities 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/priorities.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_node_loss 600 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/node_loss.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_node_shutdown 600 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/node_shutdown.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_app_commands 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/app_commands.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_right_target 240 ${system}
@@ -191,6 +199,15 @@ set_tests_properties(system_ingress_network PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_dataplane 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/dataplane.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_dataplane PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_mapped_ports 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/mapped_ports.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_mapped_ports PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_overlay_addresses 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/overlay_addresses.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_overlay_addresses PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_lost_connections 240 TIMED ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/lost_connections.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_lost_connections PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_dataplane_machines 240 TIMED ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/dataplane_machines.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_dataplane_machines PROPERTIES SKIP_RETURN_CODE 77)
@@ -222,6 +239,9 @@ synod_system_test(system_task_setup 300 ${system}
 synod_system_test(system_certificates 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/certificates.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_certificates PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_remote_operator 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/remote_operator.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_remote_operator PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_cluster_backup 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_backup.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_cluster_backup PROPERTIES SKIP_RETURN_CODE 77)
@@ -267,6 +287,10 @@ synod_system_test(system_canary 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/canary.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_whole_changes 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/whole_changes.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_job_limits 180 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/job_limits.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_desired_state 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/desired_state.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_starts_elsewhere 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/starts_elsewhere.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_starts_elsewhere PROPERTIES SKIP_RETURN_CODE 77)
@@ -341,6 +365,8 @@ endif()
 synod_system_test(system_faults 600 TIMED ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/faults.py"
   --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>
   --sessions ${returning_sessions})
+synod_system_test(system_slow_disks 400 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/slow_disks.py"
+  --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>)
 synod_system_test(system_chaos 300 BUSY ${system} ${chaos} --synod $<TARGET_FILE:synod> --rounds 1
   --stop-seconds 6)
 synod_system_test(system_surroundings 180 ${system}
@@ -429,6 +455,10 @@ synod_system_test(system_three_machines_upgrade 900 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_upgrade.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")
 set_tests_properties(system_three_machines_upgrade PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_three_machines_reboot 1500 TIMED HUNT ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_reboot.py" --synod $<TARGET_FILE:synod>
+  --roots "${PROJECT_BINARY_DIR}/roots")
+set_tests_properties(system_three_machines_reboot PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_one_year 3600 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/one_year.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")
@@ -447,11 +477,11 @@ synod_system_test(system_chaos_on_apache_zookeeper 240 BUSY ${system}
 
 # Unmodified third-party clients and servers (interop/README.md).
 # What needs other registries runs in `./dev test --all` only: the rest takes Debian's packages and npm.
-foreach(name c kazoo node etcd-node openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
+foreach(name c kazoo node etcd-node etcd-go openid go back-to-back mesos-framework moving-in mirror kerberos pymesos airflow marathon
     edge etcdctl jetcd kubernetes patroni-etcd firewalls cgroups-v2 compose company)
   if(EXISTS "${PROJECT_SOURCE_DIR}/interop/${name}/run")
     set(when "")
-    if(name MATCHES "^(pymesos|airflow|marathon|edge|etcdctl|jetcd|kubernetes|patroni-etcd|firewalls|cgroups-v2|compose|company)$")
+    if(name MATCHES "^(pymesos|airflow|marathon|edge|etcd-go|etcdctl|jetcd|kubernetes|patroni-etcd|firewalls|cgroups-v2|compose|company)$")
       set(when HUNT)
     endif()
     synod_system_test(interop_${name} 300 BUSY ${when} "${PROJECT_SOURCE_DIR}/interop/run" ${name})
