@@ -27,7 +27,8 @@ Bytes bytes_of_header(const Header& header) {
 template <typename Header>
 Header header_in(ByteView bytes) {
   Header header{};
-  std::memcpy(&header, bytes.data(), std::min(bytes.size(), sizeof(header)));
+  const ByteView part = bytes.substr(0, sizeof(header));
+  std::memcpy(&header, part.data(), part.size());
   return header;
 }
 
