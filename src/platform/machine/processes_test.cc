@@ -443,6 +443,10 @@ TEST_F(ProcessesTest, the_environment_finds_its_processes) {
   const std::string mark = "test-" + std::to_string(::getpid());
   spec.env["SYNOD_CLUSTER"] = mark;
   ASSERT_TRUE(start(spec).ok());
+  // The start is reported during exec, before the kernel shows the new environment.
+  ASSERT_TRUE(real.eventually([&] {
+    return !real.machine().processes().find_by_environment("SYNOD_CLUSTER", mark).empty();
+  }));
   real.on_lane([&] {
     auto& processes = real.machine().processes();
     const auto found = processes.find_by_environment("SYNOD_CLUSTER", mark);
