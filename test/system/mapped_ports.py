@@ -7,6 +7,7 @@ The machine is a network namespace, and the clients are in another. Needs root a
 """
 import argparse
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -150,6 +151,22 @@ class Test:
         self.synod('apply', self.app('direct', 82))
         expect('with the advised rule', lambda: call(MACHINE, 82), f'direct {CLIENT_ADDRESS}')
 
+    def an_upgrade_opens_no_port(self):
+        """An agent of 0.5.0 differs from a new one by a file."""
+        self.on_machine('iptables', '-A', 'INPUT', '-s', CLIENT_ADDRESS, '-p', 'tcp', '--dport', '83', '-j', 'DROP')
+        for name in 'web', 'relayed', 'direct':
+            self.synod('kill', name)
+        marks = list(pathlib.Path(self.machines.folder(1)).glob('**/meta/firewall_bypass'))
+        for mark in marks:
+            mark.unlink()
+        self.synod('apply', self.app('old', 83))
+        expect('from a permitted client', lambda: self.switch.visit(2, lambda: call(MACHINE, 83)), f'old {GATEWAY}')
+        demand(not works(lambda: call(MACHINE, 83)), 'the port bypasses the firewall')
+        demand(not works(lambda: call(MACHINE_V6[0], 83)), 'the port is open on IPv6')
+        marks[0].write_text('on\n')
+        self.synod('restart', 'old')
+        expect('after opting in', lambda: call(MACHINE, 83), f'old {CLIENT_ADDRESS}')
+
 
 def main():
     parser = argparse.ArgumentParser()
@@ -176,7 +193,7 @@ def main():
             return SKIPPED
         test = Test(machines)
         for check in (test.clients_keep_their_address, test.a_port_in_use_is_refused,
-                      test.rules_end_with_their_executor, test.firewalls_are_respected):
+                      test.rules_end_with_their_executor, test.firewalls_are_respected, test.an_upgrade_opens_no_port):
             check()
             print(f' {check.__name__.replace("_", " ")}', flush=True)
     finally:

@@ -45,7 +45,7 @@ struct AgentFlags {
   std::int64_t advertise_port = 0;
   std::string isolation = "auto";
   std::string launcher;
-  std::string task_hardening;
+  RememberedFlags remembered;
   std::string containerizers = "mesos";
   std::string executor_environment_variables;
   std::string docker_config;
@@ -170,7 +170,8 @@ void add_flags(Flags& flags, AgentFlags& given) {
   add_sandbox_flags(flags, given);
   add_oversubscription_flags(flags, given);
   flags.toggle("switch_user", &options.switch_user, "run tasks as their framework's user");
-  flags.text("task_hardening=on|off", &given.task_hardening, task_hardening_help);
+  flags.text("task_hardening=on|off", &given.remembered.task_hardening, task_hardening_help);
+  flags.text("firewall_bypass=on|off", &given.remembered.firewall_bypass, firewall_bypass_help);
   flags.text("executor_environment_variables=JSON", &given.executor_environment_variables,
              "JSON object of environment variables for every executor");
   flags.duration("executor_registration_timeout", &options.executor_registration_timeout,
@@ -507,7 +508,7 @@ int serve(const AgentFlags& given) {
   });
   machine.on_signal(SIGUSR2, [&] { lane.post([&] { node->stop_with_machine(); }); });
   agent::Options options = given.options;
-  if (const Status prepared = prepare_work_dir(machine.disk(), given.task_hardening, &options);
+  if (const Status prepared = prepare_work_dir(machine.disk(), given.remembered, &options);
       !prepared.ok()) {
     std::fprintf(stderr, "synod agent: %s\n", prepared.error().message.c_str());
     return exit_usage;

@@ -1,5 +1,6 @@
 #include "cli/server/agent_work_dir.h"
 
+#include <fstream>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,8 @@
 
 namespace synod::cli {
 namespace {
+
+constexpr char firewall_bypass[] = "firewall_bypass";
 
 // Other users of the machine reach what is theirs, and read no lists. Named volumes are reached
 // only through containers. What fails is reported by whoever needs the directory.
@@ -32,15 +35,16 @@ void close_directories(ports::Disk& disk, const agent::Options& options) {
 }
 
 // Tasks of a machine that was set up earlier start as they did, until an operator says otherwise.
-Result<bool> decide_hardening(ports::Disk& disk, const std::string& work_dir, std::string wanted) {
+Result<bool> decide_flag(ports::Disk& disk, const std::string& work_dir, const std::string& name,
+                         std::string wanted) {
   if (!wanted.empty() && wanted != "on" && wanted != "off") {
-    return Error{ErrorCode::invalid_argument, "--task_hardening must be on or off"};
+    return Error{ErrorCode::invalid_argument, "--" + name + " must be on or off"};
   }
   const auto journal = disk.list(containerizer::journal_directory(work_dir));
   if (!journal.ok()) {
     return wanted != "off";  // the agent reports why it cannot use this directory
   }
-  const std::string path = work_dir + "/meta/task_hardening";
+  const std::string path = work_dir + "/meta/" + name;
   const auto stored = ports::read_file(disk, path, 16);
   if (!stored.ok() && stored.error().code != ErrorCode::not_found) {
     return stored.error();
@@ -62,7 +66,7 @@ Result<bool> decide_hardening(ports::Disk& disk, const std::string& work_dir, st
 
 }  // namespace
 
-Status prepare_work_dir(ports::Disk& disk, const std::string& hardening, agent::Options* options) {
+Status prepare_work_dir(ports::Disk& disk, const RememberedFlags& flags, agent::Options* options) {
   // The cache is emptied at each start, and a directory of the operator's may hold other files.
   std::string& cache = options->fetcher_cache_directory;
   cache = cache.empty()
@@ -71,8 +75,16 @@ Status prepare_work_dir(ports::Disk& disk, const std::string& hardening, agent::
   close_directories(disk, *options);
   machine::distrust_below(containerizer::sandboxes_directory(options->work_dir));
   machine::distrust_below(cache);
-  SYNOD_TRY_ASSIGN(options->task_hardening, decide_hardening(disk, options->work_dir, hardening));
+  SYNOD_TRY_ASSIGN(options->task_hardening,
+                   decide_flag(disk, options->work_dir, "task_hardening", flags.task_hardening));
+  SYNOD_TRY(decide_flag(disk, options->work_dir, firewall_bypass, flags.firewall_bypass));
   return {};
+}
+
+bool may_bypass_firewall(const std::string& endpoint_file) {
+  std::ifstream file(endpoint_file.substr(0, endpoint_file.rfind('/') + 1) + firewall_bypass);
+  std::string word;
+  return file >> word && word != "off";
 }
 
 }  // namespace synod::cli

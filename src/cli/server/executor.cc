@@ -7,11 +7,13 @@
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <utility>
 
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/dataplane/task_resolver.h"
+#include "cli/server/agent_work_dir.h"
 #include "cli/server/seccomp_filter.h"
 #include "orchestration/executor/node.h"
 #include "orchestration/executor/shim.h"
@@ -94,6 +96,17 @@ Status filter_system_calls(executor::Options& options) {
   return {};
 }
 
+// They are then like other mapped ports, but on all IPv4 addresses.
+void keep_published_ports_behind_firewall(executor::Options& options) {
+  for (auto* list : {&options.ports, &options.shared_ports}) {
+    for (ports::MappedPort& port : *list) {
+      if (std::exchange(port.is_published, false) && port.at.host == "::") {
+        port.at.host = "0.0.0.0";
+      }
+    }
+  }
+}
+
 }  // namespace
 
 int executor_main(const std::vector<std::string>& arguments) {
@@ -123,6 +136,9 @@ int executor_main(const std::vector<std::string>& arguments) {
   machine::distrust_below(options->sandbox);
   options->image.listen_for_terminal = machine::listen_for_terminal;
   options->redirect_ports = machine::redirect_ports;
+  if (!may_bypass_firewall(options->link.endpoint_file)) {
+    keep_published_ports_behind_firewall(*options);
+  }
   if (!options->image.bundle.empty()) {
     // A runtime leaves the container's first process to us, and we hear how it ends.
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
