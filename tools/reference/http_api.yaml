@@ -244,6 +244,7 @@ groups:
       id: string A deployment's ID.
       app: string An app's path without the first slash.
       force: boolean `true` only cancels the deployment, without a rollback.
+      exited: boolean `true` starts the instances that have exited, also if none is in backoff.
       embed: ['string `lastUnusedOffers` or `why`.']
       event_type: ['string Only events of this type, such as `status_update_event`.']
     routes:
@@ -260,7 +261,8 @@ groups:
         query: [force]
         gives: {200: DeploymentStarted, 202: null}
       GET /v2/queue: {at: {scheduler: see}, does: List the apps whose instances wait to start, query: [embed]}
-      DELETE /v2/queue/{app}/delay: {at: {scheduler: change}, does: End an app's restart backoff, gives: {204: null}}
+      DELETE /v2/queue/{app}/delay:
+        {at: {scheduler: change}, does: End an app's restart backoff, query: [exited], gives: {204: null}}
       GET /v2/events:
         at: {scheduler: see}
         does: Stream events

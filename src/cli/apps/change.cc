@@ -50,15 +50,6 @@ int promote_app(Session& session, const Target& target, const ChangeOptions& opt
                             id});
 }
 
-int restart_app(Session& session, const Target& target, const ChangeOptions& options,
-                const std::string& name) {
-  const auto rejection = [&name](const http::Response& response) {
-    return Error{ErrorCode::refused, name + ": " + message_of(response)};
-  };
-  return submit_and_follow(session, target, options,
-                           {{name}, "POST", forced_path(name, "/restart"), Json(), rejection});
-}
-
 using AppAction = int (*)(Session&, const Target&, const ChangeOptions&, const std::string&);
 
 int act_on_apps(const ChangeOptions& options, const std::vector<std::string>& names,
@@ -165,6 +156,15 @@ int change_app(Session& session, const Target& target, const ChangeOptions& opti
   };
   return submit_and_follow(session, target, options,
                            {{name}, "PUT", forced_path(name), fields, rejection});
+}
+
+int restart_app(Session& session, const Target& target, const ChangeOptions& options,
+                const std::string& name) {
+  const auto rejection = [&name](const http::Response& response) {
+    return Error{ErrorCode::refused, name + ": " + message_of(response)};
+  };
+  return submit_and_follow(session, target, options,
+                           {{name}, "POST", forced_path(name, "/restart"), Json(), rejection});
 }
 
 int roll_back_app(Session& session, const Target& target, const ChangeOptions& options,

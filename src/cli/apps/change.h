@@ -47,6 +47,10 @@ int promote_apps(const ChangeOptions& options, const std::vector<std::string>& n
 int change_app(Session& session, const Target& target, const ChangeOptions& options,
                const std::string& name, const json::Value& fields);
 
+// Replaces all instances, and follows the deployment.
+int restart_app(Session& session, const Target& target, const ChangeOptions& options,
+                const std::string& name);
+
 // Restores the definition of `version`, which is a time, and follows the deployment.
 int roll_back_app(Session& session, const Target& target, const ChangeOptions& options,
                   const std::string& name, const std::string& version);

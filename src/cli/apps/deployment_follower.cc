@@ -112,7 +112,7 @@ class DeploymentFollower {
     for (const Json& app : deployment["apps"].items()) {
       const std::string name(app["name"].as_string());
       // Applying an unchanged file succeeds at once, also between two crashes.
-      if (options_.command == "apply") {
+      if (options_.command == "apply" || options_.failures_tolerated != Duration()) {
         const auto now = find_app(session_, target_, name);
         if (now.ok() && (*now)["status"]["state"].as_string() == "Failed") {
           const Json& status = (*now)["status"];

@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "cli/apps/change.h"
+#include "cli/apps/exited.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
@@ -53,6 +54,9 @@ int stop_app(Session& session, const Target& target, const ChangeOptions& change
 int start_app(Session& session, const Target& target, const ChangeOptions& change,
               const std::string& name, const Json& app) {
   if (const std::int64_t count = app["instances"].as_int(); count != 0) {
+    if (has_instances_down(app)) {
+      return start_exited(session, target, change, app);
+    }
     std::printf(" %s is not stopped: %s desired, %lld running\n", name.c_str(),
                 count_in_words(count).c_str(), static_cast<long long>(app["running"].as_int()));
     return exit_success;

@@ -14,7 +14,9 @@
 #include "cli/compose/project_secrets.h"
 #include "cli/compose/project_volumes.h"
 #include "cli/compose/remove.h"
+#include "cli/compose/reruns.h"
 #include "cli/config/typed.h"
+#include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 
 namespace synod::cli {
@@ -84,8 +86,12 @@ class Deployer {
     SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
     for (const Json& app : survey_.apps) {
       if (is_of_project(app, open_)) {
-        images_before_[std::string(app["labels"][compose::service_label].as_string())] =
-            app["container"]["docker"]["image"].as_string();
+        const std::string service(app["labels"][compose::service_label].as_string());
+        images_before_[service] = app["container"]["docker"]["image"].as_string();
+        if (const auto reruns =
+                compose::read_integer(app["labels"][compose::reruns_label].as_string())) {
+          site_.reruns[service] = *reruns;
+        }
       }
     }
     const std::string directory = image_directory(target_, open_);
@@ -133,7 +139,11 @@ class Deployer {
       SYNOD_TRY_ASSIGN(site_.built_images[service->key],
                        build_image(session_, target_, open_, *service, as_json_));
     }
-    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    SYNOD_TRY_ASSIGN(exited_, find_exited());
+    for (const std::string& service : exited_.whole) {
+      say(service + " has exited, and is started again");
+      site_.reruns[service] = site_.reruns[service] % INT32_MAX + 1;
+    }
     SYNOD_TRY(store_secrets());
     if (open_.flags.removes_orphans) {
       SYNOD_TRY(delete_apps(session_, target_, orphans(), limit, as_json_));
@@ -209,6 +219,11 @@ class Deployer {
     std::fflush(stdout);
   }
 
+  Result<ExitedServices> find_exited() const {
+    return find_exited_services(session_, target_, open_, translation_);
+  }
+
+  const ExitedServices& exited() const { return exited_; }
   const std::set<std::string>& new_secrets() const { return new_secrets_; }
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
@@ -302,6 +317,7 @@ class Deployer {
   Survey survey_;
   compose::Translation translation_;
   std::map<std::string, std::string> images_before_;  // by service
+  ExitedServices exited_;
   std::set<std::string> new_secrets_;
   std::set<std::string> changed_secrets_;
 };
@@ -331,6 +347,7 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
       static_cast<void>(fail(options.command, checked.error()));
       return exit_failed;
     }
+    return start_exited_replicas(session, target, options, deployer.exited());
   }
   return *exit;
 }
@@ -344,6 +361,15 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
   }
   for (const compose::Node* service : deployer.built_services()) {
     deployer.say(service->key + " would be built, and replaced if its image changes");
+  }
+  // No change of a definition, so the exit code does not tell of it.
+  const ExitedServices exited = deployer.find_exited().value_or({});
+  for (const std::string& service : exited.whole) {
+    deployer.say(service + " has exited, and would be started again");
+  }
+  for (const Json& app : exited.partial) {
+    deployer.say(
+        fmt::format("the exited replicas of {} would be started again", app["name"].as_string()));
   }
   for (const std::string& path : deployer.new_secrets()) {
     deployer.say("the secret " + path + " would be created");

@@ -20,6 +20,10 @@ Json finished_app(Draft* draft) {
     }
   }
   draft->labels.set(project_label, draft->project.name).set(service_label, service.key);
+  if (const auto reruns = draft->site.reruns.find(service.key);
+      reruns != draft->site.reruns.end()) {
+    draft->labels.set(reruns_label, std::to_string(reruns->second));
+  }
   add_process(draft);
   add_storage(draft);
   add_networking(draft);

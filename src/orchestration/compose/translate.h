@@ -20,6 +20,8 @@ inline constexpr char service_label[] = "compose.service";
 inline constexpr char pin_label[] = "compose.agent";  // "FIELD=VALUE", if the app is pinned
 // "NAME=REVISION,...", so that a new value of a secret is a new version of the app.
 inline constexpr char secrets_label[] = "compose.secrets";
+// Counts up to make a new version of an app whose service is unchanged, but is to run again.
+inline constexpr char reruns_label[] = "compose.reruns";
 
 struct Site {
   std::string group;  // of the apps: "/shop"
@@ -28,6 +30,7 @@ struct Site {
   std::map<std::string, std::string> built_images = {};      // by service
   std::map<std::string, std::string> secret_revisions = {};  // by path; not derived from values
   std::map<std::string, std::string> former_volumes = {};    // as name_volumes returns them
+  std::map<std::string, std::int64_t> reruns = {};           // by service
 };
 
 struct ServiceApp {

@@ -192,11 +192,13 @@ void Api::end_delay(const http::Request& request, http::Responder responder) {
   const std::string path = core::absolute_name(request.params.at("id"), "");
   const std::string name = core::group_of(path);
   const Entry* entry = find(request, name);
+  const bool also_exited = flag(request, "exited");
   const bool waits =
       core::last_of(path) == "delay" && entry != nullptr &&
-      std::any_of(entry->instances.begin(), entry->instances.end(), [](const auto& one) {
+      std::any_of(entry->instances.begin(), entry->instances.end(), [&](const auto& one) {
         return one.second.phase == core::Phase::waiting ||
-               one.second.phase == core::Phase::restarting;
+               one.second.phase == core::Phase::restarting ||
+               (also_exited && core::is_over(one.second.phase));
       });
   if (!waits) {
     responder.respond(refusal(404, "Application /" + name + " not found in tasks queue."));

@@ -1,0 +1,51 @@
+#include "cli/compose/reruns.h"
+
+#include <map>
+
+#include "cli/apps/exited.h"
+#include "cli/client/services_client.h"
+
+namespace synod::cli {
+
+Result<ExitedServices> find_exited_services(Session& session, const Target& target,
+                                            const OpenProject& open,
+                                            const compose::Translation& translation) {
+  std::map<std::string, std::string> services;  // by the names of their apps
+  for (const compose::ServiceApp& one : translation.apps) {
+    services.emplace(one.app["id"].as_string().substr(1), one.service);
+  }
+  SYNOD_TRY_ASSIGN(const json::Value all, ask_services(session, target, ""));
+  ExitedServices exited;
+  for (const json::Value& app : all["apps"].items()) {
+    const auto service = services.find(std::string(app["name"].as_string()));
+    if (service == services.end() || exited_instances(app).empty() ||
+        open.project.model["services"][service->second]["deploy"]["mode"].text.ends_with("-job")) {
+      continue;
+    }
+    if (have_all_exited(app)) {
+      exited.whole.insert(service->second);
+    } else {
+      exited.partial.push_back(app);
+    }
+  }
+  return exited;
+}
+
+int start_exited_replicas(Session& session, const Target& target, const ChangeOptions& options,
+                          const ExitedServices& exited) {
+  for (const json::Value& before : exited.partial) {
+    const auto app = find_app(session, target, std::string(before["name"].as_string()));
+    if (!app.ok()) {
+      return fail(options.command, app.error());
+    }
+    // A new version has started them all.
+    if ((*app)["version"] == before["version"] && has_instances_down(*app)) {
+      if (const int exit = start_exited(session, target, options, *app); exit != exit_success) {
+        return exit;
+      }
+    }
+  }
+  return exit_success;
+}
+
+}  // namespace synod::cli

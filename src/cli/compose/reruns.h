@@ -1,0 +1,30 @@
+// The services of a project whose containers have exited, which `apply` starts again.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "cli/apps/change.h"
+#include "cli/compose/project.h"
+
+namespace synod::cli {
+
+struct ExitedServices {
+  // Nothing of these runs. They get a new version, so that they start in the order of `depends_on`
+  // within the project's deployment.
+  std::set<std::string> whole;
+  // Other replicas of these still run, and must not be replaced. Their entries of
+  // /synod/v1/services.
+  json::Value::Array partial;
+};
+
+// Of the services in `translation`, without Swarm's jobs.
+Result<ExitedServices> find_exited_services(Session& session, const Target& target,
+                                            const OpenProject& open,
+                                            const compose::Translation& translation);
+
+// After the deployment: starts what it has left down. The exit code.
+int start_exited_replicas(Session& session, const Target& target, const ChangeOptions& options,
+                          const ExitedServices& exited);
+
+}  // namespace synod::cli
