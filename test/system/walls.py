@@ -179,9 +179,9 @@ class Walls(Company):
 
     def published_ports_and_roles_are_limited(self) -> None:
         app = {'cmd': 'true', 'instances': 0}
-        for fields, limit in (({'portDefinitions': [{'port': 80, 'publish': True}]}, 'ports=80'),
-                              ({'role': 'slave_public'}, 'roles=slave_public')):
-            path = '/v2/apps/shop/' + limit.split('=')[0]
+        for fields, limit in (({'portDefinitions': [{'port': 80, 'publish': True}]}, 'ports+=80'),
+                              ({'role': 'slave_public'}, 'roles+=slave_public')):
+            path = '/v2/apps/shop/' + limit.split('+=')[0]
             status, body, _ = self.ask('services', 'PUT', path, self.as_bearer('ann'), {**app, **fields})
             demand(status == 422 and f'synod acl limit /shop {limit}' in body, f'{fields}: {status} {body}')
             self.olga.run('rights', 'limit', '/shop', limit)
@@ -190,6 +190,12 @@ class Walls(Company):
                 return bool(self.ask('services', 'PUT', path, self.as_bearer('ann'), {**app, **fields})[0] == 201)
             wait_for(f'{limit} to count', accepted, interval=0.1)
         self.olga.run('rights', 'limit', '/shop', 'ports=http', code=2)
+        ports = self.olga.told('rights', 'limit', '/shop', 'ports+=81,80', 'ports+=82')['ports']
+        demand(ports == ['80', '81', '82'], f'added ports: {ports}')
+        self.olga.run('rights', 'limit', '/shop/inherits', 'ports+=80', code=2)
+        self.olga.run('rights', 'limit', '/shop', 'root+=yes', code=2)
+        warning = self.olga.run('rights', 'limit', '/shop', 'ports=80').stderr
+        demand('no longer lists 81,82' in warning, f'replaced ports: {warning}')
 
     def an_image_makes_nobody_root(self) -> None:
         """Its user is root, and its volume a name that both teams know."""
@@ -208,7 +214,7 @@ class Walls(Company):
             return status, body
 
         status, body = wish('ann', '/shop/img', 'true')
-        demand(status == 422 and 'host_paths=' in body, f'an image of the machine: {status} {body}')
+        demand(status == 422 and 'host_paths+=' in body, f'an image of the machine: {status} {body}')
         for team in ('/shop', '/pay'):
             self.olga.run('rights', 'limit', team, f'host_paths={layout}:ro')
         status, body = wish('ann', '/shop/img',

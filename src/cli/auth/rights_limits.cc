@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <utility>
 
 #include "cli/client/cluster_view.h"
 #include "cli/client/notices.h"
@@ -41,6 +42,62 @@ std::string in_words(const Json& value) {
   return text.empty() ? "none" : text;
 }
 
+bool has_item(const Json& list, const Json& item) {
+  return std::ranges::count(list.items(), item) != 0;
+}
+
+Json limits_at(const Json& rights, const std::string& place) {
+  for (const Json& limits : rights["limits"].items()) {
+    if (limits["place"].as_string() == place) {
+      return limits;
+    }
+  }
+  return Json::object({{"place", place}});
+}
+
+// The API replaces whole lists, so "ports+" becomes "ports" with what is there.
+Result<Json> with_additions(const Json& wish, const Json& before) {
+  const std::string place(wish["place"].as_string());
+  Json whole = Json::object();
+  for (const auto& [key, value] : wish.members()) {
+    if (!key.ends_with('+')) {
+      whole.set(key, value);
+      continue;
+    }
+    const std::string name = key.substr(0, key.size() - 1);
+    Json list = whole.find(name) != nullptr ? *whole.find(name) : before[name];
+    if (list.is_null() && place != access::top_of(place)) {
+      return Error{ErrorCode::invalid_argument,
+                   place + " inherits all " + name + " of the path above; add them there"};
+    }
+    list = list.is_null() ? Json::array() : list;
+    for (const Json& item : value.items()) {
+      if (!has_item(list, item)) {
+        list.push(item);
+      }
+    }
+    whole.set(name, list);
+  }
+  return whole;
+}
+
+void warn_of_removed_items(const Json& before, const Json& whole) {
+  for (const auto& [name, list] : whole.members()) {
+    Json removed = Json::array();
+    for (const Json& item : before[name].items()) {
+      if (!has_item(list, item)) {
+        removed.push(item);
+      }
+    }
+    if (!removed.items().empty()) {
+      std::fprintf(stderr,
+                   " warning: %s no longer lists %s, and apps that need it may not start again; "
+                   "%s+= adds to the list\n",
+                   name.c_str(), in_words(removed).c_str(), name.c_str());
+    }
+  }
+}
+
 }  // namespace
 
 Result<Json> limits_of_words(const std::vector<std::string>& words) {
@@ -51,7 +108,9 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
   Json wish = Json::object({{"place", access::place_of_app(words[1])}});
   for (std::size_t i = 2; i < words.size(); ++i) {
     const std::size_t equals = words[i].find('=');
-    const std::string name = words[i].substr(0, equals);
+    const std::string key = words[i].substr(0, equals);
+    const bool adds = key.ends_with('+');
+    const std::string name = key.substr(0, key.size() - (adds ? 1 : 0));
     const std::string value = equals == std::string::npos ? "" : words[i].substr(equals + 1);
     const bool is_answer = name == "root" || name == "privileged";
     const bool is_list =
@@ -62,6 +121,14 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
                        "\" is not a limit: use run_as=USER, root=yes|no, privileged=yes|no, "
                        "capabilities=NAME,..., host_paths=PATH[:ro],..., ports=PORT[-PORT],... and "
                        "roles=ROLE,..."};
+    }
+    if (adds && !is_list) {
+      return Error{ErrorCode::invalid_argument, name + " is not a list: use =, not +="};
+    }
+    if (adds) {
+      const std::string earlier = in_words(std::as_const(wish)[key]);
+      wish.set(key, list_of(wish.find(key) == nullptr ? value : earlier + "," + value));
+      continue;
     }
     if (is_answer && value != "yes" && value != "no") {
       return Error{ErrorCode::invalid_argument, name + " must be yes or no, not \"" + value + "\""};
@@ -84,16 +151,18 @@ int set_limits(Session& session, const Target& target, const std::vector<std::st
   if (!wish.ok()) {
     return fail("rights", wish.error(), limit_form);
   }
-  const auto done = ask_rights(session, target, "POST", "/synod/v1/rights/limits", *wish);
+  const std::string place((*wish)["place"].as_string());
+  const auto earlier = ask_rights(session, target, "GET", "/synod/v1/rights");
+  const Json before = earlier.ok() ? limits_at(*earlier, place) : Json();
+  const auto whole = earlier.ok() ? with_additions(*wish, before) : earlier;
+  const auto done =
+      whole.ok() ? ask_rights(session, target, "POST", "/synod/v1/rights/limits", *whole) : whole;
   const auto now = done.ok() ? ask_rights(session, target, "GET", "/synod/v1/rights") : done;
   if (!now.ok()) {
     return fail("rights", now.error());
   }
-  const std::string place((*wish)["place"].as_string());
-  Json one = Json::object({{"place", place}});
-  for (const Json& limits : (*now)["limits"].items()) {
-    one = limits["place"].as_string() == place ? limits : one;
-  }
+  warn_of_removed_items(before, *whole);
+  const Json one = limits_at(*now, place);
   if (as_json) {
     print_json(one);
   } else {

@@ -126,7 +126,7 @@ constexpr VerbInfo verbs_of_rights[] = {
     {"limit", "PATH [NAME=VALUE...]",
      "limit the users, host paths, published ports and roles that tasks below a path use",
      "synod acl limit /shop run_as=shop host_paths=/srv/shop:ro\nsynod acl limit /shop "
-     "ports=80,9000-9100 roles=shop"},
+     "ports=80,9000-9100 roles=shop\nsynod acl limit /shop ports+=443"},
     {"on", "", "turn access control on", "synod acl on --admin ann"},
     {"open", "", "turn access control off", "synod acl open"},
     {"rehearse", "", "turn audit mode on: record what would be denied, deny nothing",

@@ -124,7 +124,7 @@ TEST(TaskPorts, one_that_is_not_offered_must_be_published_and_allowed) {
   walls.place = "/shop/dns";
   walls.user = "70000";
   task.walls = access::to_text(walls);
-  EXPECT_TRUE(task.refusal().ends_with("synod acl limit /shop ports=53"));
+  EXPECT_TRUE(task.refusal().ends_with("synod acl limit /shop ports+=53"));
   walls.ports = {"50-60"};
   task.walls = access::to_text(walls);
   EXPECT_EQ(task.refusal(), "");

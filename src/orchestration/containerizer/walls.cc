@@ -13,8 +13,10 @@ using access::Walls;
 // Who owns the folder above can set it.
 std::string beyond_walls(const Walls& walls, const std::string& what, const std::string& setting) {
   const std::string top = access::top_of(walls.place);
-  return "tasks of " + top + " " + what + "; an owner of / can allow it: synod acl limit " + top +
-         " " + setting;
+  const bool gives_root = setting == "root=yes" || setting == "privileged=yes";
+  return "tasks of " + top + " " + what + "; an owner of / can allow it" +
+         (gives_root ? ", which makes " + top + " as trusted as root on every agent" : "") +
+         ": synod acl limit " + top + " " + setting;
 }
 
 // Of its passwd nobody here knows anything: a name may be anybody there.
@@ -27,8 +29,11 @@ std::optional<std::string> user_beyond(const Walls& walls, const std::string& us
     return std::nullopt;
   }
   const std::string own = walls.user.empty() ? "a user of their own" : "the user " + walls.user;
+  // run_as takes only a name.
+  const bool needs_root = access::is_root(user) || user.find(':') != std::string::npos ||
+                          user.find_first_not_of("0123456789") == std::string::npos;
   return beyond_walls(walls, "run as " + own + ", not as " + user,
-                      access::is_root(user) ? "root=yes" : "run_as=" + user);
+                      needs_root ? "root=yes" : "run_as=" + user);
 }
 
 std::optional<std::string> mount_beyond(const Walls& walls, const Mount& mount) {
@@ -38,7 +43,7 @@ std::optional<std::string> mount_beyond(const Walls& walls, const Mount& mount) 
   return beyond_walls(walls,
                       "may not mount " + mount.source + " of the machine" +
                           (mount.read_only ? "" : " to write there"),
-                      "host_paths=" + mount.source + (mount.read_only ? ":ro" : ""));
+                      "host_paths+=" + mount.source + (mount.read_only ? ":ro" : ""));
 }
 
 // The agent reads it with its own rights.
@@ -47,7 +52,7 @@ std::optional<std::string> image_beyond(const Walls& walls, const ImageReference
              ? std::nullopt
              : std::optional(beyond_walls(walls,
                                           "may not use the image " + image.file + " of the machine",
-                                          "host_paths=" + image.file + ":ro"));
+                                          "host_paths+=" + image.file + ":ro"));
 }
 
 std::optional<std::string> capability_beyond(const Walls& walls, const std::string& name) {
@@ -56,7 +61,7 @@ std::optional<std::string> capability_beyond(const Walls& walls, const std::stri
                      walls.capabilities.end()
              ? std::nullopt
              : std::optional(beyond_walls(walls, "may not add the capability " + name,
-                                          "capabilities=" + name));
+                                          "capabilities+=" + name));
 }
 
 // What leads out of a container for whoever is root in it, or opens the machine's devices.
@@ -91,7 +96,7 @@ std::optional<std::string> hardening_beyond(const Walls& walls, const Container&
   for (const ProcessLimit& limit : container.limits) {
     if ((limit.type == "RLIMIT_RTPRIO" || limit.type == "RLIMIT_NICE") && limit.hard > 0 &&
         capability_beyond(walls, "SYS_NICE")) {
-      return beyond_walls(walls, "may not raise " + limit.type, "capabilities=SYS_NICE");
+      return beyond_walls(walls, "may not raise " + limit.type, "capabilities+=SYS_NICE");
     }
   }
   return std::nullopt;
@@ -115,7 +120,7 @@ std::optional<std::string> port_beyond(const Walls& walls, const PortMapping& po
     return std::nullopt;
   }
   return beyond_walls(walls, "may not publish port " + std::to_string(port.host),
-                      "ports=" + std::to_string(port.host));
+                      "ports+=" + std::to_string(port.host));
 }
 
 }  // namespace

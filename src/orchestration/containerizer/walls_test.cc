@@ -79,11 +79,13 @@ TEST(Walls, ContainersHaveNoMoreThanTheirPlace) {
   const access::Walls none = shop();
   EXPECT_EQ(refused(none, [](Container&) {}), "");
   EXPECT_EQ(refused(none, [](Container& c) { c.mounts = {mount_of("data")}; }), "");
-  EXPECT_THAT(refused(none, [](Container& c) { c.user = "0"; }), HasSubstr("root=yes"));
+  EXPECT_THAT(refused(none, [](Container& c) { c.user = "0"; }),
+              HasSubstr("as root on every agent: synod acl limit /shop root=yes"));
+  EXPECT_THAT(refused(none, [](Container& c) { c.user = "1000"; }), HasSubstr("root=yes"));
   EXPECT_THAT(refused(none, [](Container& c) { c.groups = Names{"disk"}; }),
               HasSubstr("group disk"));
   EXPECT_THAT(refused(none, [](Container& c) { c.image.file = "/srv/app.tar"; }),
-              HasSubstr("host_paths=/srv/app.tar:ro"));
+              HasSubstr("host_paths+=/srv/app.tar:ro"));
   EXPECT_THAT(refused(none, [](Container& c) { c.privileged = true; }),
               HasSubstr("privileged=yes"));
   EXPECT_THAT(refused(none,
@@ -92,12 +94,12 @@ TEST(Walls, ContainersHaveNoMoreThanTheirPlace) {
                       }),
               HasSubstr("privileged=yes"));
   EXPECT_THAT(refused(none, [](Container& c) { c.capabilities_added = Names{"SYS_ADMIN"}; }),
-              HasSubstr("capabilities=SYS_ADMIN"));
+              HasSubstr("capabilities+=SYS_ADMIN"));
   EXPECT_THAT(refused(none,
                       [](Container& c) {
                         c.capabilities = Names{"CHOWN", "SYS_ADMIN"};
                       }),
-              HasSubstr("capabilities=SYS_ADMIN"));
+              HasSubstr("capabilities+=SYS_ADMIN"));
 
   access::Walls some = shop();
   some.host_paths = Names{"/srv/shop", "/etc/ssl:ro"};
@@ -106,7 +108,7 @@ TEST(Walls, ContainersHaveNoMoreThanTheirPlace) {
   EXPECT_EQ(refused(some, [](Container& c) { c.mounts = {mount_of("/srv/shop/x")}; }), "");
   EXPECT_EQ(refused(some, [](Container& c) { c.mounts = {mount_of("/etc/ssl", true)}; }), "");
   EXPECT_THAT(refused(some, [](Container& c) { c.mounts = {mount_of("/etc/ssl")}; }),
-              HasSubstr("host_paths=/etc/ssl"));
+              HasSubstr("host_paths+=/etc/ssl"));
   EXPECT_THAT(refused(some, [](Container& c) { c.mounts = {mount_of("/srv/shop/../pay")}; }),
               HasSubstr("host_paths"));
 }

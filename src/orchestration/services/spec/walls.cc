@@ -21,12 +21,12 @@ std::optional<std::string> placement_beyond(const access::Walls& walls, const co
   for (const core::Port& port : app.ports) {
     const std::uint32_t number = app.bridged && port.outside != 0 ? port.outside : port.number;
     if (port.published && !access::may_publish(walls, number)) {
-      return beyond("publish port " + std::to_string(number), "ports=" + std::to_string(number));
+      return beyond("publish port " + std::to_string(number), "ports+=" + std::to_string(number));
     }
   }
   const std::string role = core::reserved_role(app);
   if (!role.empty() && "/" + role != top && std::ranges::count(walls.roles, role) == 0) {
-    return beyond("use the role " + role, "roles=" + role);
+    return beyond("use the role " + role, "roles+=" + role);
   }
   return std::nullopt;
 }
