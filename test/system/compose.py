@@ -266,11 +266,20 @@ class Story:
           services: {web: {image: box, ports: ['80:80'], volumes: ['.:/site:ro', 'v:/v'], secrets: [s]}}
           volumes: {v: }
           secrets: {s: {file: compose.yaml}}'''})
-        ann.refused('apply', site)
+        expect('advice for a missing permission', 'acl limit' in ann.refused('apply', site), False)
+        olga.run('acl', 'limit', '/team', 'ports=79')
         said = ann.run('apply', site, '--group=/team/site', code=2).stderr
         advice = said[said.rindex('acl limit'):].split()
-        expect('the advice', advice, ['acl', 'limit', '/team', 'root=yes', f'host_paths={site}', 'ports=80'])
-        olga.run(*advice)
+        expect('the advice', advice, ['acl', 'limit', '/team', f'host_paths+={site}:ro', 'ports+=80'])
+        expect('the ports', olga.told(*advice)['ports'], ['79', '80'])
+        other = self.hub.write('other', {'compose.yaml': """
+          services: {web: {image: box, ports: ['79:80'], user: '1000', cap_add: [CHOWN, SYS_TIME]}}"""})
+        expect_in(ann.run('plan', other, '--group=/team/other', code=1).stderr,
+                  'as root on every agent: ', 'acl limit /team root=yes capabilities+=SYS_TIME\n')
+        self.hub.write('other', {'compose.yaml': 'services: {web: {image: box, command: sh -c "mkdir /bin/x"}}'})
+        expect('advice in a plan', 'root' in ann.run('plan', other, '--group=/team/other', code=2).stderr, False)
+        expect_in(ann.run('apply', other, '--group=/team/other', code=1).stderr, 'acl limit /team root=yes\n')
+        ann.run('down', '-f', other, '--group=/team/other')
         for agent in 'a1', 'a2':  # as 0.5.0 left it; ann may not list volumes
             os.makedirs(f'{self.c.directory}/{agent}/volumes/site_v/rows')
             self.hub.write(f'{self.c.directory}/{agent}/meta/volume_namespaces', {'site_v': '/team\n'})

@@ -10,6 +10,7 @@
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/builder.h"
+#include "cli/compose/limits_advice.h"
 #include "cli/compose/preflight.h"
 #include "cli/compose/project_secrets.h"
 #include "cli/compose/project_volumes.h"
@@ -109,16 +110,17 @@ class Deployer {
     SYNOD_TRY(check_ownership(open_, survey_, translation_));
     SYNOD_TRY(check_published_ports(session_, open_, survey_, site_, translation_));
     auto planned = ask_for_plan(session_, target_, specs_for_plan(), true);
-    const std::string advice =
-        as_typed(limits_advice(session_, target_, open_, translation_, !planned.ok()));
     if (!planned.ok()) {
-      return open_.for_others(
-          {planned.error().code,
-           planned.error().message +
-               (advice.empty() ? ""
-                               : "\n an administrator can allow what it asks for: " + advice)});
+      Error error = planned.error();
+      // No limit helps against a missing permission.
+      const std::string advice =
+          error.code == ErrorCode::invalid_argument
+              ? limits_advice(session_, target_, open_.group, translation_.privileges)
+              : "";
+      error.message += advice.empty() ? "" : "\n " + advice;
+      return open_.for_others(std::move(error));
     }
-    announce(advice);
+    announce();
     return planned;
   }
 
@@ -263,18 +265,12 @@ class Deployer {
     return found;
   }
 
-  void announce(const std::string& advice) const {
+  void announce() const {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
     warnings.insert(warnings.end(), survey_.warnings.begin(), survey_.warnings.end());
     for (const Json& app : open_.flags.removes_orphans ? Json::Array() : orphans()) {
       warnings.push_back(fmt::format("{} has no service in the file; --remove-orphans deletes it",
                                      app["id"].as_string()));
-    }
-    if (!advice.empty()) {
-      warnings.push_back(
-          "with access control, images do not start as root, which many need; an "
-          "administrator can allow it: " +
-          advice);
     }
     for (const std::string& warning : warnings) {
       fmt::print(stderr, " warning: {}\n", warning);
@@ -348,6 +344,11 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
       return exit_failed;
     }
     return start_exited_replicas(session, target, options, deployer.exited());
+  }
+  if (*exit == exit_failed && !session.interrupted()) {
+    if (const std::string advice = root_advice(session, target, open.group); !advice.empty()) {
+      fmt::print(stderr, " {}\n", as_typed(advice));
+    }
   }
   return *exit;
 }

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "cli/client/rights_client.h"
-#include "orchestration/compose/scalars.h"
 #include "platform/machine/datagrams.h"
 
 namespace synod::cli {
@@ -96,33 +94,6 @@ Status check_published_ports(Session& session, const OpenProject& open, const Su
     }
   }
   return {};
-}
-
-std::string limits_advice(Session& session, const Target& target, const OpenProject& open,
-                          const compose::Translation& translation, bool is_rejected) {
-  const auto rights = ask_rights(session, target, "GET", "/synod/v1/rights");
-  if (!rights.ok() || (*rights)["state"].as_string() != "on") {
-    return "";
-  }
-  const bool allows_root = std::ranges::any_of((*rights)["limits"].items(), [&](const auto& one) {
-    return compose::is_within(std::string(one["place"].as_string()), open.group) &&
-           one["root"].as_bool();
-  });
-  if (allows_root && !is_rejected) {
-    return "";
-  }
-  const compose::Privileges& needed = translation.privileges;
-  // A path cannot have more than its namespace.
-  std::string command =
-      "synod acl limit " + open.group.substr(0, open.group.find('/', 1)) + " root=yes";
-  for (const auto& [name, values] :
-       {std::pair("host_paths", &needed.host_paths), std::pair("ports", &needed.ports),
-        std::pair("capabilities", &needed.capabilities)}) {
-    if (!values->empty()) {
-      command += fmt::format(" {}={}", name, fmt::join(*values, ","));
-    }
-  }
-  return command + (needed.is_privileged ? " privileged=yes" : "");
 }
 
 }  // namespace synod::cli

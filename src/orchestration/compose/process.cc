@@ -170,6 +170,12 @@ void add_privileges(Draft* draft) {
     const std::string name = text::to_upper(capability.text);
     privileges.capabilities.insert(name.substr(name.starts_with("CAP_") ? 4 : 0));
   }
+  if (!service["user"].text.empty()) {
+    privileges.users.insert(service["user"].text);
+  }
+  for (const Node& group : service["group_add"].children) {
+    privileges.groups.insert(group.text);
+  }
   const auto is_opt_out = [](const Node& option) { return option.text.ends_with("unconfined"); };
   privileges.is_privileged = privileges.is_privileged || is_true(service["privileged"]) ||
                              !service["devices"].children.empty() ||

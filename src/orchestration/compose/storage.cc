@@ -29,9 +29,9 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   if (is_here && !is_true(mount["bind"]["create_host_path"]) && !draft->files.exists(source)) {
     draft->reject(mount, "volumes", "the source of the bind mount does not exist");
   }
-  draft->translation.privileges.host_paths.insert(is_within(draft->project.directory, source)
-                                                      ? draft->project.directory
-                                                      : source + (is_read_only ? ":ro" : ""));
+  // A missing source is not created where only reading is allowed.
+  const bool only_reads = is_read_only && (!is_here || draft->files.exists(source));
+  draft->translation.privileges.host_paths.insert(source + (only_reads ? ":ro" : ""));
   volumes->push(Json::object({{"containerPath", mount["target"].text},
                               {"hostPath", source},
                               {"mode", is_read_only ? "RO" : "RW"}}));

@@ -51,6 +51,8 @@ struct Privileges {
   std::set<std::string> host_paths;
   std::set<std::string> capabilities;
   std::set<std::string> ports;
+  std::set<std::string> users;   // that services name
+  std::set<std::string> groups;  // of `group_add`
   bool is_privileged = false;
 };
 
