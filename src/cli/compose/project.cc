@@ -125,8 +125,10 @@ Result<OpenProject> open_project(const ProjectFlags& flags) {
 std::vector<Spec> specs_of(const OpenProject& open, const compose::Translation& translation) {
   std::vector<Spec> specs;
   specs.reserve(translation.apps.size());
+  const compose::Node& services = open.project.model["services"];
+  const auto index = compose::index_of(services);
   for (const compose::ServiceApp& one : translation.apps) {
-    const std::string& where = open.project.model["services"][one.service].where;
+    const std::string& where = services.children[index.at(one.service)].where;
     specs.push_back({one.app, std::make_shared<const SpecFile>(SpecFile{where, "", {}}), 0, {}});
   }
   return specs;

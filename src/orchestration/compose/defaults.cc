@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "platform/base/input_limits.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::compose {
@@ -49,19 +50,37 @@ void add_implied_dependencies(Node* service) {
 
 // Below what the service has under `key`.
 void add_below(Node* service, const std::string& key, const Variables& values) {
+  if (values.empty()) {
+    return;
+  }
+  Node& pairs = service->member(key);
+  auto index = index_of(pairs);
   for (const auto& [name, value] : values) {
-    if ((*service)[key].find(name) == nullptr) {
-      service->member(key).set(name, value);
+    if (!index.contains(name)) {
+      Node& entry = member_of(&pairs, &index, name);
+      entry.kind = Node::Kind::scalar;
+      entry.text = value;
     }
   }
 }
 
+// Later files win.
+Status add_from_file(Variables read, const limits::Limit& limit, Variables* all) {
+  for (auto& [name, value] : read) {
+    (*all)[name] = std::move(value);
+  }
+  return all->size() > limit.value ? Error{ErrorCode::too_large, limits::past(limit)} : Status();
+}
+
 Status read_env_files(Node* service, const Variables& outer, Sources* sources) {
   Variables environment;
+  const Node& written = (*service)["environment"];
+  const auto index = index_of(written);
   const Lookup lookup = [&](const std::string& name) -> std::optional<std::string> {
-    const Node& own = (*service)["environment"][name];
+    const auto own = index.find(name);
+    const bool is_written = own != index.end() && written.children[own->second].is_scalar();
     return outer.contains(name) ? outer.at(name)
-           : own.is_scalar()    ? own.text
+           : is_written         ? written.children[own->second].text
                                 : lookup_in(environment)(name);
   };
   for (const Node& file : (*service)["env_file"].children) {
@@ -73,20 +92,26 @@ Status read_env_files(Node* service, const Variables& outer, Sources* sources) {
     if (file["required"].text == "false" && !sources->files().exists(file["path"].text)) {
       continue;
     }
-    auto read = sources->variables(file["path"].text, lookup, format == "raw");
-    if (!read.ok()) {
-      return fault(file, "services." + service->key + ".env_file", read.error().message);
+    auto read =
+        sources->variables(file["path"].text, lookup, limits::app_variables.value, format == "raw");
+    const Status added = read.ok()
+                             ? add_from_file(std::move(*read), limits::app_variables, &environment)
+                             : read.error();
+    if (!added.ok()) {
+      return fault(file, "services." + service->key + ".env_file", added.error().message);
     }
-    read->merge(environment);
-    environment = std::move(*read);
   }
   add_below(service, "environment", environment);
   service->erase("env_file");
   Variables labels;
   for (const std::string& path : texts_of((*service)["label_file"])) {
-    SYNOD_TRY_ASSIGN(Variables read, sources->variables(path, lookup_in(labels)));
-    read.merge(labels);
-    labels = std::move(read);
+    SYNOD_TRY_ASSIGN(Variables read,
+                     sources->variables(path, lookup_in(labels), limits::app_labels.value));
+    if (const Status added = add_from_file(std::move(read), limits::app_labels, &labels);
+        !added.ok()) {
+      return fault((*service)["label_file"], "services." + service->key + ".label_file",
+                   added.error().message);
+    }
   }
   add_below(service, "labels", labels);
   service->erase("label_file");

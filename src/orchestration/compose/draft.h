@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 
 #include "orchestration/compose/support.h"
@@ -11,8 +13,16 @@ namespace synod::compose {
 
 using Json = json::Value;
 
+// What services say of each other, gathered once for all of them.
+struct Relations {
+  std::set<std::string> awaited;                              // by service_completed_successfully
+  std::map<std::string, std::set<std::string>> link_aliases;  // by the service that is linked
+  std::map<std::string, const Node*> builders;                // by image: the first
+};
+
 struct Draft {
   const Project& project;
+  const Relations& relations;
   const Files& files;
   const Site& site;
   const Node& service;

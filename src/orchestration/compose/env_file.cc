@@ -13,11 +13,11 @@ class EnvFileReader {
       : rest_(text), outer_(lookup), interpolator_(interpolator) {}
 
   // On an error, `unread()` begins at the entry that has it.
-  Status read() {
+  Status read(std::size_t most) {
     while (true) {
       skip(text::whitespace);
       entry_ = rest_;
-      if (rest_.empty()) {
+      if (rest_.empty() || variables_.size() > most) {
         return {};
       }
       if (rest_[0] == '#') {
@@ -120,9 +120,10 @@ class EnvFileReader {
 }  // namespace
 
 Result<Variables> parse_env_file(std::string_view text, const std::string& name,
-                                 const Lookup& lookup, Interpolator* interpolator) {
+                                 const Lookup& lookup, Interpolator* interpolator,
+                                 std::size_t most) {
   EnvFileReader reader(text, lookup, interpolator);
-  if (const Status read = reader.read(); !read.ok()) {
+  if (const Status read = reader.read(most); !read.ok()) {
     const auto line =
         std::ranges::count(text.substr(0, text.size() - reader.unread().size()), '\n');
     return with_context(name + ":" + std::to_string(line + 1), read.error());
@@ -130,9 +131,12 @@ Result<Variables> parse_env_file(std::string_view text, const std::string& name,
   return std::move(reader.variables());
 }
 
-Variables parse_raw_env_file(std::string_view text, const Lookup& lookup) {
+Variables parse_raw_env_file(std::string_view text, const Lookup& lookup, std::size_t most) {
   Variables variables;
   for (std::string_view line : text::fields(text, "\r\n")) {
+    if (variables.size() > most) {
+      break;
+    }
     line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
     const std::size_t equals = line.find('=');
     const std::string name(line.substr(0, equals));

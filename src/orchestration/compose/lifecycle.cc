@@ -20,10 +20,7 @@ std::int64_t seconds_or(const Node& duration, std::int64_t otherwise) {
 
 bool must_complete(const Draft& draft) {
   return draft.service["deploy"]["mode"].text.ends_with("-job") ||
-         std::ranges::any_of(draft.project.model["services"].children, [&](const Node& other) {
-           return other["depends_on"][draft.service.key]["condition"].text ==
-                  "service_completed_successfully";
-         });
+         draft.relations.awaited.contains(draft.service.key);
 }
 
 // "" if it is none.

@@ -1,8 +1,11 @@
 #include "orchestration/compose/load.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <set>
+#include <tuple>
 
 #include "orchestration/compose/checks.h"
 #include "orchestration/compose/defaults.h"
@@ -54,6 +57,7 @@ std::size_t count_nodes(const Node& node) {
 struct Scope {
   std::string directory;
   Variables variables;
+  std::size_t id = 0;  // scopes with the same one have the same variables
 };
 
 class Loader {
@@ -170,16 +174,18 @@ class Loader {
   }
 
   // Files and services can name each other so that a few lines stand for gigabytes.
-  Status charge(const Node& node) {
-    nodes_ += count_nodes(node);
+  Status charge(const Node& node, std::size_t more = 0) {
+    nodes_ += count_nodes(node) + more;
     return nodes_ > limits::document_values.value
                ? Status(fault(node, "", limits::past(limits::document_values)))
                : Status();
   }
 
   Status enter(const std::string& what, const Node& from) {
-    if (std::ranges::count(entered_, what) != 0) {
-      return fault(from, from.key, "leads back to itself");
+    if (const auto first = std::ranges::find(entered_, what); first != entered_.end()) {
+      return fault(from, from.key,
+                   fmt::format("leads back to itself: {} -> {}",
+                               fmt::join(first, entered_.end(), " -> "), what));
     }
     entered_.push_back(what);
     return entered_.size() > limits::document_depth.value
@@ -206,7 +212,7 @@ class Loader {
     if (extends.is_null()) {
       return service;
     }
-    SYNOD_TRY(enter(path + " " + service.key, extends));
+    SYNOD_TRY(enter(service.key + " of " + sources_.shown(path), extends));
     const std::string other = extends["file"].is_null() ? path : extends["file"].text;
     if (other != path && !bases_.contains(other)) {
       SYNOD_TRY_ASSIGN(std::vector<Node> documents, normalized(other, directory_of(other), scope));
@@ -228,25 +234,53 @@ class Loader {
     return result;
   }
 
-  Status include(const Node& entry, const Scope& outer, Node* document) {
+  // Loaded once, however often it is included.
+  Result<const Node*> included(const Node& entry, const Scope& outer) {
     const std::vector<std::string> paths = texts_of(entry["path"]);
     if (paths.empty() || std::ranges::any_of(paths, is_remote_context)) {
       return fault(entry, "include", "needs the path of a local file");
     }
-    SYNOD_TRY(enter(paths[0], entry));
-    const Node& directory = entry["project_directory"];
-    SYNOD_TRY_ASSIGN(const Scope scope,
-                     scope_of(directory.is_null() ? directory_of(paths[0]) : directory.text,
-                              outer.variables, texts_of(entry["env_file"])));
-    SYNOD_TRY_ASSIGN(const Node included, load_files(paths, scope));
+    const Node& named = entry["project_directory"];
+    const std::string directory = named.is_null() ? directory_of(paths[0]) : named.text;
+    const Inclusion key{outer.id, paths, directory, texts_of(entry["env_file"])};
+    if (const auto known = included_.find(key); known != included_.end()) {
+      SYNOD_TRY(charge(known->second));
+      return &known->second;
+    }
+    std::string shown;
+    for (const std::string& path : paths) {
+      shown += (shown.empty() ? "" : " + ") + sources_.shown(path);
+    }
+    SYNOD_TRY(enter(shown, entry));
+    // Opening a file takes as long as reading so many values.
+    constexpr std::size_t values_per_file = 100;
+    SYNOD_TRY(charge(entry, values_per_file));
+    SYNOD_TRY_ASSIGN(Scope scope,
+                     scope_of(directory, outer.variables, texts_of(entry["env_file"])));
+    // Outer variables win, so a scope differs only by having more.
+    scope.id = scope.variables.size() == outer.variables.size() ? outer.id : ++scopes_;
+    SYNOD_TRY_ASSIGN(Node model, load_files(paths, scope));
     entered_.pop_back();
-    for (const char* kind : {"services", "networks", "volumes", "secrets", "configs"}) {
-      for (const Node& resource : included[kind].children) {
-        Node merged = resource;
-        if (const Node* own = (*document)[kind].find(resource.key)) {
-          merge(&merged, *own, std::string(kind) + ".*");
+    return &(included_[key] = std::move(model));
+  }
+
+  Status include(const Node& entries, const Scope& outer, Node* document) {
+    std::map<std::string, std::map<std::string, std::size_t>> indexes;  // by kind
+    for (const Node& entry : entries.children) {
+      SYNOD_TRY_ASSIGN(const Node* model, included(entry, outer));
+      for (const char* kind : {"services", "networks", "volumes", "secrets", "configs"}) {
+        for (const Node& resource : (*model)[kind].children) {
+          Node& own = document->member(kind);
+          auto& index = indexes[kind];
+          if (index.empty()) {
+            index = index_of(own);
+          }
+          Node merged = resource;
+          if (index.contains(resource.key)) {
+            merge(&merged, member_of(&own, &index, resource.key), std::string(kind) + ".*");
+          }
+          member_of(&own, &index, resource.key) = std::move(merged);
         }
-        document->member(kind).set(resource.key, std::move(merged));
       }
     }
     return {};
@@ -255,9 +289,7 @@ class Loader {
   Status resolve(Node* document, const std::string& path, const Scope& scope) {
     const Node includes = (*document)["include"];
     document->erase("include");
-    for (const Node& entry : includes.children) {
-      SYNOD_TRY(include(entry, scope, document));
-    }
+    SYNOD_TRY(include(includes, scope, document));
     bases_.clear();
     std::vector<Node> services;
     for (const Node& service : (*document)["services"].children) {
@@ -284,12 +316,18 @@ class Loader {
     return model;
   }
 
+  // The outer scope, the paths, the project directory and the files of variables.
+  using Inclusion =
+      std::tuple<std::size_t, std::vector<std::string>, std::string, std::vector<std::string>>;
+
   const Files& files_;
   const LoadOptions& options_;
   Sources sources_;
   Project project_;
   std::map<std::string, Node> bases_;  // the files that `extends` has named
   std::vector<std::string> entered_;   // the files and services that are being resolved
+  std::map<Inclusion, Node> included_;
+  std::size_t scopes_ = 0;
   std::size_t nodes_ = 0;
 };
 

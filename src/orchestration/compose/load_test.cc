@@ -199,13 +199,55 @@ TEST(ComposeLoad, a_few_lines_cannot_stand_for_gigabytes) {
     dot_env += "A=$A$A\n";
   }
   EXPECT_THAT(loaded(variables, "image"), HasSubstr("limit document_size"));
+  // Each level has other variables on each way to it.
   TestProject includes("include: [0]");
   for (int i = 0; i < 40; ++i) {
-    includes.files.contents[fmt::format("/p/{}", i)] =
-        fmt::format("include: [{0}, {0}]\n#{1}", i + 1, std::string(100'000, 'x'));
+    includes.files.contents[fmt::format("/p/{}", i)] = fmt::format(
+        "include: [{0}, {{path: {0}, env_file: {0}.env}}]\n#{1}", i + 1, std::string(100'000, 'x'));
+    includes.files.contents[fmt::format("/p/{}.env", i + 1)] = fmt::format("V{}=1", i);
   }
   includes.files.contents["/p/40"] = "services: {}";
   EXPECT_THAT(loaded(includes, "image"), HasSubstr("document_size"));
+}
+
+TEST(ComposeLoad, a_file_that_is_included_twice_is_loaded_once) {
+  TestProject test("include: [0]");
+  for (int i = 0; i < 30; ++i) {
+    test.files.contents[fmt::format("/p/{}", i)] = fmt::format("include: [{0}, {0}]", i + 1);
+  }
+  test.files.contents["/p/30"] = "services: {a: {image: x}}";
+  EXPECT_EQ(loaded(test, "image"), "x");
+}
+
+TEST(ComposeLoad, a_file_is_included_again_with_other_variables) {
+  TestProject test("include: [one/c.yaml, two/c.yaml]");
+  test.files.contents["/p/one/c.yaml"] = "include: [../shared.yaml]";
+  test.files.contents["/p/two/c.yaml"] = "include: [../shared.yaml]";
+  test.files.contents["/p/one/.env"] = "V=one";
+  test.files.contents["/p/two/.env"] = "V=two";
+  test.files.contents["/p/shared.yaml"] = "services: {a: {image: x, dns: [$V]}}";
+  EXPECT_EQ(loaded(test, "dns"), "[two, one]");
+}
+
+TEST(ComposeLoad, a_cycle_names_its_files) {
+  TestProject test("include: [a.yaml]");
+  test.files.contents["/p/a.yaml"] = "include: [sub/b.yaml]";
+  test.files.contents["/p/sub/b.yaml"] = "include: [../a.yaml]";
+  EXPECT_THAT(loaded(test, ""), HasSubstr("itself: a.yaml -> sub/b.yaml -> a.yaml"));
+}
+
+TEST(ComposeLoad, reading_a_file_of_variables_stops_at_the_limit) {
+  for (const auto& [key, limit] : Cases{{"env_file: many", "app_variables"},
+                                        {"env_file: [{path: many, format: raw}]", "app_variables"},
+                                        {"label_file: many", "app_labels"}}) {
+    TestProject test("services: {a: {image: x, " + key + "}}");
+    std::string& many = test.files.contents["/p/many"];
+    for (int i = 0; i <= 5000; ++i) {
+      many += fmt::format("V{}=1\n", i);
+    }
+    many += "this line is not reached";
+    EXPECT_THAT(loaded(test, "image"), HasSubstr(limit));
+  }
 }
 
 TEST(ComposeLoad, app_files_are_not_taken_for_compose_files) {

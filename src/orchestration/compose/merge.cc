@@ -55,8 +55,13 @@ void merge(Node* base, const Node& top, const std::string& pattern) {
     return;
   }
   if (!is_tagged && base->is_map() && top.is_map()) {
+    // An index pays only if many members are looked up.
+    constexpr std::size_t few = 16;
+    const bool are_many = top.children.size() > few;
+    auto index = are_many ? index_of(*base) : std::map<std::string, std::size_t>();
     for (const Node& child : top.children) {
-      merge(&base->member(child.key), child, pattern_of_child(pattern, form, child));
+      merge(&(are_many ? member_of(base, &index, child.key) : base->member(child.key)), child,
+            pattern_of_child(pattern, form, child));
     }
   } else if (!is_tagged && base->is_list() && top.is_list() && is_joined(pattern, form)) {
     base->children.insert(base->children.end(), top.children.begin(), top.children.end());

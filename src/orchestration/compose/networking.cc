@@ -37,12 +37,9 @@ std::set<std::string> names_everywhere(const Draft& draft) {
       names.insert(own + "." + service["domainname"].text);
     }
   }
-  for (const Node& other : draft.project.model["services"].children) {
-    for (const Node& link : other["links"].children) {
-      if (link.text.starts_with(service.key + ":")) {
-        names.insert(link.text.substr(service.key.size() + 1));
-      }
-    }
+  if (const auto aliases = draft.relations.link_aliases.find(service.key);
+      aliases != draft.relations.link_aliases.end()) {
+    names.insert(aliases->second.begin(), aliases->second.end());
   }
   names.erase("");
   return names;

@@ -47,6 +47,28 @@ inline std::vector<std::string> texts_of(const Node& list) {
   return texts;
 }
 
+// The position of each member, where a map is searched often.
+inline std::map<std::string, std::size_t> index_of(const Node& map) {
+  std::map<std::string, std::size_t> index;
+  for (std::size_t i = 0; i < map.children.size(); ++i) {
+    index.emplace(map.children[i].key, i);
+  }
+  return index;
+}
+
+// Node::member() with such an index, which it keeps up to date.
+inline Node& member_of(Node* map, std::map<std::string, std::size_t>* index,
+                       const std::string& key) {
+  const auto [place, is_new] = index->emplace(key, map->children.size());
+  if (is_new) {
+    map->kind = Node::Kind::map;
+    Node& added = map->children.emplace_back();
+    added.key = key;
+    added.where = map->where;
+  }
+  return map->children[place->second];
+}
+
 // Of a normalized boolean.
 inline bool is_true(const Node& node) { return node.text == "true"; }
 

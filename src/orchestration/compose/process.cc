@@ -15,13 +15,8 @@ const Node* builder_of(const Draft& draft) {
   if (is_built(draft.service, draft.site.is_stack)) {
     return &draft.service;
   }
-  for (const Node& other : draft.project.model["services"].children) {
-    if (is_built(other, draft.site.is_stack) &&
-        other["image"].text == draft.service["image"].text) {
-      return &other;
-    }
-  }
-  return nullptr;
+  const auto other = draft.relations.builders.find(draft.service["image"].text);
+  return other == draft.relations.builders.end() ? nullptr : other->second;
 }
 
 void check_build(const Draft& draft) {

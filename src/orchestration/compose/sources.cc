@@ -41,10 +41,11 @@ Result<std::vector<Node>> Sources::documents(const std::string& path) {
   return parsed;
 }
 
-Result<Variables> Sources::variables(const std::string& path, const Lookup& lookup, bool is_raw) {
+Result<Variables> Sources::variables(const std::string& path, const Lookup& lookup,
+                                     std::size_t most, bool is_raw) {
   SYNOD_TRY_ASSIGN(const std::string content, text_of(path));
-  return is_raw ? parse_raw_env_file(content, lookup)
-                : parse_env_file(content, shown(path), lookup, &interpolator_);
+  return is_raw ? parse_raw_env_file(content, lookup, most)
+                : parse_env_file(content, shown(path), lookup, &interpolator_, most);
 }
 
 }  // namespace synod::compose

@@ -1,6 +1,7 @@
 // The files of a project, read as text in any encoding that editors save.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,9 @@ class Sources {
 
   // At least one.
   Result<std::vector<Node>> documents(const std::string& path);
-  Result<Variables> variables(const std::string& path, const Lookup& lookup, bool is_raw = false);
+  // Stops once there are more than `most`.
+  Result<Variables> variables(const std::string& path, const Lookup& lookup,
+                              std::size_t most = SIZE_MAX, bool is_raw = false);
 
  private:
   Result<std::string> text_of(const std::string& path);

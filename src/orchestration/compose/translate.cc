@@ -34,6 +34,26 @@ Json finished_app(Draft* draft) {
   return draft->app.set("container", draft->container).set("labels", draft->labels);
 }
 
+Relations relations_of(const Node& services, bool is_stack) {
+  Relations relations;
+  for (const Node& service : services.children) {
+    for (const Node& other : service["depends_on"].children) {
+      if (other["condition"].text == "service_completed_successfully") {
+        relations.awaited.insert(other.key);
+      }
+    }
+    for (const Node& link : service["links"].children) {
+      if (const std::size_t colon = link.text.find(':'); colon != std::string::npos) {
+        relations.link_aliases[link.text.substr(0, colon)].insert(link.text.substr(colon + 1));
+      }
+    }
+    if (is_built(service, is_stack)) {
+      relations.builders.emplace(service["image"].text, &service);
+    }
+  }
+  return relations;
+}
+
 // Ids have fewer characters than Compose's names.
 void check_ids(const Node& model, Verdicts* verdicts) {
   std::map<std::string, std::string> taken;
@@ -72,8 +92,11 @@ Result<Translation> translate(const Project& project, const Files& files, const 
   Verdicts verdicts = judge_keys(project.model);
   check_ids(project.model, &verdicts);
   const Node& services = project.model["services"];
+  const Relations relations = relations_of(services, site.is_stack);
+  const auto index = index_of(services);
   for (const std::string& name : start_order(services)) {
-    Draft draft{project, files, site, services[name], translation, verdicts};
+    Draft draft{project,     relations, files, site, services.children[index.at(name)],
+                translation, verdicts};
     translation.apps.push_back({name, finished_app(&draft)});
   }
   if (!verdicts.rejected.empty()) {
