@@ -75,8 +75,16 @@ def a_migration_runs_again_before_what_waits_for_it(d: Day) -> None:
     d.down('order')
 
 
+def compose_file_selects_the_files(d: Day) -> None:
+    listed = d.hub.write('listed', {'.env': 'COMPOSE_FILE=base.yaml:prod.yaml', 'base.yaml': 'services: {a: {image: x}}',
+                                    'prod.yaml': 'services: {b: {image: x}}'})
+    expect_in(d.synod('validate', listed), 'is valid: listed/a, listed/b')
+    apps = d.hub.write('apps', {'.env': 'COMPOSE_FILE=../listed/base.yaml', 'web.yaml': 'id: web\ncmd: sleep 1'})
+    expect_in(d.synod('validate', apps), 'is valid: web')
+
+
 CHECKS = (exited_containers_are_started, a_server_that_stays_down_is_a_failure,
-          a_migration_runs_again_before_what_waits_for_it,
+          a_migration_runs_again_before_what_waits_for_it, compose_file_selects_the_files,
           )
 
 

@@ -15,6 +15,8 @@ class OtherFormat {
  public:
   virtual ~OtherFormat() = default;
   virtual void add_flags(Flags& flags) = 0;
+  // Of a directory without a compose.yaml: whether it is of this format all the same.
+  virtual bool has_directory(const std::string& path) const = 0;
   // The exit code of `options.command`; nullopt if these are app files.
   virtual std::optional<int> run(const std::vector<std::string>& files, const Flags& flags,
                                  const ChangeOptions& options) = 0;

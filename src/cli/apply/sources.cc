@@ -98,7 +98,8 @@ std::optional<int> run_other_format(OtherFormat& other, const std::vector<std::s
                                     const Flags& flags, const ChangeOptions& options) {
   const std::string& first = paths.front();
   // Standard input is never a Compose file, so that only its flags are rejected.
-  const bool is_ours = names_directory(first) && !has_compose_file(first);
+  const bool is_ours =
+      names_directory(first) && !has_compose_file(first) && !other.has_directory(first);
   return other.run(is_ours ? std::vector<std::string>{"-"} : paths, flags, options);
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cli/apply/file_commands.h"
+#include "cli/apply/sources.h"
 #include "cli/client/waiting.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/up.h"
@@ -19,6 +20,14 @@ class ComposeFormat final : public OtherFormat {
   explicit ComposeFormat(std::string command) : command_(std::move(command)) {}
 
   void add_flags(Flags& flags) override { add_project_flags(flags, command_, &project_); }
+
+  // A directory of app files stays one, whatever COMPOSE_FILE says.
+  bool has_directory(const std::string& path) const override {
+    const std::vector<std::string> files = files_at(path).value_or({});
+    const auto is_compose = [](const std::string& file) { return names_compose_files({file}); };
+    return is_project_directory(project_, path) &&
+           (files.empty() || std::ranges::any_of(files, is_compose));
+  }
 
   std::optional<int> run(const std::vector<std::string>& files, const Flags& flags,
                          const ChangeOptions& options) override {

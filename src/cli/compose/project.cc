@@ -12,6 +12,15 @@
 #include "platform/base/input_limits.h"
 
 namespace synod::cli {
+namespace {
+
+compose::LoadOptions load_options_of(const ProjectFlags& flags) {
+  return {flags.files,       compose::absolute_in("/", absolute_path(".")),
+          own_environment(), flags.env_files,
+          flags.name,        flags.profiles};
+}
+
+}  // namespace
 
 void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* project) {
   if (command == "up" || command == "down") {
@@ -100,6 +109,11 @@ bool names_compose_files(const std::vector<std::string>& files) {
           compose::is_compose_text(DiskFiles().read(files.front()).value_or("")));
 }
 
+bool is_project_directory(ProjectFlags flags, const std::string& directory) {
+  flags.files = {directory};
+  return compose::names_project(DiskFiles(), load_options_of(flags));
+}
+
 Error OpenProject::for_others(Error error) const {
   error.message = compose::without_values(project, std::move(error.message));
   return error;
@@ -108,11 +122,7 @@ Error OpenProject::for_others(Error error) const {
 Result<OpenProject> open_project(const ProjectFlags& flags) {
   OpenProject open;
   open.flags = flags;
-  const compose::LoadOptions options{
-      flags.files,       compose::absolute_in("/", absolute_path(".")),
-      own_environment(), flags.env_files,
-      flags.name,        flags.profiles};
-  SYNOD_TRY_ASSIGN(open.project, compose::load(DiskFiles(), options));
+  SYNOD_TRY_ASSIGN(open.project, compose::load(DiskFiles(), load_options_of(flags)));
   open.group = compose::absolute_in(
       "/", flags.group.empty() ? compose::id_of(open.project.name) : flags.group);
   if (open.group == "/") {

@@ -31,6 +31,9 @@ std::vector<std::string> project_words(const ProjectFlags& flags);
 // Whether the first of them is a Compose file, or a directory.
 bool names_compose_files(const std::vector<std::string>& files);
 
+// Whether the directory has a compose.yaml, or COMPOSE_FILE is set for it.
+bool is_project_directory(ProjectFlags flags, const std::string& directory);
+
 class DiskFiles final : public compose::Files {
  public:
   Result<std::string> read(const std::string& path) const override;

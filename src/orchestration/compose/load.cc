@@ -66,13 +66,7 @@ class Loader {
       : files_(files), options_(options), sources_(files, options.working_directory) {}
 
   Result<Project> load() {
-    SYNOD_TRY(find_files());
-    std::vector<std::string> env_files;
-    env_files.reserve(options_.env_files.size());
-    for (const std::string& path : options_.env_files) {
-      env_files.push_back(absolute_in(options_.working_directory, path));
-    }
-    SYNOD_TRY_ASSIGN(Scope scope, scope_of(project_.directory, options_.environment, env_files));
+    SYNOD_TRY_ASSIGN(Scope scope, find_files());
     SYNOD_TRY_ASSIGN(project_.name, find_name(scope));
     scope.variables["COMPOSE_PROJECT_NAME"] = project_.name;
     SYNOD_TRY_ASSIGN(project_.model, load_files(project_.files, scope));
@@ -96,33 +90,94 @@ class Loader {
     return std::move(project_);
   }
 
- private:
-  Status find_files() {
-    for (const std::string& named : options_.files) {
-      const std::string path = absolute_in(options_.working_directory, named);
-      if (!files_.is_directory(path)) {
-        project_.files.push_back(path);
-        continue;
-      }
-      project_.files.push_back(usual_file(files_, path, ""));
-      if (project_.files.back().empty()) {
-        return Error{ErrorCode::invalid_argument, named + " is a directory without a compose.yaml"};
-      }
-      if (const std::string more = usual_file(files_, path, ".override"); !more.empty()) {
-        project_.files.push_back(more);
-      }
-    }
-    if (project_.files.empty()) {
+  // Sets the project's files and directory.
+  Result<Scope> find_files() {
+    if (options_.files.empty()) {
       return Error{ErrorCode::invalid_argument, "no Compose file is named"};
     }
+    std::vector<std::string> env_files;
+    env_files.reserve(options_.env_files.size());
+    for (const std::string& path : options_.env_files) {
+      env_files.push_back(absolute_in(options_.working_directory, path));
+    }
+    const std::string first = absolute_in(options_.working_directory, options_.files[0]);
+    const bool is_directory = files_.is_directory(first);
+    SYNOD_TRY_ASSIGN(Scope scope, scope_of(is_directory ? first : directory_of(first),
+                                           environment_for(first), env_files));
+    if (is_directory) {
+      project_.files = listed_files(scope);
+    }
+    const bool are_listed = !project_.files.empty();
+    for (std::size_t i = are_listed ? 1 : 0; i < options_.files.size(); ++i) {
+      SYNOD_TRY(add_files(options_.files[i]));
+    }
     project_.directory = directory_of(project_.files[0]);
+    if (!are_listed) {
+      warn_of_unread_files(scope);
+    }
+    return project_.directory == scope.directory || !env_files.empty()
+               ? Scope{project_.directory, std::move(scope.variables)}
+               : scope_of(project_.directory, scope.variables, {});
+  }
+
+ private:
+  // The environment's COMPOSE_FILE must not replace a directory that is named: `down -f other`
+  // would remove the wrong project.
+  Variables environment_for(const std::string& first) {
+    Variables environment = options_.environment;
+    if (files_.is_directory(first) && first != options_.working_directory &&
+        environment.erase("COMPOSE_FILE") != 0) {
+      project_.warnings.emplace_back(
+          "the environment's COMPOSE_FILE is not used, because another directory is named");
+    }
+    return environment;
+  }
+
+  static std::vector<std::string> listed_files(const Scope& scope) {
+    const Lookup lookup = lookup_in(scope.variables);
+    const std::string list = lookup("COMPOSE_FILE").value_or("");
+    std::string separator = lookup("COMPOSE_PATH_SEPARATOR").value_or("");
+    separator = separator.empty() ? ":" : separator;
+    std::vector<std::string> paths;
+    for (std::size_t at = 0; at < list.size();) {
+      const std::size_t end = std::min(list.find(separator, at), list.size());
+      if (end > at) {
+        paths.push_back(absolute_in(scope.directory, list.substr(at, end - at)));
+      }
+      at = end + separator.size();
+    }
+    return paths;
+  }
+
+  Status add_files(const std::string& named) {
+    const std::string path = absolute_in(options_.working_directory, named);
+    if (!files_.is_directory(path)) {
+      project_.files.push_back(path);
+      return {};
+    }
+    project_.files.push_back(usual_file(files_, path, ""));
+    if (project_.files.back().empty()) {
+      return Error{ErrorCode::invalid_argument, named + " is a directory without a compose.yaml"};
+    }
+    if (const std::string more = usual_file(files_, path, ".override"); !more.empty()) {
+      project_.files.push_back(more);
+    }
+    return {};
+  }
+
+  void warn_of_unread_files(const Scope& scope) {
+    if (project_.files != std::vector{usual_file(files_, project_.directory, "")}) {
+      return;
+    }
+    const std::vector<std::string> listed = listed_files(scope);
     const std::string beside = usual_file(files_, project_.directory, ".override");
-    if (project_.files == std::vector{usual_file(files_, project_.directory, "")} &&
-        !beside.empty()) {
+    if (!listed.empty() && listed != project_.files) {
+      project_.warnings.emplace_back(
+          "COMPOSE_FILE is not used, because a file is named; name the directory to use it");
+    } else if (!beside.empty()) {
       project_.warnings.push_back(sources_.shown(beside) +
                                   " is not read: name it too, or name the directory");
     }
-    return {};
   }
 
   Result<Scope> scope_of(const std::string& directory, const Variables& outer,
@@ -335,6 +390,10 @@ class Loader {
 
 Result<Project> load(const Files& files, const LoadOptions& options) {
   return Loader(files, options).load();
+}
+
+bool names_project(const Files& files, const LoadOptions& options) {
+  return Loader(files, options).find_files().ok();
 }
 
 void add_resources_of_disabled(Project* project, const std::string& service) {

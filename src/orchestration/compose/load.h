@@ -25,7 +25,8 @@ class Files {
 };
 
 struct LoadOptions {
-  // Later ones override earlier ones. A directory stands for its Compose file and override file.
+  // Later ones override earlier ones. A directory stands for its Compose file and override file;
+  // the first one for the files of COMPOSE_FILE, if that is set.
   std::vector<std::string> files;
   std::string working_directory = "/";
   Variables environment = {};
@@ -52,6 +53,9 @@ struct Project {
 };
 
 Result<Project> load(const Files& files, const LoadOptions& options);
+
+// Whether each directory among the files stands for some. These are not read.
+bool names_project(const Files& files, const LoadOptions& options);
 
 // Adds the volumes and secrets of a disabled service to the model. Other names change nothing.
 void add_resources_of_disabled(Project* project, const std::string& service);

@@ -184,6 +184,28 @@ TEST(ComposeLoad, the_environment_wins_over_dot_env_and_included_projects_have_t
   EXPECT_EQ(without_values(*project, "a:hunter2@b hunter22"), "a:${C}@b hunter22");
 }
 
+TEST(ComposeLoad, compose_file_lists_the_files_of_a_directory) {
+  TestProject test("services: {a: {image: base}}");
+  test.files.contents["/p/compose.override.yaml"] = "services: {a: {image: override}}";
+  test.files.contents["/p/a:b.yaml"] = "services: {a: {image: colon}}";
+  test.files.contents["/p/sub/prod.yaml"] = "services: {a: {image: prod$A$B}}";
+  test.files.contents["/p/sub/.env"] = "A=-inner\nB=-inner";
+  test.files.contents["/p/.env"] = "A=-outer\nCOMPOSE_FILE=compose.yaml:sub/prod.yaml";
+  EXPECT_EQ(loaded(test, "image"), "base");
+  EXPECT_THAT(test.load()->warnings, testing::ElementsAre(HasSubstr("COMPOSE_FILE is not used")));
+  test.options.files = {"."};
+  EXPECT_EQ(loaded(test, "image"), "prod-outer");
+  test.options.environment = {{"COMPOSE_FILE", "sub/prod.yaml"}};
+  EXPECT_EQ(loaded(test, "image"), "prod-outer-inner");
+  EXPECT_EQ(test.load()->name, "sub");
+  test.options.environment = {{"COMPOSE_FILE", "compose.yaml;a:b.yaml"},
+                              {"COMPOSE_PATH_SEPARATOR", ";"}};
+  EXPECT_EQ(loaded(test, "image"), "colon");
+  // A directory that is named counts more than the environment.
+  test.options = {{"/p"}, "/elsewhere", {{"COMPOSE_FILE", "/p/compose.yaml"}}};
+  EXPECT_EQ(loaded(test, "image"), "prod-outer");
+}
+
 TEST(ComposeLoad, profiles_enable_services) {
   TestProject test("services: {a: {image: x, depends_on: [b]}, b: {image: x, profiles: [p]}}");
   EXPECT_THAT(loaded(test, "image"), HasSubstr("no chosen profile enables"));
