@@ -137,6 +137,14 @@ TEST(ComposeLoad, short_forms_become_long_ones) {
   }
 }
 
+TEST(ComposeLoad, an_unknown_option_of_a_volume_is_ignored) {
+  const TestProject test("services: {a: {image: x, volumes: ['v:/v:roz,nocopy']}}\nvolumes: {v: }");
+  ASSERT_EQ(loaded(test, "volumes"),
+            "[{type: volume, target: /v, source: v, volume: {nocopy: true}}]");
+  EXPECT_THAT(test.load()->warnings,
+              testing::ElementsAre(HasSubstr("compose.yaml:1: services.a.volumes: an unknown")));
+}
+
 TEST(ComposeLoad, errors_name_file_line_and_key) {
   for (const auto& [written, wanted] : Cases{
            {"enviroment: []",

@@ -66,7 +66,7 @@ Status expand_ports(Node* node) {
   return {};
 }
 
-Status add_mount_option(const std::string& option, Node* mount) {
+void add_mount_option(const std::string& option, Node* mount, std::string* warning) {
   constexpr std::array<std::string_view, 6> propagations = {"private", "rprivate", "shared",
                                                             "rshared", "slave",    "rslave"};
   if (option == "ro" || option == "rw") {
@@ -80,12 +80,13 @@ Status add_mount_option(const std::string& option, Node* mount) {
   } else if (option == "cached" || option == "delegated" || option == "consistent") {
     mount->set("consistency", option);
   } else {
-    return expected("options such as ro, rw, z or nocopy behind the second colon");
+    *warning =
+        "an unknown option after the second colon is ignored, as in Compose; separate options such "
+        "as ro, z and nocopy with commas";
   }
-  return {};
 }
 
-Status expand_mount(Node* node) {
+Status expand_mount(Node* node, std::string* warning) {
   const std::vector<std::string> parts = text::to_strings(text::split(node->text, ':'));
   if (parts.size() > 3 || std::ranges::count(parts, "") != 0) {
     return expected("[SOURCE:]TARGET[:OPTIONS]");
@@ -102,7 +103,7 @@ Status expand_mount(Node* node) {
   }
   if (parts.size() == 3) {
     for (const std::string_view option : text::fields(parts[2], ",")) {
-      SYNOD_TRY(add_mount_option(std::string(option), node));
+      add_mount_option(std::string(option), node, warning);
     }
   }
   return {};
@@ -157,9 +158,9 @@ std::string key_of_scalar(std::string_view pattern) {
                                            : "";
 }
 
-Status expand_scalar(std::string_view pattern, Node* node) {
+Status expand_scalar(std::string_view pattern, Node* node, std::string* warning) {
   if (pattern == "services.*.volumes.*") {
-    return expand_mount(node);
+    return expand_mount(node, warning);
   }
   if (pattern == "services.*.devices.*") {
     return expand_device(node);
@@ -211,9 +212,9 @@ Result<PortRange> read_port_range(std::string_view text) {
   return PortRange{static_cast<int>(*first), static_cast<int>(*last)};
 }
 
-Status expand_short_form(std::string_view pattern, Node* node) {
+Status expand_short_form(std::string_view pattern, Node* node, std::string* warning) {
   if (node->is_scalar()) {
-    return expand_scalar(pattern, node);
+    return expand_scalar(pattern, node, warning);
   }
   if (pattern.ends_with(".extra_hosts")) {
     return expand_hosts(node);
