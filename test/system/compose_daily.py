@@ -83,8 +83,16 @@ def compose_file_selects_the_files(d: Day) -> None:
     expect_in(d.synod('validate', apps), 'is valid: web')
 
 
+def a_dockerfile_may_have_copy_link(d: Day) -> None:
+    d.hub.write('linked', {'Dockerfile': 'FROM box\nCOPY --link note /note\n', 'note': 'copied'})
+    d.apply('linked', 'services: {a: {build: .}}')
+    expect('the file', d.inside('linked/a', 'cat /note'), ['copied'])
+    d.down('linked')
+
+
 CHECKS = (exited_containers_are_started, a_server_that_stays_down_is_a_failure,
           a_migration_runs_again_before_what_waits_for_it, compose_file_selects_the_files,
+          a_dockerfile_may_have_copy_link,
           )
 
 

@@ -119,10 +119,15 @@ Result<std::string> build_in(const std::string& scratch, Session& session, const
     dockerfile = compose::absolute_in(context, dockerfile);
     SYNOD_TRY(add_file("ignorefile", ignore_file(context, dockerfile, target)));
   }
-  if (build["dockerfile_inline"].is_null()) {
-    arguments.push_back("--file=" + dockerfile);
+  const bool is_inline = !build["dockerfile_inline"].is_null();
+  const std::string original = is_inline ? build["dockerfile_inline"].text
+                               : compose::is_remote_context(context) ? ""
+                                                                     : first_readable({dockerfile});
+  if (const std::string usable = compose::without_link_flags(original);
+      is_inline || usable != original) {
+    SYNOD_TRY(add_file("file", usable));
   } else {
-    SYNOD_TRY(add_file("file", build["dockerfile_inline"].text));
+    arguments.push_back("--file=" + dockerfile);
   }
   // The tag keeps the layers from being pruned, and is how people find the image.
   const std::string name = compose::id_of(service.key);
