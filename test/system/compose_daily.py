@@ -90,9 +90,19 @@ def a_dockerfile_may_have_copy_link(d: Day) -> None:
     d.down('linked')
 
 
+def a_missing_external_volume_is_named(d: Day) -> None:
+    text = 'services: {a: {image: box, volumes: ["old:/old", "own:/own"]}}\nvolumes: {old: {external: true}, own: }'
+    said = d.apply('outer', text)
+    expect_in(said, 'warning: ', 'compose.yaml:2: the external volume old was not found')
+    expect('such warnings', said.count('external volume'), 1)
+    d.down('outer')
+    expect('such warnings once it exists', d.apply('outer', text).count('external volume'), 0)
+    d.down('outer')
+
+
 CHECKS = (exited_containers_are_started, a_server_that_stays_down_is_a_failure,
           a_migration_runs_again_before_what_waits_for_it, compose_file_selects_the_files,
-          a_dockerfile_may_have_copy_link,
+          a_dockerfile_may_have_copy_link, a_missing_external_volume_is_named,
           )
 
 

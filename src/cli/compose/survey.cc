@@ -70,6 +70,28 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
   survey->warnings.assign(warnings.begin(), warnings.end());
 }
 
+// Compose rejects a missing one, but 0.5.0 has accepted it.
+void warn_of_external_volumes(const OpenProject& open, Survey* survey) {
+  std::set<std::string> known;
+  for (const compose::HeldVolume& volume : survey->volumes.held) {
+    known.insert(volume.name);
+  }
+  if (!survey->volumes.is_complete) {
+    for (const Json& app : survey->apps) {
+      known.merge(compose::volumes_of_app(app));
+    }
+  }
+  for (const compose::Node& volume : open.project.model["volumes"].children) {
+    if (compose::is_true(volume["external"]) && !known.contains(volume["name"].text)) {
+      survey->warnings.push_back(volume.where + ": the external volume " + volume.key +
+                                 (survey->volumes.is_complete
+                                      ? " was not found on any agent, and will be created empty"
+                                      : " will be created empty if it does not exist; the agents' "
+                                        "volumes cannot be listed"));
+    }
+  }
+}
+
 }  // namespace
 
 Result<Json> ask_scheduler(Session& session, const Target& target, const std::string& method,
@@ -115,6 +137,7 @@ Result<Survey> survey_cluster(Session& session, const Target& target, const Open
     survey.facts.agents.push_back(agent_of(agent, session));
   }
   ask_agents(session, target, open, view, &survey);
+  warn_of_external_volumes(open, &survey);
   return survey;
 }
 

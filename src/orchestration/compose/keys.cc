@@ -304,7 +304,7 @@ constexpr Key rows[] = {
     {"volumes.*.driver_opts", pairs, honored,
      "Only `o: bind` with a `device`, which is a bind mount."},
     {"volumes.*.external", boolean, honored,
-     "Not prefixed, and not removed by `down -v`. Created if it is missing."},
+     "Not prefixed, and not removed by `down -v`. Created, with a warning, if it is missing."},
     {"volumes.*.labels", opaque, ignored},
     {"volumes.*.name", text},
     {"secrets", named},
