@@ -13,6 +13,7 @@ int bind_main(const std::vector<std::string>& arguments);
 int cluster_main(const std::vector<std::string>& arguments);
 int complete_main(const std::vector<std::string>& arguments);
 int completion_main(const std::vector<std::string>& arguments);
+int compose_main(const std::vector<std::string>& arguments);
 int coordinator_main(const std::vector<std::string>& arguments);
 int data_main(const std::vector<std::string>& arguments);
 int dataplane_main(const std::vector<std::string>& arguments);
@@ -84,6 +85,7 @@ constexpr Command all_commands[] = {
     {"cluster", cluster_main},
     {"complete", complete_main},
     {"completion", completion_main},
+    {"compose", compose_main},
     {"coordinator", coordinator_main},
     {"data", data_main},
     {"dataplane", dataplane_main},

@@ -7,10 +7,13 @@ Needs root; 77 without, or where images cannot be run.
 """
 import json
 import os
+import pty
+import signal
+import subprocess
 import sys
 
-from cluster import Cluster, wait_for, why_no_images
-from compose_rig import Hub, busybox_files, expect, expect_in, image_of
+from cluster import Cluster, Failed, wait_for, why_no_images
+from compose_rig import Hub, busybox_files, expect, expect_in, fetch, image_of
 from images import SKIPPED, enter_network
 from reported import parse_options, run_checks
 from reported_compose import Projects
@@ -19,12 +22,71 @@ from reported_compose import Projects
 SERVER = """command: [sh, -c, 'test -e /state/broken && exit 7; until test -s /tmp/exit; do sleep 0.1; done;
                                exit `cat /tmp/exit`'], volumes: ['./state:/state'], stop_grace_period: 0s"""
 
+APP = '''
+services:
+  web:
+    image: box
+    command: [sh, -c, 'echo hello from $$(hostname); echo complaint >&2; exec serve']
+    ports: ['8090:80']
+    environment: {WORD: '${WORD}'}
+    healthcheck: {test: wget -qO- localhost, interval: 1500ms}
+    depends_on: [My_DB]
+  My_DB:
+    image: box
+    command: [sh, -c, 'echo first; echo second; exec serve']
+    volumes: ['data:/data']
+    cpus: 0.5
+    mem_limit: 64m
+    secrets: [{source: key, mode: 0440}]
+  worker: {image: box, scale: 2, command: [sh, -c, 'hostname; exec serve']}
+  debug: {image: box, profiles: [debug]}
+volumes: {data: }
+secrets: {key: {environment: KEY}}
+'''
+
+
+class Compose:
+    """`synod compose` in a directory."""
+
+    def __init__(self, cluster: Cluster, directory: str) -> None:
+        self.command = [cluster.synod, 'compose']
+        self.directory = directory
+        self.env = {**os.environ, 'SYNOD_DIR': cluster.directory}
+
+    def __call__(self, *words: str, code: int = 0, typed: str = '') -> str:
+        """Its standard output; after a failure, with its standard error."""
+        out = subprocess.run([*self.command, *words], cwd=self.directory, env=self.env, input=typed, text=True,
+                             capture_output=True, timeout=60, check=False)
+        if out.returncode != code:
+            raise Failed(f'compose {" ".join(words)} -> {out.returncode}: {out.stdout}{out.stderr}')
+        return out.stdout + (out.stderr if code else '')
+
+    def containers(self, *words: str) -> dict[str, dict[str, object]]:
+        return {row['Name']: row for row in map(json.loads, self('ps', '--format', 'json', *words).splitlines())}
+
+    def interrupted_at(self, line: str, *words: str) -> int:
+        """The exit code."""
+        with subprocess.Popen([*self.command, *words], cwd=self.directory, env=self.env, text=True,
+                              stdout=subprocess.PIPE) as process:
+            try:
+                assert process.stdout is not None
+                expect(f'{line!r} is printed', line in process.stdout, True)
+                process.send_signal(signal.SIGINT)
+                process.communicate(timeout=60)
+            finally:
+                process.kill()
+        return process.returncode
+
 
 class Day(Projects):
     def instances(self, app: str) -> dict[str, tuple[str, str]]:
         """The phase and task ID of each."""
         tasks = json.loads(self.c.run('ps', app, '--output=json').stdout)['apps'][0]['tasks']
         return {task['name']: (task['phase'], task['task_id']) for task in tasks}
+
+    def compose(self, name: str, text: str = APP) -> Compose:
+        files = {'compose.yaml': text, '.env': "WORD='a$b'\nKEY=hunter2", 'src/x': ''}
+        return Compose(self.c, self.hub.write(name, files))
 
     def make_exit(self, instance: str, code: int) -> None:
         self.c.run('exec', instance, '--', 'sh', '-c', f'echo {code} >/tmp/exit', check=False)
@@ -76,7 +138,8 @@ def a_migration_runs_again_before_what_waits_for_it(d: Day) -> None:
 
 
 def compose_file_selects_the_files(d: Day) -> None:
-    listed = d.hub.write('listed', {'.env': 'COMPOSE_FILE=base.yaml:prod.yaml', 'base.yaml': 'services: {a: {image: x}}',
+    listed = d.hub.write('listed', {'.env': 'COMPOSE_FILE=base.yaml:prod.yaml',
+                                    'base.yaml': 'services: {a: {image: x}}',
                                     'prod.yaml': 'services: {b: {image: x}}'})
     expect_in(d.synod('validate', listed), 'is valid: listed/a, listed/b')
     apps = d.hub.write('apps', {'.env': 'COMPOSE_FILE=../listed/base.yaml', 'web.yaml': 'id: web\ncmd: sleep 1'})
@@ -100,10 +163,135 @@ def a_missing_external_volume_is_named(d: Day) -> None:
     d.down('outer')
 
 
+def compose_starts_and_lists_services(d: Day) -> None:
+    compose = d.compose('app')
+    expect('ps before up', compose('ps', '-q'), '')
+    expect_in(compose('start', code=1), 'has no containers')
+    compose('up', '-d', '--no-deps', 'web')
+    expect('without dependencies', compose('ps', '--services').split(), ['web'])
+    compose('up', '-d', 'web')
+    expect('with dependencies', compose('ps', '--services').split(), ['My_DB', 'web'])
+    compose('up', '--wait', '--scale', 'worker=3')
+    expect('containers', list(compose.containers()),
+           ['app-My_DB-1', 'app-web-1', 'app-worker-1', 'app-worker-2', 'app-worker-3'])
+    expect_in(compose('ps', 'web'), 'NAME', 'app-web-1', '(healthy)', '0.0.0.0:8090->80/tcp')
+    expect('the port', fetch('http://127.0.0.1:8090'), 'web')
+    expect('projects', json.loads(compose('ls', '--format=json')),
+           [{'Name': 'app', 'Status': 'running(5)', 'Group': '/app'}])
+    before = compose.containers()
+    compose('up', '-d', '--force-recreate', '--remove-orphans', 'web', 'debug')
+    expect('what is new', [name for name, row in compose.containers().items()
+                           if row['ID'] != before.get(name, {}).get('ID')], ['app-debug-1', 'app-web-1'])
+    wanted = compose('ps', '-q', 'web')
+    expect('from below', Compose(d.c, compose.directory + '/src')('ps', '-q', 'web'), wanted)
+    outside = Compose(d.c, d.hub.directory)
+    for flags in ('-p', 'app'), ('-f', 'app/compose.yaml'), ('--project-directory', 'app'):
+        expect(f'with {flags}', outside(*flags, 'ps', '-q', 'web'), wanted)
+    expect_in(outside('ps', code=1), 'no compose.yaml')
+    expect_in(compose('down', '-v'), 'app_data was removed')
+    expect('after down', compose('ps', '-a', '-q') + compose('ls', '-a', '-q'), '')
+
+
+def compose_stops_and_starts_services(d: Day) -> None:
+    compose = d.compose('cycle')
+    compose('up', '-d')
+    expect('the order', [line.split()[0] for line in compose('stop', 'My_DB', 'web').splitlines()
+                         if 'is stopped' in line], ['cycle/web', 'cycle/my-db'])
+    expect('what has exited', compose('ps', '--status', 'exited', '--services').split(), ['My_DB', 'web'])
+    expect_in(compose('logs', 'web', 'worker'), 'hello from web', 'worker-2')
+    expect_in(compose('exec', 'web', 'true', code=1), 'service "web" is not running')
+    compose('start', 'web')
+    before = compose.containers()
+    expect('containers', len(before), 4)
+    compose('restart', 'worker')
+    expect('what is new', [name for name, row in compose.containers().items() if row['ID'] != before[name]['ID']],
+           ['cycle-worker-1', 'cycle-worker-2'])
+    compose('stop')
+    expect('projects', (compose('ls', '-q'), compose('ls', '-a', '-q')), ('', 'cycle\n'))
+    compose('restart')
+    expect('containers after a restart', len(compose.containers()), 4)
+    compose('down', '-v')
+
+
+def compose_prints_logs_and_runs_commands(d: Day) -> None:
+    compose = d.compose('talk')
+    expect('Ctrl-C of up', compose.interrupted_at('web-1     | hello from web\n', 'up'), 130)
+    expect('what runs then', compose('ps', '-q'), '')
+    compose('up', '-d')
+    expect('both streams', compose('logs', 'web'), 'web-1  | hello from web\nweb-1  | complaint\n')
+    expect('the tail', compose('logs', '--tail', '1', '--no-log-prefix', 'My_DB'), 'second\n')
+    expect('one replica', compose('logs', '--index=2', 'worker'), 'worker-2  | worker-2\n')
+    expect('Ctrl-C of logs', compose.interrupted_at('My_DB-1  | second\n', '-f', 'compose.yaml', 'logs', '-f', 'My_DB'),
+           130)
+    script = 'echo $A $WORD; cat; exit 3'
+    expect('exec', compose('exec', '-Te', 'A=1', 'web', 'sh', '-c', script, typed='input', code=3), '1 a$b\ninput')
+    expect('replicas', [compose('exec', *flags, 'worker', 'sh', '-c', 'hostname') for flags in ((), ('--index', '2'))],
+           ['worker-1\n', 'worker-2\n'])
+    ours, theirs = pty.openpty()
+    try:
+        for flags, stream, code in ((), theirs, 0), (('-T',), theirs, 1), ((), subprocess.DEVNULL, 1):
+            expect(f'a terminal with {flags}', subprocess.run(
+                [*compose.command, 'exec', *flags, 'web', 'sh', '-c', 'test -t 0'], cwd=compose.directory,
+                env=compose.env, stdin=stream, stdout=stream, timeout=60, check=False).returncode, code)
+    finally:
+        os.close(ours)
+        os.close(theirs)
+    compose('down', '-v')
+    once = d.compose('once', 'services: {a: {image: box, command: sh -c "echo done"}}')
+    expect_in(once('up'), 'a-1  | done')
+    d.compose('once', 'services: {a: {image: box, command: sh -c "exit 5", healthcheck: {test: x}}}')
+    once('up', '-d', code=1)
+    expect_in(once('ps', '-a'), 'Exited (5)')
+    once('down')
+
+
+def compose_builds_only_when_asked(d: Day) -> None:
+    compose = d.compose('made', 'services: {a: {build: src}}')
+    d.hub.write('made', {'src/Dockerfile': 'FROM box\nARG WORD=one\nENV WORD=$WORD\n'})
+
+    def word_after(*flags: str) -> str:
+        compose('up', '-d', *flags)
+        return compose('exec', 'a', 'sh', '-c', 'echo $WORD').strip()
+    expect_in(compose('up', '-d', '--no-build', code=1), 'has not been built')
+    expect('a missing image is built', word_after(), 'one')
+    expect('a quiet build', compose('build', '-q', '--no-cache', '--build-arg', 'WORD=two'), '')
+    expect('the last build is used', word_after(), 'two')
+    expect('with --build', word_after('--build'), 'one')
+    compose('down')
+
+
+def compose_prints_the_project(d: Day) -> None:
+    compose = d.compose('shown')
+    for flag, names in (('--services', ['My_DB', 'worker', 'web']), ('--volumes', ['data']), ('--images', ['box']),
+                        ('--profiles', ['debug']), ('-q', [])):
+        expect(flag, compose('config', flag).split(), names)
+    services = json.loads(compose('config', '--format', 'json', 'web'))['services']
+    expect('values', (list(services), services['My_DB']['cpus'], services['web']['environment']),
+           (['web', 'My_DB'], 0.5, {'WORD': 'a$$b'}))
+    printed = compose('config')
+    expect('the secret is printed', 'hunter2' in printed, False)
+    d.hub.write('shown', {'again.yaml': printed})
+    expect('loaded again', compose('-f', 'again.yaml', 'config'), printed)
+
+
+def compose_rejects_the_rest_by_name(d: Day) -> None:
+    compose = d.compose('rest')
+    for words, message in (('run --rm web sh', '`run` is not supported'), ('uo -d', 'did you mean "up"'),
+                           ('up --abort-on-container-exit', 'unknown flag --abort-on-container-exit'),
+                           ('--ansi never ps', 'unknown flag --ansi'), ('exec -u root web id', '-u'),
+                           ('stop -t 1', '-t'), ('down web', 'unexpected argument "web"'),
+                           ('exec web', 'needs a service and a command'), ('logs wbe', 'no such service: wbe'),
+                           ('up -d wbe', 'no such service: wbe'), ('up -d --scale web', '--scale'),
+                           ('ps --format {{.ID}}', 'templates'), ('', 'a verb is required')):
+        expect_in(compose(*words.split(), code=1), message)
+    expect('what was started', compose('ps', '-a', '-q'), '')
+
+
 CHECKS = (exited_containers_are_started, a_server_that_stays_down_is_a_failure,
           a_migration_runs_again_before_what_waits_for_it, compose_file_selects_the_files,
-          a_dockerfile_may_have_copy_link, a_missing_external_volume_is_named,
-          )
+          a_dockerfile_may_have_copy_link, a_missing_external_volume_is_named, compose_starts_and_lists_services,
+          compose_stops_and_starts_services, compose_prints_logs_and_runs_commands, compose_builds_only_when_asked,
+          compose_prints_the_project, compose_rejects_the_rest_by_name)
 
 
 def main() -> int:

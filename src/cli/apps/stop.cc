@@ -1,7 +1,8 @@
 // `synod stop`, `synod start`: an app rests, with all that is known of it, and serves again.
+#include "cli/apps/stop.h"
+
 #include <cstdio>
 
-#include "cli/apps/change.h"
 #include "cli/apps/exited.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
@@ -34,40 +35,6 @@ std::int64_t instances_before(const Json& app) {
     }
   }
   return 0;
-}
-
-int stop_app(Session& session, const Target& target, const ChangeOptions& change,
-             const std::string& name, const Json& app) {
-  const std::int64_t count = app["instances"].as_int();
-  if (count == 0 && count_of_tasks(app) == 0) {
-    std::printf(" %s is stopped already\n", name.c_str());
-    return exit_success;
-  }
-  const int exit = change_app(session, target, change, name, instances_of(0));
-  if (exit == exit_success && !change.as_json()) {
-    std::printf(" %s is stopped; its versions and history are kept   start it: %s\n", name.c_str(),
-                as_typed("synod start " + name).c_str());
-  }
-  return exit;
-}
-
-int start_app(Session& session, const Target& target, const ChangeOptions& change,
-              const std::string& name, const Json& app) {
-  if (const std::int64_t count = app["instances"].as_int(); count != 0) {
-    if (has_instances_down(app)) {
-      return start_exited(session, target, change, app);
-    }
-    std::printf(" %s is not stopped: %s desired, %lld running\n", name.c_str(),
-                count_in_words(count).c_str(), static_cast<long long>(app["running"].as_int()));
-    return exit_success;
-  }
-  const std::int64_t count = instances_before(app);
-  if (count == 0) {
-    return fail("start",
-                Error{ErrorCode::not_found, "it is not known how many instances " + name + " had"},
-                "synod scale " + name + " 1");
-  }
-  return change_app(session, target, change, name, instances_of(count));
 }
 
 int for_each_app(const std::vector<std::string>& arguments, const std::string& command,
@@ -115,6 +82,42 @@ int for_each_app(const std::vector<std::string>& arguments, const std::string& c
 }
 
 }  // namespace
+
+bool has_had_instances(const Json& app) { return instances_before(app) != 0; }
+
+int stop_app(Session& session, const Target& target, const ChangeOptions& change,
+             const std::string& name, const Json& app) {
+  const std::int64_t count = app["instances"].as_int();
+  if (count == 0 && count_of_tasks(app) == 0) {
+    std::printf(" %s is stopped already\n", name.c_str());
+    return exit_success;
+  }
+  const int exit = change_app(session, target, change, name, instances_of(0));
+  if (exit == exit_success && !change.as_json()) {
+    std::printf(" %s is stopped; its versions and history are kept   start it: %s\n", name.c_str(),
+                as_typed("synod start " + name).c_str());
+  }
+  return exit;
+}
+
+int start_app(Session& session, const Target& target, const ChangeOptions& change,
+              const std::string& name, const Json& app) {
+  if (const std::int64_t count = app["instances"].as_int(); count != 0) {
+    if (has_instances_down(app)) {
+      return start_exited(session, target, change, app);
+    }
+    std::printf(" %s is not stopped: %s desired, %lld running\n", name.c_str(),
+                count_in_words(count).c_str(), static_cast<long long>(app["running"].as_int()));
+    return exit_success;
+  }
+  const std::int64_t count = instances_before(app);
+  if (count == 0) {
+    return fail("start",
+                Error{ErrorCode::not_found, "it is not known how many instances " + name + " had"},
+                "synod scale " + name + " 1");
+  }
+  return change_app(session, target, change, name, instances_of(count));
+}
 
 int stop_main(const std::vector<std::string>& arguments) {
   return for_each_app(arguments, "stop", stop_app);

@@ -150,6 +150,12 @@ Result<std::string> build_in(const std::string& scratch, Session& session, const
                : archive;
 }
 
+// A symbolic link to the archive.
+std::string link_to_last_image(const Target& target, const OpenProject& open,
+                               const compose::Node& service) {
+  return image_directory(target, open) + "/" + compose::id_of(service.key) + ".last";
+}
+
 }  // namespace
 
 std::string image_directory(const Target& target, const OpenProject& open) {
@@ -176,7 +182,19 @@ Result<std::string> build_image(Session& session, const Target& target, const Op
     return with_context(service["build"].where + ": services." + service.key + ".build",
                         archive.error());
   }
-  return archive;
+  const std::string link = link_to_last_image(target, open, service);
+  std::filesystem::remove(link, error);
+  std::filesystem::create_symlink(std::filesystem::path(*archive).filename(), link, error);
+  return error ? Result<std::string>(Error{ErrorCode::io, link + ": " + error.message()}) : archive;
+}
+
+std::string last_built_image(const Target& target, const OpenProject& open,
+                             const compose::Node& service) {
+  std::error_code error;
+  const std::string archive =
+      image_directory(target, open) + "/" +
+      std::filesystem::read_symlink(link_to_last_image(target, open, service), error).string();
+  return !error && DiskFiles().exists(archive) ? archive : "";
 }
 
 void remove_images_except(const Target& target, const OpenProject& open,
@@ -184,7 +202,8 @@ void remove_images_except(const Target& target, const OpenProject& open,
   std::error_code error;
   for (const auto& entry :
        std::filesystem::directory_iterator(image_directory(target, open), error)) {
-    if (entry.path().extension() == ".tar" && !kept.contains(entry.path().string())) {
+    if ((entry.path().extension() == ".tar" && !kept.contains(entry.path().string())) ||
+        (entry.path().extension() == ".last" && kept.empty())) {
       std::filesystem::remove(entry.path(), error);
     }
   }

@@ -17,6 +17,10 @@ std::string image_directory(const Target& target, const OpenProject& open);
 Result<std::string> build_image(Session& session, const Target& target, const OpenProject& open,
                                 const compose::Node& service, bool is_quiet);
 
+// The archive of the service's last build; "" if there is none.
+std::string last_built_image(const Target& target, const OpenProject& open,
+                             const compose::Node& service);
+
 void remove_images_except(const Target& target, const OpenProject& open,
                           const std::set<std::string>& kept);
 

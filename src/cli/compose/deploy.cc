@@ -72,11 +72,13 @@ Json with_hidden_values(const OpenProject& open, Json planned) {
 
 class Deployer {
  public:
-  Deployer(Session& session, const Target& target, OpenProject open, bool as_json)
+  Deployer(Session& session, const Target& target, OpenProject open, bool as_json,
+           DeployChoices choices = {})
       : session_(session),
         target_(target),
         open_(std::move(open)),
         as_json_(as_json),
+        choices_(std::move(choices)),
         site_(open_.site()) {}
 
   // Changes nothing. Returns the scheduler's plan.
@@ -101,7 +103,7 @@ class Deployer {
       site_.built_images[service->key] =
           before.starts_with(directory) ? before : directory + "/to-be-built.tar";
     }
-    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    SYNOD_TRY(translate());
     SYNOD_TRY(compare_secrets());
     if (!site_.built_images.empty()) {
       translation_.privileges.host_paths.insert(directory + ":ro");
@@ -137,13 +139,15 @@ class Deployer {
   // The id of the deployment.
   Result<std::string> submit(Duration limit) {
     for (const compose::Node* service : built_services()) {
-      say("building " + service->key);
-      SYNOD_TRY_ASSIGN(site_.built_images[service->key],
-                       build_image(session_, target_, open_, *service, as_json_));
+      SYNOD_TRY(provide_image(*service));
     }
     SYNOD_TRY_ASSIGN(exited_, find_exited());
     for (const std::string& service : exited_.whole) {
       say(service + " has exited, and is started again");
+    }
+    std::set<std::string> renewed = choices_.recreated;
+    renewed.insert(exited_.whole.begin(), exited_.whole.end());
+    for (const std::string& service : renewed) {
       site_.reruns[service] = site_.reruns[service] % INT32_MAX + 1;
     }
     SYNOD_TRY(store_secrets());
@@ -173,7 +177,8 @@ class Deployer {
   Status check_awaited_health() const {
     for (const compose::Node& service : open_.project.model["services"].children) {
       for (const compose::Node& other : service["depends_on"].children) {
-        if (other["condition"].text != "service_healthy" || !compose::is_true(other["required"])) {
+        if (other["condition"].text != "service_healthy" || !compose::is_true(other["required"]) ||
+            !is_chosen(service.key) || !is_chosen(other.key)) {
           continue;
         }
         SYNOD_TRY_ASSIGN(
@@ -230,6 +235,49 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
+  bool is_chosen(const std::string& service) const {
+    return choices_.services.empty() || choices_.services.contains(service);
+  }
+
+  // The whole project decides about names and placement, also if only a part is deployed.
+  Status translate() {
+    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    const auto is_left_out = [this](const auto& one) { return !is_chosen(one.service); };
+    std::erase_if(translation_.apps, is_left_out);
+    std::erase_if(translation_.ports, is_left_out);
+    std::set<std::string> used;
+    for (const compose::ServiceApp& one : translation_.apps) {
+      for (const auto& [name, secret] : one.app["secrets"].members()) {
+        used.insert("/" + std::string(secret["source"].as_string()));
+      }
+    }
+    std::erase_if(translation_.secrets, [&](const auto& one) { return !used.contains(one.first); });
+    return {};
+  }
+
+  Status provide_image(const compose::Node& service) {
+    const auto runs_it = [&](const compose::Node& other) {
+      return is_chosen(other.key) &&
+             (other.key == service.key ||
+              (!service["image"].text.empty() && other["image"].text == service["image"].text));
+    };
+    const bool is_needed = std::ranges::any_of(open_.project.model["services"].children, runs_it);
+    std::string& image = site_.built_images[service.key];
+    if (const std::string last = last_built_image(target_, open_, service); !last.empty()) {
+      image = last;
+    }
+    if (!is_needed ||
+        (choices_.builds != DeployChoices::Builds::always && DiskFiles().exists(image))) {
+      return {};
+    }
+    if (choices_.builds == DeployChoices::Builds::never) {
+      return Error{ErrorCode::not_found, "the image of " + service.key + " has not been built"};
+    }
+    say("building " + service.key);
+    SYNOD_TRY_ASSIGN(image, build_image(session_, target_, open_, service, as_json_));
+    return {};
+  }
+
   Status compare_secrets() {
     for (const auto& [path, value] : translation_.secrets) {
       SYNOD_TRY_ASSIGN(const StoredSecret stored, compare_secret(session_, target_, path, value));
@@ -238,7 +286,7 @@ class Deployer {
         (stored.exists ? changed_secrets_ : new_secrets_).insert(path);
       }
     }
-    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    SYNOD_TRY(translate());
     return {};
   }
 
@@ -251,13 +299,14 @@ class Deployer {
   }
 
   Json::Array orphans() const {
+    std::set<std::string> ids;
+    for (const compose::Node& service : open_.project.model["services"].children) {
+      ids.insert(open_.group + "/" + compose::id_of(service.key));
+    }
     Json::Array found;
     for (const Json& app : survey_.apps) {
-      const auto has_its_id = [&app](const compose::ServiceApp& one) {
-        return one.app["id"] == app["id"];
-      };
       const std::string service(app["labels"][compose::service_label].as_string());
-      if (is_of_project(app, open_) && std::ranges::none_of(translation_.apps, has_its_id) &&
+      if (is_of_project(app, open_) && !ids.contains(std::string(app["id"].as_string())) &&
           open_.project.disabled["services"].find(service) == nullptr) {
         found.push_back(app);
       }
@@ -290,7 +339,7 @@ class Deployer {
         say("the secret " + path + (new_secrets_.contains(path) ? " was created" : " was changed"));
       }
     }
-    SYNOD_TRY_ASSIGN(translation_, translate_project(open_, site_));
+    SYNOD_TRY(translate());
     return {};
   }
 
@@ -309,6 +358,7 @@ class Deployer {
   const Target& target_;
   OpenProject open_;  // with the names that its volumes have in this cluster
   const bool as_json_;
+  const DeployChoices choices_;
   compose::Site site_;
   Survey survey_;
   compose::Translation translation_;
@@ -321,8 +371,8 @@ class Deployer {
 }  // namespace
 
 int deploy_project(Session& session, const Target& target, const OpenProject& open,
-                   ChangeOptions options) {
-  Deployer deployer(session, target, open, options.as_json());
+                   ChangeOptions options, const DeployChoices& choices) {
+  Deployer deployer(session, target, open, options.as_json(), choices);
   if (const auto checked = deployer.check(); !checked.ok()) {
     return fail(options.command, checked.error());
   }

@@ -1,14 +1,26 @@
 // `apply`, `plan` and `validate` of a Compose project. Each returns the exit code of its command.
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "cli/apps/change.h"
 #include "cli/compose/project.h"
 
 namespace synod::cli {
 
+// Where `synod compose up` differs from `apply`.
+struct DeployChoices {
+  enum class Builds { always, if_missing, never };
+
+  std::set<std::string> services;   // empty: all
+  std::set<std::string> recreated;  // even if they are unchanged
+  Builds builds = Builds::always;
+};
+
 // Checks everything, builds, stores the secrets, and submits all apps as one deployment.
 int deploy_project(Session& session, const Target& target, const OpenProject& open,
-                   ChangeOptions options);
+                   ChangeOptions options, const DeployChoices& choices = {});
 int plan_project(Session& session, const Target& target, const OpenProject& open, bool as_json);
 int validate_project(const ProjectFlags& flags, bool as_json);
 

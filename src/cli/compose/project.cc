@@ -17,7 +17,8 @@ namespace {
 compose::LoadOptions load_options_of(const ProjectFlags& flags) {
   return {flags.files,       compose::absolute_in("/", absolute_path(".")),
           own_environment(), flags.env_files,
-          flags.name,        flags.profiles};
+          flags.name,        flags.profiles,
+          flags.services,    flags.directory};
 }
 
 }  // namespace
@@ -41,7 +42,7 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
     return;
   }
   flags.toggle("stack", &project->is_stack, "use the defaults of `docker stack deploy`");
-  if (command == "apply" || command == "plan") {
+  if (command == "apply" || command == "plan" || command == "compose") {
     flags.toggle("spread", &project->spreads,
                  "assume that all agents have a container overlay, without asking them");
   }
@@ -119,12 +120,15 @@ Error OpenProject::for_others(Error error) const {
   return error;
 }
 
+std::string group_of_project(const ProjectFlags& flags, const std::string& name) {
+  return compose::absolute_in("/", flags.group.empty() ? compose::id_of(name) : flags.group);
+}
+
 Result<OpenProject> open_project(const ProjectFlags& flags) {
   OpenProject open;
   open.flags = flags;
   SYNOD_TRY_ASSIGN(open.project, compose::load(DiskFiles(), load_options_of(flags)));
-  open.group = compose::absolute_in(
-      "/", flags.group.empty() ? compose::id_of(open.project.name) : flags.group);
+  open.group = group_of_project(flags, open.project.name);
   if (open.group == "/") {
     return Error{ErrorCode::invalid_argument, "--group must be below /, such as /shop"};
   }

@@ -16,6 +16,8 @@ struct ProjectFlags {
   std::string group;
   std::vector<std::string> profiles;
   std::vector<std::string> env_files;
+  std::vector<std::string> services;  // that are named, which enables their profiles
+  std::string directory;
   bool is_stack = false;
   bool spreads = false;
   bool removes_orphans = false;
@@ -52,6 +54,7 @@ struct OpenProject {
   Error for_others(Error error) const;
 };
 
+std::string group_of_project(const ProjectFlags& flags, const std::string& name);
 Result<OpenProject> open_project(const ProjectFlags& flags);
 
 // Translated, and checked as the scheduler would check the apps.

@@ -16,30 +16,6 @@
 namespace synod::cli {
 namespace {
 
-// Removes those that no other depends on from `apps`, and returns their names.
-std::vector<std::string> take_unneeded(json::Value::Array* apps) {
-  std::set<std::string> needed;
-  for (const json::Value& app : *apps) {
-    for (const json::Value& other : app["dependencies"].items()) {
-      needed.emplace((other.is_string() ? other : other["id"]).as_string());
-    }
-  }
-  const auto is_needed = [&needed](const json::Value& app) {
-    return needed.contains(std::string(app["id"].as_string()));
-  };
-  if (std::ranges::all_of(*apps, is_needed)) {
-    needed.clear();
-  }
-  std::vector<std::string> names;
-  for (const json::Value& app : *apps) {
-    if (!is_needed(app)) {
-      names.emplace_back(app["id"].as_string().substr(1));
-    }
-  }
-  std::erase_if(*apps, std::not_fn(is_needed));
-  return names;
-}
-
 Status wait_until_gone(Session& session, const Target& target, const std::string& name,
                        Waiting* waiting) {
   do {
@@ -97,6 +73,29 @@ bool spare_orphans(const OpenProject& open, json::Value::Array* apps) {
 }
 
 }  // namespace
+
+std::vector<std::string> take_unneeded(json::Value::Array* apps) {
+  std::set<std::string> needed;
+  for (const json::Value& app : *apps) {
+    for (const json::Value& other : app["dependencies"].items()) {
+      needed.emplace((other.is_string() ? other : other["id"]).as_string());
+    }
+  }
+  const auto is_needed = [&needed](const json::Value& app) {
+    return needed.contains(std::string(app["id"].as_string()));
+  };
+  if (std::ranges::all_of(*apps, is_needed)) {
+    needed.clear();
+  }
+  std::vector<std::string> names;
+  for (const json::Value& app : *apps) {
+    if (!is_needed(app)) {
+      names.emplace_back(app["id"].as_string().substr(1));
+    }
+  }
+  std::erase_if(*apps, std::not_fn(is_needed));
+  return names;
+}
 
 Status delete_apps(Session& session, const Target& target, json::Value::Array apps, Duration limit,
                    bool is_quiet) {

@@ -34,6 +34,27 @@ constexpr VerbInfo verbs_of_volume[] = {
      "synod volume rm shop/db --yes\nsynod volume rm old-data --agent a1 --yes"},
 };
 
+constexpr VerbInfo verbs_of_compose[] = {
+    {"up", "[SERVICE...]",
+     "create or update services, and follow their logs until Ctrl-C stops them",
+     "synod compose up -d\nsynod compose up -d --build web"},
+    {"down", "", "remove the project", "synod compose down -v"},
+    {"ps", "[SERVICE...]", "list the project's containers", "synod compose ps -a"},
+    {"logs", "[SERVICE...]", "print the logs of services",
+     "synod compose logs -f --tail 20 web db"},
+    {"exec", "SERVICE [--] COMMAND...", "run a command in a running container",
+     "synod compose exec web sh\nsynod compose exec -T db psql <dump.sql"},
+    {"start", "[SERVICE...]", "start services that are stopped or have exited",
+     "synod compose start"},
+    {"stop", "[SERVICE...]", "stop services, and keep their definitions", "synod compose stop web"},
+    {"restart", "[SERVICE...]", "restart services", "synod compose restart web"},
+    {"build", "[SERVICE...]", "build the images of services", "synod compose build --no-cache"},
+    {"config", "[SERVICE...]",
+     "validate the project and print it, with the values of its variables",
+     "synod compose config --services"},
+    {"ls list", "", "list the cluster's Compose projects", "synod compose ls"},
+};
+
 constexpr CommandInfo app_commands[] = {
     {"run", "[--] [COMMAND...]", "create an app from a command or an image",
      "synod run --name web --port 8000 -- 'exec python3 -m http.server $PORT0'\n"
@@ -61,6 +82,9 @@ constexpr CommandInfo app_commands[] = {
      "synod start web"},
     {"kill delete rm remove", "NAME...", "delete an app and its history, or kill one task",
      "synod delete web\nsynod kill web.1"},
+    {"compose", "", "manage a Compose project with the commands of `docker compose`",
+     "synod compose up -d\nsynod compose -f compose.yaml -f prod.yaml logs -f web",
+     verbs_of_compose},
     {"job", "", "run and manage cron and batch jobs", "synod job ls", verbs_of_job},
     {"volume volumes", "", "list, back up, restore, move and delete volumes", "synod volume ls",
      verbs_of_volume},

@@ -12,10 +12,10 @@ namespace {
 
 // Of those that look for a cluster.
 constexpr std::string_view finders[] = {
-    "run",      "ps",     "logs",  "kill",  "status", "explain", "zk",      "down",
-    "apply",    "plan",   "scale", "stop",  "start",  "restart", "attach",  "history",
-    "rollback", "drain",  "exec",  "top",   "files",  "job",     "login",   "logout",
-    "whoami",   "rights", "user",  "token", "names",  "nodes",   "promote", "inspect"};
+    "run",   "ps",    "logs",  "kill",    "status",  "explain", "zk",      "down",     "apply",
+    "plan",  "scale", "stop",  "start",   "restart", "attach",  "history", "rollback", "drain",
+    "exec",  "top",   "files", "job",     "login",   "logout",  "whoami",  "rights",   "user",
+    "token", "names", "nodes", "promote", "inspect", "compose"};
 
 std::string canonical_command(const std::string& name) {
   const CommandInfo* command = find_command(name);

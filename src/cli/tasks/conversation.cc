@@ -62,6 +62,11 @@ Result<int> Conversation::run(const ConversationOptions& options) {
     variable->set_name("TERM");
     variable->set_value(kind == nullptr ? "xterm" : kind);
   }
+  for (const auto& [name, value] : options.environment) {
+    auto* variable = launch.mutable_command()->mutable_environment()->add_variables();
+    variable->set_name(name);
+    variable->set_value(value);
+  }
   open(call, [this, options] {
     Call wait;
     wait.set_type(Call::WAIT_NESTED_CONTAINER);

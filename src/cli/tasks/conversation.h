@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +21,7 @@ struct ConversationOptions {
   std::vector<std::string> command;
   bool interactive = false;  // with our standard input
   bool terminal = false;
+  std::map<std::string, std::string> environment;  // on top of the task's
 };
 
 class Conversation {

@@ -1,11 +1,12 @@
 // `synod exec` and `synod attach`: a command beside a task, and what a task writes.
+#include "cli/tasks/exec.h"
+
 #include <unistd.h>
 
 #include <cstdio>
 
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
-#include "cli/tasks/conversation.h"
 
 namespace synod::cli {
 namespace {
@@ -22,6 +23,8 @@ int refused_to_strangers(const Session& session, const std::string& command, con
                   ? "ssh " + leader.substr(0, leader.rfind(':')) + " synod " + command + " ..."
                   : "");
 }
+
+}  // namespace
 
 int exec_in(Session& session, const Target& target, const std::string& task_name,
             const ConversationOptions& options) {
@@ -59,8 +62,6 @@ int exec_in(Session& session, const Target& target, const std::string& task_name
   return not_run(view.ok() ? refused_to_strangers(session, "exec", code->error(), *view)
                            : fail("exec", code->error()));
 }
-
-}  // namespace
 
 int exec_main(const std::vector<std::string>& arguments) {
   TargetOptions options;

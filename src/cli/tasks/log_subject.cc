@@ -140,8 +140,8 @@ bool LogSubject::find_task() {
   return true;
 }
 
-bool LogSubject::find_members() {
-  for (const std::string& app : apps_in_namespace(session_, target_, typed_)) {
+bool LogSubject::find_members(const std::vector<std::string>& names) {
+  for (const std::string& app : names) {
     if (!members_.emplace_back(session_, target_, app).find().ok()) {
       members_.pop_back();  // deleted meanwhile
     }
@@ -192,7 +192,8 @@ Status LogSubject::find() {
     return read_job(*job, true) ? Status()
                                 : Status(Error{ErrorCode::not_found, typed + " has not run yet"});
   }
-  if (silent.code == ErrorCode::not_found && find_members()) {
+  if (silent.code == ErrorCode::not_found &&
+      find_members(apps_in_namespace(session_, target_, typed_))) {
     return {};
   }
   // The beginning of a task's id; else the names that come nearest.
@@ -240,6 +241,16 @@ Result<std::map<Launch, std::string>> LogSubject::previous_run() const {
   const Json& task = (*last)["tasks"].items().back();
   return std::map<Launch, std::string>{
       {{std::string(task["id"].as_string()), std::string(task["agent_id"].as_string())}, name_}};
+}
+
+std::map<Launch, std::string> LogSubject::previous_of_stopped(AgentBook& agents) const {
+  std::map<Launch, std::string> all;
+  for (const LogSubject& member : members_) {
+    if (member.is_stopped()) {
+      all.merge(member.previous(agents).value_or({}));
+    }
+  }
+  return all;
 }
 
 Result<std::map<Launch, std::string>> LogSubject::previous(AgentBook& agents) const {

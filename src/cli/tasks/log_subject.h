@@ -20,6 +20,8 @@ class LogSubject {
 
   // Asks who it is. not_found: nobody knows the name.
   Status find();
+  // Instead: it is all of these apps or instances. False if none exists.
+  bool find_members(const std::vector<std::string>& names);
   // Asks anew for launches; of an error the last answer stays.
   void look();
 
@@ -35,6 +37,8 @@ class LogSubject {
   // The last that has ended of each instance, by the agents that ran them. not_found tells why
   // there is none.
   Result<std::map<Launch, std::string>> previous(AgentBook& agents) const;
+  // The same of those members that are stopped.
+  std::map<Launch, std::string> previous_of_stopped(AgentBook& agents) const;
 
  private:
   enum class Kind { app, job, task, group };
@@ -42,7 +46,6 @@ class LogSubject {
   bool read_app(const json::Value& app, bool first);
   bool read_job(const json::Value& job, bool first);
   bool find_task();
-  bool find_members();
   void gather_members();
   void add(const Launch& launch, const std::string& name);
   void add_current(const Launch& launch, const std::string& name, const json::Value& app);

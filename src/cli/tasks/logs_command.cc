@@ -1,4 +1,6 @@
 // `synod logs`: what tasks print, from the agents that ran them (docs/formats/agent-http.md).
+#include "cli/tasks/logs_command.h"
+
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -19,7 +21,8 @@ struct LogsOptions {
   std::vector<std::string> names;
   bool follow = false;
   bool previous = false;
-  bool prefix = false;
+  std::function<std::string(const std::string&)> prefix_of;
+  bool merges_streams = false;
   std::string only;
   std::int64_t tail = -1;
 
@@ -44,7 +47,8 @@ class Printer {
   }
 
   // Until all has ended and nothing comes after it.
-  int follow() {
+  int follow(const std::map<Launch, std::string>& earlier = {}) {
+    add(earlier);
     add(subject_.launches());
     // A task that has not started yet has no old lines.
     if (const Status skipped = skip_old_lines();
@@ -105,8 +109,8 @@ class Printer {
           tails_.push_back(std::make_unique<LogTail>(agents_, launch, stream));
           if (options_.as_json()) {
             tails_.back()->print_json(name);
-          } else if (options_.prefix) {
-            tails_.back()->prefix_lines(name + " | ");
+          } else if (options_.prefix_of) {
+            tails_.back()->prefix_lines(options_.prefix_of(name));
           }
         }
       }
@@ -114,7 +118,9 @@ class Printer {
   }
 
   Status print(LogTail& tail) {
-    std::FILE* to = tail.stream() == "stderr" && !options_.as_json() ? stderr : stdout;
+    std::FILE* to = tail.stream() == "stderr" && !options_.as_json() && !options_.merges_streams
+                        ? stderr
+                        : stdout;
     Status printed = tail.print_new(to);
     if (!options_.follow || tail.is_over()) {
       tail.finish_line(to);
@@ -162,15 +168,41 @@ int print_logs(Session& session, const Target& target, const LogsOptions& option
 
 }  // namespace
 
+int print_merged_logs(Session& session, const Target& target, const MergedLogs& logs) {
+  LogSubject subject(session, target, "");
+  if (!subject.find_members(logs.names)) {
+    return logs.names.empty() ? exit_success
+                              : fail(logs.command, Error{ErrorCode::not_found,
+                                                         logs.names.front() + " was not found"});
+  }
+  LogsOptions options;
+  options.follow = logs.follow;
+  options.tail = logs.tail;
+  options.prefix_of = logs.prefix_of;
+  options.merges_streams = true;
+  AgentBook agents(session, target);
+  Printer printer(session, options, subject, agents);
+  auto launches = subject.previous_of_stopped(agents);
+  if (logs.follow) {
+    return printer.follow(launches);
+  }
+  launches.insert(subject.launches().begin(), subject.launches().end());
+  const Status printed = printer.print(launches);
+  return printed.ok() || printed.error().code == ErrorCode::not_found
+             ? exit_success
+             : fail(logs.command, printed.error());
+}
+
 int logs_main(const std::vector<std::string>& arguments) {
   LogsOptions options;
+  bool prefix = false;
   Flags flags("logs");
   add_target_flags(flags, &options.target);
   flags.toggle("follow,-f", &options.follow,
                "stream new lines, also those of replacement instances");
   flags.toggle("previous,-p", &options.previous,
                "the logs of the previous run: before a restart, a crash or a deployment");
-  flags.toggle("prefix", &options.prefix, "begin each line with the name of its task");
+  flags.toggle("prefix", &prefix, "begin each line with the name of its task");
   flags.text("stream=stdout|stderr", &options.only, "print only this stream");
   flags.number("tail,-n", &options.tail,
                "only the last N lines of each stream of each task; -1 is all");
@@ -191,6 +223,9 @@ int logs_main(const std::vector<std::string>& arguments) {
   if (options.follow && options.previous) {
     return fail("logs",
                 Error{ErrorCode::invalid_argument, "--previous and --follow cannot be combined"});
+  }
+  if (prefix) {
+    options.prefix_of = [](const std::string& name) { return name + " | "; };
   }
   Session session;
   const auto target = find_target(session, options.target);

@@ -75,6 +75,10 @@ class Loader {
     if (profiles.empty()) {
       profiles = text::to_strings(text::fields(scope.variables["COMPOSE_PROFILES"], ", "));
     }
+    for (const std::string& name : options_.services) {
+      const std::vector<std::string> own = texts_of(project_.model["services"][name]["profiles"]);
+      profiles.insert(profiles.end(), own.begin(), own.end());
+    }
     std::vector<Node> services = project_.model["services"].children;
     const std::set<std::string> disabled = remove_disabled(&project_.model, profiles);
     SYNOD_TRY(add_defaults(&project_, &sources_));
@@ -102,8 +106,14 @@ class Loader {
     }
     const std::string first = absolute_in(options_.working_directory, options_.files[0]);
     const bool is_directory = files_.is_directory(first);
-    SYNOD_TRY_ASSIGN(Scope scope, scope_of(is_directory ? first : directory_of(first),
-                                           environment_for(first), env_files));
+    const std::string chosen =
+        options_.project_directory.empty()
+            ? ""
+            : absolute_in(options_.working_directory, options_.project_directory);
+    const std::string directory = is_directory     ? first
+                                  : chosen.empty() ? directory_of(first)
+                                                   : chosen;
+    SYNOD_TRY_ASSIGN(Scope scope, scope_of(directory, environment_for(first), env_files));
     if (is_directory) {
       project_.files = listed_files(scope);
     }
@@ -111,7 +121,7 @@ class Loader {
     for (std::size_t i = are_listed ? 1 : 0; i < options_.files.size(); ++i) {
       SYNOD_TRY(add_files(options_.files[i]));
     }
-    project_.directory = directory_of(project_.files[0]);
+    project_.directory = chosen.empty() ? directory_of(project_.files[0]) : chosen;
     if (!are_listed) {
       warn_of_unread_files(scope);
     }

@@ -33,6 +33,8 @@ struct LoadOptions {
   std::vector<std::string> env_files = {};  // in place of .env
   std::string name = {};
   std::vector<std::string> profiles = {};
+  std::vector<std::string> services = {};  // their profiles are enabled too
+  std::string project_directory = {};      // in place of that of the first file
 };
 
 struct Project {

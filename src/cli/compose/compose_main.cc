@@ -1,0 +1,137 @@
+// `synod compose`: finds the verb among the flags, and gives it Compose's exit codes.
+#include <algorithm>
+#include <array>
+
+#include "cli/compose/verb.h"
+#include "cli/config/catalog.h"
+
+namespace synod::cli {
+namespace {
+
+struct MissingVerb {
+  std::string_view name;
+  std::string_view instead = {};
+};
+
+constexpr MissingVerb missing_verbs[] = {
+    {"attach", "synod attach PROJECT/SERVICE"},
+    {"commit"},
+    {"cp", "synod compose exec -T SERVICE cat PATH >FILE"},
+    {"create"},
+    {"events"},
+    {"export"},
+    {"images", "synod compose config --images"},
+    {"kill", "synod compose stop"},
+    {"pause"},
+    {"port", "synod compose ps"},
+    {"publish"},
+    {"pull"},
+    {"push"},
+    {"rm", "synod compose down"},
+    {"run", "synod compose exec SERVICE COMMAND"},
+    {"scale", "synod compose up -d --scale SERVICE=N"},
+    {"stats", "synod top"},
+    {"top", "synod top PROJECT/SERVICE"},
+    {"unpause"},
+    {"version", "synod version"},
+    {"volumes", "synod volume ls"},
+    {"wait"},
+    {"watch"},
+};
+
+// Of the flags before the verb and those of `exec`: whether the next word is its value.
+bool is_followed_by_value(const std::string& flag) {
+  constexpr std::array<std::string_view, 14> names = {
+      "--file",    "--project-name", "--project-directory",
+      "--profile", "--env-file",     "--group",
+      "--dir",     "--zk",           "--master",
+      "--tls",     "--env",          "--index",
+      "--user",    "--workdir"};
+  return flag.starts_with("--") ? std::ranges::count(names, flag) != 0
+                                : flag.find_first_of("fpeuw") == flag.size() - 1;
+}
+
+// The position of the next word that is neither a flag nor a flag's value, or the size.
+std::size_t next_argument(const std::vector<std::string>& words, std::size_t at) {
+  while (at < words.size() && words[at].starts_with('-')) {
+    at += is_followed_by_value(words[at]) ? 2 : 1;
+  }
+  return std::min(at, words.size());
+}
+
+// Before the verb, -f is --file. After `logs` it is --follow.
+std::string with_long_file_flag(const std::string& word) {
+  if (!word.starts_with("-f")) {
+    return word;
+  }
+  return "--file" + std::string(word.size() == 2 || word[2] == '=' ? "" : "=") + word.substr(2);
+}
+
+std::unique_ptr<ComposeVerb> make_verb(const std::string& typed) {
+  const VerbInfo* info = find_verb(*find_command("compose"), typed);
+  for (const auto make :
+       {make_lifecycle_verb, make_listing_verb, make_container_verb, make_config_verb}) {
+    if (auto verb = info == nullptr ? nullptr : make(first_name(info->names))) {
+      return verb;
+    }
+  }
+  return nullptr;
+}
+
+void add_call_flags(Flags& flags, const std::string& verb, ComposeCall* call) {
+  flags.list(verb == "logs" ? "file=FILE" : "file,-f=FILE", &call->project.files,
+             "a Compose file; may be repeated (default: COMPOSE_FILE, or the compose.yaml of this "
+             "directory or one above)");
+  flags.text("project-directory=DIR", &call->project.directory,
+             "where relative paths begin (default: the directory of the first file)");
+  add_project_flags(flags, "compose", &call->project);
+  flags.text("dir=DIR", &call->cluster.directory,
+             "the cluster's directory (default: SYNOD_DIR, then ./.synod)");
+  flags.text("zk=URL", &call->cluster.zk, "the cluster's coordinators");
+  flags.text("master=ADDRESS", &call->cluster.master, "one of the cluster's masters");
+  flags.path("tls=FILE", &call->cluster.tls, "the certificate for a cluster with TLS");
+}
+
+}  // namespace
+
+int compose_main(const std::vector<std::string>& arguments) {
+  std::vector<std::string> own = arguments;
+  const std::size_t at = next_argument(own, 0);
+  const std::string name = at < own.size() ? own[at] : "";
+  if (const auto* missing = std::ranges::find(missing_verbs, name, &MissingVerb::name);
+      missing != std::end(missing_verbs)) {
+    return fail("compose", {ErrorCode::unsupported, "`" + name + "` is not supported"},
+                std::string(missing->instead));
+  }
+  for (std::size_t i = 0; i < at; ++i) {
+    own[i] = with_long_file_flag(own[i]);
+  }
+  ComposeCall call;
+  const std::unique_ptr<ComposeVerb> verb = make_verb(name);
+  if (name == "exec" || verb == nullptr) {
+    const std::size_t last = verb == nullptr ? at : next_argument(own, at + 1);
+    const auto rest = own.begin() + static_cast<std::ptrdiff_t>(std::min(last + 1, own.size()));
+    call.command.assign(rest + (rest != own.end() && *rest == "--" ? 1 : 0), own.end());
+    own.erase(rest, own.end());
+  }
+  std::vector<std::string> words;
+  Flags flags("compose");
+  add_call_flags(flags, name, &call);
+  if (verb != nullptr) {
+    verb->add_flags(flags);
+  }
+  flags.rest("VERB", &words, "the verb, then services");
+  flags.footer("As in Compose, every failure exits with 1. `exec` exits as its command does.");
+  if (const auto exit = flags.parse(own); exit || verb == nullptr) {
+    return exit == exit_success ? exit_success : exit_failed;
+  }
+  call.project.services.assign(words.begin() + 1, words.end());
+  const Result<int> exit = verb->run(call);
+  if (!exit.ok()) {
+    static_cast<void>(fail("compose", exit.error()));
+    return exit_failed;
+  }
+  return name == "exec" || *exit == exit_success || *exit == exit_interrupted ? *exit : exit_failed;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,273 @@
+// `synod compose ps` and `ls`. Their JSON has the names of Compose's.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "cli/apps/stop.h"
+#include "cli/client/logs.h"
+#include "cli/client/services_client.h"
+#include "cli/compose/survey.h"
+#include "cli/compose/verb.h"
+#include "orchestration/compose/scalars.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+// Docker's word for it.
+std::string container_state(const Json& instance) {
+  const std::string_view phase = instance["phase"].as_string();
+  if (phase == "running" || phase == "leaving" || phase == "stopping") {
+    return "running";
+  }
+  if (phase == "finished" || phase == "failed" || phase == "resting") {
+    return "exited";
+  }
+  return phase == "restarting" ? "restarting" : "created";
+}
+
+// A stopped app has no instances, and stands for one that has exited.
+Json::Array containers_of(const Json& app) {
+  if (app["tasks"].items().empty() && has_had_instances(app)) {
+    return {Json::object(
+        {{"name", std::string(app["name"].as_string()) + ".1"}, {"phase", "resting"}})};
+  }
+  return app["tasks"].items();
+}
+
+Json publishers_of(const Json& definition, const Json& instance) {
+  Json publishers = Json::array();
+  const Json::Array& mappings = definition["container"]["portMappings"].items();
+  const Json::Array& ports = instance["ports"].items();
+  for (std::size_t i = 0; i < std::min(mappings.size(), ports.size()); ++i) {
+    const Json& mapping = mappings[i];
+    const bool is_on_all_nodes = mapping["publish"].as_bool() && mapping["hostPort"].as_int() == 0;
+    publishers.push(
+        Json::object({{"URL", mapping["hostIp"].is_null() ? Json("0.0.0.0") : mapping["hostIp"]},
+                      {"TargetPort", mapping["containerPort"]},
+                      {"PublishedPort", is_on_all_nodes ? mapping["servicePort"] : ports[i]},
+                      {"Protocol", mapping["protocol"]}}));
+  }
+  return publishers;
+}
+
+std::string publishers_in_words(const Json& publishers) {
+  std::vector<std::string> words;
+  for (const Json& one : publishers.items()) {
+    words.push_back(fmt::format("{}:{}->{}/{}", one["URL"].as_string(),
+                                one["PublishedPort"].as_int(), one["TargetPort"].as_int(),
+                                one["Protocol"].as_string()));
+  }
+  return fmt::format("{}", fmt::join(words, ", "));
+}
+
+Json container_row(const std::string& project, const DeployedService& service, const Json& app,
+                   const Json& instance, AgentBook& agents) {
+  const std::string name(instance["name"].as_string());
+  const std::string state = container_state(instance);
+  const Launch launch = newest_launch(app, name);
+  const std::string_view checked = instance["health_state"].as_string();
+  const std::string health(checked == "none" ? "" : checked);
+  Json exit_code = 0;
+  std::string status = "Created";
+  if (state == "running") {
+    status = "Up " + age_in_words(instance["age_ms"].as_int()) +
+             (health.empty() ? "" : " (" + health + ")");
+  } else if (state != "created") {
+    const auto code = instance["phase"].as_string() == "finished" ? std::optional(0)
+                      : launch                                    ? exit_code_of(agents, launch)
+                                                                  : std::nullopt;
+    exit_code = code ? Json(*code) : Json();
+    status =
+        (state == "exited" ? "Exited" : "Restarting") + (code ? fmt::format(" ({})", *code) : "");
+  }
+  const Json publishers =
+      state == "running" ? publishers_of(service.definition, instance) : Json::array();
+  const std::string_view id = instance["task_id"].as_string();
+  return Json::object({{"ID", id.empty() ? std::string_view(launch.task_id) : id},
+                       {"Name", project + "-" + container_name(service, name)},
+                       {"Image", service.definition["container"]["docker"]["image"]},
+                       {"Project", project},
+                       {"Service", service.service},
+                       {"State", state},
+                       {"Status", status},
+                       {"Health", health},
+                       {"ExitCode", exit_code},
+                       {"Ports", publishers_in_words(publishers)},
+                       {"Publishers", publishers}});
+}
+
+Status check_listing_format(const std::string& format) {
+  return format == "table" || format == "json"
+             ? Status()
+             : Error{ErrorCode::invalid_argument,
+                     "--format is table or json; templates are not supported"};
+}
+
+// Each distinct value once.
+void print_column(const Json::Array& rows, const char* member) {
+  std::set<std::string_view> printed = {""};
+  for (const Json& row : rows) {
+    if (printed.insert(row[member].as_string()).second) {
+      fmt::print("{}\n", row[member].as_string());
+    }
+  }
+}
+
+void print_columns(const Json::Array& rows, const std::vector<std::string>& members) {
+  std::vector<std::vector<std::string>> cells(1);
+  for (const std::string& member : members) {
+    cells[0].push_back(text::to_upper(member));
+  }
+  for (const Json& row : rows) {
+    cells.emplace_back();
+    for (const std::string& member : members) {
+      cells.back().emplace_back(row[member].as_string());
+    }
+  }
+  const std::string lines = table(cells);
+  for (const std::string_view line : text::fields(lines, "\n")) {
+    fmt::print("{}\n", text::trim(line));
+  }
+}
+
+class PsVerb final : public ComposeVerb {
+ public:
+  void add_flags(Flags& flags) override {
+    flags.toggle("all,-a", &shows_all_, "ps: also containers that do not run");
+    flags.list("status=created|running|restarting|exited", &states_,
+               "ps: only containers in this state");
+    flags.toggle("quiet,-q", &only_ids_, "ps: print only task IDs");
+    flags.toggle("services", &only_services_, "ps: print only the names of services");
+    flags.text("format=table|json", &format_, "ps: json prints one object a line");
+  }
+
+  Result<int> run(const ComposeCall& call) override {
+    SYNOD_TRY(check_listing_format(format_));
+    for (const std::string& state : states_) {
+      if (state != "created" && state != "running" && state != "restarting" && state != "exited") {
+        return Error{ErrorCode::invalid_argument,
+                     "--status is created, running, restarting or exited"};
+      }
+    }
+    Session session;
+    session.display_as(format_);
+    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+    const std::vector<std::string>& named = call.project.services;
+    AgentBook agents(session, project.target);
+    Json::Array rows;
+    for (const DeployedService& one : named.empty() ? project.services : project.chosen(named)) {
+      SYNOD_TRY_ASSIGN(const Json app, find_app(session, project.target, one.app));
+      for (const Json& instance : containers_of(app)) {
+        if (is_shown(container_state(instance))) {
+          rows.push_back(container_row(project.open.project.name, one, app, instance, agents));
+        }
+      }
+    }
+    std::ranges::stable_sort(rows, {}, [](const Json& row) { return row["Service"].as_string(); });
+    print(rows);
+    return exit_success;
+  }
+
+ private:
+  bool is_shown(const std::string& state) const {
+    return states_.empty() ? shows_all_ || state == "running" || state == "restarting"
+                           : std::ranges::count(states_, state) != 0;
+  }
+
+  void print(const Json::Array& rows) const {
+    if (only_ids_ || only_services_) {
+      print_column(rows, only_ids_ ? "ID" : "Service");
+    } else if (format_ == "table") {
+      print_columns(rows, {"Name", "Image", "Service", "Status", "Ports"});
+    } else {
+      for (const Json& row : rows) {
+        fmt::print("{}\n", json::to_string(row));
+      }
+    }
+  }
+
+  bool shows_all_ = false;
+  std::vector<std::string> states_;
+  bool only_ids_ = false;
+  bool only_services_ = false;
+  std::string format_ = "table";
+};
+
+class LsVerb final : public ComposeVerb {
+ public:
+  void add_flags(Flags& flags) override {
+    flags.toggle("all,-a", &shows_all_, "ls: also projects of which nothing runs");
+    flags.toggle("quiet,-q", &only_names_, "ls: print only names");
+    flags.text("format=table|json", &format_, "ls: the output format");
+  }
+
+  Result<int> run(const ComposeCall& call) override {
+    SYNOD_TRY(check_listing_format(format_));
+    Session session;
+    session.display_as(format_);
+    SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
+    SYNOD_TRY_ASSIGN(const Json::Array definitions, list_apps(session, target));
+    SYNOD_TRY_ASSIGN(const Json live, ask_services(session, target, ""));
+    const Json::Array rows = projects_in(definitions, live["apps"].items());
+    if (only_names_) {
+      print_column(rows, "Name");
+    } else if (format_ == "table") {
+      print_columns(rows, {"Name", "Status", "Group"});
+    } else {
+      fmt::print("{}\n", json::to_string(rows));
+    }
+    return exit_success;
+  }
+
+ private:
+  Json::Array projects_in(const Json::Array& definitions, const Json::Array& apps) const {
+    std::map<std::string, std::string> names;  // of projects, by the IDs of their apps
+    for (const Json& app : definitions) {
+      names.emplace(app["id"].as_string(), app["labels"][compose::project_label].as_string());
+    }
+    // By name and group, how many containers are in each state.
+    std::map<std::pair<std::string, std::string>, std::map<std::string, int>> projects;
+    for (const Json& app : apps) {
+      const std::string id = "/" + std::string(app["name"].as_string());
+      Json::Array containers = app["tasks"].items();
+      if (containers.empty()) {
+        containers.push_back(Json::object({{"phase", "resting"}}));
+      }
+      for (const Json& instance : containers) {
+        const std::string state = container_state(instance);
+        if (!names[id].empty() && (shows_all_ || state == "running" || state == "restarting")) {
+          ++projects[{names[id], compose::directory_of(id)}][state];
+        }
+      }
+    }
+    Json::Array rows;
+    for (const auto& [project, counts] : projects) {
+      std::string status;
+      for (const auto& [state, count] : counts) {
+        status += fmt::format("{}{}({})", status.empty() ? "" : ", ", state, count);
+      }
+      rows.push_back(
+          Json::object({{"Name", project.first}, {"Status", status}, {"Group", project.second}}));
+    }
+    return rows;
+  }
+
+  bool shows_all_ = false;
+  bool only_names_ = false;
+  std::string format_ = "table";
+};
+
+}  // namespace
+
+std::unique_ptr<ComposeVerb> make_listing_verb(std::string_view name) {
+  if (name == "ps") {
+    return std::make_unique<PsVerb>();
+  }
+  return name == "ls" ? std::make_unique<LsVerb>() : nullptr;
+}
+
+}  // namespace synod::cli
