@@ -1,5 +1,6 @@
 // What can be done, and how it is taken back (docs/formats/console.md, "Everything else of the scheduler of apps").
 import { act, ask, pathOf, Refused } from './data/ask';
+import { isCompleted } from './data/kinds';
 import { leavingSaid, roomSaid, roomsFor } from './data/room';
 import { Agent, App, Job, Task, Version } from './data/shapes';
 import { Done, Question } from './parts/page';
@@ -114,9 +115,10 @@ export function deleting(app: App, versions: number, users: string[], keeps: boo
   const ends = app.running > 0 ? `${plural(app.running, 'running instance')} will be stopped. ` : '';
   const data = keeps ? ' The data in its volumes is deleted permanently.' : '';
   const used = users.length > 0 ? ` It is a dependency of ${users.join(', ')}.` : '';
+  const instead = app.global || isCompleted(app) ? '' : ' Use Stop to keep them.';
   return {
     title: `Delete ${lastOf(app.name)}`,
-    text: `${ends}Its definition and ${plural(versions, 'version')} will be deleted.${data} Use Stop to keep them.${used}`,
+    text: `${ends}Its definition and ${plural(versions, 'version')} will be deleted.${data}${instead}${used}`,
     go: `Delete ${lastOf(app.name)}`,
     danger: true,
     run: () =>

@@ -3,6 +3,7 @@ import './data/addresses_test';
 import './data/calls_test';
 import './data/data_test';
 import './data/draft_test';
+import './data/kinds_test';
 import './data/lines_test';
 import './data/measures_test';
 import './data/rights_test';

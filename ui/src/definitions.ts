@@ -45,7 +45,9 @@ export function definitionOf(app: Definition): Definition {
   const says = (name: string, value: unknown) =>
     name === 'portDefinitions' ||
     (value !== null && !['[]', '{}', JSON.stringify(usual[name])].includes(JSON.stringify(value)));
-  return Object.fromEntries(Object.entries(app).filter(([name, value]) => !told.has(name) && says(name, value)));
+  // The scheduler counts the instances of a global app, and rejects a number.
+  const isTold = (name: string) => told.has(name) || (name === 'instances' && app.mode === 'global');
+  return Object.fromEntries(Object.entries(app).filter(([name, value]) => !isTold(name) && says(name, value)));
 }
 
 // How other programs call the app: "web.shop.synod:80"; '' where it has no port.

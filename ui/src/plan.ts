@@ -1,6 +1,7 @@
 // What would come of a definition, before anything is done: what differs, what follows, and what the button says.
 import { act, inWords, Refused } from './data/ask';
 import { Definition } from './data/draft';
+import { isCompleted } from './data/kinds';
 import { Each, Rooms, roomSaid, roomsFor } from './data/room';
 import { Agent, Version, WholeApp } from './data/shapes';
 import { plural } from './words';
@@ -11,6 +12,8 @@ export interface Planned {
   instances: { before: number; after: number };
   replaced: number;
   ends_first: boolean;
+  // It ends first for another reason than a volume.
+  stops_first?: boolean;
   // The old instances have the ports that the new ones demand.
   holds_ports?: boolean;
   constraints?: number;
@@ -45,15 +48,20 @@ export const fieldSaid = (path: string): string => names[path] ?? path.replace(/
 const said = (value: unknown) =>
   value === null || value === undefined ? '' : typeof value === 'string' ? value : JSON.stringify(value);
 
+function replacedSaid(plan: Planned): string {
+  const replaced = `${plural(plan.replaced, 'instance')} replaced`;
+  const cause = plan.stops_first ? '' : ', because they share a volume';
+  return plan.ends_first
+    ? `${replaced}: each old one stops before its replacement starts${cause}.`
+    : `${replaced}: each new one must be ready before an old one stops.`;
+}
+
 // The scheduler's plan in sentences.
-export function followsOf(plan: Planned): string[] {
+export function followsOf(plan: Planned, completed = false): string[] {
   const { before, after } = plan.instances;
   const more = after - before;
   const sentences = [
-    plan.replaced > 0 &&
-      (plan.ends_first
-        ? `${plural(plan.replaced, 'instance')} replaced, one at a time: each old one stops before its replacement starts, because they share a volume.`
-        : `${plural(plan.replaced, 'instance')} replaced: each new one must be ready before an old one stops.`),
+    plan.replaced > 0 && (completed ? 'It runs again with the new definition.' : replacedSaid(plan)),
     more > 0 && `${plural(more, 'instance')} started.`,
     more < 0 && `${plural(-more, 'instance')} stopped.`,
     !!plan.changing && plan.action !== 'none' && 'This replaces the deployment in progress.',
@@ -144,7 +152,7 @@ export async function outcomeOf(
         before: plan.action === 'create' ? '' : said(before),
         after: said(after),
       })),
-      follows: [...followsOf(plan), room, ...again].filter(Boolean),
+      follows: [...followsOf(plan, app && isCompleted(app)), room, ...again].filter(Boolean),
       refused: '',
       go: goSaid(plan),
     };

@@ -137,6 +137,14 @@ export interface App {
   disk: number;
   ports: number;
   global?: boolean; // one instance on each matching node
+  // The Compose project that it is a service of.
+  project?: string;
+  // It only reserves resources for a member of this ensemble.
+  ensemble?: string;
+  // How many instances have exited for good. Absent for an ordinary service.
+  completed?: number;
+  // Absent if `mem` is the limit.
+  mem_limit?: number | 'unlimited';
   removed: boolean;
   changing: boolean;
   deployment: string;

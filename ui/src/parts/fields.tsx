@@ -194,9 +194,13 @@ export function FieldsOf({ now, draft, set }: Props) {
           onInput={(event) => set(withImage(draft, event.currentTarget.value))}
         />
       </Row>
-      <Row id="f-instances" label="Instances">
-        {number('instances', { id: 'f-instances' })}
-      </Row>
+      {draft.mode === 'global' ? (
+        <Row label="Instances">one on each matching node</Row>
+      ) : (
+        <Row id="f-instances" label="Instances">
+          {number('instances', { id: 'f-instances' })}
+        </Row>
+      )}
       <Row label="Per instance">
         {number('cpus', { label: 'CPUs per instance', step: 0.01 })} CPUs {number('mem', { label: 'Memory per instance' })} MiB
       </Row>

@@ -51,7 +51,7 @@ function WayBack({ app, versions }: { app: WholeApp; versions: Version[] }) {
   if (change && onlyScales(last)) {
     const from = Number(change.from);
     const label = app.instances === 0 ? `Start ${plural(from, 'instance')}` : `Scale back to ${plural(from, 'instance')}`;
-    return from === 0 ? null : (
+    return from === 0 || app.global ? null : (
       <Act
         label={label}
         right="change_apps"

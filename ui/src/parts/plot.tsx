@@ -50,7 +50,8 @@ export function Plot({ title, limit, said, lines, value, height, words }: Props)
   const most = all.reduce((max, sample) => Math.max(max, value(sample)), 0);
   const from = all.reduce((min, sample) => Math.min(min, sample.at_ms), Infinity);
   const to = all.reduce((max, sample) => Math.max(max, sample.at_ms), 0);
-  const frame = { from, to, top: Math.max(limit, most), height };
+  const line = limit === Infinity ? 0 : limit;
+  const frame = { from, to, top: Math.max(line, most), height };
   const last = Math.max(...drawn.map((samples) => value(samples[samples.length - 1])));
   const figures = `${words(last)}, peak ${words(most)}`;
   return (
@@ -58,7 +59,7 @@ export function Plot({ title, limit, said, lines, value, height, words }: Props)
       {head}
       <svg viewBox={`0 0 ${width} ${height}`} role="img" aria-label={`${title}: now ${figures}`} fill="none">
         <path d={`M0 ${height - 0.5}H${width}`} stroke="var(--line)" />
-        {limit > 0 && <path d={`M0 ${yOf(limit, frame)}H${width}`} stroke="var(--bad)" stroke-dasharray="4 4" />}
+        {line > 0 && <path d={`M0 ${yOf(line, frame)}H${width}`} stroke="var(--bad)" stroke-dasharray="4 4" />}
         {drawn.map((samples) => (
           <polyline points={points(samples, value, frame)} stroke="var(--r)" stroke-width="1.5" />
         ))}

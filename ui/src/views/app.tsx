@@ -3,6 +3,7 @@ import { Fragment, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { deleting, restart, scaling, setInstances, tryNow } from '../actions';
 import { pathOf } from '../data/ask';
+import { isCompleted, limitSaid, memoryLimitOf, memorySaid } from '../data/kinds';
 import { placeOfApp } from '../data/rights';
 import { App, Instance, WholeApp } from '../data/shapes';
 import { appOf, Store } from '../data/store';
@@ -20,7 +21,7 @@ import { Column, Table } from '../parts/table';
 import { TrialPanel } from '../parts/trial';
 import { Versions } from '../parts/versions';
 import { to } from '../route';
-import { amount, capital, lastOf, mebibytes, partOf, plural, since, when } from '../words';
+import { amount, capital, lastOf, mebibytes, plural, since, when } from '../words';
 import { Tasks } from './agents';
 import { need, running, servicesId } from './overview';
 import { marksOf } from './past';
@@ -111,7 +112,7 @@ function InstancesOf({ app, store }: { app: WholeApp; store: Store }) {
         />,
         t.agent_id ? <a href={to.agent(t.agent_id)}>{t.agent}</a> : '-',
         t.ports.join(', ') || '-',
-        used(t) ? partOf(used(t)![1], app.mem) : '-',
+        used(t) ? memorySaid(used(t)![1], memoryLimitOf(app)) : '-',
         ageOf(t),
       ]}
       because={(t) => {
@@ -163,9 +164,16 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
             </dd>
           </Fragment>
         )}
+        {app.global && (
+          <Fragment>
+            <dt>Mode</dt>
+            <dd>global: one instance on each matching node</dd>
+          </Fragment>
+        )}
         <dt>Resources</dt>
         <dd>
           {amount(app.cpus)} CPUs, {mebibytes(app.mem)}
+          {app.mem_limit && ` (${limitSaid(memoryLimitOf(app))})`}
           {app.ports > 0 && `, ${plural(app.ports, 'port')}`}
         </dd>
         {calledAt(app.name, more) && (
@@ -248,23 +256,25 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
       {app.instances > 0 ? (
         <Fragment>
           <Act
-            label="Restart"
+            label={isCompleted(app) ? 'Run again' : 'Restart'}
             right="change_apps"
             at={placeOfApp(app.name)}
-            text="Rolling restart: each instance stops when its replacement is ready"
+            text="Replaces every instance, as an update does"
             now={() => restart(app)}
           />
-          <Act
-            label="Stop"
-            right="change_apps"
-            at={placeOfApp(app.name)}
-            text="Stops all instances; keeps the definition and its versions"
-            now={() => setInstances(app.name, app.instances, 0)}
-          />
+          {!app.global && !isCompleted(app) && (
+            <Act
+              label="Stop"
+              right="change_apps"
+              at={placeOfApp(app.name)}
+              text="Stops all instances; keeps the definition and its versions"
+              now={() => setInstances(app.name, app.instances, 0)}
+            />
+          )}
         </Fragment>
       ) : (
         // Else the last change has the way back.
-        before === 0 && (
+        before === 0 && !app.global && (
           <Act
             label="Start 1 instance"
             right="change_apps"
@@ -291,7 +301,7 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
 function headingOf(app: WholeApp): string {
   const by = app.versions?.[0]?.by;
   const said = running(app);
-  return said === 'stopped' ? `stopped${by ? ` by ${whoSaid(by)}` : ''}` : said === 'finished' ? said : said.replace(/^(\d+( of \d+)?)/, '$1 running');
+  return said === 'stopped' ? `stopped${by ? ` by ${whoSaid(by)}` : ''}` : said.replace(/^(\d+( of \d+)?)/, '$1 running');
 }
 
 // What the picture of the last hour shows, in words.
@@ -361,7 +371,8 @@ export function AppView({ store, name }: { store: Store; name: string }) {
           Watch
         </a>
       </TrialPanel>
-      <div class="seam app">
+      {/* An instance that has completed is not missing. */}
+      <div class="seam app" hidden={app.completed !== undefined}>
         <div class="halves">
           <span class="half">
             <b>Desired</b> {app.instances}
@@ -388,8 +399,8 @@ export function AppView({ store, name }: { store: Store; name: string }) {
           {app.tasks.length <= compared_max && (
             <Plot
               title={app.tasks.length === 1 ? 'Memory' : 'Memory per instance'}
-              said={`limit ${mebibytes(app.mem)}`}
-              limit={app.mem}
+              said={limitSaid(memoryLimitOf(app))}
+              limit={memoryLimitOf(app)}
               lines={app.tasks.map((task) => store.samples.get(`${framework}/${task.task_id}`) ?? [])}
               value={(sample) => sample.mem}
               words={mebibytes}

@@ -1,6 +1,7 @@
 // One change of an app under way: will it end well?
 import { Fragment, h } from 'preact';
 import { goBack, hold } from '../actions';
+import { expectedOf, isCompleted } from '../data/kinds';
 import { placeOfApp } from '../data/rights';
 import { Rollout, Side, Version, WholeApp } from '../data/shapes';
 import { Store } from '../data/store';
@@ -120,7 +121,7 @@ export function Deployment({ store, name }: { store: Store; name: string }) {
           {name} <span class="soft">no deployment in progress</span>
         </h1>
         <p>
-          {app.running} of {plural(app.instances, 'instance')} running.{' '}
+          {isCompleted(app) ? 'It has completed.' : `${app.running} of ${plural(expectedOf(app), 'instance')} running.`}{' '}
           <a class="link" href={to.app(name)}>
             Go to {name}
           </a>

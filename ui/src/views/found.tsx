@@ -1,5 +1,6 @@
 // What has the word that was typed in its name, whatever it is.
 import { Fragment, h } from 'preact';
+import { expectedOf, isCompleted } from '../data/kinds';
 import { lives, Store } from '../data/store';
 import { compare } from '../parts/order';
 import { to } from '../route';
@@ -24,7 +25,7 @@ export function search(store: Store, text: string): [string, Hit[]][] {
       key: app.name,
       name: app.name,
       href: to.app(app.name),
-      said: `${app.running} of ${app.instances} running`,
+      said: isCompleted(app) ? 'completed' : `${app.running} of ${expectedOf(app)} running`,
     }));
   const tasks = [...store.rows.tasks.values()]
     .filter((task) => has(task.name, task.id))

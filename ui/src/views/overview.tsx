@@ -1,6 +1,7 @@
 // What needs me? Apps by need, then room and what happened lately.
 import { Fragment, h } from 'preact';
 import { useState } from 'preact/hooks';
+import { expectedOf, isCompleted, memoryLimitOf, memorySaid } from '../data/kinds';
 import { Agent, App, Framework, Job, Task } from '../data/shapes';
 import { appOf, lives, Store } from '../data/store';
 import { trialWord } from '../data/trial';
@@ -44,20 +45,20 @@ export function servicesId(store: Store): string {
 // "3, after 13 failures", "2 of 3", "3, on trial"
 export function running(app: App): string {
   if (app.instances === 0 && app.running === 0) {
-    return 'stopped';
+    return app.global ? 'no matching node' : 'stopped';
   }
-  if (app.states?.finished === app.instances && app.instances > 0) {
-    return 'finished';
+  if (isCompleted(app)) {
+    return 'completed';
   }
+  const expected = expectedOf(app);
   // What is tried out runs beside all that is wanted.
   const trial = trialWord(app);
-  const extra = trial ? 0 : app.running - app.instances;
+  const extra = trial ? 0 : app.running - expected;
   const run =
-    app.running < app.instances
-      ? `${app.running} of ${app.instances}`
-      : `${app.instances}${extra > 0 ? `, ${extra} extra` : ''}`;
+    app.running < expected ? `${app.running} of ${expected}` : `${expected}${extra > 0 ? `, ${extra} extra` : ''}`;
+  const completed = app.completed ? `, ${app.completed} completed` : '';
   const failed = app.failures ? `, after ${plural(app.failures, 'failure')}` : '';
-  return `${run}${failed}${trial && `, ${trial}`}`;
+  return `${run}${completed}${failed}${trial && `, ${trial}`}`;
 }
 
 // Their last words stand below their reasons; others have one line.
@@ -222,7 +223,8 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
   const used = usedByApp(store.rows.tasks, store.rows.used, servicesId(store));
   const of = (app: App) => used.get(app.name) ?? [0, 0];
   // A rolling update runs more instances than desired.
-  const allocated = (app: App) => Math.max(app.instances, app.running);
+  const allocated = (app: App) => Math.max(expectedOf(app), app.running);
+  const limit = (app: App) => allocated(app) && allocated(app) * memoryLimitOf(app);
   const columns: Column<App>[] = [
     { head: 'App', value: (app) => app.name },
     { head: 'Status', value: (app) => app.status?.state ?? '', width: '104px', hide: true },
@@ -276,7 +278,7 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
         <Instances counts={countsOf(app)} text={running(app)} />,
         <span title={fully(app.configured_at_ms ?? 0)}>v{app.version}</span>,
         `${amount(of(app)[0])} of ${amount(Math.round(app.cpus * allocated(app) * 100) / 100)}`,
-        partOf(of(app)[1], app.mem * allocated(app)),
+        memorySaid(of(app)[1], limit(app)),
         since(app.since_at_ms, now),
       ]}
       because={because}
@@ -366,8 +368,9 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
   );
   const trouble = store.rows.scheduler.get('state')?.trouble;
   const tasks = [...store.rows.tasks.values()].filter(lives).length;
-  const instances = apps.reduce((sum, app) => sum + app.instances, 0);
-  const running = apps.reduce((sum, app) => sum + Math.min(app.running, app.instances), 0);
+  const instances = apps.reduce((sum, app) => sum + expectedOf(app), 0);
+  const running = apps.reduce((sum, app) => sum + Math.min(app.running, expectedOf(app)), 0);
+  const completed = apps.reduce((sum, app) => sum + (app.completed ?? 0), 0);
   if (apps.length === 0 && tasks === 0 && others.length === 0 && !trouble) {
     return <Nothing agents={agents} />;
   }
@@ -385,7 +388,7 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
             </p>
           )}
           <div class="soft">
-            {running} of {instances} instances running.
+            {running} of {instances} instances running{completed > 0 && `, ${completed} completed`}.
             <Besides store={store} />
           </div>
         </div>

@@ -1,6 +1,7 @@
 // One task: why, its life, what it prints, its files, a shell, what it uses.
 import { Fragment, h } from 'preact';
 import { ending, tryNow } from '../actions';
+import { isCompleted, limitSaid, memoryLimitOf } from '../data/kinds';
 import { placeOfApp } from '../data/rights';
 import { Task, WholeApp, WholeTask } from '../data/shapes';
 import { appOf, jobOfTask, lives, Sample, Store } from '../data/store';
@@ -60,13 +61,13 @@ function Life({ task, now }: { task: WholeTask; now: number }) {
   );
 }
 
-function Usage({ task, samples }: { task: Task; samples: Sample[] }) {
+function Usage({ task, limit, samples }: { task: Task; limit: number; samples: Sample[] }) {
   return (
     <Fragment>
       <Plot
         title="Memory"
-        limit={task.mem}
-        said={`limit ${mebibytes(task.mem)}`}
+        limit={limit}
+        said={limitSaid(limit)}
         lines={[samples]}
         value={(s) => s.mem}
         words={mebibytes}
@@ -205,6 +206,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
     name: task.name.slice(task.name.lastIndexOf('.')),
   };
   const whole = services.value?.apps.find((one) => one.name === app);
+  const row = store.rows.apps.get(app);
   const runs = task.state === 'TASK_RUNNING';
   return (
     <Fragment>
@@ -244,7 +246,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
           )}
         </div>
         <div class="acts">
-          {app && !lives(task) && (
+          {row && !isCompleted(row) && !lives(task) && (
             <Act
               label="Retry now"
               right="change_apps"
@@ -287,7 +289,11 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
           ]}
         />
         <div>
-          <Usage task={task} samples={samplesOf(task, known ? (store.samples.get(known[0]) ?? []) : [])} />
+          <Usage
+            task={task}
+            limit={row?.mem_limit ? memoryLimitOf(row) : task.mem}
+            samples={samplesOf(task, known ? (store.samples.get(known[0]) ?? []) : [])}
+          />
           <Facts task={task} />
           <Hand>{`synod logs -f ${task.name}`}</Hand>
         </div>

@@ -158,6 +158,29 @@ bool has_begun_before(const Entry& entry, const core::Instance& instance, std::i
          now_ms - instance.staged_ms > patience.millis();
 }
 
+// Each member only where it applies: a console receives the rows of all apps at once.
+Json with_workload_kind(const Entry& entry, Json row) {
+  const core::App& app = entry.app;
+  if (const auto project = app.labels.find("compose.project"); project != app.labels.end()) {
+    row.set("project", project->second);
+  }
+  if (const std::string ensemble = core::ensemble_of(app); !ensemble.empty()) {
+    row.set("ensemble", ensemble);
+  }
+  // states.finished also counts instances that were scaled away and keep their volumes.
+  const std::int64_t completed = std::ranges::count_if(
+      entry.instances, [](const auto& one) { return one.second.phase == Phase::finished; });
+  if (app.completes || completed != 0) {
+    row.set("completed", completed);
+  }
+  if (app.mem_max_milli != 0) {
+    row.set("mem_limit", app.mem_max_milli == core::without_limit
+                             ? Json("unlimited")
+                             : Json(static_cast<double>(app.mem_max_milli) / 1000));
+  }
+  return row;
+}
+
 }  // namespace
 
 Json changes_between(const core::App& before, const core::App& after) {
@@ -196,30 +219,31 @@ Json app_row(const Entry& entry, const Surroundings& around) {
   for (const auto& [state, count] : states) {
     counts.append_member(state, count);
   }
-  return Json::object({{"name", app.name},
-                       {"instances", app.instances},
-                       {"global", app.global},
-                       {"running", running},
-                       {"states", counts},
-                       {"failures", failures},
-                       {"last_words", last_words(entry, around)},
-                       {"cpus", static_cast<double>(app.cpus_milli) / 1000},
-                       {"mem", static_cast<double>(app.mem_milli) / 1000},
-                       {"disk", static_cast<double>(app.disk_milli) / 1000},
-                       {"ports", static_cast<std::uint64_t>(app.ports.size())},
-                       {"restart_policy", policy_of(app)},
-                       {"misfits", misfits_in_words(entry)},
-                       {"waits_for", texts_of({entry.after.begin(), entry.after.end()})},
-                       {"deployment", entry.deployment},
-                       {"version", core::version_number(app)},
-                       {"since_at_ms", since_ms(entry, around)},
-                       {"configured_at_ms", app.configured_ms},
-                       {"changed_at_ms", app.changed_ms},
-                       {"removed", entry.removed},
-                       {"changing", entry.former.has_value()},
-                       {"status", app_status_view(entry, around)},
-                       {"last_deployment", last_deployment_view(entry, around)},
-                       {"why", to_json(why_of(entry, around))}});
+  Json row = Json::object({{"name", app.name},
+                           {"instances", app.instances},
+                           {"global", app.global},
+                           {"running", running},
+                           {"states", counts},
+                           {"failures", failures},
+                           {"last_words", last_words(entry, around)},
+                           {"cpus", static_cast<double>(app.cpus_milli) / 1000},
+                           {"mem", static_cast<double>(app.mem_milli) / 1000},
+                           {"disk", static_cast<double>(app.disk_milli) / 1000},
+                           {"ports", static_cast<std::uint64_t>(app.ports.size())},
+                           {"restart_policy", policy_of(app)},
+                           {"misfits", misfits_in_words(entry)},
+                           {"waits_for", texts_of({entry.after.begin(), entry.after.end()})},
+                           {"deployment", entry.deployment},
+                           {"version", core::version_number(app)},
+                           {"since_at_ms", since_ms(entry, around)},
+                           {"configured_at_ms", app.configured_ms},
+                           {"changed_at_ms", app.changed_ms},
+                           {"removed", entry.removed},
+                           {"changing", entry.former.has_value()},
+                           {"status", app_status_view(entry, around)},
+                           {"last_deployment", last_deployment_view(entry, around)},
+                           {"why", to_json(why_of(entry, around))}});
+  return with_workload_kind(entry, std::move(row));
 }
 
 Json command_of(const core::App& app) {
