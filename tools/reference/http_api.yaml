@@ -23,7 +23,7 @@ ports: {master: 5050, scheduler: 8080, agent: 5051, coordinator: 8081}
 
 # A master forwards every request below these paths to the leading app scheduler.
 forwarded: [/v2, /v1/jobs, /v0/scheduled-jobs, /synod/v1/services, /synod/v1/plan, /synod/v1/jobs, /synod/v1/quotas,
-            /synod/v1/endpoints, /synod/v1/calls, /synod/v1/deployments, /synod/v1/health]
+            /synod/v1/endpoints, /synod/v1/calls, /synod/v1/deployments, /synod/v1/health, /synod/v1/ensembles]
 
 schemas:
   Error:
@@ -376,7 +376,7 @@ groups:
       wipe: boolean `true` confirms that the ensemble's data is deleted.
       force: boolean For an ensemble that is being deleted, `true` stops waiting for its agents.
     routes:
-      GET /synod/v1/ensembles: {at: {master: see, scheduler: see}, does: List managed ensembles}
+      GET /synod/v1/ensembles: {at: {scheduler: see}, does: List managed ensembles}
       GET /synod/v1/ensembles/{id}: {at: {scheduler: see}, does: 'Get an ensemble''s state, addresses and members'}
       PUT /synod/v1/ensembles/{id}:
         at: {scheduler: change}
@@ -392,7 +392,7 @@ groups:
         note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
       GET /synod/v1/volumes:
-        {at: {scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
+        {at: {master: read, scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
       POST /synod/v1/volumes/{id}:
         at: {scheduler: read}
         does: Check whether instances could run on other agents with their volumes

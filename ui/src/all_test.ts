@@ -5,6 +5,7 @@ import './data/data_test';
 import './data/draft_test';
 import './data/kinds_test';
 import './data/lines_test';
+import './data/listed_test';
 import './data/measures_test';
 import './data/rights_test';
 import './data/room_test';

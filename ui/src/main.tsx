@@ -2,6 +2,7 @@
 import { Fragment, h, render } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { follow } from './data/feed';
+import { need, withEnsembles } from './data/listed';
 import { Store } from './data/store';
 import { Dialog, Notice } from './parts/dialog';
 import { Elsewhere, Head, stateSaid } from './parts/head';
@@ -13,10 +14,12 @@ import { AppView } from './views/app';
 import { Change, NewApp } from './views/change';
 import { Coordination } from './views/coordination';
 import { Deployment } from './views/deployment';
+import { EnsembleView } from './views/ensemble';
 import { Found } from './views/found';
 import { History } from './views/history';
 import { JobView, Jobs } from './views/jobs';
-import { need, Overview } from './views/overview';
+import { Overview } from './views/overview';
+import { ProjectView } from './views/project';
 import { goBack, OwnTerminal, SignIn } from './views/sign_in';
 import { TaskView } from './views/task';
 import { You } from './views/you';
@@ -27,7 +30,17 @@ import './style/views.css';
 import './style/narrow.css';
 
 function View({ store, place }: { store: Store; place: Place }) {
+  // Nothing that is done to a member's app reaches the member.
+  const isOfApp = place.view === 'app' || place.view === 'change' || place.view === 'deployment';
+  const ensemble = isOfApp && store.rows.apps.get(place.id)?.ensemble;
+  if (ensemble) {
+    return <EnsembleView name={ensemble} />;
+  }
   switch (place.view) {
+    case 'ensemble':
+      return <EnsembleView name={place.id} />;
+    case 'project':
+      return <ProjectView store={store} group={place.id} />;
     case 'overview':
       return <Overview store={store} folder={place.folder} />;
     case 'app':
@@ -139,7 +152,7 @@ function Console() {
     first.current = false;
     scrollTo(0, 0);
   }, [title]);
-  const troubled = [...store.rows.apps.values()].filter((app) => need(app) === 0).length;
+  const troubled = withEnsembles([...store.rows.apps.values()], []).filter((app) => need(app) === 0).length;
   useLayoutEffect(() => {
     document.title = titled(title, troubled);
   }, [title, troubled]);

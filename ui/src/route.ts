@@ -3,7 +3,7 @@ import { Link } from './data/shapes';
 
 export type Place =
   | { view: 'overview'; folder: string }
-  | { view: 'app' | 'change' | 'deployment' | 'agent' | 'job' | 'terminal'; id: string }
+  | { view: 'app' | 'change' | 'deployment' | 'agent' | 'job' | 'terminal' | 'project' | 'ensemble'; id: string }
   // `id`: the app in the middle; '' if nobody has picked one.
   | { view: 'addresses'; id: string }
   | { view: 'new' | 'you' }
@@ -26,6 +26,8 @@ export const to = {
   address: (name: string) => `#/addresses/${encode(name)}`,
   app: (name: string) => `#/apps/${encode(name)}`,
   change: (name: string) => `#/change/${encode(name)}`,
+  project: (group: string) => `#/projects/${encode(group)}`,
+  ensemble: (name: string) => `#/ensembles/${encode(name)}`,
   // An app.
   new: '#/new',
   you: '#/you',
@@ -70,6 +72,10 @@ export function placeOf(hash: string): Place {
       return rest ? { view: 'app', id: rest } : overview;
     case 'change':
       return rest ? { view: 'change', id: rest } : overview;
+    case 'projects':
+      return rest ? { view: 'project', id: rest } : overview;
+    case 'ensembles':
+      return rest ? { view: 'ensemble', id: rest } : overview;
     case 'new':
     case 'you':
       return { view: first };
@@ -103,6 +109,8 @@ export function tabOf(place: Place): Tab {
     case 'job':
       return 'jobs';
     case 'app':
+    case 'project':
+    case 'ensemble':
     case 'change':
     case 'new':
     case 'you':

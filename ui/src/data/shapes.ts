@@ -274,6 +274,26 @@ export interface WholeApp extends App {
   rollout?: Rollout | null;
 }
 
+export interface Member {
+  id: number;
+  agent: string;
+  agent_id: string;
+  address: string;
+  role: string;
+  version: string;
+}
+
+export interface Ensemble {
+  name: string;
+  state: string;
+  message: string;
+  connect: string;
+  members: Member[];
+  adoption?: { phase: string } | null;
+  deleting: boolean;
+  definition: { ensemble: { members: number }; cpus: number; mem: number };
+}
+
 export interface Run {
   id: string;
   due_ms: number;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { need } from '../data/listed';
 import { App, Job, Version } from '../data/shapes';
 import { jobOfTask } from '../data/store';
-import { need, running } from '../views/overview';
+import { running } from '../views/overview';
 import { statusOf } from './versions';
 
 const app = (state: string) => ({ running: 2, instances: 2, why: null, status: { state } }) as App;

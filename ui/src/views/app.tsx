@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { deleting, restart, scaling, setInstances, tryNow } from '../actions';
 import { pathOf } from '../data/ask';
 import { isCompleted, limitSaid, memoryLimitOf, memorySaid } from '../data/kinds';
+import { need, projectOf } from '../data/listed';
 import { placeOfApp } from '../data/rights';
 import { App, Instance, WholeApp } from '../data/shapes';
 import { appOf, Store } from '../data/store';
@@ -23,7 +24,7 @@ import { Versions } from '../parts/versions';
 import { to } from '../route';
 import { amount, capital, lastOf, mebibytes, plural, since, when } from '../words';
 import { Tasks } from './agents';
-import { need, running, servicesId } from './overview';
+import { running, servicesId } from './overview';
 import { marksOf } from './past';
 
 const hour_ms = 3_600_000;
@@ -150,6 +151,16 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
     <section>
       <h2>Specification</h2>
       <dl>
+        {projectOf(app) && (
+          <Fragment>
+            <dt>Project</dt>
+            <dd>
+              <a class="link" href={to.project(projectOf(app))}>
+                {app.project}
+              </a>
+            </dd>
+          </Fragment>
+        )}
         {container?.docker?.image && (
           <Fragment>
             <dt>Image</dt>

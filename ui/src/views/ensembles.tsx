@@ -1,70 +1,64 @@
 // The ensembles that the cluster runs as tasks, each with its members.
 import { Fragment, h } from 'preact';
-import { useAsked } from '../parts/page';
+import { Ensemble } from '../data/shapes';
+import { Asked, useAsked } from '../parts/page';
 import { plain, Table } from '../parts/table';
 import { to } from '../route';
 import { capital, stop } from '../words';
 
-interface Member {
-  id: number;
-  app: string;
-  agent: string;
-  address: string;
-  role: string;
-  version: string;
-}
+// `stamp`: asked again when it changes. null: not at all.
+export const useEnsembles = (stamp: unknown = 0): Asked<{ ensembles: Ensemble[] }> =>
+  useAsked(stamp === null ? '' : '/synod/v1/ensembles', stamp, 2000);
 
-interface Ensemble {
-  name: string;
-  state: string;
-  message: string;
-  connect: string;
-  members: Member[];
-  adoption?: { phase: string } | null;
-}
+export const StateOf = ({ ensemble }: { ensemble: Ensemble }) => (
+  <small class={['Degraded', 'Failed'].includes(ensemble.state) ? 'trouble' : ''}>
+    {ensemble.state}
+    {ensemble.adoption ? `; the cluster’s state (${ensemble.adoption.phase})` : ''}
+  </small>
+);
 
-function Members({ ensemble }: { ensemble: Ensemble }) {
+export function Members({ ensemble }: { ensemble: Ensemble }) {
   return (
-    <Table
-      label={`Members of ${ensemble.name}`}
-      class="keys"
-      rows={plain(ensemble.members, (member) => String(member.id))}
-      stamp={(member) => JSON.stringify(member)}
-      columns={[
-        { head: 'Member', width: '110px' },
-        { head: 'Role' },
-        { head: 'Agent' },
-        { head: 'Address', hide: true },
-        { head: 'Version', hide: true },
-      ]}
-      cells={(member) => [
-        <a class="link" href={to.app(member.app)}>
-          member-{member.id}
-        </a>,
-        <span class={['down', 'looking'].includes(member.role) ? 'trouble' : ''}>{member.role}</span>,
-        member.agent || '-',
-        member.address || '-',
-        member.version || '-',
-      ]}
-    />
+    <Fragment>
+      {ensemble.message && <p class="soft">{capital(stop(ensemble.message))}</p>}
+      {ensemble.connect && <p class="mono wraps">{ensemble.connect}</p>}
+      <Table
+        label={`Members of ${ensemble.name}`}
+        class="keys"
+        rows={plain(ensemble.members, (member) => String(member.id))}
+        stamp={(member) => JSON.stringify(member)}
+        columns={[
+          { head: 'Member', width: '110px' },
+          { head: 'Role' },
+          { head: 'Agent' },
+          { head: 'Address', hide: true },
+          { head: 'Version', hide: true },
+        ]}
+        cells={(member) => [
+          `member-${member.id}`,
+          <span class={['down', 'looking'].includes(member.role) ? 'trouble' : ''}>{member.role}</span>,
+          member.agent_id ? <a href={to.agent(member.agent_id)}>{member.agent}</a> : '-',
+          member.address || '-',
+          member.version || '-',
+        ]}
+      />
+    </Fragment>
   );
 }
 
 export function Ensembles() {
-  const ensembles = useAsked<{ ensembles: Ensemble[] }>('/synod/v1/ensembles', 0, 2000).value?.ensembles ?? [];
+  const ensembles = useEnsembles().value?.ensembles ?? [];
   return (
     <Fragment>
       {ensembles.map((ensemble) => (
         <section key={ensemble.name} aria-label={`Ensemble ${ensemble.name}`}>
           <h2>
-            Ensemble {ensemble.name}{' '}
-            <small class={['Degraded', 'Failed'].includes(ensemble.state) ? 'trouble' : ''}>
-              {ensemble.state}
-              {ensemble.adoption ? `; the cluster’s state (${ensemble.adoption.phase})` : ''}
-            </small>
+            Ensemble{' '}
+            <a class="link" href={to.ensemble(ensemble.name)}>
+              {ensemble.name}
+            </a>{' '}
+            <StateOf ensemble={ensemble} />
           </h2>
-          {ensemble.message && <p class="soft">{capital(stop(ensemble.message))}</p>}
-          {ensemble.connect && <p class="mono">{ensemble.connect}</p>}
           <Members ensemble={ensemble} />
         </section>
       ))}

@@ -2,6 +2,7 @@
 import { Fragment, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { expectedOf, isCompleted, memoryLimitOf, memorySaid } from '../data/kinds';
+import { Listed, need, sumOf, withEnsembles, withProjects } from '../data/listed';
 import { Agent, App, Framework, Job, Task } from '../data/shapes';
 import { appOf, lives, Store } from '../data/store';
 import { trialWord } from '../data/trial';
@@ -9,10 +10,11 @@ import { Bar, Because, countsOf, Hand, Instances, Name, Share, Way } from '../pa
 import { Lately } from '../parts/lately';
 import { Ranked } from '../parts/order';
 import { LastWords, withoutLastLine } from '../parts/runs';
-import { severityOf, State } from '../parts/status';
+import { State } from '../parts/status';
 import { Column, plain, Table } from '../parts/table';
 import { to } from '../route';
 import { amount, capital, fully, inLetters, mebibytes, partOf, plural, since } from '../words';
+import { useEnsembles } from './ensembles';
 import { OfFolder } from './folder';
 
 // Its last run did.
@@ -21,21 +23,6 @@ export const hasFailed = (job: Job) => job.failures > 0 && !job.last_succeeded;
 type Used = Map<string, [number, number]>;
 
 export const groups = ['Degraded or failed', 'Progressing or pending', 'Healthy or stopped'];
-
-export function need(app: App): 0 | 1 | 2 {
-  if (app.status) {
-    // One that is down, and will not come up by waiting, is not in progress.
-    const severity = severityOf(app.status);
-    return severity === 1 && app.running === 0 && app.why?.level === 'bad' ? 0 : severity;
-  }
-  if (app.why) {
-    return app.why.level === 'bad' ? 0 : 1;
-  }
-  if (app.changing) {
-    return 1;
-  }
-  return app.why === null || app.running >= app.instances ? 2 : 0;
-}
 
 export function servicesId(store: Store): string {
   const told = store.rows.scheduler.get('state')?.framework_id;
@@ -218,14 +205,32 @@ export function wordOf(agent: Agent): string {
   return words[agent.state] ?? agent.state;
 }
 
-function Apps({ store, folder }: { store: Store; folder: string }) {
+function NameOf({ app }: { app: Listed }) {
+  if (!app.of) {
+    return <Name href={app.changing && app.deployment ? to.deployment(app.name) : to.app(app.name)}>{app.name}</Name>;
+  }
+  const { kind, parts } = app.of;
+  const stopped = parts.filter((part) => part.instances === 0).length;
+  return (
+    <Fragment>
+      <Name href={to[kind](app.name)}>{app.name}</Name>
+      <small>
+        {kind === 'project' ? `Compose project, ${plural(parts.length, 'service')}` : 'ensemble'}
+        {stopped > 0 && `, ${stopped} stopped`}
+      </small>
+    </Fragment>
+  );
+}
+
+export function Apps({ store, apps }: { store: Store; apps: Listed[] }) {
   const now = store.now();
   const used = usedByApp(store.rows.tasks, store.rows.used, servicesId(store));
-  const of = (app: App) => used.get(app.name) ?? [0, 0];
+  const total = (app: Listed, value: (part: App) => number | undefined) => sumOf(app.of?.parts ?? [app], value);
+  const of = (app: Listed) => [0, 1].map((at) => total(app, (part) => used.get(part.name)?.[at]));
   // A rolling update runs more instances than desired.
   const allocated = (app: App) => Math.max(expectedOf(app), app.running);
   const limit = (app: App) => allocated(app) && allocated(app) * memoryLimitOf(app);
-  const columns: Column<App>[] = [
+  const columns: Column<Listed>[] = [
     { head: 'App', value: (app) => app.name },
     { head: 'Status', value: (app) => app.status?.state ?? '', width: '104px', hide: true },
     { head: 'Instances', value: (app) => app.instances, width: '210px' },
@@ -234,9 +239,8 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
     { head: 'Memory', value: (app) => of(app)[1], width: '136px', hide: true },
     { head: 'Since', value: (app) => app.since_at_ms ?? 0, width: '72px', hide: true, num: true },
   ];
-  const inside = [...store.rows.apps.values()].filter((app) => !folder || folderOf(app.name) === folder);
-  const rows: Ranked<App>[] = inside.map((row) => ({
-    key: row.name,
+  const rows: Ranked<Listed>[] = apps.map((row) => ({
+    key: `${row.of?.kind ?? ''} ${row.name}`,
     group: need(row),
     name: row.name,
     row,
@@ -248,16 +252,19 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
       .slice(0, open_words_max)
       .map((one) => one.name),
   );
-  const because = (app: App) => {
-    const words = open.has(app.name) ? app.last_words : null;
-    if (!app.why || !words) {
-      return app.why ? <Because why={app.why} now={now} /> : null;
+  const because = (app: Listed) => {
+    if (!app.why) {
+      return null;
     }
-    const why = { ...app.why, text: withoutLastLine(app.why.text, words.last_lines) };
+    const words = open.has(app.name) ? app.last_words : null;
+    const name = app.of?.worst.name ?? app.name;
+    const text = words ? withoutLastLine(app.why.text, words.last_lines) : app.why.text;
+    const links = [{ kind: 'app', id: name, name }, ...(app.why.links ?? [])];
+    const why = name === app.name ? { ...app.why, text } : { ...app.why, text: `${name}: ${text}`, links };
     return (
       <Fragment>
         <Because why={why} now={now} />
-        <LastWords app={app.name} words={words} framework={servicesId(store)} />
+        {words && <LastWords app={name} words={words} framework={servicesId(store)} />}
       </Fragment>
     );
   };
@@ -273,12 +280,13 @@ function Apps({ store, folder }: { store: Store; folder: string }) {
           .join()} ${app.why?.next_at_ms ? now : ''} ${open.has(app.name)}`
       }
       cells={(app) => [
-        <Name href={app.changing && app.deployment ? to.deployment(app.name) : to.app(app.name)}>{app.name}</Name>,
+        <NameOf app={app} />,
         <State status={app.status} />,
         <Instances counts={countsOf(app)} text={running(app)} />,
-        <span title={fully(app.configured_at_ms ?? 0)}>v{app.version}</span>,
-        `${amount(of(app)[0])} of ${amount(Math.round(app.cpus * allocated(app) * 100) / 100)}`,
-        memorySaid(of(app)[1], limit(app)),
+        app.of ? '-' : <span title={fully(app.configured_at_ms ?? 0)}>v{app.version}</span>,
+        // A member runs beside its task, so the task's usage says nothing.
+        app.ensemble ? '-' : `${amount(of(app)[0])} of ${amount(total(app, (part) => part.cpus * allocated(part)))}`,
+        app.ensemble ? '-' : memorySaid(of(app)[1], total(app, limit)),
         since(app.since_at_ms, now),
       ]}
       because={because}
@@ -360,7 +368,9 @@ function Nothing({ agents }: { agents: Agent[] }) {
 }
 
 export function Overview({ store, folder }: { store: Store; folder: string }) {
-  const apps = [...store.rows.apps.values()];
+  const all = [...store.rows.apps.values()];
+  const members = all.filter((app) => app.ensemble).map((app) => app.status?.state);
+  const apps = withEnsembles(all, useEnsembles(members.join() || null).value?.ensembles ?? []);
   const agents = [...store.rows.agents.values()];
   const services = servicesId(store);
   const others = [...store.rows.frameworks.values()].filter(
@@ -370,10 +380,11 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
   const tasks = [...store.rows.tasks.values()].filter(lives).length;
   const instances = apps.reduce((sum, app) => sum + expectedOf(app), 0);
   const running = apps.reduce((sum, app) => sum + Math.min(app.running, expectedOf(app)), 0);
-  const completed = apps.reduce((sum, app) => sum + (app.completed ?? 0), 0);
+  const completed = sumOf(apps, (app) => app.completed);
   if (apps.length === 0 && tasks === 0 && others.length === 0 && !trouble) {
     return <Nothing agents={agents} />;
   }
+  const inside = apps.filter((app) => !folder || folderOf(app.name) === folder);
   // Who sees one folder alone has none to pick.
   const first = folderOf(apps[0]?.name ?? '');
   const shown = folder || (apps.every((app) => folderOf(app.name) === first) ? first : '');
@@ -399,7 +410,7 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
       <div class="cols">
         <div class="stack">
           {apps.length > 0 && <Folders apps={apps} chosen={folder} />}
-          {apps.length > 0 && <Apps store={store} folder={folder} />}
+          {apps.length > 0 && <Apps store={store} apps={withProjects(inside)} />}
           {others.length > 0 && <Others frameworks={others} now={store.now()} />}
         </div>
         <div>

@@ -228,6 +228,15 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
           <h1>
             {task.name} <span class="soft">{stateOf(task.state)}</span>
           </h1>
+          {row?.ensemble && (
+            <p class="soft">
+              This task only reserves resources for a member of the ensemble{' '}
+              <a class="link" href={to.ensemble(row.ensemble)}>
+                {row.ensemble}
+              </a>
+              .
+            </p>
+          )}
           {task.why ? (
             <Because why={task.why} now={now}>
               {task.last_line && (
@@ -246,7 +255,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
           )}
         </div>
         <div class="acts">
-          {row && !isCompleted(row) && !lives(task) && (
+          {row && !row.ensemble && !isCompleted(row) && !lives(task) && (
             <Act
               label="Retry now"
               right="change_apps"
@@ -255,7 +264,7 @@ export function TaskView({ store, framework, id }: { store: Store; framework: st
               now={() => tryNow(app)}
             />
           )}
-          {lives(task) && (
+          {lives(task) && !row?.ensemble && (
             <Act
               label="Kill"
               right={app ? 'change_apps' : 'change_cluster'}

@@ -124,7 +124,8 @@ void ApiServer::add_routes() {
     router_.add("*", pattern, {Right::change, where}, to(work));
   };
   both("/synod/v1/quotas", Right::see, Where::behind, &ApiServer::pass_to_apps);
-  router_.add("GET", "/synod/v1/ensembles", {Right::see, Where::behind},
+  both("/synod/v1/ensembles/{rest...}", Right::see, Where::behind, &ApiServer::pass_to_apps);
+  router_.add("GET", "/synod/v1/volumes", {Right::read, Where::behind},
               to(&ApiServer::pass_to_apps));
   both("/synod/v1/znodes", Right::read, Where::root, &ApiServer::pass_to_znodes);
   for (const char* apps : {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services",
