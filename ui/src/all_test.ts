@@ -10,6 +10,7 @@ import './data/measures_test';
 import './data/rights_test';
 import './data/room_test';
 import './data/trial_test';
+import './data/volumes_test';
 import './definitions_test';
 import './parts/parts_test';
 import './parts/runs_test';

@@ -22,6 +22,7 @@ import { Overview } from './views/overview';
 import { ProjectView } from './views/project';
 import { goBack, OwnTerminal, SignIn } from './views/sign_in';
 import { TaskView } from './views/task';
+import { Volumes } from './views/volumes';
 import { You } from './views/you';
 import './style/base.css';
 import './style/head.css';
@@ -49,6 +50,8 @@ function View({ store, place }: { store: Store; place: Place }) {
       return <Change key={place.id} store={store} name={place.id} />;
     case 'new':
       return <NewApp store={store} />;
+    case 'volumes':
+      return <Volumes store={store} />;
     case 'you':
       return <You store={store} />;
     case 'deployment':

@@ -6,7 +6,7 @@ export type Place =
   | { view: 'app' | 'change' | 'deployment' | 'agent' | 'job' | 'terminal' | 'project' | 'ensemble'; id: string }
   // `id`: the app in the middle; '' if nobody has picked one.
   | { view: 'addresses'; id: string }
-  | { view: 'new' | 'you' }
+  | { view: 'new' | 'you' | 'volumes' }
   | { view: 'task'; framework: string; id: string }
   | { view: 'agents' | 'jobs' }
   | { view: 'coordination'; path: string }
@@ -31,6 +31,7 @@ export const to = {
   // An app.
   new: '#/new',
   you: '#/you',
+  volumes: '#/volumes',
   deployment: (name: string) => `#/deployments/${encode(name)}`,
   task: (framework: string, id: string) => `#/tasks/${encodeURIComponent(framework)}/${encodeURIComponent(id)}`,
   agent: (id: string) => `#/agents/${encodeURIComponent(id)}`,
@@ -78,6 +79,7 @@ export function placeOf(hash: string): Place {
       return rest ? { view: 'ensemble', id: rest } : overview;
     case 'new':
     case 'you':
+    case 'volumes':
       return { view: first };
     case 'deployments':
       return rest ? { view: 'deployment', id: rest } : overview;
@@ -114,6 +116,7 @@ export function tabOf(place: Place): Tab {
     case 'change':
     case 'new':
     case 'you':
+    case 'volumes':
     case 'deployment':
     case 'task':
     case 'terminal':

@@ -18,6 +18,7 @@ import { useAsked, whoSaid } from '../parts/page';
 import { Plot } from '../parts/plot';
 import { Run, RunMarks, RunPanel, withoutLastLine } from '../parts/runs';
 import { DeploymentOutcome, StatusLine } from '../parts/status';
+import { Storage } from '../parts/storage';
 import { Column, Table } from '../parts/table';
 import { TrialPanel } from '../parts/trial';
 import { Versions } from '../parts/versions';
@@ -221,6 +222,7 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
             </dd>
           </Fragment>
         )}
+        <Storage definition={more} />
         {env.map(([name, value]) => (
           <Fragment>
             <dt class="mono">{name}</dt>

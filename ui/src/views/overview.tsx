@@ -349,6 +349,12 @@ export function Room({ agents }: { agents: Agent[] }) {
 
 const NewApp = () => <Way label="New app" right="change_apps" text="A command, or an image" href={to.new} />;
 
+const ToVolumes = () => (
+  <a class="button" href={to.volumes}>
+    Volumes
+  </a>
+);
+
 function Nothing({ agents }: { agents: Agent[] }) {
   const sum = (name: 'cpus' | 'mem') => agents.reduce((all, agent) => all + agent.total[name], 0);
   return (
@@ -362,6 +368,7 @@ function Nothing({ agents }: { agents: Agent[] }) {
       </p>
       <div class="acts">
         <NewApp />
+        <ToVolumes />
       </div>
     </Fragment>
   );
@@ -404,6 +411,7 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
           </div>
         </div>
         <div class="acts">
+          <ToVolumes />
           <NewApp />
         </div>
       </div>
