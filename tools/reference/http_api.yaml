@@ -225,6 +225,12 @@ groups:
         does: Preview what applying files of apps and pods would change
         body: [object]
         gives: {200: Plan}
+      POST /synod/v1/plan/convert:
+        at: {scheduler: read}
+        does: Convert an app's definition between YAML and JSON
+        note: Give `yaml` or `json`; the response has the other. The definition is not validated.
+        body: {yaml: string, json: object}
+        gives: {200: {yaml: string, json: object}}
       PUT /synod/v1/apply/apps:
         at: {scheduler: change}
         does: Apply files of apps and pods as one deployment

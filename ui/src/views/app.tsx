@@ -254,7 +254,7 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
         label="Edit"
         right="change_apps"
         at={placeOfApp(app.name)}
-        text="Edit its fields or its JSON, with a preview of the effects"
+        text="Edit its fields, its YAML or its JSON, with a preview of the effects"
         href={to.change(app.name)}
       />
       {!app.global && (

@@ -12,6 +12,7 @@ import { FieldsOf } from '../parts/fields';
 import { desk, useAsked, whoSaid, whyNot } from '../parts/page';
 import { refuse } from '../parts/refusal';
 import { Tabs } from '../parts/tabs';
+import { YamlText } from '../parts/yaml_text';
 import { Outcome, outcomeOf } from '../plan';
 import { goOn, to } from '../route';
 import { lastOf, when } from '../words';
@@ -89,10 +90,12 @@ interface Side {
   // The app's place; a new one has none yet.
   at?: string;
   go: () => Promise<void>;
+  // The editor holds text that the draft does not have yet.
+  unread: boolean;
   children?: ComponentChildren;
 }
 
-function Comes({ isNew, outcome, leave, at, go, children }: Side) {
+function Comes({ isNew, outcome, leave, at, go, unread, children }: Side) {
   const [state, setState] = useState({ busy: false, trouble: '' });
   const not = whyNot('change_apps', at);
   const press = () => {
@@ -131,7 +134,7 @@ function Comes({ isNew, outcome, leave, at, go, children }: Side) {
           class="go"
           aria-disabled={not || !outcome?.go ? 'true' : undefined}
           title={not || undefined}
-          disabled={state.busy}
+          disabled={state.busy || unread}
           onClick={press}
         >
           {outcome?.go || (isNew ? 'Create app' : 'No changes')}
@@ -204,13 +207,15 @@ interface Sheet {
   now: Definition;
   draft: Definition;
   set: (draft: Definition) => void;
+  setUnread: (unread: boolean) => void;
 }
 
-const Editor = ({ now, draft, set }: Sheet) => (
+const Editor = ({ now, draft, set, setUnread }: Sheet) => (
   <Tabs
     label="Editor"
     panels={[
       ['Form', () => <FieldsOf now={now} draft={draft} set={set} />],
+      ['YAML', () => <YamlText draft={draft} set={set} setUnread={setUnread} />],
       ['JSON', () => <Text draft={draft} set={set} />],
     ]}
   />
@@ -221,6 +226,7 @@ export function Change({ store, name }: { store: Store; name: string }) {
   const asked = useAsked<{ apps: WholeApp[] }>(`/synod/v1/services?app=${encodeURIComponent(name)}`, row?.changed_at_ms);
   const app = asked.value?.apps.find((one) => one.name === name);
   const { base, draft, setDraft, merge, take, trouble } = useDraft(name, row);
+  const [unread, setUnread] = useState(false);
   const outcome = useOutcome(name, draft, app, store);
   const last = app?.versions?.[0];
   const by = last ? `, by ${whoSaid(last.by)} at ${when(last.at_ms, store.now())}` : '';
@@ -240,8 +246,8 @@ export function Change({ store, name }: { store: Store; name: string }) {
         <Waiting what="its definition" trouble={trouble} />
       ) : (
         <div class="cols even">
-          <Editor now={base} draft={draft} set={setDraft} />
-          <Comes isNew={false} outcome={outcome} leave={to.app(name)} at={placeOfApp(name)} go={go}>
+          <Editor now={base} draft={draft} set={setDraft} setUnread={setUnread} />
+          <Comes isNew={false} outcome={outcome} leave={to.app(name)} at={placeOfApp(name)} go={go} unread={unread}>
             {merge && merge.quicker.length > 0 && (
               <Quicker by={last?.by ? whoSaid(last.by) : 'Somebody'} merge={merge} take={take} />
             )}
@@ -254,6 +260,7 @@ export function Change({ store, name }: { store: Store; name: string }) {
 
 export function NewApp({ store }: { store: Store }) {
   const [draft, setDraft] = useState<Definition>(example);
+  const [unread, setUnread] = useState(false);
   const outcome = useOutcome('', draft, undefined, store);
   const go = async () => desk.say(await start(draft));
   return (
@@ -266,8 +273,8 @@ export function NewApp({ store }: { store: Store }) {
         </div>
       </div>
       <div class="cols even">
-        <Editor now={{}} draft={draft} set={setDraft} />
-        <Comes isNew outcome={outcome} leave={to.overview} go={go} />
+        <Editor now={{}} draft={draft} set={setDraft} setUnread={setUnread} />
+        <Comes isNew outcome={outcome} leave={to.overview} go={go} unread={unread} />
       </div>
     </Fragment>
   );

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/services/apply/yaml_form.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/change_words.h"
 #include "orchestration/services/marathon/answers.h"
@@ -19,6 +20,17 @@ namespace synod::services {
 namespace {
 
 using Json = json::Value;
+
+void convert_form(const http::Request& request, http::Responder responder) {
+  http::Response refused;
+  const auto body = body_of(request, &refused);
+  if (!body.ok()) {
+    responder.respond(std::move(refused));
+    return;
+  }
+  const auto other = in_other_form(*body);
+  responder.respond(other.ok() ? answer(200, *other) : refusal(422, other.error().message));
+}
 
 // What the app's texts take, about.
 std::size_t text_size_of(const core::App& app) {
@@ -204,6 +216,8 @@ void Api::serve(http::Router& router,
   on("POST", "/synod/v1/plan", {Right::read, Where::behind}, &Api::plan_if_read);
   on("POST", "/synod/v1/plan/apps", {Right::read, Where::behind}, &Api::plan_if_read);
   router.describe("POST", "/synod/v1/plan/apps", http::read_only);
+  router.add("POST", "/synod/v1/plan/convert", {Right::read, Where::behind}, convert_form);
+  router.describe("POST", "/synod/v1/plan/convert", http::read_only);
   on("PUT", "/synod/v1/apply/apps", changes, &Api::change_apps);
   on("POST", "/synod/v1/prune/apps", {Right::read, Where::behind}, &Api::prune);
   router.describe("POST", "/synod/v1/prune/apps", unless_dry_run);
