@@ -160,6 +160,9 @@ synod_system_test(system_command_line 240 ${system}
 synod_system_test(system_console 600 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/console/console.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_console PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_console_kinds 600 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/console/kinds.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_console_kinds PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_firefox 600 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/console/firefox.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_firefox PROPERTIES SKIP_RETURN_CODE 77)

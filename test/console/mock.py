@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A master that serves the page and answers from made-up data, for states that a real cluster is seldom in.
 
-mock.py --port 23000 [--state troubled|large|empty]      # the page as it is in ui/ now, for whoever changes it
+mock.py --port 23000 [--state troubled|large|empty|kinds]  # the page as it is in ui/ now, for whoever changes it
 """
 
 import argparse
@@ -17,6 +17,7 @@ import time
 import urllib.parse
 
 import made_up
+import made_up_kinds
 import made_up_rights
 from details import definition, details, plan
 
@@ -78,8 +79,8 @@ ZNODES = {
 
 
 class Mock:
-    """`state`: troubled, large or empty. `line`: live; changing (503); silent (connections are closed unanswered);
-    stranger (401)."""
+    """`state`: troubled, large, empty or kinds. `line`: live; changing (503); silent (connections are closed
+    unanswered); stranger (401)."""
 
     def __init__(self, document, state='troubled', port=0):
         self.document = document
@@ -106,7 +107,9 @@ class Mock:
         self.server.server_close()
 
     def show(self, state):
-        self.rows = {'troubled': made_up.troubled, 'large': made_up.large, 'empty': made_up.empty}[state]()
+        states = {'troubled': made_up.troubled, 'large': made_up.large, 'empty': made_up.empty}
+        self.state = state
+        self.rows = {**states, 'kinds': made_up_kinds.rows}[state]()
         self.tell(self.rows, whole=True)
 
     def change(self, rows, gone=None):
@@ -196,6 +199,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             }
         if told := made_up_rights.answer(path, query):
             return 200, told
+        if self.mock.state == 'kinds' and path in made_up_kinds.ANSWERS:
+            return 200, made_up_kinds.ANSWERS[path]
         if path == '/synod/v1/calls' and self.mock.calls is not None:
             app = query.get('app')
             calls = [one for one in self.mock.calls if not app or f'/{app}' in (one['from'], one['to'])]

@@ -39,6 +39,13 @@ VIEWS = [
     ('you', '#/you', 'read definitions and logs'),
     ('log-in', '#/terminal/BCDF-GHJK', 'Is this your terminal?'),
 ]
+# The same, of made_up_kinds.py.
+VIEWS_OF_KINDS = [
+    ('kinds', '#/', 'Compose project, 3 services'),
+    ('project', '#/projects/site', 'site/migrate'),
+    ('ensemble', '#/ensembles/pay/zk', 'Each member reserves'),
+    ('volumes', '#/volumes', 'no app'),
+]
 # What has no address of its own: name, address, the buttons that lead there, and words.
 BEHIND_BUTTONS = [
     ('files', f'#/tasks/{TASK}', ['Files'], '40 KiB'),
@@ -119,6 +126,12 @@ def walk(page: Any, mock: Mock) -> Iterator[str]:
     page.says('matches for')
     yield 'found'
     find(page, '')
+    mock.show('kinds')
+    for name, address, words in VIEWS_OF_KINDS:
+        go(page, address)
+        page.says(words)
+        yield name
+    go(page, '#/in/shop')
     mock.show('empty')
     page.says('No apps yet')
     yield 'empty'
