@@ -45,7 +45,8 @@ def manual(catalog: Json) -> str:
                 lines += entry_lines(verb, [flag for flag in verb['flags'] if flag['verbs']])
     lines += ['.SH EXIT STATUS', '0 success, 1 failed, 2 usage, 3 unreachable, 4 timed out.', '.SH FILES',
               '.TP', '.I /etc/synod/synod.conf', "settings of this machine's servers", '.TP', '.I /etc/synod/zoo.cfg',
-              'the coordinator', '.TP', '.I /var/lib/synod', 'state']
+              'the coordinator', '.TP', '.I /var/lib/synod', 'state', '.TP', '.I /usr/share/doc/synod',
+              'the manual (docs/), which messages cite, and examples/; below /usr/local if installed from the tarball']
     return '\n'.join(lines) + '\n'
 
 

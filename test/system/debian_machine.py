@@ -39,13 +39,13 @@ def told(*command: str, timeout: float = 200) -> str:
     return out.stdout
 
 
-def make_root(release: str, package: str, folder: str) -> str:
-    """The root of a release, with what the package depends on, and without the package. To be called while the network
-    is that of this machine."""
+def make_root(release: str, package: str, folder: str, also: str = '') -> str:
+    """The root of a release, with what the package depends on and the packages `also`, and without the package. To be
+    called while the network is that of this machine."""
     missing = [tool for tool in TOOLS if shutil.which(tool, path=os.environ['PATH'] + ':/usr/sbin:/sbin') is None]
     if os.geteuid() != 0 or missing:
         raise Unavailable(f'there is no {missing[0]}' if missing else 'this needs root')
-    depends = told('dpkg-deb', '--field', package, 'Depends').strip()
+    depends = told('dpkg-deb', '--field', package, 'Depends').strip() + (f', {also}' if also else '')
     root = os.path.join(folder, f'{release}-{hashlib.sha256(depends.encode()).hexdigest()[:12]}')
     os.makedirs(folder, exist_ok=True)
     with open(os.path.join(folder, 'lock'), 'w') as lock:

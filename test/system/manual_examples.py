@@ -3,8 +3,8 @@
 
     manual_examples.py --synod build/synod
 
-The tutorial is typed into one shell, with other ports. Only its `./dev` lines are replaced, by a cluster in a temporary
-directory. Exits with 77 unless it runs as root, as the tutorial demands.
+The tutorial is typed into one shell, with other ports. Only `synod up` and `down` are replaced, by a cluster in a
+temporary directory. Exits with 77 unless it runs as root, as the tutorial demands.
 """
 import argparse
 import collections
@@ -23,7 +23,7 @@ from cluster import Cluster, Failed, wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PRINTED_PORTS = ('8000', '8100', '9000')
-REPLACED_BY_THE_TEST = ('./dev up\nexport PATH=$PWD/build:$PATH\n', './dev down\n')
+REPLACED_BY_THE_TEST = ('synod up --detach\n', 'synod down\n')
 PATIENCE = 45
 # These change nothing, so they are repeated until they show the expected state: a reader is slower than a test.
 OBSERVES = re.compile(r'curl |synod (ps|names|explain|logs|run --foreground)\b')
@@ -48,7 +48,7 @@ class Step:
         return int(stated.group(1)) if stated else 0
 
 
-def steps_of(page):
+def steps_of(page, replaced=REPLACED_BY_THE_TEST):
     """An `sh` block is one step. In a `console` block each `$` line is one, with its output below it."""
     steps = []
     for kind, block in re.findall(r'^```(\w*)\n(.*?)^```$', page, re.M | re.S):
@@ -60,7 +60,7 @@ def steps_of(page):
                     steps[-1].output.append(line)
         elif kind != 'sh':
             raise Failed(f'a block that is neither sh nor console would not be run:\n{block}')
-        elif block not in REPLACED_BY_THE_TEST:
+        elif block not in replaced:
             steps.append(Step(block))
     return steps
 

@@ -1,0 +1,48 @@
+#!/usr/bin/python3
+"""The last commit, cloned from a file:// URL, installs with `./dev install`; the result works without the clone.
+
+It builds everything once more: minutes with the compiler cache, much longer without. Exits with 77 outside a git
+repository.
+"""
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'system'))
+from cluster import Cluster, Failed  # noqa: E402
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+
+def git(directory: pathlib.Path, *words: str) -> str:
+    return subprocess.check_output(['git', '-C', directory, *words], text=True).strip()
+
+
+def main() -> int:
+    if not (ROOT / '.git').exists():
+        print('skipped: this is not a git repository')
+        return 77
+    with tempfile.TemporaryDirectory(prefix='synod_clone_') as name:
+        directory = pathlib.Path(name)
+        clone, prefix = directory / 'synod', directory / 'prefix'
+        commit = git(ROOT, 'rev-parse', '--short=12', 'HEAD')
+        git(directory, 'clone', '--quiet', '--depth=1', ROOT.as_uri(), 'synod')
+        subprocess.run(['./dev', 'install', '--prefix', prefix], cwd=clone, check=True)
+        if changed := git(clone, 'status', '--porcelain'):
+            raise Failed(f'the installation changed the clone:\n{changed}')
+        shutil.rmtree(clone)
+
+        if commit.encode() not in (prefix / 'bin/synod').read_bytes():
+            raise Failed(f'the installed program was not built from {commit}')
+        with Cluster(prefix / 'bin/synod', coordinators=1, masters=1, agents=1, services=1) as cluster:
+            cluster.run('validate', f'{prefix}/share/doc/synod/examples/web.yaml')
+            if (printed := cluster.run('run', '--foreground', '--', 'echo', 'cloned').stdout) != 'cloned\n':
+                raise Failed(f'a task printed {printed!r}')
+    print('a clone installs, and the installation runs a task')
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
