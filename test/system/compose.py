@@ -126,10 +126,10 @@ class Story:
         self.synod('down', '-f', f'{self.hub.directory}/pair')
 
     def only_what_changed_is_replaced(self) -> None:
-        before = self.tasks('shop_') - self.tasks('shop_migrate')
+        before = self.tasks('shop_')
         self.synod('plan', self.shop)
         self.synod('apply', self.shop)
-        wait_for('the same tasks after the same file', lambda: self.tasks('shop_') == before)
+        expect('tasks after the same file', self.tasks('shop_'), before)
         self.hub.write('shop', {'.env': f'PASSWORD={PASSWORD}-2\n',
                                 'compose.override.yaml': 'services: {worker: !reset null}'})
         expect_in(self.synod('plan', self.shop, code=2), 'env.WORD', 'shop/worker has no service')
@@ -140,7 +140,7 @@ class Story:
         for words in ['ps'], ['explain', 'shop/web'], ['status']:
             self.synod(*words)
         self.synod('history', 'shop/web', '--output=json')
-        expect('a migration at each apply', self.inside('shop/web', 'cat /data/migrations'), ['my-db'] * 3)
+        expect('migrations', self.inside('shop/web', 'cat /data/migrations'), ['my-db'])
 
     def a_restarted_container_keeps_its_address(self) -> None:
         before, address = self.tasks('shop_my-db'), self.inside('shop/web', 'resolve store')
@@ -179,7 +179,7 @@ class Story:
         expect('the port', fetch('http://127.0.0.1:8080'), '')
         expect('secrets', json.loads(self.synod('secret', 'list', '--output=json'))['secrets'], [])
         self.synod('apply', self.shop)
-        expect('migrations', self.inside('shop/web', 'cat /data/migrations'), ['my-db'] * 4)
+        expect('migrations', self.inside('shop/web', 'cat /data/migrations'), ['my-db', 'my-db'])
         expect_in(self.synod('down', '-f', self.shop, '-v'), 'the volume shop_data was removed')
         if 'shop_data' in self.synod('volume', 'ls'):
             raise Failed('the volume is still there')

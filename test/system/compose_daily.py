@@ -98,15 +98,19 @@ def exited_containers_are_started(d: Day) -> None:
     d.apply('exits', f'services: {{one: {{image: box, {SERVER}}}, two: {{image: box, scale: 2, {SERVER}}}}}')
     directory = d.hub.write('exits', {})
     other = d.instances('exits/two')['exits/two.2']
-    for command in ('apply', directory), ('up', '--detach', '-f', directory), ('start', 'exits'):
-        for code in 0, 3:
-            d.make_exit('exits/one.1', code)
-            d.make_exit('exits/two.1', code)
+    up = 'compose', '--project-directory', directory, 'up', '-d'
+    for command, code in ((('apply', directory), 3), (('up', '--detach', '-f', directory), 3), (('start', 'exits'), 0),
+                          (('start', 'exits'), 3), (up, 0)):
+        d.make_exit('exits/one.1', code)
+        d.make_exit('exits/two.1', code)
+        if code == 0:
+            expect_in(d.synod('apply', directory), 'one has exited with 0 and does not run', 'start exits/two')
+        else:
             expect_in(d.synod('plan', directory), 'one has exited', 'replicas of exits/two')
-            d.synod(*command)
-            now = d.instances('exits/one') | d.instances('exits/two')
-            expect(f'phases after {command[0]}', [phase for phase, _ in now.values()], ['running'] * 3)
-            expect('the replica that had not exited', now['exits/two.2'], other)
+        d.synod(*command)
+        now = d.instances('exits/one') | d.instances('exits/two')
+        expect(f'phases after {command[0]}', [phase for phase, _ in now.values()], ['running'] * 3)
+        expect('the replica that had not exited', now['exits/two.2'], other)
     d.down('exits')
 
 
@@ -123,7 +127,7 @@ def a_server_that_stays_down_is_a_failure(d: Day) -> None:
     d.down('broken')
 
 
-def a_migration_runs_again_before_what_waits_for_it(d: Day) -> None:
+def only_compose_up_runs_a_migration_again(d: Day) -> None:
     text = """services:
       migrate: {image: box, command: sh -c 'sleep 0.5; echo migrated >>/log/all', volumes: ['./log:/log']}
       job: {image: box, command: sh -c 'echo job >>/log/job', volumes: ['./log:/log'], deploy: {mode: replicated-job}}
@@ -131,9 +135,10 @@ def a_migration_runs_again_before_what_waits_for_it(d: Day) -> None:
             healthcheck: {test: wget -qO- localhost},
             depends_on: {migrate: {condition: service_completed_successfully}}}"""
     for version in 'v1', 'v2', 'v2':
-        d.apply('order', text % version)
+        d.compose('order', text % version)('up', '-d')
+    d.apply('order', text % 'v3')
     expect('the order', d.inside('order/web', 'cat /log/all /log/job'),
-           ['migrated', 'v1', 'migrated', 'v2', 'migrated', 'job'])
+           ['migrated', 'v1', 'migrated', 'v2', 'migrated', 'v3', 'job'])
     d.down('order')
 
 
@@ -288,7 +293,7 @@ def compose_rejects_the_rest_by_name(d: Day) -> None:
 
 
 CHECKS = (exited_containers_are_started, a_server_that_stays_down_is_a_failure,
-          a_migration_runs_again_before_what_waits_for_it, compose_file_selects_the_files,
+          only_compose_up_runs_a_migration_again, compose_file_selects_the_files,
           a_dockerfile_may_have_copy_link, a_missing_external_volume_is_named, compose_starts_and_lists_services,
           compose_stops_and_starts_services, compose_prints_logs_and_runs_commands, compose_builds_only_when_asked,
           compose_prints_the_project, compose_rejects_the_rest_by_name)

@@ -72,6 +72,10 @@ std::set<std::string> exited_instances(const json::Value& app) {
   return instances_in(app, {"finished", "failed"});
 }
 
+bool has_completed_instances(const json::Value& app) {
+  return !instances_in(app, {"finished"}).empty();
+}
+
 bool have_all_exited(const json::Value& app) {
   const auto count = static_cast<std::int64_t>(exited_instances(app).size());
   return count != 0 && count == count_of_tasks(app);

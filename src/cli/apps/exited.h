@@ -10,6 +10,8 @@ namespace synod::cli {
 
 // `app` is an entry of /synod/v1/services. The names of its instances that will not restart.
 std::set<std::string> exited_instances(const json::Value& app);
+// Whether one of those has exited with 0.
+bool has_completed_instances(const json::Value& app);
 // False of an app without instances.
 bool have_all_exited(const json::Value& app);
 // Whether an instance has exited, or waits for its next restart.

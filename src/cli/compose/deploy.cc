@@ -213,6 +213,14 @@ class Deployer {
                  "VOLUME; list that path under `volumes` to tie it to its agent\n",
                  service);
     }
+    // Asked again, since a new version may have started them.
+    const ExitedServices now = exited_.completed.empty() ? exited_ : find_exited().value_or({});
+    for (const std::string& service : now.completed) {
+      if (exited_.completed.contains(service)) {
+        say(service + " has exited with 0 and does not run   start it: " +
+            as_typed("synod start " + open_.group.substr(1) + "/" + compose::id_of(service)));
+      }
+    }
     for (const compose::PublishedPort& port : translation_.ports) {
       say(fmt::format(
           "{} is published at {}:{}{}{}", port.service, address_of(port), port.port,
@@ -227,7 +235,7 @@ class Deployer {
   }
 
   Result<ExitedServices> find_exited() const {
-    return find_exited_services(session_, target_, open_, translation_);
+    return find_exited_services(session_, target_, open_, translation_, choices_.reruns_completed);
   }
 
   const ExitedServices& exited() const { return exited_; }

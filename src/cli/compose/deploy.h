@@ -16,6 +16,8 @@ struct DeployChoices {
   std::set<std::string> services;   // empty: all
   std::set<std::string> recreated;  // even if they are unchanged
   Builds builds = Builds::always;
+  // Scripts rely on `apply` to run an unchanged migration only once.
+  bool reruns_completed = false;
 };
 
 // Checks everything, builds, stores the secrets, and submits all apps as one deployment.

@@ -109,6 +109,7 @@ class UpVerb final : public ComposeVerb {
   DeployChoices choices_for(const OpenProject& open) const {
     const std::vector<std::string>& named = open.flags.services;
     DeployChoices choices;
+    choices.reruns_completed = true;
     choices.services = no_dependencies_ ? std::set<std::string>(named.begin(), named.end())
                                         : with_dependencies(open, named);
     for (const compose::Node& service : open.project.model["services"].children) {

@@ -9,7 +9,8 @@ namespace synod::cli {
 
 Result<ExitedServices> find_exited_services(Session& session, const Target& target,
                                             const OpenProject& open,
-                                            const compose::Translation& translation) {
+                                            const compose::Translation& translation,
+                                            bool reruns_completed) {
   std::map<std::string, std::string> services;  // by the names of their apps
   for (const compose::ServiceApp& one : translation.apps) {
     services.emplace(one.app["id"].as_string().substr(1), one.service);
@@ -22,7 +23,9 @@ Result<ExitedServices> find_exited_services(Session& session, const Target& targ
         open.project.model["services"][service->second]["deploy"]["mode"].text.ends_with("-job")) {
       continue;
     }
-    if (have_all_exited(app)) {
+    if (!reruns_completed && has_completed_instances(app)) {
+      exited.completed.insert(service->second);
+    } else if (have_all_exited(app)) {
       exited.whole.insert(service->second);
     } else {
       exited.partial.push_back(app);

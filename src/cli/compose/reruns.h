@@ -1,4 +1,4 @@
-// The services of a project whose containers have exited, which `apply` starts again.
+// The services of a project that have exited, and which of them a deployment starts again.
 #pragma once
 
 #include <set>
@@ -16,12 +16,15 @@ struct ExitedServices {
   // Other replicas of these still run, and must not be replaced. Their entries of
   // /synod/v1/services.
   json::Value::Array partial;
+  // A container of these has exited with 0, and they are left alone.
+  std::set<std::string> completed;
 };
 
 // Of the services in `translation`, without Swarm's jobs.
 Result<ExitedServices> find_exited_services(Session& session, const Target& target,
                                             const OpenProject& open,
-                                            const compose::Translation& translation);
+                                            const compose::Translation& translation,
+                                            bool reruns_completed);
 
 // After the deployment: starts what it has left down. The exit code.
 int start_exited_replicas(Session& session, const Target& target, const ChangeOptions& options,
