@@ -238,7 +238,10 @@ synod_system_test(system_compose_machines 400 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_machines.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_compose_daily 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_daily.py" --synod $<TARGET_FILE:synod>)
-set_tests_properties(system_compose system_compose_machines system_compose_daily PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_compose_images 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_images.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_compose system_compose_machines system_compose_daily system_compose_images
+  PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_task_setup 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/task_setup.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_certificates 300 ${system}

@@ -416,6 +416,9 @@ groups:
       POST /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Send or receive a piece, body: bytes}
       PUT /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Commit an upload}
       DELETE /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Abandon a transfer}
+      POST /synod/v1/pulls:
+        {at: {agent: read /}, does: Begin to pull an image, note: 'It needs `own` on `/`; through a master, `change` on `group`.'}
+      GET /synod/v1/pulls: {at: {agent: read /}, does: Show the progress or the digest of a pull, note: With the same permission.}
 
   - name: Cluster status and operations
     about: >-

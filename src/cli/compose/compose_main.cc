@@ -25,7 +25,6 @@ constexpr MissingVerb missing_verbs[] = {
     {"pause"},
     {"port", "synod compose ps"},
     {"publish"},
-    {"pull"},
     {"push"},
     {"rm", "synod compose down"},
     {"run", "synod compose exec SERVICE COMMAND"},

@@ -81,8 +81,8 @@ class Deployer {
         choices_(std::move(choices)),
         site_(open_.site()) {}
 
-  // Changes nothing. Returns the scheduler's plan.
-  Result<Json> check() {
+  // Finds out where the project would run, and with what.
+  Status locate() {
     SYNOD_TRY_ASSIGN(survey_, survey_cluster(session_, target_, open_));
     site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
                                                  compose::Unowned::adopt);
@@ -103,10 +103,29 @@ class Deployer {
       site_.built_images[service->key] =
           before.starts_with(directory) ? before : directory + "/to-be-built.tar";
     }
-    SYNOD_TRY(translate());
+    site_.digests = deployed_digests(open_, survey_);
+    return translate();
+  }
+
+  Status pull(const ChangeOptions& options) {
+    SYNOD_TRY_ASSIGN(Digests digests, resolve_images(session_, target_, open_, survey_, site_,
+                                                     translation_, choices_.pulls, options));
+    for (const auto& [service, digest] : digests) {
+      if (const auto before = site_.digests.find(service);
+          before != site_.digests.end() && before->second != digest) {
+        say(fmt::format("{} has a new image, {}", service, digest));
+      }
+    }
+    site_.digests = std::move(digests);
+    return {};
+  }
+
+  // Changes nothing. Returns the scheduler's plan.
+  Result<Json> check() {
+    SYNOD_TRY(locate());
     SYNOD_TRY(compare_secrets());
     if (!site_.built_images.empty()) {
-      translation_.privileges.host_paths.insert(directory + ":ro");
+      translation_.privileges.host_paths.insert(image_directory(target_, open_) + ":ro");
     }
     SYNOD_TRY(check_agents_are_root(session_, target_));
     SYNOD_TRY(check_ownership(open_, survey_, translation_));
@@ -384,6 +403,10 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
   if (const auto checked = deployer.check(); !checked.ok()) {
     return fail(options.command, checked.error());
   }
+  if (const Status pulled = deployer.pull(options); !pulled.ok()) {
+    const int exit = fail(options.command, pulled.error());
+    return session.interrupted() ? exit_interrupted : exit;
+  }
   const auto id = deployer.submit(options.limit);
   if (!id.ok()) {
     return fail(options.command, id.error());
@@ -409,6 +432,16 @@ int deploy_project(Session& session, const Target& target, const OpenProject& op
     }
   }
   return *exit;
+}
+
+Status pull_project(Session& session, const Target& target, const OpenProject& open,
+                    const std::set<std::string>& services) {
+  DeployChoices choices;
+  choices.services = services;
+  choices.pulls = Pulls::always;
+  Deployer deployer(session, target, open, false, choices);
+  SYNOD_TRY(deployer.locate());
+  return deployer.pull({"compose", {}, {}});
 }
 
 int plan_project(Session& session, const Target& target, const OpenProject& open, bool as_json) {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cli/apps/change.h"
+#include "cli/compose/image_digests.h"
 #include "cli/compose/project.h"
 
 namespace synod::cli {
@@ -16,13 +17,17 @@ struct DeployChoices {
   std::set<std::string> services;   // empty: all
   std::set<std::string> recreated;  // even if they are unchanged
   Builds builds = Builds::always;
+  Pulls pulls = Pulls::changed;
   // Scripts rely on `apply` to run an unchanged migration only once.
   bool reruns_completed = false;
 };
 
-// Checks everything, builds, stores the secrets, and submits all apps as one deployment.
+// Checks everything, pulls, builds, stores the secrets, and submits all apps as one deployment.
 int deploy_project(Session& session, const Target& target, const OpenProject& open,
                    ChangeOptions options, const DeployChoices& choices = {});
+// Pulls the images of `services` again, and changes no app. Empty: all.
+Status pull_project(Session& session, const Target& target, const OpenProject& open,
+                    const std::set<std::string>& services);
 int plan_project(Session& session, const Target& target, const OpenProject& open, bool as_json);
 int validate_project(const ProjectFlags& flags, bool as_json);
 

@@ -1,4 +1,4 @@
-// `synod compose up`, `down`, `build`, `start`, `stop` and `restart`.
+// `synod compose up`, `down`, `pull`, `build`, `start`, `stop` and `restart`.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -41,6 +41,7 @@ class UpVerb final : public ComposeVerb {
     flags.number("wait-timeout", &wait_seconds_, "up: fail after so many seconds; 0 is no limit");
     flags.toggle("build", &builds_, "up: build images even if they exist");
     flags.toggle("no-build", &never_builds_, "up: build no image, even if it is missing");
+    flags.text("pull=missing|always", &pull_, "up: `always` asks the registry for each tag again");
     flags.toggle("no-deps", &no_dependencies_,
                  "up: do not start what the named services depend on");
     flags.toggle("force-recreate", &recreates_,
@@ -57,6 +58,9 @@ class UpVerb final : public ComposeVerb {
   Result<int> run(const ComposeCall& call) override {
     if (builds_ && never_builds_) {
       return Error{ErrorCode::invalid_argument, "--build and --no-build cannot be combined"};
+    }
+    if (pull_ != "missing" && pull_ != "always") {
+      return Error{ErrorCode::invalid_argument, "--pull is missing or always, not " + pull_};
     }
     if (wait_seconds_ < 0 || wait_seconds_ > INT32_MAX) {
       return Error{ErrorCode::invalid_argument, "--wait-timeout is a number of seconds"};
@@ -110,6 +114,7 @@ class UpVerb final : public ComposeVerb {
     const std::vector<std::string>& named = open.flags.services;
     DeployChoices choices;
     choices.reruns_completed = true;
+    choices.pulls = pull_ == "always" ? Pulls::always : Pulls::missing;
     choices.services = no_dependencies_ ? std::set<std::string>(named.begin(), named.end())
                                         : with_dependencies(open, named);
     for (const compose::Node& service : open.project.model["services"].children) {
@@ -128,6 +133,7 @@ class UpVerb final : public ComposeVerb {
   std::int64_t wait_seconds_ = 0;
   bool builds_ = false;
   bool never_builds_ = false;
+  std::string pull_ = "missing";
   bool no_dependencies_ = false;
   bool recreates_ = false;
   bool removes_orphans_ = false;
@@ -156,6 +162,33 @@ class DownVerb final : public ComposeVerb {
  private:
   bool removes_volumes_ = false;
   bool removes_orphans_ = false;
+};
+
+class PullVerb final : public ComposeVerb {
+ public:
+  void add_flags(Flags& flags) override {
+    flags.toggle("include-deps", &includes_dependencies_,
+                 "pull: also the images of what the named services depend on");
+    flags.toggle("ignore-buildable", &always_so_,
+                 "pull: skip services that have `build`, which is the default");
+  }
+
+  Result<int> run(const ComposeCall& call) override {
+    SYNOD_TRY_ASSIGN(const OpenProject open, open_called_project(call));
+    SYNOD_TRY(translate_for_any_cluster(open));
+    Session session;
+    SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
+    const std::vector<std::string>& named = call.project.services;
+    SYNOD_TRY(pull_project(session, target, open,
+                           includes_dependencies_
+                               ? with_dependencies(open, named)
+                               : std::set<std::string>(named.begin(), named.end())));
+    return exit_success;
+  }
+
+ private:
+  bool includes_dependencies_ = false;
+  bool always_so_ = false;
 };
 
 class BuildVerb final : public ComposeVerb {
@@ -280,6 +313,9 @@ std::unique_ptr<ComposeVerb> make_lifecycle_verb(std::string_view name) {
   }
   if (name == "down") {
     return std::make_unique<DownVerb>();
+  }
+  if (name == "pull") {
+    return std::make_unique<PullVerb>();
   }
   if (name == "build") {
     return std::make_unique<BuildVerb>();

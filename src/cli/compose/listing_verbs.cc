@@ -87,9 +87,13 @@ Json container_row(const std::string& project, const DeployedService& service, c
   const Json publishers =
       state == "running" ? publishers_of(service.definition, instance) : Json::array();
   const std::string_view id = instance["task_id"].as_string();
+  std::string_view image = service.definition["container"]["docker"]["image"].as_string();
+  if (!service.definition["labels"][compose::digest_label].is_null()) {
+    image = image.substr(0, image.rfind('@'));  // as the file has it
+  }
   return Json::object({{"ID", id.empty() ? std::string_view(launch.task_id) : id},
                        {"Name", project + "-" + container_name(service, name)},
-                       {"Image", service.definition["container"]["docker"]["image"]},
+                       {"Image", image},
                        {"Project", project},
                        {"Service", service.service},
                        {"State", state},

@@ -16,9 +16,7 @@ using Json = json::Value;
 
 compose::Agent agent_of(const Json& view, Session& session) {
   compose::Agent agent;
-  const std::string name(view["attributes"]["name"].as_string());
-  agent.pin = name.empty() ? compose::Pin{"hostname", std::string(view["hostname"].as_string())}
-                           : compose::Pin{"name", name};
+  agent.pin = pin_of(view);
   agent.machine =
       ports::parse_host_port(std::string(view["address"].as_string()), 0).value_or({}).host;
   agent.is_active = view["state"].as_string() == "active";
@@ -93,6 +91,12 @@ void warn_of_external_volumes(const OpenProject& open, Survey* survey) {
 }
 
 }  // namespace
+
+compose::Pin pin_of(const Json& agent) {
+  const std::string name(agent["attributes"]["name"].as_string());
+  return name.empty() ? compose::Pin{"hostname", std::string(agent["hostname"].as_string())}
+                      : compose::Pin{"name", name};
+}
 
 Result<Json> ask_scheduler(Session& session, const Target& target, const std::string& method,
                            const std::string& path) {

@@ -18,6 +18,9 @@ Result<json::Value> ask_scheduler(Session& session, const Target& target, const 
 Result<json::Value::Array> list_apps(Session& session, const Target& target);
 bool is_of_project(const json::Value& app, const OpenProject& open);
 
+// Of an agent in the cluster view.
+compose::Pin pin_of(const json::Value& agent);
+
 struct Survey {
   json::Value::Array apps;  // of the cluster
   compose::ClusterFacts facts;

@@ -48,6 +48,8 @@ constexpr VerbInfo verbs_of_compose[] = {
      "synod compose start"},
     {"stop", "[SERVICE...]", "stop services, and keep their definitions", "synod compose stop web"},
     {"restart", "[SERVICE...]", "restart services", "synod compose restart web"},
+    {"pull", "[SERVICE...]", "pull the images of services; the next `up` deploys them",
+     "synod compose pull"},
     {"build", "[SERVICE...]", "build the images of services", "synod compose build --no-cache"},
     {"config", "[SERVICE...]",
      "validate the project and print it, with the values of its variables",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/agent/images/pull_api.h"
 #include "orchestration/agent/io/volume_api.h"
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node.h"
@@ -77,6 +78,7 @@ Views::Views(Node& node)
               "slave(1)") {
   add_routes();
   add_volume_routes();
+  add_pull_routes();
   audit_.serve(router_);
 }
 
@@ -226,6 +228,23 @@ void Views::add_routes() {
   route("/files/download", &Views::files_download);
 }
 
+std::optional<std::string> Views::refuse_all_but_owners(const http::Request& request) const {
+  if (operators_.is_from_master(request)) {
+    return std::nullopt;
+  }
+  const auto why = node_.refuse_outsider(request, access::Right::own);
+  return why ? why : access::judge(rules_, http::caller_of(request), access::Right::own);
+}
+
+void Views::add_pull_routes() {
+  pulls_ = std::make_shared<PullApi>(
+      node_.ports_.lane,
+      PullApi::Host{
+          node_.options_.default_registry, [this]() -> Images& { return *node_.images_; },
+          [this](const http::Request& request) { return refuse_all_but_owners(request); }});
+  pulls_->serve(router_);
+}
+
 void Views::add_volume_routes() {
   VolumeApi::Host host;
   host.work_dir = node_.options_.work_dir;
@@ -234,11 +253,7 @@ void Views::add_volume_routes() {
     if (!request.pass.passes_all(access::Action::access_sandboxes)) {
       return "the --acls of this agent restrict access_sandboxes, so it does not serve volumes";
     }
-    if (operators_.is_from_master(request)) {
-      return std::nullopt;
-    }
-    const auto why = node_.refuse_outsider(request, access::Right::own);
-    return why ? why : access::judge(rules_, http::caller_of(request), access::Right::own);
+    return refuse_all_but_owners(request);
   };
   host.is_mounted = [this](const std::string& name) {
     return std::ranges::any_of(node_.core_->tasks(),

@@ -15,6 +15,7 @@
 namespace synod::agent {
 
 class Node;
+class PullApi;
 class VolumeApi;
 
 class Views {
@@ -36,6 +37,9 @@ class Views {
                                              const http::Request& request) const;
   void add_routes();
   void add_volume_routes();
+  void add_pull_routes();
+  // A master has checked its own callers.
+  std::optional<std::string> refuse_all_but_owners(const http::Request& request) const;
   json::Value state(const Fence& fence) const;
   json::Value executor_json(const core::ExecutorSpec& spec,
                             const core::ContainerId& container) const;
@@ -65,6 +69,7 @@ class Views {
   http::Audit audit_;
   http::Router router_;
   std::shared_ptr<VolumeApi> volumes_;
+  std::shared_ptr<PullApi> pulls_;
   std::shared_ptr<void> also_served_;  // Options::also_serves
 };
 

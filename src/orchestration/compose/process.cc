@@ -46,10 +46,17 @@ void add_image(Draft* draft) {
   } else if (!service["build"].is_null()) {
     draft->ignore("build");
   }
-  draft->docker.set("image", image);
+  const auto digest = draft->site.digests.find(service.key);
+  const bool is_resolved = builder == nullptr && digest != draft->site.digests.end();
+  draft->docker.set("image", is_resolved ? image + "@" + digest->second : image);
+  if (is_resolved) {
+    draft->labels.set(digest_label, digest->second);
+  }
   const std::string& policy = service["pull_policy"].text;
   if (policy == "always" && builder == nullptr) {
-    draft->docker.set("forcePullImage", true);
+    if (!is_resolved) {
+      draft->docker.set("forcePullImage", true);
+    }
   } else if (builder == nullptr && !policy.empty() && policy != "missing" &&
              policy != "if_not_present") {
     draft->ignore("pull_policy");

@@ -22,6 +22,8 @@ inline constexpr char pin_label[] = "compose.agent";  // "FIELD=VALUE", if the a
 inline constexpr char secrets_label[] = "compose.secrets";
 // Counts up to make a new version of an app whose service is unchanged, but is to run again.
 inline constexpr char reruns_label[] = "compose.reruns";
+// What the tag of its `image` was resolved to. The app's image is then IMAGE@DIGEST.
+inline constexpr char digest_label[] = "compose.digest";
 
 struct Site {
   std::string group;  // of the apps: "/shop"
@@ -31,6 +33,7 @@ struct Site {
   std::map<std::string, std::string> secret_revisions = {};  // by path; not derived from values
   std::map<std::string, std::string> former_volumes = {};    // as name_volumes returns them
   std::map<std::string, std::int64_t> reruns = {};           // by service
+  std::map<std::string, std::string> digests = {};           // by service, of its image's tag
 };
 
 struct ServiceApp {

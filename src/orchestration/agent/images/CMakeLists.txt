@@ -1,2 +1,2 @@
 synod_folder(agent/images LINKS synod_containerizer_images synod_base synod_json synod_ports synod_access
-  synod_containerizer synod_agent_os)
+  synod_http synod_containerizer synod_agent_os)

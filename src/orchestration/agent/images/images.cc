@@ -94,6 +94,11 @@ std::string indexed_name(const containerizer::ImageWish& wish) {
              : wish.image.name + "#" + access::to_hex(access::sha256(wish.credentials));
 }
 
+// "NAME@DIGEST" records what the tag NAME meant at its last pull.
+bool is_resolution(const std::string& indexed, const std::string& name) {
+  return indexed.starts_with(name + "@sha256:");
+}
+
 std::vector<std::string> names_in(ports::Disk& disk, const std::string& directory) {
   auto names = disk.list(directory);
   return names.ok() ? std::move(*names) : std::vector<std::string>();
@@ -259,6 +264,19 @@ const std::string* Images::id_of(const std::string& name) const {
   return nullptr;
 }
 
+std::string Images::digest_of(const std::string& name) const {
+  const std::string* id = id_of(name);
+  if (id == nullptr) {
+    return "";
+  }
+  for (const std::string& other : index_.at(*id).names) {
+    if (is_resolution(other, name)) {
+      return other.substr(name.size() + 1);
+    }
+  }
+  return "";
+}
+
 void Images::pull(Asked asked, const std::string& name) {
   // Those who have other credentials or limits may not share the answer.
   const std::string key = name + " " + asked.wish.confined_to;
@@ -319,12 +337,19 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   const bool is_new = index_.count(id) == 0;
   for (auto& [other, image] : index_) {
     image.names.erase(name);  // a tag that has moved on
+    std::erase_if(image.names, [&name](const auto& one) { return is_resolution(one, name); });
   }
   Image& image = index_[id];
   image.used_ms = ports_.lane.wall().millis;
   image.names.insert(name);
   if (!result->digest.empty()) {
     image.names.insert(result->digest);
+  }
+  // A task that names the digest then needs no registry.
+  if (const containerizer::ImageWish& wish = over->asked.front().wish;
+      wish.image.file.empty() && wish.credentials.empty() && name.find('@') == std::string::npos) {
+    image.names.insert(name + "@" + result->digest);
+    image.names.insert(name.substr(0, name.rfind(':')) + "@" + result->digest);
   }
   for (const Asked& asked : over->asked) {
     containers_[asked.container].insert(id);  // M1

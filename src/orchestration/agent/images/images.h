@@ -65,6 +65,9 @@ class Images {
   bool cancel(const std::string& container);
   // What is done for the container, in words; empty: nothing.
   std::string progress(const std::string& container) const;
+  // The digest that a registry had for this name at its last pull. Empty: it is not known, as for
+  // an image that release 0.5.0 pulled.
+  std::string digest_of(const std::string& name) const;
   // The container is gone: what it changed is removed. Nothing if it had no image.
   void release(const std::string& container);
   // Those that nobody uses go one by one from now on, but for these: as tasks name them.

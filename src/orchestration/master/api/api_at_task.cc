@@ -116,8 +116,12 @@ void ApiServer::ask_agent(const http::Request& request, http::Responder responde
     return;
   }
   if (id.empty()) {
-    if (const auto no = request.pass.judge(right_at_agent(request), "/")) {
-      const char* hint = ". For a request about one task, add  ?task=ID&framework=ID";
+    // Whoever may change apps can make an agent pull any image anyway.
+    const bool pulls = path == "synod/v1/pulls";
+    if (const auto no = pulls ? request.pass.judge(access::Right::change,
+                                                   access::place_of_app(named_in(request, "group")))
+                              : request.pass.judge(right_at_agent(request), "/")) {
+      const char* hint = pulls ? "" : ". For a request about one task, add  ?task=ID&framework=ID";
       responder.respond(http::text_response(403, no->text + (doors_.are_on() ? hint : "")));
     } else {
       pass_to_agent(request, std::move(responder));

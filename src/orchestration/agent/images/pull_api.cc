@@ -1,0 +1,93 @@
+#include "orchestration/agent/images/pull_api.h"
+
+#include "platform/json/value.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::agent {
+namespace {
+
+constexpr std::size_t pulls_max = 1024;
+constexpr Duration pull_lifetime = Duration::seconds(60);
+
+std::string pull_parameter(const http::Request& request, const char* name) {
+  const auto it = request.query.find(name);
+  return it == request.query.end() ? "" : it->second;
+}
+
+}  // namespace
+
+void PullApi::serve(http::Router& router) {
+  for (const char* method : {"POST", "GET"}) {
+    // The handler judges, because a master may ask from another machine.
+    router.add(method, "/synod/v1/pulls", {access::Right::read, access::Where::root},
+               [this](const http::Request& request, http::Responder responder) {
+                 const auto why = host_.refusal(request);
+                 responder.respond(why ? http::text_response(403, *why)
+                                   : request.method == "POST"
+                                       ? begin(request)
+                                       : report(pull_parameter(request, "id")));
+               });
+  }
+}
+
+http::Response PullApi::begin(const http::Request& request) {
+  const auto image =
+      containerizer::parse_reference(pull_parameter(request, "image"), host_.default_registry);
+  if (!image.ok()) {
+    return http::text_response(400, image.error().message);
+  }
+  // A file would be read without the limits of the caller's namespace.
+  if (!image->file.empty()) {
+    return http::text_response(400, "Only images of a registry can be pulled");
+  }
+  if (pulls_.size() >= pulls_max) {
+    return http::text_response(429, "This agent has too many pulls; try again in a minute");
+  }
+  const std::string id = "pull-" + std::to_string(lane_.entropy().next());
+  pulls_[id] = {lane_.now()};
+  expire_later(id);
+  const bool refreshes = pull_parameter(request, "refresh") == "true";
+  host_.images().provide(
+      {*image, refreshes, ""}, id,
+      scope_.wrap([this, id, name = image->name](const Result<Images::Provided>& provided) {
+        const auto pull = pulls_.find(id);
+        if (pull == pulls_.end()) {
+          host_.images().release(id);
+        } else if (provided.ok()) {
+          pull->second.digest = host_.images().digest_of(name);
+        } else {
+          pull->second.digest = provided.error();
+        }
+      }));
+  return report(id);
+}
+
+http::Response PullApi::report(const std::string& id) {
+  const auto pull = pulls_.find(id);
+  if (pull == pulls_.end()) {
+    return http::text_response(404, "This agent has no such pull");
+  }
+  pull->second.asked_at = lane_.now();
+  json::Value out = json::Value::object({{"id", id}});
+  if (const auto& digest = pull->second.digest; !digest) {
+    out.set("state", "pulling").set("message", host_.images().progress(id));
+  } else if (digest->ok()) {
+    out.set("state", "ready").set("digest", **digest);
+  } else {
+    out.set("state", "failed").set("message", digest->error().message);
+  }
+  return http::json_response(200, json::to_string(out));
+}
+
+void PullApi::expire_later(const std::string& id) {
+  lane_.after(pulls_.at(id).asked_at + pull_lifetime - lane_.now(), scope_.wrap([this, id] {
+    if (lane_.now() < pulls_.at(id).asked_at + pull_lifetime) {
+      return expire_later(id);
+    }
+    pulls_.erase(id);
+    host_.images().cancel(id);
+    host_.images().release(id);
+  }));
+}
+
+}  // namespace synod::agent

@@ -1,0 +1,144 @@
+#!/usr/bin/python3
+"""The images of a Compose project: moved tags, failed pulls and a registry that is down.
+
+    compose_images.py --synod PROGRAM [--only NAME,...]
+
+Needs root; 77 without, or where images cannot be run.
+"""
+import os
+import subprocess
+import sys
+
+from cluster import Cluster, wait_for, why_no_images
+from compose_daily import Day
+from compose_rig import Hub, busybox_files, expect, expect_in, image_of
+from images import SKIPPED, enter_network
+from reported import parse_options, run_checks
+
+
+class Releases(Day):
+    files: dict[str, str] = {}
+
+    def release(self, reference: str, version: str) -> None:
+        self.hub.push(reference, image_of(self.files, Cmd=['serve'], Env=['PATH=/usr/bin:/bin', f'V={version}']))
+
+    def versions(self, app: str) -> list[str]:
+        return [self.inside(instance, 'echo $V')[0] for instance, (phase, _) in self.instances(app).items()
+                if phase == 'running']
+
+
+def a_failed_pull_changes_nothing(r: Releases) -> None:
+    r.release('db:1', 'one')
+    text = 'services: {db: {image: "db:%s", volumes: ["data:/data"]}, web: {image: "db:1", environment: {A: %s}}}\n' \
+           'volumes: {data: }'
+    r.apply('typo', text % ('1', 'old'))
+    before = r.instances('typo/db'), r.instances('typo/web')
+    said = r.synod('apply', r.hub.write('typo', {'compose.yaml': text % ('l', 'new')}), '--timeout=15s', code=1)
+    expect_in(said, 'db:l', 'nothing was changed')
+    expect('the instances', (r.instances('typo/db'), r.instances('typo/web')), before)
+    r.down('typo', '-v')
+
+
+def the_old_container_serves_during_a_pull(r: Releases) -> None:
+    r.release('slow:1', 'one')
+    r.release('slow:2', 'two')
+    text = 'services: {db: {image: "slow:%s", volumes: ["data:/data"]}}\nvolumes: {data: }'
+    r.apply('slow', text % 1)
+    before = r.instances('slow/db')
+    compose = r.compose('slow', text % 2)
+    r.hub.registry.flows.clear()
+    try:
+        with subprocess.Popen([*compose.command, 'up', '-d'], cwd=compose.directory, env=compose.env, text=True,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as up:
+            try:
+                expect_in(up.stderr.readline(), 'pulling the image', 'slow:2')
+                expect('the instances', r.instances('slow/db'), before)
+            finally:
+                r.hub.registry.flows.set()
+            up.communicate(timeout=60)
+    finally:
+        r.hub.registry.flows.set()
+    expect('after the pull', (up.returncode, r.versions('slow/db')), (0, ['two']))
+    r.down('slow', '-v')
+
+
+def a_stack_follows_its_tag_and_rolls_back(r: Releases) -> None:
+    r.release('web', 'one')
+    text = 'services: {web: {image: web, deploy: {replicas: 1, update_config: {monitor: 0s}}}}'
+    r.apply('stack', text, '--stack')
+    before = r.instances('stack/web')
+    r.apply('stack', text, '--stack')
+    expect('with the same image', r.instances('stack/web'), before)
+    r.release('web', 'two')
+    r.synod('scale', 'stack/web', '4')
+    expect('replicas on both agents', r.versions('stack/web'), ['one'] * 4)
+    expect_in(r.apply('stack', text, '--stack'), 'web has a new image')
+    expect('after apply', r.versions('stack/web'), ['two'])
+    r.synod('plan', '--stack', r.hub.write('stack', {}))
+    r.synod('rollback', 'stack/web')
+    expect('after the rollback', set(r.versions('stack/web')), {'one'})
+    r.down('stack')
+
+
+def only_a_pull_moves_a_project(r: Releases) -> None:
+    r.release('app', 'one')
+    text = 'services: {a: {image: app, volumes: ["./src:/src"]}}'
+    compose = r.compose('mine', text)
+    compose('up', '-d')
+    r.compose('other', text)('up', '-d')
+    r.release('app', 'two')
+    compose('up', '-d')
+    expect('without a pull', r.versions('mine/a'), ['one'])
+    compose('pull')
+    expect('before up', r.versions('mine/a'), ['one'])
+    compose('up', '-d')
+    r.synod('restart', 'other/a')
+    r.apply('other', text)
+    expect('both projects', r.versions('mine/a') + r.versions('other/a'), ['two', 'one'])
+    r.release('app', 'three')
+    compose('up', '-d', '--pull', 'always')
+    expect('with --pull', r.versions('mine/a'), ['three'])
+    r.down('mine')
+    r.down('other')
+
+
+def a_restart_needs_no_registry(r: Releases) -> None:
+    r.release('gone', 'one')
+    text = 'services: {a: {image: gone, pull_policy: always, restart: always, volumes: ["./src:/src"]}}'
+    compose = r.compose('gone', text)
+    compose('up', '-d')
+    for key in [key for key in r.hub.registry.images if key[0] == 'library/gone']:
+        del r.hub.registry.images[key]
+    before = r.instances('gone/a')
+    r.c.run('exec', 'gone/a', '--', 'sh', '-c', 'kill 1', check=False)
+    wait_for('the restart', lambda: r.instances('gone/a') != before and r.versions('gone/a') == ['one'])
+    expect_in(r.apply('gone', text), 'warning: a: ', 'it keeps its image')
+    expect_in(compose('pull', code=1), 'gone:latest')
+    r.down('gone')
+
+
+CHECKS = (a_failed_pull_changes_nothing, the_old_container_serves_during_a_pull,
+          a_stack_follows_its_tag_and_rolls_back, only_a_pull_moves_a_project, a_restart_needs_no_registry)
+
+
+def main() -> int:
+    options = parse_options()
+    enter_network()
+    if os.geteuid() != 0:
+        print('skipped: not root')
+        return SKIPPED
+    hub = Hub()
+    try:
+        Releases.files = busybox_files(hub.directory)
+        with Cluster(os.path.abspath(options.synod), coordinators=1, masters=1, agents=2, services=1) as cluster:
+            if why_not := why_no_images(cluster.addresses('agent')):
+                print(f'skipped: {why_not}')
+                return SKIPPED
+            run_checks(options, Releases(cluster, hub), *CHECKS)
+    finally:
+        hub.close()
+    return 0
+
+
+if __name__ == '__main__':
+    sys.exit(main())
