@@ -33,13 +33,14 @@ Result<bool> have_started(const json::Value& app, const std::set<std::string>& n
     if (!names.contains(name) || phase == "finished" || phase == "resting") {
       continue;
     }
-    if (instance["state"].as_string() == "failed") {
+    // Its state stays "failed" for a while after several exits, also if it runs well.
+    if (phase == "failed" || phase == "restarting" || instance["healthy"] == json::Value(false)) {
       const std::string_view probe = instance["probe"].as_string();
       return Error{
           ErrorCode::internal,
           fmt::format("{} failed: {}", name, probe.empty() ? instance["last"].as_string() : probe)};
     }
-    have_all = have_all && instance["state"].as_string() == "healthy";
+    have_all = have_all && instance["ready"].as_bool();
   }
   return have_all;
 }
