@@ -278,8 +278,11 @@ class Story:
                   'as root on every agent: ', 'acl limit /team root=yes capabilities+=SYS_TIME\n')
         self.hub.write('other', {'compose.yaml': 'services: {web: {image: box, command: sh -c "mkdir /bin/x"}}'})
         expect('advice in a plan', 'root' in ann.run('plan', other, '--group=/team/other', code=2).stderr, False)
-        expect_in(ann.run('apply', other, '--group=/team/other', code=1).stderr, 'acl limit /team root=yes\n')
+        said = ann.run('apply', other, '--group=/team/other', code=1).stderr
+        expect_in(said, 'acl limit /team root=yes\n')
+        expect('a team may not pull', 'could be asked' in said, False)
         ann.run('down', '-f', other, '--group=/team/other')
+        olga.run('acl', 'limit', '/team', 'root=yes')
         for agent in 'a1', 'a2':  # as 0.5.0 left it; ann may not list volumes
             os.makedirs(f'{self.c.directory}/{agent}/volumes/site_v/rows')
             self.hub.write(f'{self.c.directory}/{agent}/meta/volume_namespaces', {'site_v': '/team\n'})
@@ -310,6 +313,12 @@ def up_starts_a_cluster_around_the_project(synod: str, hub: Hub) -> None:
         subprocess.run([*command, '--detach', '-f', '.'], cwd=laptop, stdout=subprocess.DEVNULL, check=True,
                        timeout=120)
         wait_for('the published port again', lambda: fetch('http://127.0.0.1:8080') == 'web')
+        seen = subprocess.check_output([synod, 'exec', 'laptop/web', '--', 'sh', '-c',
+                                        'chown -R 1000 /code/.synod && find /code -type f'], cwd=laptop, text=True, timeout=60)
+        expect('what the container sees', seen.split(), ['/code/compose.yaml'])
+        expect('what git sees', subprocess.check_output(
+            'git init -q && git status --porcelain', shell=True, cwd=laptop, text=True),
+            '?? compose.yaml\n')
     finally:
         subprocess.run([synod, 'down'], cwd=laptop, capture_output=True, check=False, timeout=60)
 

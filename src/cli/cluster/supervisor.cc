@@ -25,6 +25,11 @@ Status make_closed_directories(ports::Disk& disk, const std::string& directory,
   if (!there) {  // else it may hold other things than ours
     SYNOD_TRY(machine::narrow(directory, 0711));
   }
+  // It has keys, and often lies in a project's repository.
+  if (const std::string ignored = directory + "/.gitignore";
+      directory.ends_with("/.synod") && !disk.exists(ignored).value_or(true)) {
+    SYNOD_TRY(ports::write_file_atomically(disk, ignored, "*\n"));
+  }
   for (const PlannedProcess& process : processes) {
     SYNOD_TRY(disk.make_directories(process.work_directory));
     SYNOD_TRY(machine::narrow(process.work_directory, process.role == "agent" ? 0711 : 0700));

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/images/health_check.h"
 #include "orchestration/containerizer/network.h"
 #include "orchestration/containerizer/plan.h"
@@ -342,6 +343,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   const mesos::VolumeLabels volumes =
       is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
+  hide_cluster_directory(options.work_dir, &container);
   SYNOD_TRY_ASSIGN(const Bundle bundle, make_bundle(container, command, image, around));
   SYNOD_TRY(own_container_files(image, bundle.user, container));
   container.owns_persistent = !around.user;

@@ -74,6 +74,30 @@ void confine_host_paths(const access::Walls& walls, Container* container) {
   }
 }
 
+void hide_cluster_directory(const std::string& work_dir, Container* container) {
+  const std::string directory = work_dir.substr(0, work_dir.rfind('/'));
+  if (!directory.ends_with("/.synod")) {
+    return;
+  }
+  for (const Mount& mount : container->mounts) {
+    const auto rest = path_below(mount.source, directory);
+    if (!mount.source.starts_with('/') || !mount.target.starts_with('/') || !rest || rest->empty()) {
+      continue;
+    }
+    const std::string target = mount.target + (mount.target.ends_with('/') ? "" : "/") + *rest;
+    // A mount on the way there hides it already, and has no such directory to mount on.
+    const auto covers = [&](const auto& other) {
+      return path_below(other.target, target) &&
+             !path_below(mount.target, other.target).value_or("").empty();
+    };
+    if (std::ranges::none_of(container->mounts, covers) &&
+        std::ranges::none_of(container->memory_mounts, covers)) {
+      // Writable, because entrypoints often change the owner of all that is mounted.
+      container->memory_mounts.push_back({target, {"size=64k", "mode=755"}});
+    }
+  }
+}
+
 std::vector<std::string> bind_arguments(const std::string& program, const ConfinedBind& bind,
                                         const std::vector<std::string>& command) {
   // A source that is not below its root fails there, as one that leads out.

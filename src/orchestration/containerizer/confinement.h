@@ -26,6 +26,10 @@ bool is_of_host(const Mount& mount);
 // Sets `confined_to` of its host paths and image files. Precondition: the limits allow them.
 void confine_host_paths(const access::Walls& walls, Container* container);
 
+// If `work_dir` is in a directory `.synod`, as after `synod up` in a project, covers that directory
+// in each bind mount of one of its parents: it has the cluster's keys and all volumes.
+void hide_cluster_directory(const std::string& work_dir, Container* container);
+
 struct ConfinedBind {
   std::string root;
   std::string source;  // below it
