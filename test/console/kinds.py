@@ -9,6 +9,7 @@ The Compose project is left out where images cannot be run.
 import argparse
 import json
 import os
+import pathlib
 import re
 import shutil
 import sys
@@ -307,6 +308,39 @@ class Kinds:
         finally:
             self.cluster.run('drain', '--off', agent)
 
+    def drain_waits_for_replacements(self) -> None:
+        def instance(app: str) -> Any:
+            return self.get(f'/synod/v1/services?app={app}')['apps'][0]['tasks'][0]
+
+        def agents_of_web() -> list[str]:
+            return sorted(task['agent'] for task in self.get('/synod/v1/services?app=web')['apps'][0]['tasks']
+                          if task['phase'] in ('running', 'leaving'))
+        self.create('db', container=DATA)
+        db = instance('db')
+        others = [name for name in ('a1', 'a2', 'a3') if name != db['agent']]
+        ready = pathlib.Path(self.hub.write('drain', {'ready': ''}), 'ready')
+        self.cluster.run('drain', '--keep', *others)
+        self.create('web', cmd=f'until test -e {ready}; do sleep 0.1; done; touch ok; exec sleep 1000',
+                    healthChecks=[{'protocol': 'COMMAND', 'command': {'value': 'test -e ok'}, 'intervalSeconds': 1}])
+        self.cluster.run('drain', '--off', *others)
+        ready.unlink()
+        try:
+            self.open(f'#/agents/{db["agent_id"]}', f'^{db["agent"]}')
+            self.page.says('web.1', 15)
+            self.press('Drain')
+            self.page.says('db.1 has its volumes here, and keeps running', 15)
+            self.press(f'Drain {db["agent"]}')
+            wait_for('the old instance beside its replacement', lambda: len(set(agents_of_web())) == 2)
+            ready.touch()
+            wait_for('the move', lambda: db['agent'] not in agents_of_web())
+            require('db still runs', instance('db')['task_id'] == db['task_id'])
+            self.page.wait('one task left', '!document.querySelector("main").innerText.includes("web.1")', 15)
+            self.press('Stop tasks')
+            self.press('Stop 1 task')
+            wait_for('db to stop', lambda: instance('db')['phase'] != 'running')
+        finally:
+            self.cluster.run('drain', '--off', db['agent'])
+
     def yaml(self) -> None:
         self.open('#/new', '^New app$')
         self.press('YAML')
@@ -335,7 +369,7 @@ class Kinds:
     def all(self) -> list[Callable[[], None]]:
         return [self.ordinary_app, self.global_app_is_edited, self.global_app_is_not_stopped, self.completed_app,
                 self.member_offers_what_its_ensemble_does, self.memory_limit, self.compose_project, self.volumes,
-                self.an_app_that_is_down_is_not_called_healthy, self.yaml]
+                self.an_app_that_is_down_is_not_called_healthy, self.drain_waits_for_replacements, self.yaml]
 
 
 def passes(kinds: Kinds, check: Callable[[], None]) -> bool:

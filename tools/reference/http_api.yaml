@@ -473,7 +473,7 @@ groups:
         body: {framework_id!: string, task_id!: string}
         gives: {200: null}
       POST /synod/v1/leave:
-        at: {scheduler: change /}
+        at: {master: change /, scheduler: change /}
         does: Move the apps off an agent before it is drained
         note: With `data_on` instead of `agent_id`, it only lists the apps that have data there.
         body: {agent_id: string, data_on: string}

@@ -1,5 +1,6 @@
 // What can be done, and how it is taken back (docs/formats/console.md, "Everything else of the scheduler of apps").
 import { act, ask, pathOf, Refused } from './data/ask';
+import { Drained } from './data/drain';
 import { isCompleted } from './data/kinds';
 import { leavingSaid, roomSaid, roomsFor } from './data/room';
 import { Agent, App, Job, Task, Version } from './data/shapes';
@@ -150,20 +151,48 @@ export function ending(task: Task, app: string): Question {
 const agentCall = (type: string, member: string, agent: Agent) =>
   act('POST', '/api/v1', { type, [member]: { agent_id: { value: agent.id } } });
 
-export async function drain(agent: Agent): Promise<Done> {
-  await agentCall('DRAIN_AGENT', 'drain_agent', agent);
+// The servers store both steps, and the app scheduler moves the apps, also if this page is closed.
+async function drain(agent: Agent, hasApps: boolean): Promise<Done> {
+  await agentCall('DEACTIVATE_AGENT', 'deactivate_agent', agent);
+  try {
+    // Also if the page knows of no app there: its rows may lag.
+    await act('POST', '/synod/v1/leave', { agent_id: agent.id });
+  } catch (error) {
+    // A cluster need not have an app scheduler.
+    if (hasApps) {
+      throw error;
+    }
+  }
   return {
-    text: `Draining ${agent.name}: its tasks move to other agents`,
-    offer: { label: 'Undo', run: () => endDrain(agent) },
+    text: `${agent.name} is cordoned${hasApps ? ', and its apps are moving to other agents' : ''}`,
+    offer: { label: 'Uncordon', run: () => endDrain(agent) },
   };
 }
 
-export function draining(agent: Agent, tasks: Task[], others: Agent[]): Question {
+export function draining(agent: Agent, { moving, staying }: Drained, others: Agent[]): Question {
+  const more = staying.length > 8 ? [`So do ${staying.length - 8} more.`] : [];
+  const rest = staying.length > 0 ? [...staying.slice(0, 8), ...more, 'To end what remains, choose Stop tasks on the agent’s page.'] : [];
   return {
     title: `Drain ${agent.name}`,
-    text: [`${agent.name} accepts no new tasks.`, ...leavingSaid(tasks, others)].join(' '),
+    text: [`${agent.name} accepts no new tasks.`, ...leavingSaid(moving, others), ...rest].join(' '),
     go: `Drain ${agent.name}`,
-    run: () => drain(agent),
+    run: () => drain(agent, moving.length > 0),
+  };
+}
+
+export function stoppingTasks(agent: Agent, tasks: Task[]): Question {
+  const names = tasks.slice(0, 8).map((task) => task.name);
+  return {
+    title: `Stop the tasks on ${agent.name}`,
+    text:
+      `${names.join(', ')}${tasks.length > names.length ? ' and others' : ''}: stopped without waiting for a replacement. ` +
+      `What cannot run elsewhere is down until ${agent.name} is uncordoned.`,
+    go: `Stop ${plural(tasks.length, 'task')}`,
+    danger: true,
+    run: async () => {
+      await agentCall('DRAIN_AGENT', 'drain_agent', agent);
+      return { text: `Stopping the tasks on ${agent.name}` };
+    },
   };
 }
 

@@ -78,18 +78,18 @@ export function roomSaid(more: number, rooms: Rooms): string {
 // What comes of tasks whose agent is drained: those of one app look for the same room elsewhere.
 export function leavingSaid(tasks: Task[], others: Agent[]): string[] {
   if (tasks.length === 0) {
-    return ['No tasks are running there.'];
+    return [];
   }
   const kinds = new Map<string, Task[]>();
   for (const task of tasks) {
     const kind = appOf(task.name) || task.name;
     kinds.set(kind, [...(kinds.get(kind) ?? []), task]);
   }
-  const moves = `${plural(tasks.length, 'task')} ${tasks.length === 1 ? 'stops' : 'stop'} there and ${tasks.length === 1 ? 'starts' : 'start'} elsewhere.`;
+  const moves = `${plural(tasks.length, 'task')} ${tasks.length === 1 ? 'moves' : 'move'}, each once its replacement is ready.`;
   const stranded = [...kinds].flatMap(([kind, alike]) => {
     const { cpus, mem, ports } = alike[0];
     const { count } = roomsFor({ cpus, mem, ports: ports.length }, others);
-    return count >= alike.length ? [] : [`No other agent has capacity for ${alike.length - count} of ${kind} now: it would be pending.`];
+    return count >= alike.length ? [] : [`No other agent has capacity for ${alike.length - count} of ${kind} now: it stays until there is.`];
   });
   return [moves, ...stranded];
 }

@@ -35,13 +35,13 @@ test('what there is room for is said in a sentence', () => {
 test('what an agent has is told where it goes', () => {
   const task = (name: string, cpus: number) => ({ name, cpus, mem: 10, ports: [] }) as unknown as Task;
   const others = [agent('a1', 2, 0)];
-  assert.deepEqual(leavingSaid([], others), ['No tasks are running there.']);
+  assert.deepEqual(leavingSaid([], others), []);
   assert.deepEqual(leavingSaid([task('web.1', 1), task('web.2', 1)], others), [
-    '2 tasks stop there and start elsewhere.',
+    '2 tasks move, each once its replacement is ready.',
   ]);
   assert.deepEqual(leavingSaid([task('web.1', 1.5), task('web.2', 1.5), task('db.1', 3)], others), [
-    '3 tasks stop there and start elsewhere.',
-    'No other agent has capacity for 1 of web now: it would be pending.',
-    'No other agent has capacity for 1 of db now: it would be pending.',
+    '3 tasks move, each once its replacement is ready.',
+    'No other agent has capacity for 1 of web now: it stays until there is.',
+    'No other agent has capacity for 1 of db now: it stays until there is.',
   ]);
 });

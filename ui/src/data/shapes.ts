@@ -143,6 +143,8 @@ export interface App {
   ensemble?: string;
   // How many instances have exited for good. Absent for an ordinary service.
   completed?: number;
+  // Its instances stay with their persistent volumes.
+  keeps_volumes?: boolean;
   // Absent if `mem` is the limit.
   mem_limit?: number | 'unlimited';
   removed: boolean;

@@ -1,6 +1,7 @@
 // Agents, the troubled first; what is promised and used; frameworks with their shares.
 import { Fragment, h } from 'preact';
-import { draining, endDrain, forgetting } from '../actions';
+import { draining, endDrain, forgetting, stoppingTasks } from '../actions';
+import { drainedOf } from '../data/drain';
 import { Agent, Framework, Task } from '../data/shapes';
 import { lives, Store } from '../data/store';
 import { Act, Bar, Because, Hand, Instances, Name, Share } from '../parts/marks';
@@ -29,15 +30,40 @@ const sumOf = (counts: Record<string, number> | undefined) =>
   Object.values(counts ?? {}).reduce((sum, n) => sum + n, 0);
 
 function Actions({ agent, store, small }: { agent: Agent; store: Store; small?: boolean }) {
+  const tasks = () => [...store.rows.tasks.values()].filter((task) => task.agent_id === agent.id && lives(task));
+  const drain = (
+    <Act
+      small={small}
+      label="Drain"
+      right="change_cluster"
+      text={`Its apps move to other agents, and ${agent.name} accepts no new tasks`}
+      question={() => {
+        const others = [...store.rows.agents.values()].filter((other) => other !== agent);
+        return draining(agent, drainedOf(tasks(), (name) => store.rows.apps.get(name)), others);
+      }}
+    />
+  );
   if (agent.state === 'draining' || agent.state === 'deactivated') {
+    const hasTasks = !small && agent.state === 'deactivated' && tasks().length > 0;
     return (
-      <Act
-        small={small}
-        label="Uncordon"
-        right="change_cluster"
-        text={`${agent.name} accepts tasks again; tasks that moved do not move back`}
-        now={() => endDrain(agent)}
-      />
+      <Fragment>
+        <Act
+          small={small}
+          label="Uncordon"
+          right="change_cluster"
+          text={`${agent.name} accepts tasks again; tasks that moved do not move back`}
+          now={() => endDrain(agent)}
+        />
+        {hasTasks && drain}
+        {hasTasks && (
+          <Act
+            label="Stop tasks"
+            right="change_cluster"
+            text="Stops the tasks that remain, without waiting for replacements"
+            question={() => stoppingTasks(agent, tasks())}
+          />
+        )}
+      </Fragment>
     );
   }
   if (agent.state === 'unreachable') {
@@ -51,19 +77,7 @@ function Actions({ agent, store, small }: { agent: Agent; store: Store; small?: 
       />
     );
   }
-  return (
-    <Act
-      small={small}
-      label="Drain"
-      right="change_cluster"
-      text={`Its tasks move to other agents, and ${agent.name} accepts no new tasks`}
-      question={() => {
-        const tasks = [...store.rows.tasks.values()].filter((task) => task.agent_id === agent.id && lives(task));
-        const others = [...store.rows.agents.values()].filter((other) => other !== agent);
-        return draining(agent, tasks, others);
-      }}
-    />
-  );
+  return drain;
 }
 
 // An older master has only a note.

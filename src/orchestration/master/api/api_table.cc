@@ -127,6 +127,8 @@ void ApiServer::add_routes() {
   both("/synod/v1/ensembles/{rest...}", Right::see, Where::behind, &ApiServer::pass_to_apps);
   router_.add("GET", "/synod/v1/volumes", {Right::read, Where::behind},
               to(&ApiServer::pass_to_apps));
+  router_.add("POST", "/synod/v1/leave", {Right::change, Where::root},
+              to(&ApiServer::pass_to_apps));
   both("/synod/v1/znodes", Right::read, Where::root, &ApiServer::pass_to_znodes);
   for (const char* apps : {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services",
                            "/synod/v1/plan", "/synod/v1/jobs", "/synod/v1/endpoints",

@@ -167,6 +167,9 @@ Json with_workload_kind(const Entry& entry, Json row) {
   if (const std::string ensemble = core::ensemble_of(app); !ensemble.empty()) {
     row.set("ensemble", ensemble);
   }
+  if (app.keeps == core::Keeps::volumes) {
+    row.set("keeps_volumes", true);
+  }
   // states.finished also counts instances that were scaled away and keep their volumes.
   const std::int64_t completed = std::ranges::count_if(
       entry.instances, [](const auto& one) { return one.second.phase == Phase::finished; });
