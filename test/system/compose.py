@@ -314,7 +314,8 @@ def up_starts_a_cluster_around_the_project(synod: str, hub: Hub) -> None:
                        timeout=120)
         wait_for('the published port again', lambda: fetch('http://127.0.0.1:8080') == 'web')
         seen = subprocess.check_output([synod, 'exec', 'laptop/web', '--', 'sh', '-c',
-                                        'chown -R 1000 /code/.synod && find /code -type f'], cwd=laptop, text=True, timeout=60)
+                                        'chown -R 1000 /code/.synod && find /code -type f'],
+                                       cwd=laptop, text=True, timeout=60)
         expect('what the container sees', seen.split(), ['/code/compose.yaml'])
         expect('what git sees', subprocess.check_output(
             'git init -q && git status --porcelain', shell=True, cwd=laptop, text=True),

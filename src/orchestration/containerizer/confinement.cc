@@ -81,7 +81,8 @@ void hide_cluster_directory(const std::string& work_dir, Container* container) {
   }
   for (const Mount& mount : container->mounts) {
     const auto rest = path_below(mount.source, directory);
-    if (!mount.source.starts_with('/') || !mount.target.starts_with('/') || !rest || rest->empty()) {
+    if (!mount.source.starts_with('/') || !mount.target.starts_with('/') || !rest ||
+        rest->empty()) {
       continue;
     }
     const std::string target = mount.target + (mount.target.ends_with('/') ? "" : "/") + *rest;
