@@ -1,5 +1,8 @@
 #include "orchestration/services/marathon/app_rows.h"
 
+#include <algorithm>
+#include <functional>
+
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/marathon/views_console.h"
 
@@ -52,11 +55,26 @@ void AppRows::look_around() {
       core_.apps(), [](const auto& app) { return app.first; }, looked_at_of_all_, stale_);
 }
 
+// Apps that changed together share IDs and times. Side by side their rows compress to half the
+// size.
+void AppRows::queue_stale() {
+  for (const std::string& name : std::exchange(stale_, {})) {
+    const auto app = core_.apps().find(name);
+    queued_.emplace_back(app == core_.apps().end() ? 0 : app->second.app.changed_ms, name);
+  }
+  std::ranges::sort(queued_, std::greater<>());
+}
+
 bool AppRows::make_one(const Surroundings& around, json::Rows& to) {
-  if (stale_.empty()) {
+  if (queued_.empty()) {
+    queue_stale();
+  }
+  if (queued_.empty()) {
     return false;
   }
-  const std::string name = std::move(stale_.extract(stale_.begin()).value());
+  const std::string name = std::move(queued_.back().second);
+  queued_.pop_back();
+  stale_.erase(name);
   const auto app = core_.apps().find(name);
   if (app == core_.apps().end() || name.starts_with(core::run_prefix)) {
     unsettled_.erase(name);

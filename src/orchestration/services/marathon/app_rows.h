@@ -9,6 +9,8 @@
 
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/explain/views_why.h"
@@ -26,11 +28,14 @@ class AppRows {
   void look_around();
   // Makes the next row; false if none is left to be made.
   bool make_one(const Surroundings& around, json::Rows& to);
-  bool is_done() const { return stale_.empty(); }
+  bool is_done() const { return stale_.empty() && queued_.empty(); }
 
  private:
+  void queue_stale();
+
   const core::Core& core_;
   std::set<std::string> stale_;
+  std::vector<std::pair<std::int64_t, std::string>> queued_;  // the next one is last
   std::set<std::string> unsettled_;  // apps whose rows say why they are not as wanted
   std::string looked_at_;            // the last of `unsettled_` and of all that was chosen
   std::string looked_at_of_all_;
