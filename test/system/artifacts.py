@@ -173,7 +173,7 @@ class Artifacts:
         if not can_run_images(self.agent):
             return
         data = os.path.join(self.c.directory, 'data')
-        Image({}, [{'/file': 'of an image\n'}]).write_layout(data)
+        Image({}, [{'/file': 'of an image\n'}, {'/other': 'in a higher layer'}]).write_layout(data)
         image = {'type': 'DOCKER', 'docker': {'name': data}}
         kept = {'type': 'DOCKER_VOLUME', 'docker_volume': {'name': 'kept', 'driver': 'local'}}
         container = {'type': 'DOCKER', 'docker': {'image': layout_in(self.c.directory)}, 'volumes': [

@@ -135,7 +135,7 @@ def a_full_disk_leaves_nothing(cluster, registry, images_of):
         wait_for('the trial', lambda: images.agent()['images'])
         subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=30m', 'small', folder], check=True)
         try:
-            for part in ('images', 'containers'):
+            for part in ('images', 'layers', 'containers'):
                 os.mkdir(os.path.join(folder, part))
             for _ in range(2):
                 out = images.once(name, check=False)

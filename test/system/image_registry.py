@@ -95,7 +95,7 @@ class Image:
     def compressed(self, data):
         if self.compression == 'zstd':
             return subprocess.run(['zstd', '-qc'], input=data, capture_output=True, check=True).stdout
-        return gzip.compress(data, 1)
+        return gzip.compress(data, 1, mtime=0)
 
     def write_layout(self, directory):
         """As an OCI layout on disk."""

@@ -373,7 +373,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   part_groups(options, plan);
   add_network(options, request, directory, plan);
   plan.process.env["SYNOD_BUNDLE"] = directory;
-  plan.process.env["SYNOD_IMAGE_ROOT"] = image_root_from_bundle(image.id);
+  plan.process.env["SYNOD_IMAGE_ROOT"] = image_root_from_bundle(image.id, image.layers);
   plan.process.env["SYNOD_RUNTIME"] = options.runtime;
   plan.process.env["SYNOD_STOP_SIGNAL"] = bundle.stop_signal;
   return {};

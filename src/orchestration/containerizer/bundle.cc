@@ -217,17 +217,22 @@ Json bind_mount(const std::string& source, const std::string& target, const char
 }
 
 // Of an image's files, which it shares with others: what is written goes elsewhere.
-Json writable_mount(const Mount& wish, const std::string& target, const std::string& changes) {
-  const auto option = [](const char* name, const std::string& path) {
-    std::string text = std::string(name) + "=";
+Json overlay_mount(const Mount& wish, const std::string& target, const std::string& changes) {
+  const auto escaped = [](const std::string& path) {
+    std::string text;
     for (const char c : path) {
       text += c == ':' || c == ',' || c == '\\' ? std::string("\\") + c : std::string(1, c);
     }
     return text;
   };
-  return mount(target.c_str(), "overlay", "overlay",
-               {option("lowerdir", wish.source), option("upperdir", changes + "/upper"),
-                option("workdir", changes + "/work")});
+  std::string lower = "lowerdir=" + escaped(wish.source);
+  for (const std::string& source : wish.lower_sources) {
+    lower += ":" + escaped(source);
+  }
+  return wish.read_only ? mount(target.c_str(), "overlay", "overlay", {lower, "ro"})
+                        : mount(target.c_str(), "overlay", "overlay",
+                                {lower, "upperdir=" + escaped(changes + "/upper"),
+                                 "workdir=" + escaped(changes + "/work")});
 }
 
 // What is mounted below another comes after it.
@@ -243,8 +248,8 @@ void add_wished(const Container& container, const Surroundings& around, Json& mo
     // With "ro" the runtime sets all flags anew: a file in memory loses the noexec of /run.
     const bool is_recursive = around.binds_read_only_below && !wish.file;
     const char* mode = !wish.read_only ? "rw" : is_recursive ? "rro" : "ro";
-    Json one = wish.image && !wish.read_only
-                   ? writable_mount(wish, target, volume_changes(around.bundle, i))
+    Json one = wish.image && (!wish.read_only || !wish.lower_sources.empty())
+                   ? overlay_mount(wish, target, volume_changes(around.bundle, i))
                    : bind_mount(source, target, mode);
     if (container.forbids_device_files && (wish.image || wish.is_named || wish.is_anonymous)) {
       one.set("options", Json(one["options"]).push("nodev"));

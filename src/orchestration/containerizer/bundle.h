@@ -29,6 +29,7 @@ struct ImageFiles {
   std::string config;  // the image's config.json
   std::string passwd;  // its /etc/passwd and /etc/group; empty: it has none
   std::string group;
+  std::vector<std::string> layers = {};  // from the bottom up; none: its directory has `rootfs`
 };
 
 struct Surroundings {

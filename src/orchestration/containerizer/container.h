@@ -59,6 +59,7 @@ struct Mount {
   bool is_anonymous = false;  // a volume that ends with its container
   std::optional<File> file = std::nullopt;
   bool may_create = true;  // a missing source; not where the limits only allow reading
+  std::vector<std::string> lower_sources = {};  // of an image: its layers below `source`
 
   friend bool operator==(const Mount&, const Mount&) = default;
 };

@@ -45,16 +45,38 @@ std::string volume_namespace_file(const std::string& work_dir, const std::string
 
 std::string provisioner_directory(const std::string& work_dir) { return work_dir + "/provisioner"; }
 
-std::string image_root(const std::string& work_dir, const std::string& image_id) {
-  return provisioner_directory(work_dir) + "/images/" + image_id + "/rootfs";
+namespace {
+
+std::vector<std::string> roots_below(const std::string& provisioner, const std::string& image_id,
+                                     const std::vector<std::string>& layers) {
+  if (layers.empty()) {
+    return {provisioner + "/images/" + image_id + "/rootfs"};
+  }
+  std::vector<std::string> roots;
+  for (auto layer = layers.rbegin(); layer != layers.rend(); ++layer) {
+    roots.push_back(provisioner + "/layers/" + *layer);
+  }
+  return roots;
+}
+
+}  // namespace
+
+std::vector<std::string> image_roots(const std::string& work_dir, const std::string& image_id,
+                                     const std::vector<std::string>& layers) {
+  return roots_below(provisioner_directory(work_dir), image_id, layers);
 }
 
 std::string bundle_directory(const std::string& work_dir, const std::string& container_id) {
   return provisioner_directory(work_dir) + "/containers/" + container_id;
 }
 
-std::string image_root_from_bundle(const std::string& image_id) {
-  return "../../images/" + image_id + "/rootfs";
+std::string image_root_from_bundle(const std::string& image_id,
+                                   const std::vector<std::string>& layers) {
+  std::string text;
+  for (const std::string& root : roots_below("../..", image_id, layers)) {
+    text += (text.empty() ? "" : ":") + root;
+  }
+  return text;
 }
 
 std::string state_directory(const std::string& sandbox) { return sandbox + "/.synod"; }

@@ -12,7 +12,7 @@
 //       .synod/                             ours: executor.log, end (how the task ended)
 //     fetch/                                artifacts that tasks share
 //     volumes/NAME/                         of tasks, kept until somebody removes it
-//     provisioner/images/<id>/              rootfs and config.json of an image, shared by its
+//     provisioner/images/<id>/              config.json and the list of layers, shared by its
 //     containers provisioner/index                     which names mean which images
 //     provisioner/containers/<container>/   what runs of an image: config.json, the files it
 //     changes
@@ -22,6 +22,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace synod::containerizer {
 
@@ -64,9 +65,12 @@ std::string volume_namespace_file(const std::string& work_dir, const std::string
 // Of images: docs/formats/provisioner.md.
 std::string provisioner_directory(const std::string& work_dir);
 std::string bundle_directory(const std::string& work_dir, const std::string& container_id);
-std::string image_root(const std::string& work_dir, const std::string& image_id);
-// The files of an image as its containers' overlays name them: relative, short, without a comma.
-std::string image_root_from_bundle(const std::string& image_id);
+// The directories with an image's files, the top one first. `layers`: as in ImageFiles.
+std::vector<std::string> image_roots(const std::string& work_dir, const std::string& image_id,
+                                     const std::vector<std::string>& layers);
+// The same as its containers' overlays name them: relative, short, without a comma.
+std::string image_root_from_bundle(const std::string& image_id,
+                                   const std::vector<std::string>& layers);
 
 // Inside a sandbox.
 std::string state_directory(const std::string& sandbox);

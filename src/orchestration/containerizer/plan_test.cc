@@ -169,8 +169,8 @@ TEST(Plan, an_image_completes_the_plan_of_its_task) {
   std::vector<Mount>& mounts = made->container->mounts;
   ASSERT_EQ(mounts.size(), 2U);
   EXPECT_EQ(mounts[0].image->image.name, "docker.io/library/b:latest");
-  mounts[0].source = image_root("/w", "b1");
-  mounts[1].source = image_root("/w:1", "c1");
+  mounts[0].source = image_roots("/w", "b1", {}).front();
+  mounts[1].source = image_roots("/w:1", "c1", {}).front();
   made->volume_images = {"b1", "c1"};
   EXPECT_EQ(made->container->image.name, "docker.io/library/a:latest");
   EXPECT_EQ(made->process.env.count("SYNOD_BUNDLE"), 0U);

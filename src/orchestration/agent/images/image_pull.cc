@@ -4,7 +4,7 @@
 #include <sstream>
 #include <utility>
 
-#include "orchestration/agent/images/pull_files.h"
+#include "orchestration/agent/images/layers.h"
 #include "orchestration/containerizer/confinement.h"
 #include "platform/ports/submit.h"
 
@@ -27,8 +27,13 @@ std::string seconds_in_words(Duration duration) {
 
 }  // namespace
 
-ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Done done)
-    : ports_(ports), wish_(std::move(wish)), known_(std::move(known)), done_(std::move(done)) {
+ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Stored stored,
+                     Done done)
+    : ports_(ports),
+      wish_(std::move(wish)),
+      known_(std::move(known)),
+      stored_(std::move(stored)),
+      done_(std::move(done)) {
   if (!is_remote() && !wish_.confined_to.empty()) {
     confined_file_ = std::exchange(wish_.reference.file, mounted_file);
     for (std::string& source : wish_.reference.sources) {
@@ -125,7 +130,21 @@ void ImagePull::identify() {
   });
 }
 
-void ImagePull::proceed() { known_(digest_) ? finish(Pulled{digest_, ""}) : copy(0); }
+void ImagePull::proceed() {
+  if (known_(digest_)) {
+    return finish(Pulled{digest_, ""});
+  }
+  image_.layers = layer_names(layers_);
+  auto back =
+      scope_.wrap([this](const Status& made) { made.ok() ? copy(0) : finish(made.error()); });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = wish_.directory, digests = layers_,
+       stored = stored_(image_.layers)] {
+        return pretend_downloaded(*disk, directory, digests, stored);
+      },
+      back);
+}
 
 std::vector<std::string> ImagePull::skopeo(const char* command) const {
   // What it unpacks on the way goes when the pull goes.
@@ -316,7 +335,7 @@ void ImagePull::read_config(const std::string& source) {
   run(std::move(argv), [this, source](const ProgramEnd& end) {
     if (end.well()) {
       original_config_ = end.output;
-      unpack();
+      describe();
     } else if (is_remote()) {
       try_again(containerizer::pull_failure(last_words(end.errors)),
                 [this, source] { read_config(source); });
@@ -326,8 +345,23 @@ void ImagePull::read_config(const std::string& source) {
   });
 }
 
+void ImagePull::describe() {
+  auto back = scope_.wrap([this](const Result<Described>& image) {
+    if (!image.ok()) {
+      return finish(image.error());
+    }
+    image_ = *image;
+    unpack();
+  });
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = wish_.directory, config = original_config_,
+       digests = layers_] { return describe_image(*disk, directory, config, digests); },
+      back);
+}
+
 void ImagePull::unpack() {
-  run({"umoci", "raw", "unpack", "--image=layout:image", "rootfs"}, [this](const ProgramEnd& end) {
+  run(unpack_program(image_.layers, stored_(image_.layers)), [this](const ProgramEnd& end) {
     end.well() ? sync() : fail("unpack: " + last_words(end.errors));
   });
 }
@@ -335,20 +369,9 @@ void ImagePull::unpack() {
 // After a power cut an image is whole, or not there at all.
 void ImagePull::sync() {
   run({"sync", "--file-system", "."}, [this](const ProgramEnd& end) {
-    end.well() ? settle() : fail("sync: " + last_words(end.errors));
+    end.well() ? finish(Pulled{digest_, image_.id, image_.layers})
+               : fail("sync: " + last_words(end.errors));
   });
-}
-
-void ImagePull::settle() {
-  auto back = scope_.wrap([this](const Result<std::string>& id) {
-    id.ok() ? finish(Pulled{digest_, *id}) : finish(id.error());
-  });
-  ports::submit(
-      ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, directory = wish_.directory, config = original_config_] {
-        return settle_files(*disk, directory, config);
-      },
-      back);
 }
 
 void ImagePull::fail(const std::string& said) {

@@ -3,10 +3,10 @@
 //   credentials  whose file says that another program knows them: it is asked
 //   inspect      which digest does the name mean?     at hand already: done
 //                (of a file: which of its versions)
-//   copy         into an OCI layout
+//   copy         into an OCI layout, without the layers that are stored already
 //   mend         after a lost connection: its layers, each from where it broke off; then copy again
-//   unpack       its layers, one over the other
-//   settle       configuration beside them, all of it synced, all else gone
+//   describe     its configuration and the names of its layers
+//   unpack       the new layers, and sync them
 //
 // What fails for a reason that passes is tried again, with growing pauses, as long as something
 // arrives now and then.
@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "orchestration/agent/images/pull_files.h"
 #include "orchestration/agent/os/program.h"
 #include "orchestration/containerizer/images/credentials.h"
 #include "orchestration/containerizer/images/reference.h"
@@ -45,7 +46,8 @@ struct PullWish {
 
 struct Pulled {
   std::string digest;  // of the registry's manifest; of a file what tells its versions apart
-  std::string id;      // of what lies in the directory: rootfs, config.json. Empty: nothing does
+  std::string id;      // of the image in the directory (pull_files.h). Empty: there is none
+  std::vector<std::string> layers = {};
 };
 
 class ImagePull {
@@ -54,7 +56,13 @@ class ImagePull {
   // Whether an image of that digest is at hand.
   using Known = std::function<bool(const std::string& digest)>;
 
-  ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Done done);
+  // How many of these layers are stored, from the bottom up.
+  using Stored = std::function<std::size_t(const std::vector<std::string>& layers)>;
+
+  ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Stored stored, Done done);
+
+  // Those that it builds on, or is about to add: none of them may be removed meanwhile.
+  const std::vector<std::string>& layers() const { return image_.layers; }
 
   // "pulls the image h/app:1, 12 MB so far".
   std::string progress() const;
@@ -74,9 +82,9 @@ class ImagePull {
   void open_archive(const ProgramEnd& refused);
   void mend();
   void read_config(const std::string& source);
+  void describe();
   void unpack();
   void sync();
-  void settle();
   void run(std::vector<std::string> argv, Program::Ended ended);
   void measure(std::function<void(std::uint64_t bytes)> then);
   void watch(std::uint64_t bytes, Duration still);
@@ -91,6 +99,8 @@ class ImagePull {
   PullWish wish_;
   std::string confined_file_;  // as the task has named it; wish_ has the place where it is mounted
   Known known_;
+  Stored stored_;
+  Described image_;
   Done done_;
   std::string digest_;
   std::string original_config_;      // as the source has it

@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 
+#include "orchestration/agent/images/layers.h"
 #include "platform/access/digest.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
@@ -15,7 +16,8 @@ namespace {
 
 using Json = json::Value;
 
-constexpr std::int64_t index_format = 1;
+// Release 0.5.0 reads only format 1, so it pulls anew what it could not mount.
+constexpr std::int64_t index_format = 2;
 constexpr std::size_t file_size_max = 4 << 20;
 // A tenth of the disk is kept free of images that nobody uses.
 constexpr std::uint64_t room_parts = 10;
@@ -68,8 +70,14 @@ Result<Images::Provided> read_image(ports::Disk& disk, const std::string& direct
   made.image.id = id;
   SYNOD_TRY_ASSIGN(made.image.config,
                    ports::read_file(disk, directory + "/config.json", file_size_max));
-  made.image.passwd = text_beneath(disk, directory + "/rootfs", "etc/passwd");
-  made.image.group = text_beneath(disk, directory + "/rootfs", "etc/group");
+  made.image.layers = layers_of_image(disk, directory);
+  const auto users = [&](const std::string& name) {
+    return made.image.layers.empty()
+               ? text_beneath(disk, directory + "/rootfs", ("etc/" + name).c_str())
+               : text_or_none(disk, directory + "/" + name);
+  };
+  made.image.passwd = users("passwd");
+  made.image.group = users("group");
   made.host = {text_or_none(disk, "/etc/passwd"), text_or_none(disk, "/etc/group"),
                text_or_none(disk, "/etc/hosts"), text_or_none(disk, "/etc/resolv.conf"),
                text_or_none(disk, "/proc/sys/kernel/osrelease")};
@@ -110,7 +118,8 @@ std::vector<std::string> names_in(ports::Disk& disk, const std::string& director
 struct Images::Opened {
   Status status;
   std::string index;
-  std::vector<std::string> images;
+  std::map<std::string, std::vector<std::string>> images;  // and the layers of each
+  std::vector<std::string> layers;
   std::vector<std::pair<std::string, std::string>> containers;  // and the images of each, in lines
   std::vector<std::string> unfinished;                          // pulls
 };
@@ -146,15 +155,17 @@ void Images::start(const std::set<std::string>& running) {
       ports_.lane, ports_.journal_lane,
       [disk = &ports_.disk, directory = options_.directory] {
         auto found = std::make_shared<Opened>();
-        for (const char* name :
-             {"images", "containers", "trial/lower", "trial/upper", "trial/work", "trial/root"}) {
+        for (const char* name : {"images", "layers", "containers", "trial/lower", "trial/upper",
+                                 "trial/work", "trial/root"}) {
           if (found->status.ok()) {
             found->status = disk->make_passing_directories(directory + "/" + name);
           }
         }
         found->index = text_or_none(*disk, directory + "/index");
-        found->images = names_in(*disk, directory + "/images");
-        for (const std::string& id : found->images) {  // older agents left it there
+        found->layers = names_in(*disk, directory + "/layers");
+        for (const std::string& id : names_in(*disk, directory + "/images")) {
+          found->images[id] = layers_of_image(*disk, directory + "/images/" + id);
+          // Older agents left it there.
           static_cast<void>(disk->remove(directory + "/images/" + id + "/auth.json"));
         }
         for (const std::string& name : names_in(*disk, directory + "/containers")) {
@@ -177,19 +188,24 @@ void Images::opened(const Opened& opened) {
   }
   // One that cannot be read names nothing: what was there is pulled anew.
   const auto index = json::parse(opened.index);
-  const bool known = index.ok() && (*index)["format"].as_int() == index_format;
-  for (const std::string& id : opened.images) {
-    const Json* names = known ? (*index)["images"].find(id) : nullptr;
+  const std::int64_t format = index.ok() ? (*index)["format"].as_int() : 0;
+  const bool known = format == 1 || format == index_format;
+  layers_.insert(opened.layers.begin(), opened.layers.end());
+  for (const auto& [id, layers] : opened.images) {
+    const bool is_whole = count_stored(layers) == layers.size();
+    const Json* names = known && is_whole ? (*index)["images"].find(id) : nullptr;
     if (names == nullptr && !in_use(id)) {
-      discard(id);
+      discard("images/" + id);
       continue;
     }
     Image& image = index_[id];
+    image.layers = layers;
     image.used_ms = ports_.lane.wall().millis;  // when that was, is not kept
     for (const Json& name : names == nullptr ? Json::Array() : names->items()) {
       image.names.emplace(name.as_string());
     }
   }
+  discard_unused_layers();
   is_open_ = true;
   run_trial();
 }
@@ -308,6 +324,7 @@ void Images::pull(Asked asked, const std::string& name) {
     }
     pulls_.at(key)->pull = std::make_unique<ImagePull>(
         ports_, wish, [this](const std::string& digest) { return id_of(digest) != nullptr; },
+        [this](const std::vector<std::string>& layers) { return count_stored(layers); },
         [this, key, name](const Result<Pulled>& result) { pulled(key, name, result); });
   });
   ports::submit(
@@ -342,6 +359,9 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   Image& image = index_[id];
   image.used_ms = ports_.lane.wall().millis;
   image.names.insert(name);
+  if (is_new) {
+    image.layers = result->layers;
+  }
   if (!result->digest.empty()) {
     image.names.insert(result->digest);
   }
@@ -356,21 +376,28 @@ void Images::pulled(const std::string& key, const std::string& name, const Resul
   }
   auto back = scope_.wrap(
       [this, id, directory = over->directory, asked = over->asked](const Status& placed) {
-        removal_.remove({directory, directory + "-old"});
+        removal_.remove({directory});
         if (!placed.ok()) {
           index_.erase(id);
           return refuse(asked, placed.error());
         }
         write_index();
+        if (const auto placed_image = index_.find(id); placed_image != index_.end()) {
+          layers_.insert(placed_image->second.layers.begin(), placed_image->second.layers.end());
+        }
         for (const Asked& one : asked) {
           hand_over(one, id);
         }
       });
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, is_new, from = over->directory,
-       to = options_.directory + "/images/" + id] {
-        return is_new ? put_in_place(*disk, from, to) : Status();
+      [disk = &ports_.disk, is_new, from = over->directory, store = options_.directory,
+       id]() -> Status {
+        if (!is_new) {
+          return {};
+        }
+        SYNOD_TRY(store_layers(*disk, from, store + "/layers"));
+        return put_in_place(*disk, from + "/image", store + "/images/" + id);
       },
       back);
 }
@@ -486,20 +513,46 @@ void Images::on_space(const ports::Space& space) {
       "agent", "removing the image {}, which no container uses{}",
       oldest->second.names.empty() ? oldest->first : *oldest->second.names.begin(),
       full ? ": the disk is almost full" : "");
-  discard(oldest->first);
+  discard("images/" + oldest->first);
   index_.erase(oldest);
   write_index();
+  discard_unused_layers();
+}
+
+std::size_t Images::count_stored(const std::vector<std::string>& layers) const {
+  const auto is_stored = [this](const std::string& name) { return layers_.contains(name); };
+  return static_cast<std::size_t>(std::ranges::find_if_not(layers, is_stored) - layers.begin());
+}
+
+void Images::discard_unused_layers() {
+  std::set<std::string> used;
+  for (const auto& [id, image] : index_) {
+    used.insert(image.layers.begin(), image.layers.end());
+  }
+  for (const auto& [key, pull] : pulls_) {
+    if (pull->pull != nullptr) {
+      used.insert(pull->pull->layers().begin(), pull->pull->layers().end());
+    }
+  }
+  for (auto it = layers_.begin(); it != layers_.end();) {
+    if (used.contains(*it)) {
+      ++it;
+    } else {
+      discard("layers/" + *it);
+      it = layers_.erase(it);
+    }
+  }
 }
 
 // By another name: before its files are gone the same image may have been pulled again.
-void Images::discard(const std::string& id) {
+void Images::discard(const std::string& path) {
   const std::string aside =
       options_.directory + "/new-" + std::to_string(ports_.lane.entropy().next());
   auto back = scope_.wrap([this, aside] { removal_.remove({aside}); });
   ports::submit(
       ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, path = options_.directory + "/images/" + id, aside] {
-        static_cast<void>(disk->rename(path, aside));
+      [disk = &ports_.disk, from = options_.directory + "/" + path, aside] {
+        static_cast<void>(disk->rename(from, aside));
       },
       back);
 }

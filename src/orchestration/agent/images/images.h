@@ -7,6 +7,7 @@
 //
 // Invariants  M1 an image that a container runs of is never removed.
 //             M2 the index names an image only after all of its files are durable.
+//             M3 a layer stays as long as an image or a pull has it.
 // Threads     Confined to the main Lane, its files to the journal Lane.
 // Memory      An entry per image, per name of it and per container that runs one.
 #pragma once
@@ -81,6 +82,7 @@ class Images {
   struct Image {
     std::int64_t used_ms = 0;     // when a container last had it
     std::set<std::string> names;  // references and digests that mean it
+    std::vector<std::string> layers;
   };
   struct Opened;
   struct Asked {
@@ -103,7 +105,9 @@ class Images {
   void pulled(const std::string& key, const std::string& name, const Result<Pulled>& result);
   void refuse(const std::vector<Asked>& asked, const Error& why);
   void hand_over(Asked asked, const std::string& id);
-  void discard(const std::string& id);
+  void discard(const std::string& path);
+  void discard_unused_layers();
+  std::size_t count_stored(const std::vector<std::string>& layers) const;
   const std::string* id_of(const std::string& name) const;
   bool in_use(const std::string& id) const;
   std::string index_text() const;
@@ -117,6 +121,7 @@ class Images {
   bool is_open_ = false;                        // the store was read, so a trial can run
   std::vector<std::function<void()>> waiting_;  // for the decision
   std::map<std::string, Image> index_;
+  std::set<std::string> layers_;                             // that are stored
   std::map<std::string, std::set<std::string>> containers_;  // and the images of each
   std::map<std::string, std::unique_ptr<Pull>> pulls_;
   std::unique_ptr<Program> trial_;

@@ -1,6 +1,8 @@
 #include "orchestration/agent/images/pull_files.h"
 
+#include "orchestration/agent/images/layers.h"
 #include "orchestration/containerizer/images/credentials.h"
+#include "platform/access/digest.h"
 #include "platform/json/value.h"
 
 namespace synod::agent {
@@ -88,8 +90,9 @@ std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory) {
   return bytes;
 }
 
-Result<std::string> settle_files(ports::Disk& disk, const std::string& directory,
-                                 const std::string& original_config) {
+Result<Described> describe_image(ports::Disk& disk, const std::string& directory,
+                                 const std::string& original_config,
+                                 std::vector<std::string> digests) {
   const std::string layout = directory + "/layout";
   SYNOD_TRY_ASSIGN(const std::string index_text,
                    ports::read_file(disk, layout + "/index.json", document_size_max));
@@ -105,15 +108,24 @@ Result<std::string> settle_files(ports::Disk& disk, const std::string& directory
   if (!system.empty() && system != "linux") {
     return Error{ErrorCode::unsupported, "it is an image for " + std::string(system)};
   }
-  SYNOD_TRY(
-      make_file(disk, directory + "/config.json", with_health_check(config, original_config)));
-  SYNOD_TRY_ASSIGN(const auto names, disk.list(directory));
-  for (const std::string& name : names) {
-    if (name != "rootfs" && name != "config.json") {
-      SYNOD_TRY(disk.remove_tree(directory + "/" + name));
+  if (digests.size() != manifest["layers"].items().size()) {  // a file, or of schema 1
+    digests.clear();
+    for (const json::Value& layer : manifest["layers"].items()) {
+      digests.emplace_back(layer["digest"].as_string());
     }
   }
-  return id.substr(id.find(':') + 1);
+  Described image{"", layer_names(digests)};
+  std::string listed;
+  for (const std::string& name : image.layers) {
+    listed.append(name).append("\n");
+  }
+  const std::string whole = with_health_check(config, original_config);
+  image.id = access::to_hex(access::sha256(listed + whole));
+  SYNOD_TRY(disk.make_passing_directories(directory + "/image"));
+  SYNOD_TRY(make_file(disk, directory + "/image/config.json", whole));
+  SYNOD_TRY(make_file(disk, directory + "/image/layers", listed));
+  SYNOD_TRY(split_image(disk, directory, manifest, config, image.layers));
+  return image;
 }
 
 }  // namespace synod::agent

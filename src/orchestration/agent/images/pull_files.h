@@ -2,7 +2,8 @@
 //
 //   login/      credentials, closed to others
 //   layout/     an OCI layout; layers/, what mending has brought of its layers so far
-//   rootfs, config.json   what stays
+//   new/        the layers that it has unpacked
+//   image/      what stays of the image itself
 //
 // Threads  The journal Lane's business.
 #pragma once
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "platform/base/result.h"
 #include "platform/ports/disk.h"
@@ -30,8 +32,15 @@ Status write_credentials(ports::Disk& disk, const std::string& directory, const 
 // Of its layers, unfinished ones too.
 std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory);
 
-// Leaves rootfs and config.json, and nothing else; gives the image's id.
-Result<std::string> settle_files(ports::Disk& disk, const std::string& directory,
-                                 const std::string& original_config);
+struct Described {
+  std::string id;
+  std::vector<std::string> layers;  // their names
+};
+
+// Writes image/config.json and image/layers, and prepares the layout for unpacking. `digests`: of
+// the layers in the registry; the layout has other ones where it compressed them anew.
+Result<Described> describe_image(ports::Disk& disk, const std::string& directory,
+                                 const std::string& original_config,
+                                 std::vector<std::string> digests);
 
 }  // namespace synod::agent

@@ -272,8 +272,10 @@ void Launcher::provide_volumes(const core::ContainerId& id, const std::shared_pt
     if (!provided.ok()) {
       return failed(id, core::Reason::container_launch_failed, provided.error().message);
     }
-    launch->plan.container->mounts[which].source =
-        containerizer::image_root(options_.work_dir, provided->image.id);
+    const std::vector<std::string> roots =
+        containerizer::image_roots(options_.work_dir, provided->image.id, provided->image.layers);
+    launch->plan.container->mounts[which].source = roots.front();
+    launch->plan.container->mounts[which].lower_sources.assign(roots.begin() + 1, roots.end());
     launch->plan.volume_images.push_back(provided->image.id);
     provide_volumes(id, launch, which + 1);
   };

@@ -1,0 +1,159 @@
+#include "orchestration/agent/images/layers.h"
+
+#include <algorithm>
+
+#include "platform/access/digest.h"
+#include "platform/base/text/strings.h"
+
+namespace synod::agent {
+namespace {
+
+using Json = json::Value;
+
+constexpr std::size_t layer_name_size = 32;  // hexadecimal digits
+
+// The kernel writes the whiteouts: each layer is unpacked through an overlay of those below it.
+// Without the variable, mount(8) of util-linux 2.39 takes options of 255 bytes at most.
+constexpr char unpack_script[] = R"sh(
+set -e
+export LIBMOUNT_FORCE_MOUNT2=always
+stored=$0 lower=
+mkdir new merged work top
+plain=index=off,metacopy=off,redirect_dir=off
+for name; do
+  if [ "$stored" -gt 0 ]; then
+    stored=$((stored - 1)) lower=../layers/$name${lower:+:$lower}
+    continue
+  elif [ -z "$lower" ]; then
+    umoci raw unpack --image="layout:$name" "new/$name"
+  else
+    mkdir "new/$name"
+    mount -t overlay overlay -o "$plain,lowerdir=$lower,upperdir=new/$name,workdir=work" merged
+    umoci raw unpack --image="layout:$name" merged
+    umount merged
+  fi
+  lower=new/$name${lower:+:$lower}
+done
+mount -t overlay overlay -o "nodev,lowerdir=top:$lower" merged
+root=$(realpath merged)
+for name in passwd group; do
+  from=$(realpath -e "merged/etc/$name" 2>/dev/null) || continue
+  case $from in "$root"/*) [ ! -f "$from" ] || head -c 4M "$from" >"image/$name" ;; esac
+done
+)sh";
+
+Status write_layout_file(ports::Disk& disk, const std::string& path, const std::string& text) {
+  SYNOD_TRY_ASSIGN(const auto file, disk.open(path, ports::OpenMode::create));
+  return file->write_at(0, text);
+}
+
+Result<json::Value> add_blob(ports::Disk& disk, const std::string& layout, const char* type,
+                             const json::Value& document) {
+  const std::string text = json::to_string(document);
+  const std::string name = access::to_hex(access::sha256(text));
+  const std::string path = layout + "/blobs/sha256/" + name;
+  SYNOD_TRY_ASSIGN(const bool is_there, disk.exists(path));
+  SYNOD_TRY(is_there ? Status() : write_layout_file(disk, path, text));
+  return json::Value::object({{"mediaType", std::string("application/vnd.oci.image.") + type},
+                              {"digest", "sha256:" + name},
+                              {"size", static_cast<std::uint64_t>(text.size())}});
+}
+
+bool is_sha256_digest(const std::string& digest) {
+  return digest.size() == 71 && digest.starts_with("sha256:") &&
+         digest.find_first_not_of("0123456789abcdef", 7) == std::string::npos;
+}
+
+}  // namespace
+
+std::vector<std::string> layer_names(const std::vector<std::string>& digests) {
+  std::string chain;
+  std::vector<std::string> names;
+  for (const std::string& digest : digests) {
+    chain = access::to_hex(access::sha256(chain.append(" ").append(digest)));
+    names.resize(std::min(names.size() + 1, stacked_layers_max));
+    names.back() = chain.substr(0, layer_name_size);
+  }
+  if (names.empty()) {  // an overlay needs a lower directory
+    names.emplace_back("empty");
+  }
+  return names;
+}
+
+Status pretend_downloaded(ports::Disk& disk, const std::string& directory,
+                          const std::vector<std::string>& digests, std::size_t stored) {
+  const std::string blobs = directory + "/layout/blobs/sha256";
+  SYNOD_TRY(disk.make_passing_directories(blobs));
+  const auto needed = stored >= std::min(digests.size(), stacked_layers_max)
+                          ? digests.end()
+                          : digests.begin() + static_cast<std::ptrdiff_t>(stored);
+  for (auto digest = digests.begin(); digest != needed; ++digest) {
+    // A blob may occur several times in an image.
+    if (is_sha256_digest(*digest) &&
+        std::find(digest + 1, digests.end(), *digest) == digests.end()) {
+      SYNOD_TRY(write_layout_file(disk, blobs + "/" + digest->substr(7), ""));
+    }
+  }
+  return {};
+}
+
+Status split_image(ports::Disk& disk, const std::string& directory, const json::Value& manifest,
+                   const json::Value& config, const std::vector<std::string>& names) {
+  const std::string layout = directory + "/layout";
+  const Json::Array& blobs = manifest["layers"].items();
+  const Json::Array& contents = config["rootfs"]["diff_ids"].items();
+  if (blobs.size() != contents.size()) {
+    return Error{ErrorCode::malformed, "its manifest and its configuration list different layers"};
+  }
+  Json images = Json::array();
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const auto part = [&](const Json::Array& all) {
+      const auto first = all.begin() + static_cast<std::ptrdiff_t>(i);
+      return Json::Array(first, i + 1 == names.size() ? all.end() : first + 1);
+    };
+    const Json files = Json::object({{"type", "layers"}, {"diff_ids", part(contents)}});
+    SYNOD_TRY_ASSIGN(const Json its_config,
+                     add_blob(disk, layout, "config.v1+json", Json::object({{"rootfs", files}})));
+    SYNOD_TRY_ASSIGN(
+        Json image,
+        add_blob(
+            disk, layout, "manifest.v1+json",
+            Json::object({{"schemaVersion", 2}, {"config", its_config}, {"layers", part(blobs)}})));
+    images.push(
+        image.set("annotations", Json::object({{"org.opencontainers.image.ref.name", names[i]}})));
+  }
+  SYNOD_TRY(disk.remove(layout + "/index.json"));
+  return write_layout_file(
+      disk, layout + "/index.json",
+      json::to_string(Json::object({{"schemaVersion", 2}, {"manifests", images}})));
+}
+
+std::vector<std::string> unpack_program(const std::vector<std::string>& names, std::size_t stored) {
+  std::vector<std::string> argv = {"unshare", "--mount",     "/bin/sh",
+                                   "-c",      unpack_script, std::to_string(stored)};
+  argv.insert(argv.end(), names.begin(), names.end());
+  return argv;
+}
+
+Status store_layers(ports::Disk& disk, const std::string& directory, const std::string& store) {
+  const std::string unpacked = directory + "/new/";
+  SYNOD_TRY_ASSIGN(const auto names, disk.list(directory + "/new"));
+  for (const std::string& name : names) {
+    const std::string path = (store + "/").append(name);
+    SYNOD_TRY_ASSIGN(const bool is_there, disk.exists(path));
+    SYNOD_TRY(is_there ? Status() : disk.rename(unpacked + name, path));
+  }
+  return disk.sync_directory(store);
+}
+
+std::vector<std::string> layers_of_image(ports::Disk& disk, const std::string& directory) {
+  constexpr std::size_t size_max = 4096;
+  const Bytes listed = ports::read_file(disk, directory + "/layers", size_max).value_or({});
+  std::vector<std::string> names;
+  for (const std::string_view name : text::fields(listed, "\n")) {
+    names.emplace_back(name);
+  }
+  return names;
+}
+
+}  // namespace synod::agent

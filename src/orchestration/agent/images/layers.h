@@ -1,0 +1,43 @@
+// An image as a stack of unpacked layers, which images share. A layer is named by its digest and
+// those of all layers below it, since what it unpacks to depends on them.
+//
+// Source   OCI image-spec 1.0; docs/formats/provisioner.md.
+// Threads  Functions with a Disk belong on the journal Lane.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "platform/base/result.h"
+#include "platform/json/value.h"
+#include "platform/ports/disk.h"
+
+namespace synod::agent {
+
+// Mount options must fit into a page. The top one takes all further layers of a manifest.
+inline constexpr std::size_t stacked_layers_max = 32;
+
+// From the bottom up, as `digests` are.
+std::vector<std::string> layer_names(const std::vector<std::string>& digests);
+
+// Of a pull's layout: empty files in place of the blobs of the lowest `stored` layers, so that
+// skopeo does not download them.
+Status pretend_downloaded(ports::Disk& disk, const std::string& directory,
+                          const std::vector<std::string>& digests, std::size_t stored);
+
+// Adds to a pull's layout one image for each of `names`, which holds only that layer.
+Status split_image(ports::Disk& disk, const std::string& directory, const json::Value& manifest,
+                   const json::Value& config, const std::vector<std::string>& names);
+
+// Runs in the pull's directory. Unpacks all but the lowest `stored` layers into new/NAME, and
+// copies the image's passwd and group into image/.
+std::vector<std::string> unpack_program(const std::vector<std::string>& names, std::size_t stored);
+
+// Moves what a pull has unpacked into `store`, unless another pull was faster.
+Status store_layers(ports::Disk& disk, const std::string& directory, const std::string& store);
+
+// Of an image's directory; none if release 0.5.0 unpacked it, into `rootfs`.
+std::vector<std::string> layers_of_image(ports::Disk& disk, const std::string& directory);
+
+}  // namespace synod::agent
