@@ -128,7 +128,11 @@ void AgentSnapshots::read_agents(const Answer& answer) {
     lane_.working_on("a snapshot of the agents");
     if (next == answer->get_agents().agents_size()) {
       std::ranges::stable_sort(snapshot->nodes, {}, &placement::Node::name);
-      finish(snapshot);
+      // In a step of its own, since those who wait copy what runs on every agent.
+      lane_.after(Duration(), scope_.wrap([this, snapshot] {
+        lane_.working_on("the start of a forecast");
+        finish(snapshot);
+      }));
       return false;
     }
     const ListedAgent& agent = answer->get_agents().agents(next++);

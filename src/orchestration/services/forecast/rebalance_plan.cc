@@ -94,9 +94,12 @@ bool RebalancePlan::move_one(const core::Core::Entry& entry) {
     const core::Instance& instance = entry.instances.at(there.back());
     placement::Request request = core::request_for(entry.app, instance);
     peers_.remove(request.constraints, *source);
-    const placement::Node* target = run_.select(request, peers_, {is_skipped, true});
-    if (target == nullptr ||
-        placement::crowding_on(*target, peers_) >= placement::crowding_on(*source, peers_)) {
+    const placement::Crowding now = placement::crowding_on(*source, peers_);
+    // Most instances cannot do better, and a search may look at every node.
+    const placement::Node* target = now > run_.least_crowding(peers_)
+                                        ? run_.select(request, peers_, {is_skipped, true})
+                                        : nullptr;
+    if (target == nullptr || placement::crowding_on(*target, peers_) >= now) {
       peers_.add(request.constraints, *source);
       continue;
     }

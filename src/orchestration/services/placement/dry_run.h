@@ -24,6 +24,7 @@ class DryRun {
   // Null if it is not in the cluster.
   const Node* find(const std::string& agent_id) const;
 
+  Crowding least_crowding(const Peers& peers) const { return nodes_.least_crowding(peers); }
   // The node that the scheduler would choose; null if none fits.
   const Node* select(const Request& request, const Peers& peers,
                      const Avoidance& avoidance = {}) const;

@@ -39,16 +39,20 @@ Selection NodeSet::select_on(const std::string& agent_id, const Query& query) co
   return {fits == last ? std::nullopt : std::optional(fits->second)};
 }
 
+Crowding NodeSet::least_crowding(const Peers& peers) const {
+  Crowding least{UINT32_MAX, 0};
+  for (const std::string& zone : zones_) {
+    least.in_zone = std::min(least.in_zone, count_in(peers.by_zone, zone));
+  }
+  return least;
+}
+
 Selection NodeSet::select(const Query& query, const Avoidance& avoidance) const {
   if (!query.request.required_agent.empty()) {
     return select_on(query.request.required_agent, query);
   }
   using Rank = std::tuple<bool, Crowding, std::uint32_t>;
-  Crowding least{UINT32_MAX, 0};
-  for (const std::string& zone : zones_) {
-    least.in_zone = std::min(least.in_zone, count_in(query.peers.by_zone, zone));
-  }
-  const Rank unbeatable(false, least, 0);
+  const Rank unbeatable(false, least_crowding(query.peers), 0);
   Selection selection;
   Rank best;
   for (const auto& [load, cpus, index] : order_) {

@@ -53,6 +53,8 @@ class NodeSet {
   // One that is not avoided; of these the least crowded, then the one with the fewest outdated
   // peers, the fewest tasks, and the most free CPUs.
   Selection select(const Query& query, const Avoidance& avoidance = {}) const;
+  // No node can be less crowded than this.
+  Crowding least_crowding(const Peers& peers) const;
   // Precondition: the filters pass.
   Allocation take(std::size_t index, const Query& query, const PortClaims& claims);
   void release(std::size_t index, const Allocation& allocation);
