@@ -229,6 +229,16 @@ def an_update_needs_a_quorum_without_that_member(cluster):
     cluster.gateway(2).put('a', 'b')
 
 
+def members_are_updated_one_at_a_time(cluster):
+    cluster.start([1, 2, 3])
+    move_leader(cluster, 1)
+    for first in (2, 1):
+        cluster.etcdctl(1, 'member', 'update', str(first), '--peer-urls', cluster.peer_url(9))
+        refused(9, 'not enough started members', cluster.gateway(1).call, 'cluster/member/update', ID=3,
+                peerURLs=[cluster.peer_url(8)])
+        cluster.etcdctl(1, 'member', 'update', str(first), '--peer-urls', cluster.peer_url(first))
+
+
 def the_leader_updates_its_own_address(cluster):
     cluster.start([1, 2, 3])
     move_leader(cluster, 1)
@@ -354,6 +364,7 @@ if __name__ == '__main__':
         all_members_are_replaced_under_writes,
         two_removals_at_once_leave_a_quorum,
         an_update_needs_a_quorum_without_that_member,
+        members_are_updated_one_at_a_time,
         the_leader_updates_its_own_address,
         a_new_member_waits_for_its_id_while_the_others_are_down,
         a_member_that_was_down_follows_a_leader_that_is_new_to_it,

@@ -61,11 +61,17 @@ void Engine::judge_member_change(const znode::Command& command) {
     return fail_reconfig(Code::reconfig_in_progress, "another reconfiguration is in progress");
   }
   // A member that gets another address does not count: that address may be wrong, and only a quorum
-  // can correct it. A sole voter needs nobody.
+  // can correct it. Nor does one that still runs at its former address. A sole voter needs nobody.
+  const auto runs_at = [this](NodeId node) -> std::optional<ports::HostPort> {
+    if (const auto dialled = peers_.find(node); dialled != peers_.end()) {
+      return dialled->second;
+    }
+    const auto own = options_.addresses.find(node);
+    return own == options_.addresses.end() ? std::nullopt : peer_of(own->second);
+  };
   const auto stays_reachable = [&](const paxos::Member& member) {
-    const bool moves = change->kind == MemberChange::Kind::update && member.node == change->id &&
-                       peer_of(addressed(core_->membership()).find(member.node)->address) !=
-                           std::optional(change->peer);
+    const bool moves = change->kind == MemberChange::Kind::update &&
+                       runs_at(member.node) != peer_of(member.address);
     return !moves &&
            (member.node == options_.self || (links_ != nullptr && links_->up(member.node) &&
                                              core_->is_caught_up(lane_.now(), member.node)));
