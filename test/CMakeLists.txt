@@ -122,6 +122,8 @@ synod_system_test(system_reference 60 ${system}
   "${PROJECT_SOURCE_DIR}/tools/reference/generate_test.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_images 360 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/images.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_log_order 120 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/log_order.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_image_layers 360 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/image_layers.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_images system_image_layers PROPERTIES SKIP_RETURN_CODE 77)

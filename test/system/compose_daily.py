@@ -223,7 +223,8 @@ def compose_prints_logs_and_runs_commands(d: Day) -> None:
     expect('Ctrl-C of up', compose.interrupted_at('web-1     | hello from web\n', 'up'), 130)
     expect('what runs then', compose('ps', '-q'), '')
     compose('up', '-d')
-    expect('both streams', compose('logs', 'web'), 'web-1  | hello from web\nweb-1  | complaint\n')
+    expect('both streams', sorted(compose('logs', '--since=1h', 'web').splitlines()),
+           ['web-1  | complaint', 'web-1  | hello from web'])
     expect('the tail', compose('logs', '--tail', '1', '--no-log-prefix', 'My_DB'), 'second\n')
     expect('one replica', compose('logs', '--index=2', 'worker'), 'worker-2  | worker-2\n')
     expect('Ctrl-C of logs', compose.interrupted_at('My_DB-1  | second\n', '-f', 'compose.yaml', 'logs', '-f', 'My_DB'),

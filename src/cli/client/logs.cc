@@ -1,6 +1,7 @@
 #include "cli/client/logs.h"
 #include "cli/config/escaped_output.h"
 #include "platform/base/text/strings.h"
+#include "platform/base/text/utc.h"
 
 #include <fmt/format.h>
 
@@ -97,6 +98,7 @@ Result<LogTail::Piece> LogTail::read() {
   // Agents of older releases know JSON alone.
   if (answer.headers.get("content-type") == "application/octet-stream") {
     piece.data = answer.body;
+    piece.offset = number_in_header(answer.headers.get("x-synod-offset"));
     piece.next_offset = number_in_header(answer.headers.get("x-synod-next-offset"));
     piece.size = number_in_header(answer.headers.get("x-synod-size"));
     piece.running = answer.headers.get("x-synod-running") == "true";
@@ -107,6 +109,7 @@ Result<LogTail::Piece> LogTail::read() {
   }
   SYNOD_TRY_ASSIGN(const Json json, json::parse(answer.body, {.size_bytes_max = 64 << 20}));
   piece.data = std::string(json["data"].as_string());
+  piece.offset = json["offset"].as_unsigned();
   piece.next_offset = json["next_offset"].as_unsigned();
   piece.size = json["size"].as_unsigned();
   piece.running = json["running"].as_bool();
@@ -168,7 +171,8 @@ std::string LogTail::prefixed(const std::string& data) {
   for (const char c : data) {
     unfinished_ += c;
     if (c == '\n' || unfinished_.size() == line_max) {
-      lines += prefix_ + std::exchange(unfinished_, "") + (c == '\n' ? "" : "\n");
+      lines += prefix_ + (shows_times_ ? time_ + " " : "") + std::exchange(unfinished_, "") +
+               (c == '\n' ? "" : "\n");
     }
   }
   return lines;
@@ -179,26 +183,82 @@ void LogTail::finish_line(std::FILE* to) {
   print_verbatim(to, line);
 }
 
-Status LogTail::print_new(std::FILE* to) {
-  while (!over_) {
-    SYNOD_TRY_ASSIGN(Piece piece, read());
-    const bool any = !piece.data.empty();
-    if (any && !json_name_.empty()) {
-      Json line = Json::object(
-          {{"task", json_name_}, {"stream", stream_}, {"data", std::move(piece.data)}});
-      if (piece.replaced != 0) {
-        line.set("replaced", piece.replaced);
-      }
-      piece.data = json::to_string(line) + "\n";
-    } else if (!prefix_.empty()) {
-      piece.data = prefixed(piece.data);
+Result<bool> LogTail::fetch() {
+  if (over_) {
+    return false;
+  }
+  SYNOD_TRY_ASSIGN(Piece piece, read());
+  const bool any = !piece.data.empty();
+  offset_ = piece.next_offset;
+  over_ = !piece.running && (!any || offset_ >= piece.size);
+  exit_code_ = over_ ? piece.exit_code : std::nullopt;
+  if (any) {
+    pending_.push_back({std::move(piece.data)});
+    untimed_from_ = piece.offset;
+    replaced_ = piece.replaced;
+  }
+  return any && offset_ < piece.size;
+}
+
+// A request of its own, since the raw answer has no place for times and JSON changes bytes.
+void LogTail::find_times() {
+  const std::optional<std::uint64_t> from = std::exchange(untimed_from_, std::nullopt);
+  if (!from || pending_.empty()) {
+    return;
+  }
+  const auto answer =
+      agents_.get(launch_.agent_id,
+                  log_path(launch_, stream_,
+                           fmt::format("&offset={}&length={}&times=true", *from, offset_ - *from)));
+  const Json told =
+      answer.ok() ? json::parse(answer->body, {.size_bytes_max = 64 << 20}).value_or({}) : Json();
+  if (told["offset"].as_unsigned() != *from) {
+    return;
+  }
+  const std::string data = std::exchange(pending_.front().data, "");
+  std::size_t at = 0;
+  std::uint64_t line = 0;
+  for (const Json& mark : told["lines"].items()) {
+    const Json::Array& numbers = mark.items();
+    if (numbers.size() < 3) {
+      break;
     }
-    print_verbatim(to, piece.data);
-    offset_ = piece.next_offset;
-    over_ = !piece.running && (!any || offset_ >= piece.size);
-    exit_code_ = over_ ? piece.exit_code : std::nullopt;
-    if (!any || offset_ >= piece.size) {
-      return {};
+    const std::size_t begin = at;
+    for (; line < numbers[0].as_unsigned() && at < data.size(); ++line) {
+      at = std::min(data.find('\n', at), data.size() - 1) + 1;
+    }
+    pending_.back().data = data.substr(begin, at - begin);
+    pending_.push_back({"", numbers[1].as_int(), numbers[2].as_unsigned()});
+  }
+  pending_.back().data = data.substr(at);
+  std::erase_if(pending_, [](const Lines& lines) { return lines.data.empty(); });
+}
+
+void LogTail::print_next(std::FILE* to) {
+  Lines lines = std::move(pending_.front());
+  pending_.pop_front();
+  time_ = lines.at_ms == 0 ? "-" : text::utc_millis(WallTime{lines.at_ms});
+  if (!json_name_.empty()) {
+    Json line =
+        Json::object({{"task", json_name_}, {"stream", stream_}, {"data", std::move(lines.data)}});
+    if (replaced_ != 0) {
+      line.set("replaced", std::exchange(replaced_, 0));
+    }
+    if (shows_times_ && lines.at_ms != 0) {
+      line.set("time", time_);
+    }
+    lines.data = json::to_string(line) + "\n";
+  } else if (!prefix_.empty() || shows_times_) {
+    lines.data = prefixed(lines.data);
+  }
+  print_verbatim(to, lines.data);
+}
+
+Status LogTail::print_new(std::FILE* to) {
+  for (bool has_more = true; has_more;) {
+    SYNOD_TRY_ASSIGN(has_more, fetch());
+    if (next() != nullptr) {
+      print_next(to);
     }
   }
   return {};

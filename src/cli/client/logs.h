@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -57,7 +58,24 @@ class LogTail {
   // Prints what came since the last call. not_found: nothing of the launch is on its agent (yet).
   Status print_new(std::FILE* to);
   // It has ended, and all that it said is printed.
-  bool is_over() const { return over_; }
+  bool is_over() const { return over_ && pending_.empty(); }
+
+  // Lines that were written at about one time.
+  struct Lines {
+    std::string data;
+    std::int64_t at_ms = 0;    // 0: not known
+    std::uint64_t before = 0;  // orders both streams of a launch
+  };
+  // The steps of print_new(), for merging several tails. Reads a piece, and returns whether the
+  // agent has more. Precondition: nothing is pending.
+  Result<bool> fetch();
+  // Asks when the pending piece was written, and splits it by that. Only the first call does.
+  void find_times();
+  // nullptr: nothing is pending.
+  const Lines* next() const { return pending_.empty() ? nullptr : &pending_.front(); }
+  void print_next(std::FILE* to);
+  void skip_next() { pending_.pop_front(); }
+
   // As a shell has it: 128 and the signal's number; nullopt: not known, or not over.
   std::optional<int> exit_code() const { return exit_code_; }
   const Launch& launch() const { return launch_; }
@@ -67,12 +85,15 @@ class LogTail {
   void print_json(const std::string& name) { json_name_ = name; }
   // Each line behind this text. A last line without an end is held back until more comes.
   void prefix_lines(const std::string& prefix) { prefix_ = prefix; }
+  // Each line behind its time, and held back likewise; JSON gets "time".
+  void show_times() { shows_times_ = true; }
   // Prints what is held back.
   void finish_line(std::FILE* to);
 
  private:
   struct Piece {
     std::string data;
+    std::uint64_t offset = 0;
     std::uint64_t next_offset = 0;
     std::uint64_t size = 0;
     bool running = false;
@@ -88,6 +109,11 @@ class LogTail {
   std::string json_name_;
   std::string prefix_;
   std::string unfinished_;
+  bool shows_times_ = false;
+  std::string time_;  // of what was printed last
+  std::deque<Lines> pending_;
+  std::optional<std::uint64_t> untimed_from_;  // of the pending piece, until find_times()
+  std::uint64_t replaced_ = 0;                 // in it, and not yet reported
   std::uint64_t offset_ = 0;
   bool over_ = false;
   std::optional<int> exit_code_;

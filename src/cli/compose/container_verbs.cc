@@ -37,6 +37,8 @@ class LogsVerb final : public ComposeVerb {
     flags.toggle("follow,-f", &follows_, "logs: stream new lines");
     flags.text("tail,-n=N|all", &tail_,
                "logs: only the last N lines of each stream of each container");
+    flags.toggle("timestamps,-t", &timestamps_, "logs: begin each line with its time");
+    flags.text("since=DURATION|TIME", &since_, "logs: only lines since then");
     flags.number("index", &index_, "logs: only this container of one service; 0 is all");
     flags.toggle("no-log-prefix", &no_prefix_, "logs: print lines without their container's name");
     flags.toggle("no-color", &always_so_, "logs: print no colors, which is the default");
@@ -55,6 +57,7 @@ class LogsVerb final : public ComposeVerb {
     MergedLogs logs = logs_of_services(project.chosen(call.project.services), !no_prefix_);
     logs.follow = follows_;
     logs.tail = *tail;
+    SYNOD_TRY_ASSIGN(logs.times, log_times_of(timestamps_, since_, session.lane().wall()));
     if (index_ != 0 && !logs.names.empty()) {
       logs.names.front() += "." + std::to_string(index_);
     }
@@ -65,6 +68,8 @@ class LogsVerb final : public ComposeVerb {
  private:
   bool follows_ = false;
   std::string tail_ = "all";
+  bool timestamps_ = false;
+  std::string since_;
   std::int64_t index_ = 0;
   bool no_prefix_ = false;
   bool always_so_ = false;

@@ -25,6 +25,7 @@ struct LogsOptions {
   bool merges_streams = false;
   std::string only;
   std::int64_t tail = -1;
+  LogTimes times;
 
   bool as_json() const { return target.output == "json"; }
 };
@@ -32,14 +33,18 @@ struct LogsOptions {
 class Printer {
  public:
   Printer(Session& session, const LogsOptions& options, LogSubject& subject, AgentBook& agents)
-      : session_(session), options_(options), subject_(subject), agents_(agents) {}
+      : session_(session),
+        options_(options),
+        subject_(subject),
+        agents_(agents),
+        merge_(options.times, [this](const LogTail& tail) { return file_of(tail); }) {}
 
   // Prints what is there of each. An error of one does not keep the others back.
   Status print(const std::map<Launch, std::string>& launches) {
     add(launches);
     Status all = skip_old_lines();
-    for (const auto& tail : tails_) {
-      if (Status printed = print(*tail); !printed.ok()) {
+    for (Status& printed : print_new()) {
+      if (!printed.ok()) {
         all = std::move(printed);
       }
     }
@@ -58,8 +63,10 @@ class Printer {
     Instant looked = session_.lane().now();
     while (true) {
       bool ended = false;
-      for (auto& tail : tails_) {
-        const Status printed = print(*tail);
+      const std::vector<Status> statuses = print_new();
+      for (std::size_t i = 0; i < tails_.size(); ++i) {
+        std::unique_ptr<LogTail>& tail = tails_[i];
+        const Status& printed = statuses[i];
         if (!printed.ok() && printed.error().code == ErrorCode::permission_denied) {
           return fail("logs", printed.error());
         }
@@ -107,6 +114,9 @@ class Printer {
       for (const char* stream : {"stdout", "stderr"}) {
         if (options_.only.empty() || options_.only == stream) {
           tails_.push_back(std::make_unique<LogTail>(agents_, launch, stream));
+          if (options_.times.are_shown) {
+            tails_.back()->show_times();
+          }
           if (options_.as_json()) {
             tails_.back()->print_json(name);
           } else if (options_.prefix_of) {
@@ -117,21 +127,26 @@ class Printer {
     }
   }
 
-  Status print(LogTail& tail) {
-    std::FILE* to = tail.stream() == "stderr" && !options_.as_json() && !options_.merges_streams
-                        ? stderr
-                        : stdout;
-    Status printed = tail.print_new(to);
-    if (!options_.follow || tail.is_over()) {
-      tail.finish_line(to);
+  std::FILE* file_of(const LogTail& tail) const {
+    return tail.stream() == "stderr" && !options_.as_json() && !options_.merges_streams ? stderr
+                                                                                        : stdout;
+  }
+
+  std::vector<Status> print_new() {
+    std::vector<Status> statuses = merge_.print(tails_);
+    for (const auto& tail : tails_) {
+      if (!options_.follow || tail->is_over()) {
+        tail->finish_line(file_of(*tail));
+      }
     }
-    return printed;
+    return statuses;
   }
 
   Session& session_;
   const LogsOptions& options_;
   LogSubject& subject_;
   AgentBook& agents_;
+  LogMerge merge_;
   std::set<Launch> known_;
   std::vector<std::unique_ptr<LogTail>> tails_;
 };
@@ -178,6 +193,7 @@ int print_merged_logs(Session& session, const Target& target, const MergedLogs& 
   LogsOptions options;
   options.follow = logs.follow;
   options.tail = logs.tail;
+  options.times = logs.times;
   options.prefix_of = logs.prefix_of;
   options.merges_streams = true;
   AgentBook agents(session, target);
@@ -196,6 +212,8 @@ int print_merged_logs(Session& session, const Target& target, const MergedLogs& 
 int logs_main(const std::vector<std::string>& arguments) {
   LogsOptions options;
   bool prefix = false;
+  bool timestamps = false;
+  std::string since;
   Flags flags("logs");
   add_target_flags(flags, &options.target);
   flags.toggle("follow,-f", &options.follow,
@@ -203,6 +221,8 @@ int logs_main(const std::vector<std::string>& arguments) {
   flags.toggle("previous,-p", &options.previous,
                "the logs of the previous run: before a restart, a crash or a deployment");
   flags.toggle("prefix", &prefix, "begin each line with the name of its task");
+  flags.toggle("timestamps,-t", &timestamps, "begin each line with its time");
+  flags.text("since=DURATION|TIME", &since, "only lines since then: 10m, or 2024-05-01T10:00:00Z");
   flags.text("stream=stdout|stderr", &options.only, "print only this stream");
   flags.number("tail,-n", &options.tail,
                "only the last N lines of each stream of each task; -1 is all");
@@ -228,6 +248,11 @@ int logs_main(const std::vector<std::string>& arguments) {
     options.prefix_of = [](const std::string& name) { return name + " | "; };
   }
   Session session;
+  const auto times = log_times_of(timestamps, since, session.lane().wall());
+  if (!times.ok()) {
+    return fail("logs", times.error());
+  }
+  options.times = *times;
   const auto target = find_target(session, options.target);
   return target.ok() ? print_logs(session, *target, options) : fail("logs", target.error());
 }

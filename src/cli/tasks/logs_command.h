@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cli/client/session.h"
+#include "cli/tasks/log_merge.h"
 
 namespace synod::cli {
 
@@ -15,6 +16,7 @@ struct MergedLogs {
   std::vector<std::string> names;  // of apps, or instances
   bool follow = false;
   std::int64_t tail = -1;
+  LogTimes times = {};
   // What begins each line of that instance; empty: nothing.
   std::function<std::string(const std::string&)> prefix_of = {};
 };
