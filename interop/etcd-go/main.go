@@ -58,8 +58,11 @@ func useKeys(ctx context.Context, client *clientv3.Client) {
 }
 
 // Watches share a gRPC stream unless their metadata differs.
-func holdStreams(ctx context.Context, client *clientv3.Client) {
-	ctx, cancel := context.WithCancel(ctx)
+// A client with a password logs in for each stream, and each login costs a bcrypt hash. So this one shows a token.
+func holdStreams(ctx context.Context, url string) {
+	client := must(clientv3.New(clientv3.Config{Endpoints: []string{url}, DialTimeout: 20 * time.Second}))
+	token := must(client.Authenticate(ctx, "root", "secret")).Token
+	ctx, cancel := context.WithCancel(metadata.AppendToOutgoingContext(ctx, "token", token))
 	defer cancel()
 	watches := make([]clientv3.WatchChan, streams)
 	for i := range watches {
@@ -97,6 +100,6 @@ func main() {
 	urls := os.Args[2:]
 	client := connect(urls...)
 	useKeys(ctx, client)
-	holdStreams(ctx, connect(urls[0]))
+	holdStreams(ctx, urls[0])
 	changeMembers(ctx, client, os.Args[1], urls)
 }
