@@ -448,7 +448,9 @@ void Engine::apply_some() {
         apply_some();
       }
     });
-    if (!lane_.try_post(again)) {
+    // Posted slices would fill the whole turn, at whose end other writes are proposed.
+    const bool is_slice = shared_.state.keys() != nullptr && shared_.state.keys()->is_busy();
+    if (is_slice || !lane_.try_post(again)) {
       lane_.after(Duration(), again);
     }
   }
