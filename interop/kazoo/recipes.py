@@ -215,6 +215,7 @@ def ephemerals_end_with_their_session(zk):
     short = client(timeout=2.0)
     short.create('/eph', b'', ephemeral=True)
     gone = threading.Event()
+    zk.sync('/')  # it may be at another server
     assert zk.exists('/eph', watch=lambda e: gone.set()) is not None
     short.stop()
     assert gone.wait(10)
