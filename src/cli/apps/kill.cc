@@ -64,6 +64,7 @@ int end_app(Session& session, const Target& target, const std::string& name, con
     return fail("kill", Error{response->status == 404 ? ErrorCode::not_found : ErrorCode::refused,
                               name + ": " + message_of(*response)});
   }
+  const std::string_view deletion = response->headers.get("marathon-deployment-id");
   std::size_t left = 0;
   do {
     const auto app = find_app(session, target, name);
@@ -75,6 +76,10 @@ int end_app(Session& session, const Target& target, const std::string& name, con
     if (!app.ok()) {
       waiting.tell(name, "no scheduler", app.error().message);
       continue;
+    }
+    if (!(*app)["removed"].as_bool() && (*app)["deployment"].as_string() != deletion) {
+      std::printf(" %s was deleted, and has been created again since\n", name.c_str());
+      return exit_success;
     }
     // Only reservations are left, on agents that do not offer them.
     if (count_of_tasks(*app) == 0 && waiting.elapsed() > Duration::seconds(5)) {
