@@ -338,6 +338,24 @@ Result<OpenedJournal> RecordJournal::open(ports::Disk& disk, const std::string& 
   return answer;
 }
 
+Result<std::vector<Bytes>> RecordJournal::read_intact(ports::Disk& disk,
+                                                      const std::string& directory) {
+  Impl impl(disk, directory, {});
+  SYNOD_TRY_ASSIGN(const auto names, disk.list(directory));
+  for (const std::string& name : names) {
+    impl.durable.generation =
+        std::max(impl.durable.generation, journal_generation(name).value_or(0));
+  }
+  SYNOD_TRY_ASSIGN(impl.file, disk.open(impl.path(journal_name(impl.durable.generation)),
+                                        ports::OpenMode::write));
+  OpenedJournal answer;
+  const Status scanned = impl.scan(answer);
+  if (!scanned.ok() && scanned.error().code != ErrorCode::corrupt) {
+    return scanned.error();
+  }
+  return std::move(answer.records);
+}
+
 RecordJournal::RecordJournal(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 RecordJournal::~RecordJournal() = default;
 

@@ -39,6 +39,9 @@ class RecordJournal {
   static Result<OpenedJournal> open(ports::Disk& disk, const std::string& directory,
                                     const RecordJournalOptions& options, std::uint64_t nonce);
 
+  // The records before the damage of a journal that open() calls corrupt. Changes nothing.
+  static Result<std::vector<Bytes>> read_intact(ports::Disk& disk, const std::string& directory);
+
   ~RecordJournal();
   RecordJournal(const RecordJournal&) = delete;
   RecordJournal& operator=(const RecordJournal&) = delete;

@@ -3,6 +3,7 @@
 
 #include "orchestration/agent/model/convert.h"
 #include "orchestration/agent/node_parts.h"
+#include "orchestration/agent/runner/journal_salvage.h"
 #include "orchestration/agent/runner/look_up.h"
 #include "orchestration/agent/views.h"
 #include "orchestration/containerizer/paths.h"
@@ -155,8 +156,16 @@ void Node::open_when_free(ports::Lane& journal_lane, ports::Disk& disk, const Op
     if (has_keys) {
       SYNOD_TRY_ASSIGN(result->executor_keys, ports::read_file(disk, keys, executor_keys_size_max));
     }
-    SYNOD_TRY_ASSIGN(storage::OpenedJournal opened,
-                     storage::RecordJournal::open(disk, directory, journal, fresh_id));
+    auto found = storage::RecordJournal::open(disk, directory, journal, fresh_id);
+    if (!found.ok() && found.error().code == ErrorCode::corrupt) {
+      SYNOD_TRY_ASSIGN(const std::string aside, salvage_journal(disk, directory, fresh_id + 1));
+      journal_lane.log().error("agent",
+                               "the journal is damaged ({}). It is kept in {}, and the agent "
+                               "continues from its intact part",
+                               found.error().message, aside);
+      found = storage::RecordJournal::open(disk, directory, journal, fresh_id);
+    }
+    SYNOD_TRY_ASSIGN(storage::OpenedJournal opened, std::move(found));
     result->journal = std::move(opened.journal);
     result->records = std::move(opened.records);
     return {};
