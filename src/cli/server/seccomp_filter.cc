@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "cli/config/content.h"
-#include "orchestration/containerizer/seccomp.h"
+#include "orchestration/containerizer/seccomp/profiles.h"
 #include "platform/base/saved_text.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"

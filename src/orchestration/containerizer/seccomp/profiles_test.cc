@@ -1,4 +1,4 @@
-#include "orchestration/containerizer/seccomp.h"
+#include "orchestration/containerizer/seccomp/profiles.h"
 
 #include <gtest/gtest.h>
 
