@@ -1,0 +1,1 @@
+synod_folder(nodes LINKS synod_base LONG_TESTS "*storm*")

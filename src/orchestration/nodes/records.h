@@ -1,0 +1,68 @@
+// What the cluster stores about its nodes.
+//
+// Source  docs/formats/node-records.md.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "platform/base/instant.h"
+
+namespace synod::nodes {
+
+// A node that may hold the control plane. Workers need no record besides their agent's.
+struct Node {
+  std::uint32_t number = 0;  // of its coordinator; 0: it is a spare
+  bool is_listed = false;    // the ensemble has had a server with that number
+  WallTime demoted_at = {};
+
+  friend bool operator==(const Node&, const Node&) = default;
+};
+
+// A drain, or a removal, which begins with one.
+struct Operation {
+  enum class Step : std::uint8_t {
+    cordon,
+    move_apps,
+    stop_tasks,
+    leave_ensemble,  // this and the rest: removals only
+    stop_servers,
+    forget,
+  };
+
+  std::string agent = {};  // its id; empty: the node has none
+  std::string name = {};
+  std::string host = {};         // of a removal that takes a whole machine
+  std::string certificate = {};  // to be revoked
+  bool removes = false;
+  bool now = false;  // apps stop without waiting for their replacements
+  std::optional<Duration> grace = {};
+  Step step = Step::cordon;
+
+  friend bool operator==(const Operation&, const Operation&) = default;
+};
+
+struct Records {
+  bool is_managed = false;  // `synod join --first --secure` has created the cluster
+  std::uint32_t size = 3;   // of the control plane
+  Duration replace_after = Duration::seconds(600);
+  std::uint32_t voters_max = 0;  // fewer working nodes than that are a loss of redundancy
+  std::uint32_t last_number = 0;
+  std::map<std::string, Node> nodes;            // by host
+  std::map<std::string, Operation> operations;  // by agent, or by host if there is none
+
+  const Operation* removal_of(const std::string& host) const {
+    for (const auto& [key, operation] : operations) {
+      if (operation.removes && operation.host == host) {
+        return &operation;
+      }
+    }
+    return nullptr;
+  }
+
+  friend bool operator==(const Records&, const Records&) = default;
+};
+
+}  // namespace synod::nodes
