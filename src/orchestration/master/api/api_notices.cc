@@ -7,23 +7,29 @@
 namespace synod::master {
 
 void ApiServer::add_extensions(const rights::Secrets::Read& read) {
-  const ExtensionHost host{
-      lane_, router_, [this](http::Handler work) { return to_leader(std::move(work)); }, read,
-      [this](std::string name, std::int64_t second, std::function<void(Status)> done) {
-        rights_.revoke_certificates(std::move(name), second, std::move(done));
-      }};
-  for (const auto& make : options_.extensions) {
-    extensions_.push_back(make(host));
-    notice_sources_.emplace_back([extension = extensions_.back().get()](const NoticeFacts& facts) {
-      std::vector<Notice> notices;
-      if (facts.picture != nullptr) {
-        for (const Extension::Warning& one : extension->warnings()) {
-          notices.push_back({one.id, one.text, one.step});
-        }
-      }
-      return notices;
-    });
-  }
+  const auto look = [this](const std::function<void(std::shared_ptr<const Picture>)>& then) {
+    with_exact_picture([this, then] { then(picture_); });
+  };
+  const auto obey = [this](core::EventBody order, std::function<void(Answer)> done) {
+    const Exchange exchange(++exchanges_made_);
+    extensions_.await(exchange, std::move(done));
+    if (!tell(OperatorCall{exchange, std::move(order)})) {
+      on(Answer{exchange, 503, "The master is overloaded"});
+    }
+  };
+  const auto post = [this](const std::string& path, Bytes body, AppsRows::Answered done) {
+    const auto why = why_not_ask_apps();
+    why ? done(Error{ErrorCode::unreachable, why->text})
+        : apps_rows_.ask(*apps_leader_, path, std::move(done), std::move(body));
+  };
+  extensions_.make(
+      options_,
+      {lane_, router_, std::bind_front(&ApiServer::to_leader, this), read,
+       std::bind_front(&rights::Api::revoke_certificates, &rights_),
+       std::bind_front(&ApiServer::by_way_to_leader, this),
+       [this] { return leader_status_.role == LeaderStatus::Role::leading && is_fresh(); }, look,
+       obey, post});
+  notice_sources_.emplace_back(std::bind_front(&Extensions::notices, &extensions_));
 }
 
 void ApiServer::tell_notices(const http::Request& request, http::Responder responder) {

@@ -339,9 +339,7 @@ void ApiServer::answer_long_pages(std::vector<LeaderPage> pages, std::string tex
 
 void ApiServer::answer_page(LeaderPage& page, std::string body, Instant made_at) {
   if (page.request.path == "/metrics") {
-    for (const auto& extension : extensions_) {
-      body += extension->metrics();
-    }
+    body += extensions_.metrics();
   }
   http::Response response = page.request.path == "/metrics"
                                 ? http::metrics_response(std::move(body))

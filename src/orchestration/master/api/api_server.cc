@@ -199,6 +199,7 @@ void ApiServer::on(const Fresh& message) {
 void ApiServer::on(Answer message) {
   auto it = exchanges_.find(message.exchange);
   if (it == exchanges_.end()) {
+    is_picture_outdated_ = extensions_.take(message) || is_picture_outdated_;
     return;
   }
   const bool json = !message.body.empty() && message.body.front() == '{';

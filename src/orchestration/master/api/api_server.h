@@ -23,6 +23,7 @@
 
 #include "orchestration/master/api/apps_rows.h"
 #include "orchestration/master/api/change_streams.h"
+#include "orchestration/master/api/extensions.h"
 #include "orchestration/master/api/operator_streams.h"
 #include "orchestration/master/api/subscribers.h"
 #include "orchestration/master/model/messages.h"
@@ -366,7 +367,7 @@ class ApiServer {
   std::uint64_t messages_sent_ = 0;  // to the Controller
   Znodes znodes_;
   std::vector<std::function<std::vector<Notice>(const NoticeFacts&)>> notice_sources_;
-  std::vector<std::shared_ptr<Extension>> extensions_;
+  Extensions extensions_;
   ports::TimerId framework_check_;
   ports::Scope scope_;
 };

@@ -21,6 +21,15 @@ std::optional<http::Response> refuse_agents_audit(const http::Request& request) 
   return no ? std::optional(http::text_response(403, no->text)) : std::nullopt;
 }
 
+// Without TLS whoever reaches the app scheduler runs any task, so its machine may handle volumes.
+bool is_scheduler_at_volumes(const http::Request& request,
+                             const std::optional<ports::HostPort>& scheduler) {
+  const std::string& path = request.params.at("rest");
+  return scheduler && scheduler->host == request.peer.address.host && !request.by_tls &&
+         !request.user && !http::caller_of(request).is_browser &&
+         (path == "synod/v1/volumes" || path.starts_with("synod/v1/volumes/transfers"));
+}
+
 }  // namespace
 
 // Without TLS operators are heard from this machine alone, frameworks and readers from everywhere.
@@ -130,9 +139,10 @@ void ApiServer::add_routes() {
   router_.add("POST", "/synod/v1/leave", {Right::change, Where::root},
               to(&ApiServer::pass_to_apps));
   both("/synod/v1/znodes", Right::read, Where::root, &ApiServer::pass_to_znodes);
-  for (const char* apps : {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services",
-                           "/synod/v1/plan", "/synod/v1/jobs", "/synod/v1/endpoints",
-                           "/synod/v1/calls", "/synod/v1/deployments", "/synod/v1/health"}) {
+  for (const char* apps :
+       {"/v2", "/v1/jobs", "/v0/scheduled-jobs", "/synod/v1/services", "/synod/v1/plan",
+        "/synod/v1/jobs", "/synod/v1/endpoints", "/synod/v1/calls", "/synod/v1/deployments",
+        "/synod/v1/health", "/synod/v1/volume-operations", "/synod/v1/stored-volumes"}) {
     both(std::string(apps) + "/{rest...}", Right::see, Where::behind, &ApiServer::pass_to_apps);
   }
   add_leader_routes();
@@ -174,24 +184,23 @@ void ApiServer::add_leader_routes() {
       "*", std::string(agent_proxy_path) + "{agent}/{rest...}", {Right::see, Where::behind},
       [this, usual = by_way_to_leader(to(&ApiServer::ask_agent))](http::Request request,
                                                                   http::Responder responder) {
-        auto refused = doors_.are_on() ? std::nullopt : http::refuse(rules_, request, Right::enter);
+        auto refused = doors_.are_on() || is_scheduler_at_volumes(request, apps_leader_)
+                           ? std::nullopt
+                           : http::refuse(rules_, request, Right::enter);
         refused = refused ? refused : refuse_agents_audit(request);
-        if (refused) {
-          responder.respond(std::move(*refused));
-        } else {
-          usual(std::move(request), std::move(responder));
-        }
+        refused ? responder.respond(std::move(*refused))
+                : usual(std::move(request), std::move(responder));
       },
       // What somebody types beside a task. All else is read whole, so that its right is known.
       [](const http::Request& head) {
         return head.headers.get("Content-Type").starts_with("application/recordio");
       });
-  // Of one task, which its query names.
-  router_.add("GET", std::string(agent_proxy_path) + "{agent}/synod/v1/logs",
-              {Right::read, Where::behind}, by_way_to_leader(to(&ApiServer::pass_to_output)));
-  // Of one app, and of one of its instances.
-  router_.add("GET", std::string(agent_proxy_path) + "{agent}/synod/v1/runs",
-              {Right::read, Where::behind}, by_way_to_leader(to(&ApiServer::pass_to_runs)));
+  // Their queries name one task; one app, and one of its instances.
+  for (const auto& [name, pass] :
+       {std::pair("logs", &ApiServer::pass_to_output), {"runs", &ApiServer::pass_to_runs}}) {
+    router_.add("GET", std::string(agent_proxy_path) + "{agent}/synod/v1/" + name,
+                {Right::read, Where::behind}, by_way_to_leader(to(pass)));
+  }
   on("/synod/v1/explain", {Right::see, Where::behind}, &ApiServer::handle_explain);
   router_.add("*", "/synod/v1/changes", {Right::see, Where::behind},
               [this, usual = by_way_to_leader(to(&ApiServer::follow_changes))](

@@ -8,19 +8,26 @@ namespace {
 
 constexpr Duration apps_rows_age_max = Duration::millis(900);
 constexpr Duration apps_rows_patience = Duration::seconds(1);
+constexpr Duration apps_change_timeout = Duration::seconds(30);
 // Of an answer to us; a scheduler of an earlier release tells everything at once.
 constexpr std::size_t apps_piece_size_max = 256 << 10;
 constexpr std::size_t apps_answer_size_max = 64 << 20;
 
 }  // namespace
 
-void AppsRows::ask(const ports::HostPort& leader, const std::string& target, Answered answered) {
+void AppsRows::ask(const ports::HostPort& leader, const std::string& target, Answered answered,
+                   Bytes body) {
   http::Request request;
   request.target = target;
   // The caller's rights are judged here, row by row.
   http::sign(&request.headers, vouch_, access::of_the_cluster());
   http::CallOptions options;
-  options.timeout = apps_rows_patience;
+  options.timeout = body.empty() ? apps_rows_patience : apps_change_timeout;
+  if (!body.empty()) {
+    request.method = "POST";
+    request.headers.set("Content-Type", "application/json");
+    request.body = std::move(body);
+  }
   options.body_size_bytes_max = apps_answer_size_max;
   const std::uint64_t number = ++asked_;
   calls_[number] = client_.request(

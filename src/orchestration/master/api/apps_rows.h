@@ -30,8 +30,9 @@ class AppsRows {
   void look(const ports::HostPort& leader, const std::string& number, Answered answered);
   // There is more: the next look() asks at once.
   void look_on() { looked_at_ = Instant(); }
-  // One document.
-  void ask(const ports::HostPort& leader, const std::string& target, Answered answered);
+  // One document. With a body of JSON it is a POST.
+  void ask(const ports::HostPort& leader, const std::string& target, Answered answered,
+           Bytes body = {});
 
  private:
   ports::Lane& lane_;

@@ -1,5 +1,5 @@
-// Routes that the program adds to a master because they need the real machine: certificates and
-// backups.
+// What the program adds to a master because it needs the real machine: certificates, backups and
+// the node controller.
 //
 // Threads  Confined to the Lane of the master's HTTP server.
 #pragma once
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "orchestration/master/model/messages.h"
 #include "platform/base/bytes.h"
 #include "platform/base/result.h"
 #include "platform/http/router.h"
@@ -26,6 +27,22 @@ struct ExtensionHost {
   // Ends the tokens of the certificates with this name that were issued up to that second.
   std::function<void(std::string name, std::int64_t second, std::function<void(Status)> done)>
       revoke_tokens;
+
+  // As on_leader, but the console's requests are relayed. The peer is then another master.
+  std::function<http::Handler(http::Handler)> relayed_to_leader;
+  std::function<bool()> is_leading;
+  // The rest is for a leader. One that loses its leadership may never call back.
+  std::function<void(std::function<void(std::shared_ptr<const Picture>)>)> look;
+  std::function<void(core::EventBody order, std::function<void(Answer)> done)> obey;
+  // not_found: the app scheduler lacks the route.
+  std::function<void(std::string path, Bytes body, std::function<void(Result<Bytes>)> done)>
+      post_to_apps;
+};
+
+// Why the cluster is Degraded.
+struct Problem {
+  std::string code;
+  std::string text;
 };
 
 class Extension {
@@ -40,6 +57,7 @@ class Extension {
   // The leading master adds these to /synod/v1/notices and /metrics.
   virtual std::vector<Warning> warnings() const = 0;
   virtual std::string metrics() const = 0;
+  virtual std::vector<Problem> problems() const { return {}; }
 };
 
 }  // namespace synod::master

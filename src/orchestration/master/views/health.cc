@@ -231,6 +231,9 @@ std::string health_of(const Moment& moment) {
                  fmt::format("{} {} is down", is_master ? "master" : "app scheduler",
                              server_name(moment, server.address)));
   }
+  for (const Problem& problem : moment.problems) {
+    problems.add(problem.code.c_str(), problem.text);
+  }
   const std::size_t progressing = check_apps(*moment.apps, problems);
   const bool ok = problems.text().empty();
   const char* state = !ok ? "Degraded" : progressing > 0 ? "Progressing" : "Healthy";

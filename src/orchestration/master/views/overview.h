@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "orchestration/master/model/extension.h"
 #include "orchestration/master/model/identity.h"
 #include "orchestration/master/model/messages.h"
 #include "orchestration/master/views/coordinators.h"
@@ -42,6 +43,7 @@ struct Moment {
   Identity self;
   Names names;
   std::shared_ptr<const AppHealth> apps = std::make_shared<const AppHealth>();
+  std::vector<Problem> problems = {};  // of extensions
 };
 
 std::string cluster_page(const Moment& moment, WallTime now);

@@ -1,0 +1,35 @@
+// A master's extensions, and the orders that they have given to its core.
+//
+// Threads  Confined to the Lane of the master's HTTP server.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "orchestration/master/model/extension.h"
+#include "orchestration/master/model/options.h"
+#include "orchestration/master/views/notices.h"
+
+namespace synod::master {
+
+class Extensions {
+ public:
+  void make(const Options& options, const ExtensionHost& host);
+
+  std::vector<Notice> notices(const NoticeFacts& facts) const;
+  std::vector<Problem> problems() const;
+  std::string metrics() const;
+
+  void await(Exchange exchange, std::function<void(Answer)> done);
+  // False if it is not for an extension.
+  bool take(const Answer& answer);
+
+ private:
+  std::vector<std::shared_ptr<Extension>> all_;
+  std::map<Exchange, std::function<void(Answer)>> awaited_;
+};
+
+}  // namespace synod::master
