@@ -151,18 +151,9 @@ export function ending(task: Task, app: string): Question {
 const agentCall = (type: string, member: string, agent: Agent) =>
   act('POST', '/api/v1', { type, [member]: { agent_id: { value: agent.id } } });
 
-// The servers store both steps, and the app scheduler moves the apps, also if this page is closed.
+// The masters carry it out, also if this page is closed.
 async function drain(agent: Agent, hasApps: boolean): Promise<Done> {
-  await agentCall('DEACTIVATE_AGENT', 'deactivate_agent', agent);
-  try {
-    // Also if the page knows of no app there: its rows may lag.
-    await act('POST', '/synod/v1/leave', { agent_id: agent.id });
-  } catch (error) {
-    // A cluster need not have an app scheduler.
-    if (hasApps) {
-      throw error;
-    }
-  }
+  await act('POST', '/synod/v1/drains', { agent_id: agent.id });
   return {
     text: `${agent.name} is cordoned${hasApps ? ', and its apps are moving to other agents' : ''}`,
     offer: { label: 'Uncordon', run: () => endDrain(agent) },
@@ -171,7 +162,7 @@ async function drain(agent: Agent, hasApps: boolean): Promise<Done> {
 
 export function draining(agent: Agent, { moving, staying }: Drained, others: Agent[]): Question {
   const more = staying.length > 8 ? [`So do ${staying.length - 8} more.`] : [];
-  const rest = staying.length > 0 ? [...staying.slice(0, 8), ...more, 'To end what remains, choose Stop tasks on the agent’s page.'] : [];
+  const rest = staying.length > 0 ? [...staying.slice(0, 8), ...more, `To keep these running: synod drain --keep ${agent.name}`] : [];
   return {
     title: `Drain ${agent.name}`,
     text: [`${agent.name} accepts no new tasks.`, ...leavingSaid(moving, others), ...rest].join(' '),
@@ -197,6 +188,7 @@ export function stoppingTasks(agent: Agent, tasks: Task[]): Question {
 }
 
 export async function endDrain(agent: Agent): Promise<Done> {
+  await act('DELETE', `/synod/v1/drains/${encodeURIComponent(agent.id)}`);
   await agentCall('REACTIVATE_AGENT', 'reactivate_agent', agent);
   return { text: `${agent.name} accepts tasks again` };
 }

@@ -3,7 +3,7 @@ synod_folder(cli/server LINKS synod_machine_posix synod_machine_crypto synod_age
   synod_coordinator_edge synod_coordinator_admin synod_coordinator synod_election synod_names_ads synod_names
   synod_ingress synod_mesos synod_resources synod_translate synod_containerizer synod_executor synod_master
   synod_agent synod_services synod_cli_config synod_cli_client synod_cli_apps synod_agent_io synod_rights
-  synod_zkclient synod_cli_dataplane synod_cli_etcd synod_etcdwire
+  synod_zkclient synod_cli_dataplane synod_cli_etcd synod_cli_controller synod_etcdwire
   TEST_LINKS synod_cli synod_sim)
 
 # The page: TypeScript and styles bundled by esbuild, embedded as one document.

@@ -18,6 +18,7 @@
 #include "cli/config/flags.h"
 #include "cli/config/member_tls.h"
 #include "cli/config/secrets_key.h"
+#include "cli/controller/node_upkeep.h"
 #include "cli/dataplane/agent_names.h"
 #include "cli/server/agent_socket.h"
 #include "cli/server/agent_work_dir.h"
@@ -25,7 +26,6 @@
 #include "cli/server/container_logger.h"
 #include "cli/server/domain.h"
 #include "cli/server/guest_flags.h"
-#include "cli/server/node_upkeep.h"
 #include "cli/server/oversubscription.h"
 #include "cli/server/seccomp_filter.h"
 #include "orchestration/containerizer/network.h"
@@ -70,6 +70,7 @@ struct AgentFlags {
   std::string credential;
   std::string authenticatee = "crammd5";
   NamesFlags names;
+  std::string node_file;
 };
 
 // What comes into sandboxes, and when it goes.
@@ -191,6 +192,7 @@ void add_flags(Flags& flags, AgentFlags& given) {
   flags.number("disk_reserve_mb", &given.disk_reserve_mb,
                "no new tasks are accepted when work_dir has less free space than this");
   add_names_flags(flags, &given.names);
+  flags.path("node_file=FILE", &given.node_file, "set by `synod join`: follow the node controller");
   flags.text("log_file=FILE", &given.log_file, "log to this file instead of standard error");
   flags.text("logging_level=DEBUG|INFO|WARNING|ERROR", &given.logging_level,
              "the lowest level that is logged");
@@ -526,7 +528,7 @@ int serve(const AgentFlags& given) {
     std::fprintf(stderr, "synod agent: %s\n", names.error().message.c_str());
     return exit_usage;
   }
-  const NodeUpkeep upkeep(machine, &options);
+  const NodeUpkeep upkeep(machine, &options, given.node_file);
   machine.call(lane, [&] {
     node = std::make_unique<agent::Node>(
         options,

@@ -12,6 +12,7 @@
 #include "cli/client/session.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
+#include "cli/dataplane/docker_socket.h"
 #include "cli/dataplane/task_resolver.h"
 #include "cli/server/agent_work_dir.h"
 #include "cli/server/seccomp_filter.h"
@@ -144,6 +145,13 @@ int executor_main(const std::vector<std::string>& arguments) {
     ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
   }
   machine::Machine machine({});
+  std::optional<DockerSocket> docker;
+  if (const auto app = options->environment.extract("SYNOD_DOCKER_API"); !app.empty()) {
+    docker.emplace(machine.main_lane(), machine.network(), app.mapped());
+    if (const Status opened = docker->open(options->image.bundle); !opened.ok()) {
+      options->cannot_start = opened.error().message;
+    }
+  }
   int code = exit_success;
   const auto datagrams = machine::make_datagram_network();
   auto node =

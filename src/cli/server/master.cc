@@ -17,10 +17,10 @@
 #include "cli/config/member_tls.h"
 #include "cli/config/secret_file.h"
 #include "cli/config/secrets_key.h"
+#include "cli/controller/backup_route.h"
+#include "cli/controller/node_routes.h"
 #include "cli/server/app_certificates.h"
 #include "cli/server/audit_file.h"
-#include "cli/server/backup_route.h"
-#include "cli/server/cluster_ca.h"
 #include "cli/server/domain.h"
 #include "cli/server/guest_flags.h"
 #include "cli/server/page.h"
@@ -440,7 +440,7 @@ int master_main(const std::vector<std::string>& arguments) {
   }
   parsed.options.built_at = WallTime{build_info().built_at_s * 1000};
   parsed.options.host = &machine.host();
-  add_cluster_ca(machine.network(), &parsed.options);
+  add_node_controller(machine.network(), &parsed.options);
   add_backup_route(machine.processes(), parsed.secrets_key, &parsed.options);
   return serve(machine, std::move(parsed.options));
 }

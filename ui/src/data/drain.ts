@@ -22,6 +22,6 @@ export function drainedOf(tasks: Task[], appNamed: (name: string) => App | undef
   const reasons = tasks.map((task) => ({ task, why: whyItStays(task, appNamed(appOf(task.name))) }));
   return {
     moving: reasons.filter(({ why }) => !why).map(({ task }) => task),
-    staying: reasons.filter(({ why }) => why).map(({ task, why }) => `${task.name} ${why}, and keeps running.`),
+    staying: reasons.filter(({ why }) => why).map(({ task, why }) => `${task.name} ${why}, so it is stopped last.`),
   };
 }

@@ -222,7 +222,7 @@ export function Agents({ store }: { store: Store }) {
                 `${sum([Math.max(0, ...free)])} at most on one agent.`}
             {agents.length === 0 && (
               <Fragment>
-                Run <code>synod join HOST</code> on a machine to add it as an agent.
+                Run <code>synod join</code> on a machine to add it as an agent.
               </Fragment>
             )}
           </div>

@@ -19,6 +19,26 @@ bool has_data_on(const core::Core::Entry& entry, const std::string& agent) {
                      [&](const auto& one) { return one.second.home == agent; });
 }
 
+// Why a drain does not move the app's tasks; empty if it does.
+const char* why_it_stays(const core::Core::Entry& entry, const std::string& agent) {
+  return entry.removed || !core::ensemble_of(entry.app).empty() || core::Core::leaves(entry, agent)
+             ? ""
+         : entry.app.global                        ? "is global"
+         : entry.app.keeps == core::Keeps::volumes ? "has its volumes there"
+                                                   : "runs to completion";
+}
+
+json::Value staying_rows(const core::Core& core, const std::string& agent) {
+  json::Value rows = json::Value::array();
+  for (const auto& [name, entry] : core.apps()) {
+    const std::string why = entry.tasks_on.contains(agent) ? why_it_stays(entry, agent) : "";
+    if (!why.empty()) {
+      rows.push(json::Value::object({{"app", name}, {"why", why}}));
+    }
+  }
+  return rows;
+}
+
 json::Value volumes_row(const core::Core::Entry& entry) {
   const core::App& app = entry.app;
   json::Value persistent = json::Value::array();
@@ -151,7 +171,7 @@ void Api::place_volumes(const http::Request& request, http::Responder responder)
 }
 
 // Answers which apps do. The agent is expected to be kept free of new tasks. {"data_on": AGENT}
-// changes nothing, and answers which apps have data there.
+// changes nothing, and answers which apps have data there, and which a drain does not move.
 void Api::leave(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
@@ -177,7 +197,8 @@ void Api::leave(const http::Request& request, http::Responder responder) {
     }
   }
   if (only_asks) {
-    responder.respond(answer(200, json::Value::object({{"apps", apps}})));
+    responder.respond(answer(
+        200, json::Value::object({{"apps", apps}, {"staying", staying_rows(core_, agent)}})));
     return;
   }
   const std::uint64_t kept = keep(std::move(responder), [apps] {

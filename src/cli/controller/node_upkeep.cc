@@ -1,4 +1,4 @@
-#include "cli/server/node_upkeep.h"
+#include "cli/controller/node_upkeep.h"
 
 #include <sys/resource.h>
 
@@ -6,7 +6,7 @@
 
 #include "cli/config/content.h"
 #include "cli/config/secret_file.h"
-#include "cli/server/ca_record.h"
+#include "cli/controller/ca_record.h"
 #include "orchestration/agent/master_source.h"
 #include "platform/access/digest.h"
 #include "platform/http/client.h"
@@ -48,7 +48,8 @@ std::string agent_address(const agent::Options& options, const ports::Network& n
 
 class NodeUpkeep::Renewal {
  public:
-  Renewal(ports::Lane& lane, ports::Network& network, const agent::Options& options)
+  Renewal(ports::Lane& lane, ports::Network& network, const agent::Options& options,
+          RoleFollower* role)
       : lane_(lane),
         tls_(options.tls),
         address_(agent_address(options, network)),
@@ -56,7 +57,10 @@ class NodeUpkeep::Renewal {
     // If --master is wrong, the agent itself says so.
     source_ = agent::make_master_source(
                   {options.master, options.zk_session_timeout, options.coordinators}, lane, network,
-                  [this](const std::optional<ports::HostPort>& master) {
+                  [this, role](const std::optional<ports::HostPort>& master) {
+                    if (role != nullptr) {
+                      role->follow(master);
+                    }
                     named_ = master_ = master;
                     ask_after(Duration());
                   })
@@ -181,7 +185,9 @@ class NodeUpkeep::Renewal {
   std::string problem_;
 };
 
-NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options) : machine_(machine) {
+NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
+                       const std::string& node_file)
+    : machine_(machine) {
   options->also_serves = [others = options->also_serves, &host = machine.host(),
                           work_dir = options->work_dir, is_root = options->is_root](
                              ports::Lane& lane, http::Router& router) -> std::shared_ptr<void> {
@@ -194,14 +200,21 @@ NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options) : mac
   };
   if (options->tls.enabled()) {
     lane_ = &machine.start_lane("agent-tls");
-    machine.call(
-        *lane_, [&] { renewal_ = std::make_unique<Renewal>(*lane_, machine.network(), *options); });
+    machine.call(*lane_, [&] {
+      if (!node_file.empty()) {
+        role_ = std::make_unique<RoleFollower>(machine, *lane_, *options, node_file);
+      }
+      renewal_ = std::make_unique<Renewal>(*lane_, machine.network(), *options, role_.get());
+    });
   }
 }
 
 NodeUpkeep::~NodeUpkeep() {
   if (lane_ != nullptr) {
-    machine_.call(*lane_, [this] { renewal_.reset(); });
+    machine_.call(*lane_, [this] {
+      renewal_.reset();
+      role_.reset();
+    });
   }
 }
 

@@ -1,4 +1,4 @@
-#include "cli/server/cluster_ca.h"
+#include "cli/controller/cluster_ca.h"
 
 #include <algorithm>
 #include <cstring>
@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "cli/config/expiry.h"
-#include "cli/server/ca_record.h"
+#include "cli/controller/ca_record.h"
 #include "coordination/election/election.h"
 #include "orchestration/master/model/extension.h"
 #include "orchestration/rights/doors.h"
@@ -24,7 +24,7 @@ constexpr std::int64_t node_poll_ms_min = 2000;
 constexpr std::int64_t node_poll_ms_each = 20;
 constexpr Duration node_report_life = Duration::seconds(600);
 
-using SharedResponder = std::shared_ptr<http::Responder>;
+using Reply = std::function<void(http::Response)>;
 
 http::Response ca_refusal(const Error& error) {
   switch (error.code) {
@@ -43,9 +43,9 @@ json::Value certificate_row(const machine::CertificateFacts& one) {
                               {"automatic", is_automatic(one)}});
 }
 
-class ClusterCa final : public master::Extension {
+class MastersCa final : public ClusterCa {
  public:
-  ClusterCa(const master::ExtensionHost& host, ports::Network& network, zkclient::ConnectString zk,
+  MastersCa(const master::ExtensionHost& host, ports::Network& network, zkclient::ConnectString zk,
             ports::Tls tls)
       : lane_(host.lane),
         network_(network),
@@ -62,11 +62,11 @@ class ClusterCa final : public master::Extension {
             with_record(work, request, std::move(responder));
           }));
     };
-    on("GET", "", {Right::see, Where::root}, &ClusterCa::list);
-    on("POST", "", {Right::own, Where::root}, &ClusterCa::change);
+    on("GET", "", {Right::see, Where::root}, &MastersCa::list);
+    on("POST", "", {Right::own, Where::root}, &MastersCa::change);
     // These two are for the holder of a node certificate, about that certificate.
-    on("POST", "/node", {Right::see, Where::open}, &ClusterCa::serve_node);
-    on("POST", "/leave", {Right::see, Where::open}, &ClusterCa::leave);
+    on("POST", "/node", {Right::see, Where::open}, &MastersCa::serve_node);
+    on("POST", "/leave", {Right::see, Where::open}, &MastersCa::leave);
     host.router.describe("POST", std::string(ca_route) + "/node", http::read_only);
     host.router.describe("POST", ca_route, [](const http::Request& request) {
       const json::Value body = json::parse(request.body).value_or({});
@@ -111,8 +111,43 @@ class ClusterCa final : public master::Extension {
     return out.take();
   }
 
+  std::string trusted() const override {
+    std::string pem;
+    for (const auto& one :
+         machine::read_certificates(tls_.authority_path, tls_.authority_password).value_or({})) {
+      pem += one.pem;
+    }
+    return pem;
+  }
+
+  void issue(const std::string& name, const std::string& host, const std::string& public_key,
+             const std::function<void(Result<std::string>)>& done) override {
+    read_record([=, this](const Result<CaRecord>& record) {
+      done(record.ok() ? issue_node_certificate(*record, zk_.digest, name, host, public_key)
+                       : record.error());
+    });
+  }
+
+  std::string revocable_name_at(const std::string& address) const override {
+    const auto node = nodes_.find(address);
+    if (node == nodes_.end() || !has_intermediate_) {
+      return "";
+    }
+    const std::string& name = node->second.certificates.front().name;
+    const bool is_shared = std::ranges::any_of(nodes_, [&](const auto& other) {
+      return other.first != address && other.second.certificates.front().name == name;
+    });
+    return is_shared ? "" : name;
+  }
+
+  void revoke(const std::string& name, const std::function<void(Status)>& done) override {
+    store(json::Value::object({{"revoke", name}}), [done](const http::Response& response) {
+      done(response.status == 200 ? Status() : Error{ErrorCode::refused, response.body});
+    });
+  }
+
  private:
-  using Work = void (ClusterCa::*)(const CaRecord&, const http::Request&, const SharedResponder&);
+  using Work = void (MastersCa::*)(const CaRecord&, const http::Request&, const Reply&);
 
   struct NodeReport {
     std::vector<machine::CertificateFacts> certificates;  // its own first
@@ -126,15 +161,6 @@ class ClusterCa final : public master::Extension {
   std::vector<machine::CertificateFacts> own_certificates() const {
     return machine::read_certificates(tls_.certificate_path, tls_.certificate_password)
         .value_or({});
-  }
-
-  std::string trusted() const {
-    std::string pem;
-    for (const auto& one :
-         machine::read_certificates(tls_.authority_path, tls_.authority_password).value_or({})) {
-      pem += one.pem;
-    }
-    return pem;
   }
 
   // False also for the record of a backup that was restored with another CA.
@@ -166,22 +192,27 @@ class ClusterCa final : public master::Extension {
     return all;
   }
 
-  void with_record(Work work, const http::Request& request, http::Responder responder) {
-    const auto to = std::make_shared<http::Responder>(std::move(responder));
-    read_(ca_node, scope_.wrap([this, work, request, to](const Result<Bytes>& stored) {
+  void read_record(const std::function<void(const Result<CaRecord>&)>& then) {
+    read_(ca_node, scope_.wrap([this, then](const Result<Bytes>& stored) {
       const bool is_absent = !stored.ok() && stored.error().code == ErrorCode::not_found;
       const Result<CaRecord> record = is_absent     ? CaRecord()
                                       : stored.ok() ? decode_ca_record(*stored)
                                                     : stored.error();
-      if (record.ok()) {
-        (this->*work)(*record, request, to);
-      } else {
-        to->respond(http::error_response(503, record.error().message));
-      }
+      has_intermediate_ = record.ok() ? !record->intermediate.empty() : has_intermediate_;
+      then(record);
     }));
   }
 
-  void list(const CaRecord& record, const http::Request& /*request*/, const SharedResponder& to) {
+  void with_record(Work work, const http::Request& request, http::Responder responder) {
+    const Reply to = [shared = std::make_shared<http::Responder>(std::move(responder))](
+                         http::Response response) { shared->respond(std::move(response)); };
+    read_record([this, work, request, to](const Result<CaRecord>& record) {
+      record.ok() ? (this->*work)(*record, request, to)
+                  : to(http::error_response(503, record.error().message));
+    });
+  }
+
+  void list(const CaRecord& record, const http::Request& /*request*/, const Reply& to) {
     json::Value nodes = json::Value::array();
     for (const auto& [address, node] : nodes_) {
       if (is_recent(node)) {
@@ -198,26 +229,25 @@ class ClusterCa final : public master::Extension {
       }
     }
     const auto issuer = machine::certificates_in(record.intermediate);
-    to->respond(http::json_response(
-        200, json::to_string(
-                 json::Value::object({{"automatic", is_active(record)},
-                                      {"revision", record.trust.revision},
-                                      {"lifetime_s", record.lifetime_s},
-                                      {"issuer", issuer.empty() ? "" : issuer.front().name},
-                                      {"authorities", std::move(authorities)},
-                                      {"nodes", std::move(nodes)},
-                                      {"revoked", trust_to_json(record.trust)["revoked"]}}))));
+    to(http::json_response(200, json::to_string(json::Value::object(
+                                    {{"automatic", is_active(record)},
+                                     {"revision", record.trust.revision},
+                                     {"lifetime_s", record.lifetime_s},
+                                     {"issuer", issuer.empty() ? "" : issuer.front().name},
+                                     {"authorities", std::move(authorities)},
+                                     {"nodes", std::move(nodes)},
+                                     {"revoked", trust_to_json(record.trust)["revoked"]}}))));
   }
 
-  void change(const CaRecord& /*record*/, const http::Request& request, const SharedResponder& to) {
+  void change(const CaRecord& /*record*/, const http::Request& request, const Reply& to) {
     store(json::parse(request.body).value_or({}), to);
   }
 
-  void leave(const CaRecord& /*record*/, const http::Request& request, const SharedResponder& to) {
+  void leave(const CaRecord& /*record*/, const http::Request& request, const Reply& to) {
     const std::string name = rights::name_in_subject(request.peer.certificate_subject);
     const json::Value body = json::parse(request.body).value_or({});
     if (!request.peer.has_node_certificate) {
-      to->respond(http::error_response(403, "This needs a node certificate"));
+      to(http::error_response(403, "This needs a node certificate"));
       return;
     }
     std::erase_if(nodes_, [&](const auto& node) {
@@ -231,16 +261,16 @@ class ClusterCa final : public master::Extension {
           return is_recent(node.second) && node.second.certificates.front().name == name;
         });
     if (is_shared) {
-      to->respond(http::error_response(409, "another node has a certificate of the same name"));
+      to(http::error_response(409, "another node has a certificate of the same name"));
     } else {
       store(json::Value::object({{"revoke", name}}), to);
     }
   }
 
   // Reads and writes in a session of its own, which few masters ever need.
-  void store(const json::Value& wanted, const SharedResponder& to) {
+  void store(const json::Value& wanted, const Reply& to) {
     if (zk_.digest.empty()) {
-      to->respond(http::error_response(
+      to(http::error_response(
           409, "the cluster state has no password, so it cannot hold the key of a CA"));
       return;
     }
@@ -257,19 +287,19 @@ class ClusterCa final : public master::Extension {
           if (stored.ok() || stored.error().code == zkwire::Code::no_node) {
             write(stored.ok() ? &*stored : nullptr, wanted, to);
           } else {
-            to->respond(http::error_response(503, zkclient::to_string(stored.error())));
+            to(http::error_response(503, zkclient::to_string(stored.error())));
           }
         }));
   }
 
-  void write(const zkclient::Data* stored, const json::Value& wanted, const SharedResponder& to) {
+  void write(const zkclient::Data* stored, const json::Value& wanted, const Reply& to) {
     CaContext context{zk_.digest, trusted(), {}, lane_.wall()};
     const std::array<std::uint64_t, 2> words{lane_.entropy().next(), lane_.entropy().next()};
     std::memcpy(context.nonce.data(), words.data(), context.nonce.size());
     Result<CaRecord> record = stored == nullptr ? CaRecord() : decode_ca_record(stored->data);
     record = record.ok() ? changed_ca_record(*record, wanted, context) : record;
     if (!record.ok()) {
-      to->respond(ca_refusal(record.error()));
+      to(ca_refusal(record.error()));
       return;
     }
     const auto version = stored == nullptr ? std::nullopt : std::optional(stored->stat.version);
@@ -284,24 +314,23 @@ class ClusterCa final : public master::Extension {
                      if (ended.ok()) {
                        commit(record, version, to);
                      } else {
-                       to->respond(http::error_response(503, ended.error().message));
+                       to(http::error_response(503, ended.error().message));
                      }
                    }));
   }
 
   // `version`: of the stored record that this one replaces.
-  void commit(const CaRecord& record, std::optional<std::int32_t> version,
-              const SharedResponder& to) {
+  void commit(const CaRecord& record, std::optional<std::int32_t> version, const Reply& to) {
     const auto done = [this, to, trust = record.trust](const auto& answer) {
       if (!answer.ok()) {
-        to->respond(http::error_response(503, zkclient::to_string(answer.error())));
+        to(http::error_response(503, zkclient::to_string(answer.error())));
         return;
       }
       std::erase_if(nodes_, [&](const auto& node) {
         return machine::is_revoked(trust.revoked, node.second.certificates.front());
       });
-      to->respond(http::json_response(
-          200, json::to_string(json::Value::object({{"revision", trust.revision}}))));
+      to(http::json_response(200,
+                             json::to_string(json::Value::object({{"revision", trust.revision}}))));
     };
     if (version) {
       client_->set_data(record_path(), encode_ca_record(record), *version, scope_.wrap(done));
@@ -335,7 +364,7 @@ class ClusterCa final : public master::Extension {
     return renewed + record.intermediate;
   }
 
-  void serve_node(const CaRecord& record, const http::Request& request, const SharedResponder& to) {
+  void serve_node(const CaRecord& record, const http::Request& request, const Reply& to) {
     const json::Value asked = json::parse(request.body).value_or({});
     NodeReport node{machine::certificates_in(std::string(asked["certificates"].as_string())),
                     asked["revision"].as_int(), std::string(asked["problem"].as_string()),
@@ -344,7 +373,7 @@ class ClusterCa final : public master::Extension {
         node.certificates.front().name !=
             rights::name_in_subject(request.peer.certificate_subject) ||
         machine::is_revoked(record.trust.revoked, node.certificates.front())) {
-      to->respond(http::error_response(403, "This needs the node's own, unrevoked certificate"));
+      to(http::error_response(403, "This needs the node's own, unrevoked certificate"));
       return;
     }
     const machine::CertificateFacts own = node.certificates.front();
@@ -365,13 +394,13 @@ class ClusterCa final : public master::Extension {
       if (is_due && asked.find("public_key") != nullptr) {
         const auto renewed = renew(record, asked, own);
         if (!renewed.ok()) {
-          to->respond(ca_refusal(renewed.error()));
+          to(ca_refusal(renewed.error()));
           return;
         }
         answer.set("certificate", *renewed);
       }
     }
-    to->respond(http::json_response(200, json::to_string(answer)));
+    to(http::json_response(200, json::to_string(answer)));
   }
 
   ports::Lane& lane_;
@@ -381,19 +410,17 @@ class ClusterCa final : public master::Extension {
   const zkclient::ConnectString zk_;
   const ports::Tls tls_;
   std::map<std::string, NodeReport> nodes_;  // by the address of the agent
+  bool has_intermediate_ = false;
   std::unique_ptr<zkclient::Client> client_;
   ports::Scope scope_;
 };
 
 }  // namespace
 
-void add_cluster_ca(ports::Network& network, master::Options* options) {
-  if (options->tls.enabled()) {
-    options->extensions.emplace_back(
-        [&network, zk = options->zk, tls = options->tls](const master::ExtensionHost& host) {
-          return std::make_shared<ClusterCa>(host, network, zk, tls);
-        });
-  }
+std::shared_ptr<ClusterCa> make_cluster_ca(const master::ExtensionHost& host,
+                                           ports::Network& network, zkclient::ConnectString zk,
+                                           ports::Tls tls) {
+  return std::make_shared<MastersCa>(host, network, std::move(zk), std::move(tls));
 }
 
 }  // namespace synod::cli

@@ -1,4 +1,4 @@
-#include "cli/server/backup_route.h"
+#include "cli/controller/backup_route.h"
 
 #include <memory>
 

@@ -51,6 +51,10 @@ struct CaContext {
 Result<CaRecord> changed_ca_record(CaRecord record, const json::Value& change,
                                    const CaContext& context);
 Result<machine::Identity> issuer_of(const CaRecord& record, const std::string& login);
+// A new node's file without its key: the certificate, the CAs and the revocations.
+Result<std::string> issue_node_certificate(const CaRecord& record, const std::string& login,
+                                           const std::string& name, const std::string& host,
+                                           const std::string& public_key);
 bool is_renewal_due(const CaRecord& record, const machine::CertificateFacts& certificate,
                     WallTime now);
 

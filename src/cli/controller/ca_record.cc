@@ -1,4 +1,4 @@
-#include "cli/server/ca_record.h"
+#include "cli/controller/ca_record.h"
 
 #include <algorithm>
 
@@ -163,6 +163,19 @@ Result<machine::Identity> issuer_of(const CaRecord& record, const std::string& l
                  "the password of the cluster state has changed: run synod tls auto again"};
   }
   return machine::Identity{record.intermediate, *std::move(key)};
+}
+
+Result<std::string> issue_node_certificate(const CaRecord& record, const std::string& login,
+                                           const std::string& name, const std::string& host,
+                                           const std::string& public_key) {
+  SYNOD_TRY_ASSIGN(const machine::Identity issuer, issuer_of(record, login));
+  SYNOD_TRY_ASSIGN(const machine::Identity model,
+                   machine::make_certificate(issuer, {.name = name, .hosts = {host}}));
+  SYNOD_TRY_ASSIGN(
+      const std::string certificate,
+      machine::renew_certificate(issuer, model.certificate, public_key, record.lifetime_s));
+  return certificate + record.intermediate + record.trust.roots +
+         machine::revocation_lines(record.trust.revoked);
 }
 
 bool is_renewal_due(const CaRecord& record, const machine::CertificateFacts& certificate,

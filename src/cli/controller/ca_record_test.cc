@@ -1,4 +1,4 @@
-#include "cli/server/ca_record.h"
+#include "cli/controller/ca_record.h"
 
 #include <gtest/gtest.h>
 
