@@ -102,13 +102,25 @@ std::string zoo_config_text(const JoinWishes& wishes, const coordinator::ZooConf
           fmt::format("{0}keyStore.location={1}\n{0}trustStore.location={1}\n", whose, wishes.tls);
     }
   }
-  if (!wishes.super.empty()) {
-    text += fmt::format("DigestAuthenticationProvider.superDigest={}\n",
-                        coordinator::digest_identity(wishes.super));
+  if (const std::string digest =
+          wishes.super.empty() ? wishes.super_digest : coordinator::digest_identity(wishes.super);
+      !digest.empty()) {
+    text += "DigestAuthenticationProvider.superDigest=" + digest + "\n";
   }
   std::string others = coordinator::config_node_text(members);
   others.erase(others.rfind("version="));
   return text + others + (members.find_server(NodeId(number)) == nullptr ? line + "\n" : "");
+}
+
+std::string settings_text(const JoinWishes& wishes, const std::string& zk) {
+  std::string text = "# Written by `synod join`; synod.conf takes precedence.\n";
+  for (const auto& [name, value] :
+       {std::pair("SYNOD_IP", wishes.own_address), std::pair("SYNOD_ZK", zk),
+        std::pair("SYNOD_TLS", wishes.tls), std::pair("MESOS_NODE_FILE", wishes.node_file),
+        std::pair("MESOS_CONTAINER_OVERLAY", wishes.overlay)}) {
+    text += value.empty() ? "" : fmt::format("{}={}\n", name, value);
+  }
+  return text;
 }
 
 class ProcessPlanner {
@@ -117,6 +129,7 @@ class ProcessPlanner {
       : wishes_(wishes), program_(program) {
     plan_.directory = wishes.directory;
     plan_.zk = zk;
+    plan_.tls = wishes.tls;
   }
 
   UpPlan run() {
@@ -131,6 +144,12 @@ class ProcessPlanner {
     add("agent", "a1", usual.agent,
         {"--master=" + plan_.zk, ip, "--hostname=" + wishes_.own_address,
          "--work_dir=" + plan_.directory + "/a1"});
+    for (const auto& [flag, value] : {std::pair("--node_file=", wishes_.node_file),
+                                      std::pair("--container_overlay=", wishes_.overlay)}) {
+      if (!value.empty()) {
+        plan_.processes.back().command.push_back(flag + value);
+      }
+    }
     if (wishes_.coordinator) {
       add("services", "s1", usual.services, {zk, ip, "--work_dir=" + plan_.directory + "/s1"});
     }
@@ -190,13 +209,7 @@ JoinPlan plan_join(JoinWishes wishes, coordinator::ZooConfig members, const std:
   plan.zk = "zk://" + coordinators_of(wishes, members) + wishes.path +
             (wishes.closed || !login.empty() ? "?" : "") +
             (wishes.closed ? "tls=" + wishes.tls + (login.empty() ? "" : "&") : "") + login;
-  plan.settings = fmt::format(
-      "# Written by `synod join`; synod.conf takes precedence.\n"
-      "SYNOD_IP={}\nSYNOD_ZK={}\n",
-      wishes.own_address, plan.zk);
-  if (!wishes.tls.empty()) {
-    plan.settings += "SYNOD_TLS=" + wishes.tls + "\n";
-  }
+  plan.settings = settings_text(wishes, plan.zk);
   if (wishes.coordinator) {
     plan.is_member = own != nullptr;
     const std::uint32_t number = own != nullptr          ? own->id.value()

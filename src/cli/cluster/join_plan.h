@@ -31,8 +31,11 @@ struct JoinWishes {
   std::string zoo_config = {};  // the file to be written for it
   // The file of the ensemble's coordinator that this machine has already; it stays as it is.
   std::string own_zoo_config = {};
-  std::uint32_t server_id = 0;  // that the data has already; 0: any
-  std::string directory = {};   // for processes of our own: below it they keep their state
+  std::uint32_t server_id = 0;    // that the data has already; 0: any
+  std::string super_digest = {};  // in place of `super`
+  std::string node_file = {};     // of a node that follows the node controller
+  std::string overlay = {};
+  std::string directory = {};  // for processes of our own: below it they keep their state
 };
 
 struct JoinPlan {

@@ -13,10 +13,14 @@ namespace synod::cli {
 Status run_program(Session& session, const std::vector<std::string>& argv);
 
 // Enables and (re)starts them.
-Status start_units(Session& session, const JoinPlan& plan);
+Status start_units(Session& session, const JoinPlan& plan, bool starts_agent = true);
 
 // Starts `synod keep`, which keeps the plan's processes running until `synod down`. Those that were
 // kept before are ended first.
 Status start_own(Session& session, const JoinPlan& plan);
+// The same, whatever was kept there.
+Status restart_own(Session& session, const JoinPlan& plan);
+// Starts `synod keep` for what cluster.json lists.
+Status start_keeper(Session& session, const std::string& directory, const std::string& tls);
 
 }  // namespace synod::cli

@@ -22,21 +22,22 @@
 #include "cli/client/word.h"
 #include "cli/cluster/adopt.h"
 #include "cli/cluster/down.h"
-#include "cli/cluster/drain.h"
 #include "cli/cluster/ensemble.h"
-#include "cli/cluster/join_key.h"
 #include "cli/cluster/join_plan.h"
-#include "cli/cluster/join_start.h"
-#include "cli/cluster/local_volumes.h"
-#include "cli/cluster/set_aside.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/installed.h"
 #include "cli/config/secret_file.h"
 #include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
+#include "cli/nodes/drain.h"
+#include "cli/nodes/join.h"
+#include "cli/nodes/join_key.h"
+#include "cli/nodes/join_start.h"
+#include "cli/nodes/local_node.h"
+#include "cli/nodes/local_volumes.h"
+#include "cli/nodes/managed_leave.h"
 #include "orchestration/agent/meter.h"
-#include "platform/machine/posix/proc.h"
 
 namespace synod::cli {
 namespace {
@@ -57,60 +58,6 @@ struct LeaveFlags {
   bool tasks = false;
 };
 
-// host:port of agents whose tasks run here and have their sandbox below `work_dir`. Tasks in images
-// see their sandbox elsewhere, and name the same agent.
-std::set<std::string> agents_of_tasks(const std::string& work_dir) {
-  std::set<std::string> agents;
-  for (const std::int64_t pid : machine::all_pids()) {
-    const auto environment = machine::read_kernel_file(fmt::format("/proc/{}/environ", pid));
-    std::string sandbox;
-    std::string agent;
-    for (const std::string& one :
-         machine::split_zero_ended(environment.ok() ? *environment : std::string())) {
-      if (one.starts_with("MESOS_DIRECTORY=")) {
-        sandbox = one.substr(one.find('=') + 1);
-      } else if (one.starts_with("MESOS_AGENT_ENDPOINT=")) {
-        agent = one.substr(one.find('=') + 1);
-      }
-    }
-    if (!agent.empty() && sandbox.starts_with(work_dir + "/")) {
-      agents.insert(agent);
-    }
-  }
-  return agents;
-}
-
-// Ends what the agent of the package has left running.
-int end_installed_tasks(Session& session) {
-  const std::set<std::string> agents = agents_of_tasks(installed_work_dirs().front());
-  const auto left = [&] {
-    // The data plane outlives the agent, as tasks do.
-    auto all = session.machine().processes().find_by_environment(
-        "SYNOD_DATAPLANE", installed_work_dirs().front() + "/dataplane");
-    const auto members = session.machine().processes().find_by_environment(
-        "SYNOD_MEMBERS", installed_work_dirs().front() + "/members");
-    all.insert(all.end(), members.begin(), members.end());
-    for (const std::string& agent : agents) {
-      const auto found =
-          session.machine().processes().find_by_environment("MESOS_AGENT_ENDPOINT", agent);
-      all.insert(all.end(), found.begin(), found.end());
-    }
-    return all;
-  };
-  const auto before = left();
-  const auto tasks = std::count_if(before.begin(), before.end(), [](const auto& process) {
-    return process.argv.size() > 1 && process.argv[1] == "executor";
-  });
-  if (!end_tasks(session, left)) {
-    return fail("leave", Error{ErrorCode::internal, "some tasks of this machine did not stop"});
-  }
-  if (tasks > 0) {
-    std::printf(" %lld task%s of this machine stopped\n", static_cast<long long>(tasks),
-                tasks == 1 ? "" : "s");
-  }
-  return exit_success;
-}
-
 class Leave {
  public:
   Leave(Session& session, const LeaveFlags& flags) : session_(session), flags_(flags) {}
@@ -130,11 +77,12 @@ class Leave {
     if (const Status left = leave_ensemble(); !left.ok()) {
       return fail("leave", left.error());
     }
-    if (const int code = stop(); code != exit_success) {
+    if (const int code = stop_local_node(session_, paths()); code != exit_success) {
       return code;
     }
     give_up_access();
-    if (const Status moved = set_state_aside(); !moved.ok()) {
+    if (const Status moved = set_local_state_aside(session_.machine().disk(), paths());
+        !moved.ok()) {
       return fail("leave", moved.error());
     }
     std::printf(" this machine has left its cluster%s\n", remaining_in_words().c_str());
@@ -410,16 +358,7 @@ class Leave {
     }
   }
 
-  int stop() {
-    if (!units_) {
-      return take_down(session_, target_.directory);
-    }
-    const Status stopped =
-        run_program(session_, {"systemctl", "--quiet", "disable", "--now", "synod.target",
-                               "synod-agent.service", "synod-services.service",
-                               "synod-master.service", "synod-coordinator.service"});
-    return stopped.ok() ? end_installed_tasks(session_) : fail("leave", stopped.error());
-  }
+  NodePaths paths() const { return NodePaths(units_ ? "" : target_.directory); }
 
   // Neither failure keeps the machine from leaving.
   void give_up_access() {
@@ -454,46 +393,6 @@ class Leave {
                     ? " its certificate is revoked"
                     : (" its certificate stays valid: " + revoked.error().message).c_str());
     }
-  }
-
-  // A machine that joins again begins anew; what lay here may still be wanted by somebody.
-  Status set_state_aside() {
-    ports::Disk& disk = session_.machine().disk();
-    std::vector<std::string> directories = installed_work_dirs();
-    std::vector<std::string> files = {joined_settings_path, joined_zoo_config_path,
-                                      joined_super_path, joined_login_path};
-    if (units_) {
-      directories.emplace_back(installed_data_dir);
-    } else {
-      directories.clear();
-      for (const ClusterProcess& process : target_.file->processes) {
-        directories.push_back(target_.directory + "/" + process.id);
-      }
-      files = {cluster_file_path(target_.directory), target_.directory + "/super",
-               target_.directory + "/login"};
-    }
-    Status result;
-    for (const std::string& directory : directories) {
-      if (!disk.exists(directory).value_or(false)) {
-        continue;
-      }
-      const auto aside = set_aside(disk, directory);
-      if (!aside.ok()) {
-        result = with_context("this machine has left its cluster, but " + directory +
-                                  " must be moved away before it joins one again",
-                              aside.error());
-      } else if (!volumes_with_data(*aside).empty()) {
-        std::printf(" its volumes are now in %s\n", aside->c_str());
-      }
-    }
-    for (const std::string& file : files) {
-      const Status removed = disk.remove(file);
-      if (!removed.ok() && removed.error().code != ErrorCode::not_found) {
-        result = with_context("this machine has left its cluster, but still has " + file,
-                              removed.error());
-      }
-    }
-    return result;
   }
 
   std::string remaining_in_words() const {
@@ -540,7 +439,13 @@ int leave_main(const std::vector<std::string>& arguments) {
     return *exit;
   }
   Session session;
-  return leave.tasks ? end_installed_tasks(session) : Leave(session, leave).run();
+  if (leave.tasks) {
+    return end_installed_tasks(session);
+  }
+  const NodePaths paths = node_paths(session.machine().disk(), leave.target.directory);
+  return session.machine().disk().exists(paths.node_file).value_or(false)
+             ? leave_managed_cluster(session, paths, leave.now, leave.lose_data)
+             : Leave(session, leave).run();
 }
 
 }  // namespace synod::cli

@@ -1,4 +1,4 @@
-#include "cli/cluster/local_volumes.h"
+#include "cli/nodes/local_volumes.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -8,13 +8,17 @@
 
 #include "cli/client/cluster_view.h"
 #include "cli/client/end_task.h"
+#include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
 #include "cli/client/waiting.h"
-#include "cli/cluster/drain.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
 #include "cli/config/typed.h"
+#include "cli/controller/join_token.h"
+#include "cli/nodes/drain.h"
+#include "cli/nodes/move_progress.h"
+#include "cli/nodes/node_operation.h"
 
 namespace synod::cli {
 namespace {
@@ -116,6 +120,10 @@ int follow(Session& session, const Target& target, const Json& agent, bool is_go
     left = tasks_on(*view, agent["id"].as_string());
     const auto now = find_agent(*view, std::string(agent["id"].as_string()));
     const std::string state(now.ok() ? (*now)["state"].as_string() : "gone");
+    if (state == "active") {
+      return fail("drain",
+                  Error{ErrorCode::refused, "somebody has returned " + name + " to service"});
+    }
     if (is_gone && left.empty() && state != "gone") {
       const Status asked =
           state == "unreachable" ? forget_unreachable(session, *view, agent["id"]) : Status();
@@ -183,23 +191,6 @@ Result<std::set<std::string>> apps_that_leave(Session& session, const Target& ta
   return apps;
 }
 
-std::size_t instances_on(const Json& app, std::string_view agent) {
-  const auto& tasks = app["tasks"].items();
-  return static_cast<std::size_t>(
-      std::count_if(tasks.begin(), tasks.end(), [agent](const Json& task) {
-        return task["agent_id"].as_string() == agent && !task["task_id"].as_string().empty();
-      }));
-}
-
-// A paused deployment replaces nothing, so only a person can end this wait.
-void tell_of_pause(const std::string& app, const std::string& agent) {
-  std::printf(
-      " %s cannot move while its deployment is paused\n %s\n %s\n", app.c_str(),
-      as_typed("end the pause: synod promote " + app + ", or synod rollback " + app).c_str(),
-      as_typed("stop it anyway: synod drain --now " + agent).c_str());
-  std::fflush(stdout);
-}
-
 }  // namespace
 
 Result<Json> find_agent(const ClusterView& view, const std::string& which) {
@@ -236,7 +227,6 @@ Result<Json> find_agent(const ClusterView& view, const std::string& which) {
 
 bool let_apps_leave(Session& session, const Target& target, const Json& agent, Waiting& waiting,
                     const std::set<std::string>& bound_apps) {
-  constexpr Duration told_after = Duration::seconds(10);
   const std::string name(agent["name"].as_string());
   auto leaving = apps_that_leave(session, target, agent);
   if (!leaving.ok()) {
@@ -245,40 +235,9 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
   }
   std::set<std::string> apps = std::move(leaving).value_or({});
   std::erase_if(apps, [&](const std::string& app) { return bound_apps.count(app) > 0; });
-  std::set<std::string> paused;
-  std::size_t told = 0;
-  Instant changed = session.lane().now();
+  MoveProgress progress(session, target, agent);
   while (!apps.empty()) {
-    std::size_t left = 0;
-    std::string why;
-    for (const std::string& app : std::set<std::string>(apps)) {
-      const auto found = find_app(session, target, app);
-      const bool gone = !found.ok() && found.error().code == ErrorCode::not_found;
-      const std::size_t there =
-          found.ok() ? instances_on(*found, agent["id"].as_string()) : (gone ? 0 : 1);
-      left += there;
-      if (there == 0) {
-        apps.erase(app);
-      } else if (found.ok() && (*found)["why"]["kind"].as_string() == "held" &&
-                 paused.insert(app).second) {
-        tell_of_pause(app, name);
-      } else if (found.ok() && session.lane().now() - changed > told_after) {
-        const std::string waits = why_waiting(session, target, *found);
-        why += waits.empty() ? "" : "\n   " + app + ": " + waits;
-      }
-    }
-    if (left != told && left != 0) {
-      std::printf(" %s: %zu instance%s of apps, until their replacements are ready\n", name.c_str(),
-                  left, left == 1 ? "" : "s");
-      std::fflush(stdout);
-      changed = session.lane().now();
-    } else if (!why.empty()) {
-      std::printf(" waiting for capacity:%s\n %s\n", why.c_str(),
-                  as_typed("stop them anyway: synod drain --now " + name).c_str());
-      std::fflush(stdout);
-      changed = Instant::max();  // once is enough
-    }
-    told = left;
+    apps = progress.tell(apps);
     if (!apps.empty() && !waiting.goes_on()) {
       std::printf("%s %s: %s; apps continue to move off it, and nothing else was stopped: %s\n",
                   session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
@@ -308,6 +267,51 @@ bool stays_away(Session& session, const Target& target, const Json& agent) {
   return false;
 }
 
+// nullopt: the leading master is of release 0.5.0 or earlier, as during an upgrade.
+std::optional<int> drain_by_controller(Session& session, const Target& target,
+                                       const ClusterView& view, const DrainOptions& options,
+                                       const Json& agent, Waiting& waiting) {
+  Json body = Json::object({{"agent_id", agent["id"]}, {"gone", options.gone}});
+  if (!options.grace.empty()) {
+    body.set("grace_ms", parse_duration(options.grace)->millis());
+  }
+  if (view.subscribed("synod-services")) {
+    print_what_stays(session, target, agent);
+  }
+  const auto begun = ask_rights(session, target, "POST", drains_route, body);
+  if (!begun.ok()) {
+    return begun.error().code == ErrorCode::not_found
+               ? std::nullopt
+               : std::optional(not_drained(session, view, begun.error()));
+  }
+  const std::string key(agent["id"].as_string());
+  MoveProgress progress(session, target, agent);
+  do {
+    const Json state = read_node_controller(session, target);
+    if (const Json& why = state["refused"][key]; !why.is_null()) {
+      return fail("drain", Error{ErrorCode::refused, std::string(why.as_string())});
+    }
+    const auto& all = state["operations"].items();
+    const auto own =
+        std::ranges::find_if(all, [&](const Json& one) { return one["key"].as_string() == key; });
+    const std::string_view step = own == all.end() ? "" : (*own)["step"].as_string();
+    if (step == "move_apps") {
+      std::set<std::string> apps;
+      for (const Json& app : (*own)["apps"].items()) {
+        apps.emplace(app.as_string().substr(1));
+      }
+      progress.tell(apps);
+    } else if (step != "cordon" && !state.is_null()) {
+      return follow(session, target, agent, options.gone, waiting);
+    }
+  } while (waiting.goes_on());
+  std::printf("%s %s: %s; the drain continues. %s\n", session.interrupted() ? "\n" : "",
+              std::string(agent["name"].as_string()).c_str(), waiting.how_it_ended().c_str(),
+              as_typed("To cancel it: synod drain --off " + std::string(agent["name"].as_string()))
+                  .c_str());
+  return waiting.exit_code();
+}
+
 int drain(Session& session, const Target& target, const DrainOptions& options,
           const std::string& which) {
   Waiting waiting(session, options.limit);
@@ -320,12 +324,24 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
     return fail("drain", agent.error(), "synod status --output json");
   }
   const std::string_view id = (*agent)["id"].as_string();
+  const bool is_graceful = !options.off && !options.keep && !options.now && !options.detach;
+  if (options.off) {
+    const auto cancelled =
+        ask_rights(session, target, "DELETE", fmt::format("{}/{}", drains_route, id));
+    if (!cancelled.ok() && cancelled.error().code == ErrorCode::already_exists) {
+      return fail("drain", cancelled.error());
+    }
+  } else if (is_graceful) {
+    if (const auto code = drain_by_controller(session, target, *view, options, *agent, waiting)) {
+      return *code;
+    }
+  }
   if (options.gone && !options.detach && stays_away(session, target, *agent)) {
     const Status forgotten = forget_unreachable(session, *view, (*agent)["id"]);
     return forgotten.ok() ? follow(session, target, *agent, true, waiting)
                           : not_drained(session, *view, forgotten.error());
   }
-  if (!options.off && !options.keep && !options.now && !options.detach) {
+  if (is_graceful) {
     if (const Status kept = call_master(session, *view, keep_call(id)); !kept.ok()) {
       return not_drained(session, *view, kept.error());
     }

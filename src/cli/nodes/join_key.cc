@@ -1,4 +1,4 @@
-#include "cli/cluster/join_key.h"
+#include "cli/nodes/join_key.h"
 
 #include <algorithm>
 #include <set>

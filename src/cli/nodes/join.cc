@@ -1,6 +1,6 @@
 // `synod join HOST`: this machine becomes an agent of HOST's cluster, and with --coordinator a
 // voter of its ensemble, too. `synod join --first ADDRESS` founds a cluster that others can join.
-#include "cli/cluster/join.h"
+#include "cli/nodes/join.h"
 
 #include <fmt/format.h>
 
@@ -15,10 +15,7 @@
 #include "cli/client/locate.h"
 #include "cli/client/word.h"
 #include "cli/cluster/ensemble.h"
-#include "cli/cluster/join_key.h"
-#include "cli/cluster/join_member.h"
 #include "cli/cluster/join_plan.h"
-#include "cli/cluster/join_start.h"
 #include "cli/cluster/stored_cluster.h"
 #include "cli/config/commands.h"
 #include "cli/config/expiry.h"
@@ -27,6 +24,10 @@
 #include "cli/config/secret_file.h"
 #include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
+#include "cli/nodes/join_key.h"
+#include "cli/nodes/join_member.h"
+#include "cli/nodes/join_start.h"
+#include "cli/nodes/node_checks.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
 #include "orchestration/rights/keeper.h"
@@ -43,31 +44,6 @@ constexpr Duration answer_patience = Duration::seconds(10);
 // For a new cluster to stand.
 constexpr Duration join_patience = Duration::seconds(60);
 constexpr Duration join_pause = Duration::millis(200);
-
-struct JoinFlags {
-  std::vector<std::string> hosts;
-  bool coordinator = false;
-  bool first = false;
-  std::string auth;
-  std::string path = "/mesos";
-  std::string directory;
-};
-
-Result<ports::Address> resolve(Session& session, const ports::HostPort& host) {
-  std::optional<Result<std::vector<ports::Address>>> found;
-  session.machine().network().resolve(session.lane(), host, [&](auto addresses) {
-    found = std::move(addresses);
-    session.machine().stop();
-  });
-  session.machine().run();
-  if (!found.has_value()) {
-    return Error{ErrorCode::closed, "interrupted"};
-  }
-  if (!found->ok()) {
-    return found->error();
-  }
-  return (*found)->front();
-}
 
 // "super:password" of "digest:super:password".
 Result<std::string> super_of(const std::string& auth) {
@@ -101,7 +77,9 @@ class Join {
     SYNOD_TRY(write_secrets(plan));
     SYNOD_TRY(becomes_member ? become_member(plan) : start(plan));
     SYNOD_TRY(await_agent(plan.agent));
-    tell(plan);
+    if (!flags_.secure) {
+      tell(plan);
+    }
     return {};
   }
 
@@ -109,26 +87,27 @@ class Join {
   Status find_places() {
     SYNOD_TRY_ASSIGN(wishes_.through,
                      ports::parse_host_port(flags_.hosts.front(), coordinator_port));
-    SYNOD_TRY_ASSIGN(const ports::Address other, resolve(session_, wishes_.through));
+    SYNOD_TRY_ASSIGN(const ports::Address other, resolve_host(session_, wishes_.through));
     wishes_.own_address = other.host;
     wishes_.through_host = other.host;
     if (!flags_.first) {
       SYNOD_TRY_ASSIGN(wishes_.own_address, machine::own_address_towards(other));
-    } else if (!is_own(other.host)) {
-      return Error{ErrorCode::invalid_argument,
-                   other.host + " is not an address of this machine that others can reach"};
+    } else {
+      SYNOD_TRY(check_own_address(session_, other.host));
     }
     SYNOD_TRY_ASSIGN(wishes_.super, super_of(flags_.auth));
-    units_ = flags_.directory.empty() && has_units(session_.machine().disk());
+    const NodePaths paths = node_paths(session_.machine().disk(), flags_.directory);
+    units_ = paths.has_units();
     wishes_.first = flags_.first;
     wishes_.coordinator = flags_.coordinator || flags_.first;
     wishes_.path = flags_.path;
-    wishes_.directory =
-        absolute_path(flags_.directory.empty() ? default_directory() : flags_.directory);
-    wishes_.data_dir = units_ ? installed_data_dir : wishes_.directory + "/c1";
-    wishes_.zoo_config = units_ ? joined_zoo_config_path : wishes_.directory + "/c1/zoo.cfg";
-    wishes_.login_path = units_ ? joined_login_path : wishes_.directory + "/login";
-    super_path_ = units_ ? joined_super_path : wishes_.directory + "/super";
+    wishes_.directory = paths.directory;
+    wishes_.data_dir = paths.data;
+    wishes_.zoo_config = paths.zoo_config;
+    wishes_.login_path = paths.login;
+    wishes_.node_file = flags_.secure ? paths.node_file : "";
+    wishes_.overlay = flags_.overlay;
+    super_path_ = paths.super;
     SYNOD_TRY(look_for_coordinator());
     SYNOD_TRY(settle_tls());
     // A cluster that began without a login goes on so.
@@ -287,9 +266,10 @@ class Join {
 
   // What may be wrong if nobody answers.
   Error unanswered(Error error) const {
-    error.message += wishes_.tls.empty()
-                         ? "; if it uses TLS, SYNOD_TLS must name this machine's certificate"
-                         : ", neither in plaintext nor over TLS (" + without_tls_because_ + ")";
+    error.message +=
+        wishes_.tls.empty()
+            ? "; if it uses TLS, SYNOD_TLS must name this machine's certificate, or pass --token"
+            : ", neither in plaintext nor over TLS (" + without_tls_because_ + ")";
     return error;
   }
 
@@ -314,13 +294,6 @@ class Join {
                    "a cluster was already created here, and " + path + " names another super user"};
     }
     return {};
-  }
-
-  bool is_own(const std::string& host) const {
-    const auto own = session_.machine().network().local_addresses();
-    // All of 127.0.0.0/8 is this machine's, listed or not.
-    return ports::is_loopback({host, 0}) ||
-           std::any_of(own.begin(), own.end(), [&](const auto& one) { return one.host == host; });
   }
 
   Result<coordinator::ZooConfig> ask_members() {
@@ -484,31 +457,8 @@ class Join {
 
 }  // namespace
 
-int join_main(const std::vector<std::string>& arguments) {
-  JoinFlags join;
-  Flags flags("join");
-  flags.rest("HOST", &join.hosts, "one of the cluster's coordinators; the default port is 2181");
-  flags.toggle("coordinator", &join.coordinator,
-               "also run a voting coordinator, a master and an app scheduler");
-  flags.toggle("first", &join.first,
-               "create a cluster that others can join; HOST is this machine's own address");
-  flags.text("auth=CREDENTIALS", &join.auth, "digest:super:PASSWORD, for --coordinator");
-  flags.text("path=ZNODE", &join.path, "the znode of the masters' election");
-  flags.text("dir=DIR", &join.directory,
-             "keep state in this directory and run without systemd; `synod down --dir` stops it");
-  if (const auto exit = flags.parse(arguments)) {
-    return *exit;
-  }
-  if (join.hosts.size() != 1 || !join.path.starts_with('/')) {
-    return fail("join",
-                Error{ErrorCode::invalid_argument,
-                      join.hosts.size() == 1 ? "--path begins with /" : "missing argument HOST"},
-                "synod join HOST");
-  }
-  Session session;
-  session.reach_members_by(own_tls(session.machine().disk()));
-  const Status joined = Join(session, join).run();
-  return joined.ok() ? exit_success : fail("join", joined.error());
+Status join_by_address(Session& session, const JoinFlags& flags) {
+  return Join(session, flags).run();
 }
 
 }  // namespace synod::cli

@@ -1,4 +1,4 @@
-#include "cli/cluster/join_member.h"
+#include "cli/nodes/join_member.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "cli/cluster/join_start.h"
+#include "cli/nodes/join_start.h"
 
 #include <fmt/format.h>
 
@@ -74,7 +74,7 @@ Status run_program(Session& session, const std::vector<std::string>& argv) {
                                                                   ": " + ports::to_string(*ended)});
 }
 
-Status start_units(Session& session, const JoinPlan& plan) {
+Status start_units(Session& session, const JoinPlan& plan, bool starts_agent) {
   ports::Disk& disk = session.machine().disk();
   SYNOD_TRY(ports::write_file_atomically(disk, joined_settings_path, plan.settings));
   const auto systemctl = [&](const char* verb, const std::vector<std::string>& units) {
@@ -98,18 +98,26 @@ Status start_units(Session& session, const JoinPlan& plan) {
   if (plan.coordinator) {
     SYNOD_TRY(ports::write_file_atomically(disk, joined_zoo_config_path, plan.zoo_config));
   }
-  return systemctl("restart", all);
+  if (!starts_agent) {  // the target would restart it
+    std::erase(all, "synod-agent.service");
+    std::erase(all, "synod.target");
+  }
+  return all.empty() ? Status() : systemctl("restart", all);
 }
 
 Status start_own(Session& session, const JoinPlan& plan) {
+  SYNOD_TRY(check_kept(session.machine().disk(), plan.own));
+  return restart_own(session, plan);
+}
+
+Status restart_own(Session& session, const JoinPlan& plan) {
   const std::string& directory = plan.own.directory;
   ports::Disk& disk = session.machine().disk();
-  SYNOD_TRY(check_kept(disk, plan.own));
   end_servers(session, directory);
   SYNOD_TRY(make_closed_directories(disk, directory, plan.own.processes));
   ClusterFile file;
   file.zk = plan.zk;
-  file.tls = own_tls(disk);
+  file.tls = plan.own.tls;
   for (const PlannedProcess& process : plan.own.processes) {
     file.processes.push_back(
         {process.role, process.id, {}, process.address, process.log, process.command});
@@ -118,6 +126,10 @@ Status start_own(Session& session, const JoinPlan& plan) {
     SYNOD_TRY(ports::write_file_atomically(disk, path, content));
   }
   SYNOD_TRY(write_cluster_file(disk, directory, file));
+  return start_keeper(session, directory, file.tls);
+}
+
+Status start_keeper(Session& session, const std::string& directory, const std::string& tls) {
   using Kind = ports::Descriptor::Kind;
   const std::string log = directory + "/logs/up.log";
   ports::ProcessSpec spec;
@@ -125,7 +137,7 @@ Status start_own(Session& session, const JoinPlan& plan) {
   spec.env = own_environment();
   spec.env["SYNOD_CLUSTER"] = directory;
   spec.env.erase("SYNOD_TOKEN");  // a person's, and no matter of servers and tasks
-  spec.env["SYNOD_TLS"] = file.tls;
+  spec.env["SYNOD_TLS"] = tls;
   spec.directory = directory;
   spec.new_session = true;
   spec.descriptors = {{1, Kind::append_file, log}, {2, Kind::append_file, log}};

@@ -1,0 +1,247 @@
+// `synod join HOST --token T`: the machine gets its certificate, and then its role.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "cli/config/installed.h"
+#include "cli/config/secret_file.h"
+#include "cli/controller/join_token.h"
+#include "cli/nodes/join.h"
+#include "cli/nodes/node_checks.h"
+#include "cli/nodes/node_role.h"
+#include "platform/machine/crypto/authority.h"
+#include "platform/machine/crypto/certificate_facts.h"
+#include "platform/machine/posix/socket_address.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr std::uint16_t joined_master_port = 5050;
+constexpr Duration role_timeout = Duration::seconds(120);
+
+class TokenJoin {
+ public:
+  TokenJoin(Session& session, const JoinFlags& flags, const NodePaths& paths)
+      : session_(session), disk_(session.machine().disk()), flags_(flags), paths_(paths) {}
+
+  Status run() {
+    if (!flags_.token.empty()) {
+      SYNOD_TRY_ASSIGN(token_, parse_join_token(flags_.token));
+    }
+    SYNOD_TRY(find_addresses());
+    session_.show({});
+    {
+      SYNOD_TRY_ASSIGN(const auto lock, lock_node(session_, paths_));
+      SYNOD_TRY(start());
+    }
+    SYNOD_TRY_ASSIGN(const json::Value role, await_role());
+    std::printf(" joined   %s, as a %s\n", host_.c_str(),
+                role["number"].as_int() != 0 ? "control plane node"
+                : role["eligible"].as_bool() ? "worker and a spare for the control plane"
+                                             : "worker");
+    SYNOD_TRY_ASSIGN(const json::Value probed, ask_self("probe"));
+    if (const std::string_view why = probed["problem"].as_string(); !why.empty()) {
+      std::fputs(
+          fmt::format(" warning: the master cannot reach {}:5051 ({}), so logs and exec will "
+                      "fail. Open the ports of docs/production.md in its firewall\n",
+                      host_, why)
+              .c_str(),
+          stderr);
+    }
+    return {};
+  }
+
+ private:
+  Status find_addresses() {
+    SYNOD_TRY_ASSIGN(const ports::HostPort named,
+                     ports::parse_host_port(flags_.hosts.front(), joined_master_port));
+    SYNOD_TRY_ASSIGN(const ports::Address other, resolve_host(session_, named));
+    SYNOD_TRY_ASSIGN(host_, machine::own_address_towards(other));
+    master_ = {other.host, joined_master_port};
+    target_.masters = {ports::to_string(master_)};
+    return {};
+  }
+
+  Result<json::Value> ask_self(const char* what) {
+    return ask_controller(session_, target_, "self",
+                          json::Value::object({{"host", host_}, {what, true}}));
+  }
+
+  // A repeated join restarts nothing, and needs no token that is still valid.
+  Status start() {
+    const auto earlier = read_node_file(disk_, paths_.node_file);
+    if (earlier.ok() && earlier->host == host_) {
+      SYNOD_TRY(check_same_cluster());
+      SYNOD_TRY(resume_node(session_, paths_));
+      session_.reach_members_by(paths_.certificate);
+      const bool is_valid = machine::verify_chain(own_certificates(), own_certificates()).ok();
+      const bool may_become_eligible =
+          token_ && token_->is_control_plane && !is_named(node_certificate_name(true, host_));
+      if (is_valid && !may_become_eligible && is_accepted()) {
+        return {};
+      }
+    } else if (earlier.ok()) {
+      SYNOD_TRY(check_same_cluster());
+      std::printf(
+          " this machine had the address %s; if `synod nodes` still lists that: synod node remove "
+          "%s\n",
+          earlier->host.c_str(), earlier->host.c_str());
+    } else {
+      SYNOD_TRY(check_not_joined(disk_, paths_));
+    }
+    SYNOD_TRY(enroll());
+    SYNOD_TRY_ASSIGN(const json::Value role, ask_self("details"));
+    SYNOD_TRY(check_overlay(session_, std::string(role["overlay"].as_string()), host_));
+    return take_role(session_, paths_, host_, role, true);
+  }
+
+  // HOST may have left since the first join: this machine's own files name the others.
+  bool is_accepted() {
+    if (session_.get(target_.masters.front(), "/version").ok()) {
+      return ask_self("hello").ok();
+    }
+    TargetOptions here;
+    here.directory = paths_.directory;
+    const Result<Target> own = find_target(session_, here);
+    session_.show({});
+    session_.reach_members_by(paths_.certificate);
+    const Target named = std::exchange(target_, own.ok() ? *own : target_);
+    const bool accepts = own.ok() && ask_self("hello").ok();
+    target_ = accepts ? target_ : named;
+    return accepts;
+  }
+
+  std::string own_certificates() const {
+    std::string pem;
+    for (const auto& one : machine::read_certificates(paths_.certificate).value_or({})) {
+      pem += one.pem;
+    }
+    return pem;
+  }
+
+  bool is_named(const std::string& name) const {
+    const auto own = machine::certificates_in(own_certificates());
+    return !own.empty() && own.front().name == name;
+  }
+
+  std::string pinned_root(const std::string& pem) const {
+    for (const machine::CertificateFacts& one : machine::certificates_in(pem)) {
+      if (token_ && one.is_root && one.key_id.starts_with(token_->ca)) {
+        return one.pem;
+      }
+    }
+    return "";
+  }
+
+  // After a rotation the first token names a CA that is no more: then the cluster is asked.
+  Status check_same_cluster() {
+    session_.reach_members_by(paths_.certificate);
+    if (!token_ || own_certificates().empty() || !pinned_root(own_certificates()).empty() ||
+        session_.get(target_.masters.front(), "/version").ok()) {
+      return {};
+    }
+    return Error{ErrorCode::already_exists,
+                 "this machine belongs to another cluster, or has missed a rotation of the CA. "
+                 "Run `synod leave` first; to join this cluster again, delete " +
+                     paths_.certificate};
+  }
+
+  // Nothing secret is sent before the server has proved that the token's CA has signed for it.
+  Result<std::string> fetch_root() {
+    http::Client client(session_.lane(), session_.machine().network(),
+                        {.tls = {.authority_path = "*"}});
+    http::Request request;
+    request.target = std::string(nodes_route) + "/ca";
+    Result<http::Response> answer = Error{ErrorCode::closed, "interrupted"};
+    const auto call = client.request(master_, request, {}, [&](Result<http::Response> result) {
+      answer = std::move(result);
+      session_.machine().stop();
+    });
+    session_.turn();
+    if (!answer.ok()) {
+      return Error{
+          ErrorCode::unreachable,
+          fmt::format("no master answers over TLS at {} ({}). HOST must be a control plane "
+                      "node, with TCP ports 2181 and 5050 open to this machine",
+                      target_.masters.front(), answer.error().message)};
+    }
+    if (answer->status != 200) {
+      return Error{ErrorCode::refused,
+                   "this cluster accepts no join tokens while access control "
+                   "is off, or if it was not created with --secure"};
+    }
+    const std::string root = pinned_root(answer->body);
+    if (root.empty()) {
+      return Error{ErrorCode::permission_denied,
+                   master_.host +
+                       " does not have the CA that the token names: the token is of "
+                       "another cluster, or older than a rotation of the CA"};
+    }
+    return root;
+  }
+
+  Status enroll() {
+    if (!token_) {
+      return Error{ErrorCode::permission_denied,
+                   "the cluster does not accept this machine's certificate: pass --token with a "
+                   "token of `synod node token`"};
+    }
+    SYNOD_TRY_ASSIGN(const std::string root, fetch_root());
+    const std::string root_file = paths_.certificate + ".ca";
+    SYNOD_TRY(write_secret(root_file, root));
+    session_.reach_members_by(root_file);
+    SYNOD_TRY_ASSIGN(const machine::KeyPair pair, machine::make_key());
+    const auto answer = ask_controller(
+        session_, target_, "join",
+        json::Value::object(
+            {{"token", to_string(*token_)}, {"host", host_}, {"public_key", pair.public_key}}));
+    SYNOD_TRY(disk_.remove(root_file));
+    SYNOD_TRY(answer);
+    SYNOD_TRY(write_secret(paths_.certificate,
+                           pair.key + std::string((*answer)["certificates"].as_string()),
+                           paths_.user()));
+    session_.reach_members_by(paths_.certificate);
+    return {};
+  }
+
+  Result<json::Value> await_role() {
+    const Instant deadline = session_.lane().now() + role_timeout;
+    for (;;) {
+      SYNOD_TRY_ASSIGN(json::Value role, ask_self("hello"));
+      const bool is_registered = role["registered"].as_bool();
+      if (is_registered &&
+          (role["number"].as_int() == 0 ? !role["needed"].as_bool() : role["works"].as_bool())) {
+        return role;
+      }
+      if (!session_.wait(Duration::millis(300))) {
+        return Error{ErrorCode::closed, "interrupted; the servers keep joining"};
+      }
+      if (session_.lane().now() > deadline) {
+        return Error{ErrorCode::timed_out,
+                     is_registered ? "joined, but its control plane servers do not work yet; "
+                                     "`synod nodes` in the cluster says why"
+                                   : "started, but its agent has not registered; see its log. It "
+                                     "needs TCP ports 2181 and 5050 of all control plane nodes"};
+      }
+    }
+  }
+
+  Session& session_;
+  ports::Disk& disk_;
+  const JoinFlags& flags_;
+  const NodePaths& paths_;
+  std::optional<JoinToken> token_;
+  std::string host_;
+  ports::HostPort master_;
+  Target target_;
+};
+
+}  // namespace
+
+Status join_by_token(Session& session, const JoinFlags& flags, const NodePaths& paths) {
+  return TokenJoin(session, flags, paths).run();
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,107 @@
+#include "cli/nodes/managed_leave.h"
+
+#include <cstdio>
+
+#include "cli/client/waiting.h"
+#include "cli/cluster/supervisor.h"
+#include "cli/config/commands.h"
+#include "cli/config/installed.h"
+#include "cli/nodes/local_node.h"
+#include "cli/nodes/local_volumes.h"
+#include "cli/nodes/node_role.h"
+
+namespace synod::cli {
+namespace {
+
+std::string agent_directory(const NodePaths& paths) {
+  return paths.has_units() ? installed_work_dirs().front() : paths.directory + "/a1";
+}
+
+Status leave_alone(Session& session, const NodePaths& paths) {
+  SYNOD_TRY_ASSIGN(const auto lock, lock_node(session, paths));
+  if (!session.machine().disk().exists(paths.node_file).value_or(true)) {
+    return {};
+  }
+  if (stop_local_node(session, paths) != exit_success) {
+    return Error{ErrorCode::internal, "some of its servers or tasks did not stop"};
+  }
+  return set_local_state_aside(session.machine().disk(), paths);
+}
+
+Status check_no_volumes(const NodePaths& paths) {
+  std::string found;
+  for (const std::string& path : volumes_with_data(agent_directory(paths))) {
+    found += "\n  " + path;
+  }
+  return found.empty() ? Status()
+                       : Error{ErrorCode::permission_denied,
+                               "this machine has data that exists nowhere else:" + found +
+                                   "\nMove volumes with: synod volume move APP AGENT. Or copy it "
+                                   "away, then type: synod leave --lose-data"};
+}
+
+// The agent stops the machine's servers when its turn has come, and deletes the node file.
+Result<bool> await_own_removal(Session& session, const NodePaths& paths, const Target& target,
+                               const std::string& host, Waiting& waiting) {
+  ports::Disk& disk = session.machine().disk();
+  while (disk.exists(paths.node_file).value_or(true)) {
+    // The cluster has not waited for it.
+    if (is_gone_agent(disk, agent_directory(paths))) {
+      SYNOD_TRY(leave_alone(session, paths));
+      return true;
+    }
+    if (waiting.is_due("leaving")) {
+      waiting.tell(host, "leaving", "its apps and servers are being replaced; see synod nodes");
+      const auto role =
+          ask_controller(session, target, "self", json::Value::object({{"host", host}}));
+      if (role.ok() && !(*role)["leaving"].as_bool() &&
+          disk.exists(paths.node_file).value_or(false)) {
+        return Error{ErrorCode::refused, "the removal of this machine was cancelled"};
+      }
+    }
+    if (!waiting.goes_on()) {
+      return false;
+    }
+  }
+  return true;
+}
+
+Result<bool> request_own_removal(Session& session, const NodePaths& paths, bool now, bool lose_data,
+                                 Waiting& waiting) {
+  ports::Disk& disk = session.machine().disk();
+  SYNOD_TRY_ASSIGN(const NodeFile own, read_node_file(disk, paths.node_file));
+  SYNOD_TRY(lose_data ? Status() : check_no_volumes(paths));
+  auto target = find_target(session, {.directory = paths.directory, .tls = paths.certificate});
+  session.show({});
+  const auto begun =
+      target.ok()
+          ? ask_controller(session, *target, "self",
+                           json::Value::object({{"host", own.host}, {"leave", true}, {"now", now}}))
+          : target.error();
+  if (begun.ok()) {
+    return await_own_removal(session, paths, *target, own.host, waiting);
+  }
+  // The last machine, or one that was removed while it was off.
+  if ((!now || !lose_data) && !is_gone_agent(disk, agent_directory(paths))) {
+    return Error{begun.error().code, begun.error().message +
+                                         ". To stop this machine's servers without the cluster: "
+                                         "synod leave --now --lose-data"};
+  }
+  SYNOD_TRY(leave_alone(session, paths));
+  return true;
+}
+
+}  // namespace
+
+int leave_managed_cluster(Session& session, const NodePaths& paths, bool now, bool lose_data) {
+  Waiting waiting(session);
+  const Result<bool> left = request_own_removal(session, paths, now, lose_data, waiting);
+  if (!left.ok()) {
+    return fail("leave", left.error());
+  }
+  std::puts(*left ? " this machine has left its cluster"
+                  : " the cluster continues to remove this machine");
+  return *left ? exit_success : waiting.exit_code();
+}
+
+}  // namespace synod::cli

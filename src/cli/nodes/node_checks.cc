@@ -1,0 +1,88 @@
+#include "cli/nodes/node_checks.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "cli/config/content.h"
+#include "cli/config/installed.h"
+#include "network/names/core/ip_range.h"
+
+namespace synod::cli {
+
+Status check_not_joined(ports::Disk& disk, const NodePaths& paths) {
+  if (const std::string tls = own_tls(disk);
+      paths.has_units() && !tls.empty() && absolute_path(tls) != paths.certificate) {
+    return Error{ErrorCode::already_exists, "SYNOD_TLS names " + tls +
+                                                ", but this node gets its certificate from the "
+                                                "cluster: unset it, also in /etc/synod/synod.conf"};
+  }
+  // An attempt that was interrupted has left its certificate.
+  const std::string settings =
+      paths.has_units() ? joined_settings_path : cluster_file_path(paths.directory);
+  if (disk.exists(settings).value_or(false) &&
+      read_content(settings).value_or("").find(paths.certificate) == std::string::npos) {
+    return Error{ErrorCode::already_exists,
+                 "this machine belongs to a cluster that was created without --secure (" +
+                     settings + "): run `synod leave` first"};
+  }
+  return {};
+}
+
+Status check_own_address(Session& session, const std::string& host) {
+  const auto own = session.machine().network().local_addresses();
+  // All of 127.0.0.0/8 is this machine's, listed or not.
+  if (ports::is_loopback({host, 0}) || std::ranges::count(own, host, &ports::Address::host) != 0) {
+    return {};
+  }
+  return Error{ErrorCode::invalid_argument,
+               host + " is not an address of this machine that others can reach"};
+}
+
+Status check_overlay(Session& session, const std::string& range, const std::string& host) {
+  using names::core::IpRange;
+  if (range.empty()) {
+    return {};
+  }
+  const auto fault = [&range](const std::string& why) {
+    return Error{ErrorCode::invalid_argument, "the overlay network " + range + " " + why};
+  };
+  const auto parsed = names::core::parse_ip_range(range);
+  if (!parsed || parsed->prefix < 8 || parsed->prefix > 20) {
+    return fault("must be a /8 to /20 network, such as 10.128.0.0/9");
+  }
+  if (::geteuid() != 0 || !names::core::parse_ipv4(host)) {
+    return fault("needs root and an IPv4 address on each node");
+  }
+  if (parsed->overlaps(*names::core::parse_ip_range("10.87.0.0/16"))) {
+    return fault("overlaps 10.87.0.0/16, the containers' local network");
+  }
+  for (const ports::Address& own : session.machine().network().local_addresses()) {
+    // The overlay's own device has the first address of a /24.
+    const auto address = names::core::parse_ipv4(own.host);
+    if (address && *address % 256 != 0 && parsed->overlaps(IpRange{*address, 32})) {
+      return fault("contains " + own.host + ", an address of this machine");
+    }
+  }
+  return {};
+}
+
+Result<std::string> choose_overlay(Session& session, const std::string& wanted,
+                                   const std::string& host) {
+  if (!wanted.empty()) {
+    const std::string range = wanted == "off" ? "" : wanted;
+    SYNOD_TRY(check_overlay(session, range, host));
+    return range;
+  }
+  // Where the machines are in 10.0.0.0/8, the rest of it is probably routed too.
+  const std::string usual = host.starts_with("10.") ? "100.64.0.0/10" : "10.128.0.0/9";
+  for (const std::string& range :
+       {usual, std::string("10.128.0.0/9"), std::string("198.18.0.0/15")}) {
+    if (!ports::is_loopback({host, 0}) && check_overlay(session, range, host).ok()) {
+      return range;
+    }
+  }
+  return std::string();
+}
+
+}  // namespace synod::cli

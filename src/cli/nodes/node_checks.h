@@ -1,0 +1,22 @@
+// What must hold on a machine before it joins a secure cluster.
+#pragma once
+
+#include <string>
+
+#include "cli/client/session.h"
+#include "cli/controller/node_file.h"
+
+namespace synod::cli {
+
+// For a machine without a node file: it belongs to no cluster that was set up in another way.
+Status check_not_joined(ports::Disk& disk, const NodePaths& paths);
+
+Status check_own_address(Session& session, const std::string& host);
+
+// Whether the agent at `host` can use this range; an empty one is none.
+Status check_overlay(Session& session, const std::string& range, const std::string& host);
+// `wanted`: a range, "off", or empty for the first usual one that is free here, if any.
+Result<std::string> choose_overlay(Session& session, const std::string& wanted,
+                                   const std::string& host);
+
+}  // namespace synod::cli

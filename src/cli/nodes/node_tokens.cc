@@ -1,0 +1,85 @@
+#include "cli/nodes/node_tokens.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+#include "cli/client/cluster_view.h"
+#include "cli/client/rights_client.h"
+#include "cli/controller/join_token.h"
+#include "cli/nodes/node_operation.h"
+
+namespace synod::cli {
+namespace {
+
+std::string tokens_route() { return std::string(nodes_route) + "/tokens"; }
+
+Result<json::Value> submit_change(Session& session, const Target& target,
+                                  const NodeSettingFlags& flags,
+                                  const std::vector<std::string>& words) {
+  const std::string& verb = words.front();
+  if (verb == "token") {
+    return ask_rights(session, target, "POST", tokens_route(),
+                      json::Value::object({{"control_plane", flags.control_plane},
+                                           {"lifetime_s", flags.lifetime.millis() / 1000}}));
+  }
+  if (verb == "tokens") {
+    return ask_rights(session, target, "GET", tokens_route());
+  }
+  if (verb == "revoke") {
+    const std::string id = parse_join_token(words[1]).value_or({.id = words[1]}).id;
+    if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos) {
+      return Error{ErrorCode::invalid_argument, "this is no ID of `synod node tokens`"};
+    }
+    return ask_rights(session, target, "DELETE", tokens_route() + "/" + id);
+  }
+  json::Value body = json::Value::object();
+  if (flags.size != 0) {
+    body.set("size", flags.size);
+  }
+  if (flags.replace_after != Duration()) {
+    body.set("replace_after_s", flags.replace_after.millis() / 1000);
+  }
+  SYNOD_TRY(ask_rights(session, target, "POST", nodes_route, body));
+  return ask_rights(session, target, "GET", nodes_route);
+}
+
+void print_join_tokens(const json::Value& answer) {
+  std::vector<std::vector<std::string>> rows = {{"ID", "FOR", "EXPIRES"}};
+  for (const json::Value& one : answer["tokens"].items()) {
+    rows.push_back({std::string(one["id"].as_string()),
+                    one["control_plane"].as_bool() ? "control plane" : "workers",
+                    moment_in_words(one["expires_at_ms"].as_int())});
+  }
+  std::fputs(table(rows).c_str(), stdout);
+}
+
+}  // namespace
+
+Status change_nodes(Session& session, const Target& target, const NodeSettingFlags& flags,
+                    const std::vector<std::string>& words, bool as_json) {
+  SYNOD_TRY_ASSIGN(const json::Value answer, submit_change(session, target, flags, words));
+  const std::string& verb = words.front();
+  if (as_json) {
+    print_json(answer);
+  } else if (verb == "token") {
+    std::fputs(fmt::format(" until {}, on each new machine: synod join HOST --token TOKEN, where "
+                           "HOST is a control plane node\n",
+                           moment_in_words(answer["expires_at_ms"].as_int()))
+                   .c_str(),
+               stderr);
+    std::puts(std::string(answer["token"].as_string()).c_str());
+  } else if (verb == "tokens") {
+    print_join_tokens(answer);
+  } else if (verb == "revoke") {
+    std::puts(" the token is revoked; nodes that have joined with it stay");
+  } else {
+    std::puts(fmt::format(" control plane nodes: {}; a lost one is replaced after {}",
+                          answer["size"].as_int(),
+                          age_in_words(answer["replace_after_s"].as_int() * 1000))
+                  .c_str());
+  }
+  return {};
+}
+
+}  // namespace synod::cli
