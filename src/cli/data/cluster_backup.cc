@@ -248,6 +248,26 @@ class ClusterBackup {
                      : password_place_ + " does not open this cluster's state"};
   }
 
+  // The certificate of the node that created the records opens them with any password.
+  Status check_login(ZkConnection& connection) const {
+    const auto acl = std::make_shared<std::optional<zkwire::AclList>>();
+    connection.client().get_acl(zk_.path + rights::records_path, [acl](const auto& answer) {
+      *acl = answer.ok() ? answer->first : zkwire::AclList();
+    });
+    connection.turn_until([&] { return acl->has_value(); }, backup_write_patience);
+    std::set<std::string> logins;
+    for (const zkwire::Acl& entry : acl->value_or(zkwire::AclList())) {
+      if (entry.id.scheme == "digest") {
+        logins.insert(entry.id.id);
+      }
+    }
+    if (logins.empty() || logins.contains(coordinator::digest_identity(login_))) {
+      return {};
+    }
+    connection.leave();
+    return Error{ErrorCode::permission_denied, "another password protects the cluster state"};
+  }
+
   // Returns the zxid of the write.
   Result<std::int64_t> write_node(const std::string& name, const std::string& data) {
     ZkConnection connection(session_, target_,
@@ -258,6 +278,7 @@ class ClusterBackup {
     // Not the scheme `auth`: it adds the certificate's name, and any password would then pass.
     const zkwire::AclList only_login = {
         {zkwire::perm::all, {"digest", coordinator::digest_identity(login_)}}};
+    SYNOD_TRY(check_login(connection));
     const std::string path = zk_.path + rights::records_path + "/" + name;
     const auto answer = std::make_shared<std::optional<zkclient::Answer<zkwire::Stat>>>();
     connection.client().create(
@@ -520,13 +541,17 @@ int cluster_main(const std::vector<std::string>& arguments) {
   flags.text("ip=ADDRESS", &given.ip, "restore: this machine's address, if it has several");
   flags.number("base-port", &given.base_port,
                "restore: as for `synod up`, if that made the cluster");
+  flags.toggle("yes", &given.yes, "recover: proceed; without it, only say what would be lost");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
   }
-  given.file = words[1];
+  given.file = words.back();
   const bool backs_up = words.front() == "backup";
-  for (const char* flag : backs_up ? std::vector{"ip", "base-port"}
-                                   : std::vector{"keep", "zk", "master", "tls", "output"}) {
+  const bool recovers = words.front() == "recover";
+  for (const char* flag :
+       backs_up   ? std::vector{"ip", "base-port", "yes"}
+       : recovers ? std::vector{"ip", "base-port", "auth", "keep", "zk", "master", "output"}
+                  : std::vector{"keep", "zk", "master", "tls", "output", "yes"}) {
     if (flags.given().contains(flag)) {
       return fail("cluster", {ErrorCode::invalid_argument,
                               fmt::format("--{} does not apply to {}", flag, words.front())});
@@ -535,7 +560,9 @@ int cluster_main(const std::vector<std::string>& arguments) {
   if (given.keep < 0) {
     return fail("cluster", {ErrorCode::invalid_argument, "--keep must be positive"});
   }
-  return backs_up ? back_up_cluster(given) : restore_cluster(given);
+  return backs_up   ? back_up_cluster(given)
+         : recovers ? recover_cluster(given)
+                    : restore_cluster(given);
 }
 
 }  // namespace synod::cli

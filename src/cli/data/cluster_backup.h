@@ -1,4 +1,4 @@
-// `synod cluster backup` and `synod cluster restore`.
+// `synod cluster backup`, `restore` and `recover`.
 //
 // Source   docs/backup.md, docs/formats/cluster-backup.md.
 // Threads  The main thread only.
@@ -21,6 +21,7 @@ struct ClusterFlags {
   std::int64_t keep = 0;
   std::string ip;
   std::int64_t base_port = 0;
+  bool yes = false;
 };
 
 struct OpenedBackup {
@@ -42,5 +43,6 @@ Result<OpenedBackup> open_backup(ports::Disk& disk, const std::string& path,
 std::string contents_in_words(const OpenedBackup& backup);
 
 int restore_cluster(const ClusterFlags& flags);
+int recover_cluster(const ClusterFlags& flags);
 
 }  // namespace synod::cli

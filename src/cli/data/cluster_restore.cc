@@ -9,9 +9,7 @@
 #include <filesystem>
 
 #include "cli/client/typed_secret.h"
-#include "cli/cluster/join.h"
 #include "cli/cluster/join_plan.h"
-#include "cli/cluster/join_start.h"
 #include "cli/cluster/set_aside.h"
 #include "cli/cluster/stored_cluster.h"
 #include "cli/config/commands.h"
@@ -19,8 +17,12 @@
 #include "cli/config/secret_file.h"
 #include "cli/config/secrets_key.h"
 #include "cli/config/typed.h"
+#include "cli/controller/stored_nodes.h"
 #include "cli/data/cluster_backup.h"
 #include "cli/data/recover.h"
+#include "cli/nodes/join.h"
+#include "cli/nodes/join_start.h"
+#include "orchestration/rights/keeper.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/ports/entropy.h"
 
@@ -187,7 +189,11 @@ class ClusterRestore {
 
   Result<RestoredStart> restore_joined() {
     const std::string tls = own_tls(disk_);
-    if (backup_.manifest["tls"].as_bool() && tls.empty()) {
+    const znode::Node* records =
+        backup_.state.tree().find(masters_path() + rights::records_path + "/" + nodes_node);
+    const StoredNodes nodes =
+        decode_nodes(records == nullptr ? "" : std::string(records->data())).value_or({});
+    if (backup_.manifest["tls"].as_bool() && tls.empty() && !nodes.records.is_managed) {
       return Error{ErrorCode::invalid_argument,
                    "this cluster uses TLS: set SYNOD_TLS to a node certificate of this machine. To "
                    "create one, in the CA's directory: synod tls init HOST,ADDRESS"};
@@ -197,6 +203,11 @@ class ClusterRestore {
     SYNOD_TRY(write_data({data}));
     SYNOD_TRY(write_secret(units_ ? joined_super_path : directory_ + "/super", credentials_));
     RestoredStart start{join_main, {"--first", address, "--path=" + masters_path()}};
+    if (nodes.records.is_managed) {
+      start.arguments.insert(
+          start.arguments.end(),
+          {"--secure", "--overlay=" + (nodes.overlay.empty() ? "off" : nodes.overlay)});
+    }
     if (units_) {
       SYNOD_TRY(run_program(session_, {"chown", "-R", std::string(installed_user) + ":", data}));
     } else {

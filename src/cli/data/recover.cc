@@ -261,9 +261,10 @@ Result<int> recover_data(machine::Machine& machine, const std::string& directory
                                        replayed, founding, machine.main_lane().entropy().next()));
   SYNOD_TRY(ports::write_file_atomically(disk, coordinator::recovery_marker_of(directory), "1\n"));
   SYNOD_TRY(take_place(disk, directory, place));
-  std::printf("recovered: cluster %016llx begins at zxid %s; start server %u\n",
+  std::printf("recovered: cluster %016llx begins at zxid %s%s\n",
               static_cast<unsigned long long>(founding.cluster.value()),
-              zxid_text(replayed.state.last_zxid()).c_str(), self.value());
+              zxid_text(replayed.state.last_zxid()).c_str(),
+              options.starts_it ? "" : fmt::format("; start server {}", self.value()).c_str());
   return exit_success;
 }
 

@@ -34,6 +34,7 @@ struct RecoverOptions {
   std::int64_t id = 0;  // 0: as the log says
   std::string members;
   bool yes = false;
+  bool starts_it = false;  // the caller starts the server
 };
 
 // `directory` is dataDir. The exit code.

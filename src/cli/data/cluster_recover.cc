@@ -1,0 +1,124 @@
+// `synod cluster recover`: a joined node's coordinator becomes the only voter of a new ensemble.
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <sstream>
+
+#include "cli/client/word.h"
+#include "cli/cluster/down.h"
+#include "cli/config/commands.h"
+#include "cli/config/content.h"
+#include "cli/config/typed.h"
+#include "cli/config/zoo_config_file.h"
+#include "cli/data/cluster_backup.h"
+#include "cli/data/recover.h"
+#include "cli/nodes/join.h"
+#include "cli/nodes/join_start.h"
+#include "cli/nodes/node_role.h"
+
+namespace synod::cli {
+namespace {
+
+// Server lines would be listed as members, although the new ensemble does not have them.
+std::string without_other_servers(const std::string& config, std::uint32_t own) {
+  std::istringstream lines(config);
+  std::string kept;
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("server.") || line.starts_with(fmt::format("server.{}=", own))) {
+      kept += line + "\n";
+    }
+  }
+  return kept;
+}
+
+bool is_serving(Session& session, const ports::HostPort& server) {
+  auto said = ask_word(session, server, "mntr", Duration::seconds(2));
+  return lines_of_mntr(std::move(said).value_or(""))["zk_synod_serving"] == "1";
+}
+
+Status check_no_quorum(Session& session, const Target& target) {
+  for (const std::string& server : target.coordinators) {
+    if (const auto at = ports::parse_host_port(server, 0); at.ok() && is_serving(session, *at)) {
+      return Error{ErrorCode::busy, server +
+                                        " has a quorum, so there is nothing to recover. To "
+                                        "remove a lost node: synod node remove NAME"};
+    }
+  }
+  return {};
+}
+
+Status await_service(Session& session, const ports::HostPort& own) {
+  const Instant deadline = session.lane().now() + Duration::seconds(60);
+  while (!is_serving(session, own)) {
+    if (session.lane().now() > deadline || !session.wait(Duration::millis(200))) {
+      return Error{ErrorCode::timed_out, "the coordinator does not serve yet; see its log"};
+    }
+  }
+  return {};
+}
+
+Result<int> recover_here(Session& session, const ClusterFlags& flags) {
+  ports::Disk& disk = session.machine().disk();
+  const NodePaths paths = node_paths(disk, flags.target.directory);
+  const std::string text = read_content(paths.zoo_config).value_or("");
+  const std::size_t myid = text.find("\nmyid=");
+  if (!text.starts_with("# Written by `synod join`") || myid == std::string::npos) {
+    return Error{
+        ErrorCode::not_found,
+        "run this as root on a control plane node of `synod join`. For other coordinators: "
+        "synod data recover"};
+  }
+  const auto own = static_cast<std::uint32_t>(std::strtoul(text.c_str() + myid + 6, nullptr, 10));
+  SYNOD_TRY_ASSIGN(const coordinator::ZooConfig config, read_zoo_config(disk, paths.zoo_config));
+  const coordinator::ServerLine* line = config.find_server(NodeId(own));
+  if (line == nullptr) {
+    return Error{ErrorCode::corrupt, paths.zoo_config + " has no line for this server"};
+  }
+  SYNOD_TRY_ASSIGN(const Target target, find_target(session, flags.target));
+  SYNOD_TRY_ASSIGN(const auto lock, lock_node(session, paths));
+  SYNOD_TRY(check_no_quorum(session, target));
+  if (paths.has_units()) {
+    SYNOD_TRY(run_program(session, {"systemctl", "stop", "synod-coordinator.service"}));
+  } else {
+    end_servers(session, paths.directory);
+  }
+  // A failure before the data is replaced leaves the file as it was, and the ensemble's log
+  // decides.
+  auto code = recover_data(session.machine(), config.data_dir,
+                           {config.data_log_dir + "/log", config.data_dir + "/snapshots"},
+                           {.yes = flags.yes, .starts_it = true});
+  if (code.ok() && *code == exit_success) {
+    SYNOD_TRY(
+        ports::write_file_atomically(disk, paths.zoo_config, without_other_servers(text, own)));
+  }
+  if (paths.has_units()) {
+    SYNOD_TRY(run_program(session, {"chown", "-R", paths.user() + ":", config.data_dir}));
+  }
+  SYNOD_TRY(resume_node(session, paths));
+  if (!code.ok() || *code != exit_success) {
+    return code;
+  }
+  SYNOD_TRY(await_service(session, {line->peer.host, 2181}));
+  std::puts(
+      as_typed(disk.exists(paths.node_file).value_or(false)
+                   ? " this node serves alone; spares and the other surviving nodes now rejoin "
+                     "the control plane by themselves"
+                   : " this node serves alone. Add others, with empty data: synod join " +
+                         line->peer.host + " --coordinator")
+          .c_str());
+  std::puts(as_typed(" keep the lost nodes off until they are wiped: together they would form a "
+                     "second cluster.\n"
+                     " Remove each, where you are logged in: synod node remove NAME")
+                .c_str());
+  return exit_success;
+}
+
+}  // namespace
+
+int recover_cluster(const ClusterFlags& flags) {
+  Session session(LogLevel::error, machine::Others::nothing);
+  const Result<int> code = recover_here(session, flags);
+  return code.ok() ? *code : fail("cluster", code.error());
+}
+
+}  // namespace synod::cli
