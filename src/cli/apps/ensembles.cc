@@ -31,6 +31,7 @@ struct EnsembleFlags {
   std::string mem;
   std::string disk;
   std::string replace_after;
+  std::vector<std::string> constraints;
   std::string auth;
   bool has_members = false;  // the flag was given
   bool wipe = false;
@@ -339,6 +340,17 @@ Result<Json> ensemble_from_flags(const EnsembleFlags& flags) {
     own.set("replaceAfterSeconds", after.seconds());
   }
   Json definition = Json::object({{"ensemble", std::move(own)}});
+  Json constraints = Json::array();
+  for (const std::string& text : flags.constraints) {
+    const std::size_t first = text.find(':');
+    const std::size_t second = text.find(':', first + 1);
+    if (first == std::string::npos || second == std::string::npos) {
+      return Error{ErrorCode::invalid_argument, "--constraint is FIELD:OPERATOR:VALUE"};
+    }
+    constraints.push(Json::Array{text.substr(0, first), text.substr(first + 1, second - first - 1),
+                                 text.substr(second + 1)});
+    definition.set("constraints", constraints);
+  }
   if (!flags.cpus.empty()) {
     definition.set("cpus", json::parse(flags.cpus).value_or(Json(flags.cpus)));
   }
@@ -479,6 +491,8 @@ int run_ensemble_command(const std::vector<std::string>& arguments,
              "create, adopt: disk space of each member; 1 GiB by default");
   flags.text("replace-after=DURATION", &options.replace_after,
              "create, adopt: replace a member that does not respond for this long; 10m by default");
+  flags.list("constraint=FIELD:OPERATOR:VALUE", &options.constraints,
+             "create, adopt: which agents may get a member, such as rack:IS:r1");
   flags.text("auth=CREDENTIALS", &options.auth,
              "adopt: digest:super:PASSWORD, if this machine does not keep it");
   flags.toggle("wipe", &options.wipe, "delete: also delete its data");

@@ -22,28 +22,6 @@ constexpr char local_super_file[] = "/coordinators.super";
 // From its first reconfiguration on, the coordinators' addresses are in their log.
 constexpr char reconfigured_file[] = "/reconfigured";
 
-// "super:PASSWORD"
-Result<std::string> super_login(const Target& target, const std::string& auth) {
-  constexpr std::string_view scheme = "digest:";
-  if (!auth.empty()) {
-    return auth.starts_with(scheme) && auth.find(':', scheme.size()) != std::string::npos
-               ? Result<std::string>(auth.substr(scheme.size()))
-               : Error{ErrorCode::invalid_argument, "--auth is digest:super:PASSWORD"};
-  }
-  const std::string& own = target.directory;
-  for (const std::string& path : own.empty()
-                                     ? std::vector<std::string>{joined_super_path}
-                                     : std::vector{own + "/super", own + local_super_file}) {
-    if (std::string kept = read_secret(path); !kept.empty()) {
-      return kept;
-    }
-  }
-  return Error{ErrorCode::permission_denied,
-               "this needs the coordinators' super user, whose password this machine does not "
-               "keep, or only for root: pass --auth digest:super:PASSWORD. A cluster that an "
-               "earlier release's `synod up` started gets one with `synod down` and `synod up`"};
-}
-
 // The client addresses that the server lines do not tell.
 Result<json::Value> unlisted_addresses(const Target& target, const coordinator::ZooConfig& config) {
   json::Value all = json::Value::array();
@@ -88,12 +66,32 @@ Status check_coordinators(Session& session, const Target& target,
                           "first, with `synod mirror`"};
 }
 
+// Empty if that is all of them.
+json::Value agents_beside_masters(Session& session, const Target& target) {
+  const json::Value view = ask_master(session, target, "/synod/v1/cluster").value_or({});
+  const auto host = [](const json::Value& server) {
+    const std::string_view address = server["address"].as_string();
+    return address.substr(0, address.rfind(':'));
+  };
+  json::Value ids = json::Value::array();
+  for (const json::Value& agent : view["agents"].items()) {
+    if (std::ranges::count(view["masters"].items(), host(agent), host) != 0) {
+      ids.push(agent["id"]);
+    }
+  }
+  return ids.items().size() == view["agents"].items().size() ? json::Value::array() : ids;
+}
+
 // The scheduler gets a login that may only reconfigure. The super user's own password would stand
 // in the cluster's state, and the first key of the secrets is derived from it.
 Result<json::Value> prepare_adoption(Session& session, const Target& target,
                                      const std::string& auth) {
   if (target.zk.empty()) {
     return Error{ErrorCode::invalid_argument, "this needs the coordinators: pass --zk"};
+  }
+  if (ask_master(session, target, "/synod/v1/nodes").value_or({})["managed"].as_bool()) {
+    return Error{ErrorCode::unsupported,
+                 "this cluster replaces its control plane nodes by itself, and needs no adoption"};
   }
   SYNOD_TRY_ASSIGN(const std::string super, super_login(target, auth));
   Ensemble coordinators(session, target.zk, "digest:" + super);
@@ -118,10 +116,32 @@ Result<json::Value> prepare_adoption(Session& session, const Target& target,
   }
   return json::Value::object({{"login", login},
                               {"super_digest", coordinator::digest_identity(super)},
-                              {"coordinators", *std::move(addresses)}});
+                              {"coordinators", *std::move(addresses)},
+                              {"preferred_agents", agents_beside_masters(session, target)}});
 }
 
 }  // namespace
+
+Result<std::string> super_login(const Target& target, const std::string& auth) {
+  constexpr std::string_view scheme = "digest:";
+  if (!auth.empty()) {
+    return auth.starts_with(scheme) && auth.find(':', scheme.size()) != std::string::npos
+               ? Result<std::string>(auth.substr(scheme.size()))
+               : Error{ErrorCode::invalid_argument, "--auth is digest:super:PASSWORD"};
+  }
+  const std::string& own = target.directory;
+  for (const std::string& path : own.empty()
+                                     ? std::vector<std::string>{joined_super_path}
+                                     : std::vector{own + "/super", own + local_super_file}) {
+    if (std::string kept = read_secret(path); !kept.empty()) {
+      return kept;
+    }
+  }
+  return Error{ErrorCode::permission_denied,
+               "this needs the coordinators' super user, whose password this machine does not "
+               "keep, or only for root: pass --auth digest:super:PASSWORD. A cluster that an "
+               "earlier release's `synod up` started gets one with `synod down` and `synod up`"};
+}
 
 std::set<std::uint32_t> cluster_members_in(ports::Disk& disk, const std::string& agent_work_dir) {
   constexpr std::size_t file_size_max = 1 << 16;

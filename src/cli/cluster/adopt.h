@@ -10,6 +10,7 @@
 #include <string>
 
 #include "cli/client/cluster_file.h"
+#include "cli/client/session.h"
 #include "cli/cluster/up_plan.h"
 #include "platform/base/result.h"
 #include "platform/ports/disk.h"
@@ -27,5 +28,8 @@ Status add_super_user(ports::Entropy& entropy, UpPlan* plan);
 // the voters would not find each other.
 Status keep_adopted_layout(ports::Disk& disk, const Result<ClusterFile>& earlier,
                            UpOptions* options);
+
+// "super:PASSWORD", from `auth` or from this machine's files.
+Result<std::string> super_login(const Target& target, const std::string& auth);
 
 }  // namespace synod::cli

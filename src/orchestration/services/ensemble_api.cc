@@ -65,6 +65,10 @@ ensembles::Adoption adoption_from(ensembles::Adoption adoption, const json::Valu
       faults->push_back({std::string("/") + name, "must be one line, USER:TEXT"});
     }
   }
+  adoption.preferred_agents.clear();
+  for (const json::Value& id : body["preferred_agents"].items()) {
+    adoption.preferred_agents.emplace_back(id.as_string());
+  }
   for (const json::Value& one : body["coordinators"].items()) {
     const auto at = ports::parse_host_port(std::string(one["address"].as_string()), 0);
     const auto id = static_cast<ensembles::MemberId>(one["id"].as_int());
@@ -231,7 +235,7 @@ std::string EnsembleApi::quota_excess(const ensembles::Ensemble& changed) const 
   };
   const auto count_desired = [&](const ensembles::Ensemble& one, std::int64_t sign) {
     const ensembles::Spec& spec = one.spec;
-    count(one.name, {spec.cpus_milli, spec.mem_milli, spec.disk_milli, 1000, 1000},
+    count(one.name, {spec.cpus_milli, spec.mem_milli, spec.disk_milli, 1000, 1000, spec.mem_milli},
           sign * static_cast<std::int64_t>(spec.members));
   };
   count_desired(changed, 1);
@@ -244,7 +248,7 @@ std::string EnsembleApi::quota_excess(const ensembles::Ensemble& changed) const 
     for (const ensembles::Member& member : kept.record.members) {
       const auto app = apps_.apps().find(app_of_member(name, member.id));
       if (app != apps_.apps().end() && !app->second.removed) {
-        count(name, core::amounts_of(app->second.app), -1);
+        count(name, apps_.quotas().amounts_of(app->second.app), -1);
       }
     }
   }

@@ -79,14 +79,18 @@ json::Value adoption_to_json(const ensembles::Adoption& adoption) {
                                            {"client_port", std::int64_t{one.client_port}},
                                            {"has_voted", one.has_voted}}));
   }
-  return json::Value::object({{"login", adoption.login},
-                              {"super_digest", adoption.super_digest},
-                              {"path", adoption.path},
-                              {"user", adoption.user},
-                              {"tls", adoption.tls},
-                              {"took_over", adoption.took_over},
-                              {"releasing", adoption.releasing},
-                              {"coordinators", std::move(coordinators)}});
+  json::Value json = json::Value::object({{"login", adoption.login},
+                                          {"super_digest", adoption.super_digest},
+                                          {"path", adoption.path},
+                                          {"user", adoption.user},
+                                          {"tls", adoption.tls},
+                                          {"took_over", adoption.took_over},
+                                          {"releasing", adoption.releasing},
+                                          {"coordinators", std::move(coordinators)}});
+  if (const auto& ids = adoption.preferred_agents; !ids.empty()) {
+    json.set("preferred_agents", json::Value::Array(ids.begin(), ids.end()));
+  }
+  return json;
 }
 
 ensembles::Adoption adoption_from_json(const json::Value& json) {
@@ -98,6 +102,9 @@ ensembles::Adoption adoption_from_json(const json::Value& json) {
   adoption.tls = json["tls"].as_bool();
   adoption.took_over = json["took_over"].as_bool();
   adoption.releasing = json["releasing"].as_bool();
+  for (const json::Value& id : json["preferred_agents"].items()) {
+    adoption.preferred_agents.emplace_back(id.as_string());
+  }
   for (const json::Value& one : json["coordinators"].items()) {
     adoption.coordinators.push_back(
         {static_cast<ensembles::MemberId>(one["id"].as_int()), std::string(one["peer"].as_string()),

@@ -225,12 +225,15 @@ void EnsembleKeeper::reserve(Kept& kept, const ensembles::Member& member) {
   MemberNews& news = kept.news[member.id];
   const Instant now = lane_.now();
   news.unplaced_since = news.unplaced_since.value_or(now);
-  const Duration waited = now - *news.unplaced_since;
+  const Duration for_preferred =
+      free_preferred_agents(kept.record).empty() ? Duration() : spread_patience * 4;
+  const Duration waited = now - *news.unplaced_since - for_preferred;
   const bool has_zones = std::ranges::any_of(
       kept.record.members, [](const ensembles::Member& one) { return !one.site.zone.empty(); });
   const Duration for_zone = has_zones ? spread_patience : Duration();
   core::App wanted = reservation_of(kept.record, member,
-                                    waited < for_zone                     ? Spread::zone
+                                    waited < Duration()                   ? Spread::preferred
+                                    : waited < for_zone                   ? Spread::zone
                                     : waited < for_zone + spread_patience ? Spread::machine
                                                                           : Spread::agent);
   // Its agent then asks for proof that this framework may use that user.

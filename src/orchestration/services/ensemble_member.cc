@@ -87,6 +87,21 @@ std::string app_of_member(const std::string& ensemble, ensembles::MemberId id) {
   return ensemble + "/member-" + std::to_string(id);
 }
 
+std::string free_preferred_agents(const ensembles::Ensemble& ensemble) {
+  std::string pattern;
+  if (!ensemble.adoption) {
+    return pattern;
+  }
+  for (const std::string& id : ensemble.adoption->preferred_agents) {
+    if (std::ranges::none_of(ensemble.members, [&id](const ensembles::Member& one) {
+          return one.site.agent_id == id;
+        })) {
+      pattern += (pattern.empty() ? "" : "|") + quoted_for_pattern(id);
+    }
+  }
+  return pattern;
+}
+
 core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
                          Spread spread) {
   using Json = json::Value;
@@ -103,10 +118,15 @@ core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::M
                                    {"timeoutSeconds", 2},
                                    {"gracePeriodSeconds", 0},
                                    {"maxConsecutiveFailures", 0}});
+  // So that `synod logs` shows the member's log. Its user is the member's.
+  const std::string command = fmt::format(
+      R"(tail -n 200 -F "${{MESOS_SANDBOX%/slaves/*}}/members/{}/coordinator.log" 2>/dev/null; )"
+      "exec sleep 2147483647",
+      key_of_member(ensemble, member.id));
   Json json = ensemble_spec_to_json(ensemble.spec);
   json.set("ensemble", {})
       .set("id", "/" + app_of_member(ensemble.name, member.id))
-      .set("args", Json::array().push("sleep").push("2147483647"))
+      .set("cmd", command)
       .set("labels", Json::object({{core::ensemble_label, ensemble.name},
                                    {mesos::check_agent_address_label, "true"},
                                    {"discovery", "off"}}))
@@ -123,6 +143,10 @@ core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::M
   keep_apart(ensemble, "@agent", &ensembles::Site::agent_id, &app);
   if (spread != Spread::agent) {
     keep_apart(ensemble, "hostname", &ensembles::Site::hostname, &app);
+  }
+  if (spread == Spread::preferred) {
+    app.constraints.push_back(
+        {"@agent", core::Constraint::Operator::like, free_preferred_agents(ensemble)});
   }
   if (spread == Spread::zone) {
     keep_apart(ensemble, "@zone", &ensembles::Site::zone, &app);
@@ -181,6 +205,9 @@ mesos::MemberOrder order_for(const ensembles::Ensemble& ensemble, const ensemble
   } else {
     // A member holds its state twice while it loads a snapshot from another.
     const std::int64_t state_limit_kib = ensemble.spec.mem_milli * 1024 / 1000 / 2;
+    order.cpus_milli = ensemble.spec.cpus_milli;
+    // Beyond the state there are buffers for sessions and peers, which no setting bounds.
+    order.mem_max_milli = 3 * ensemble.spec.mem_milli;
     order.settings.insert(order.settings.end(),
                           {"sslQuorum=true",
                            "ssl.quorum.hostnameVerification=false",  // its CA signs for nobody else

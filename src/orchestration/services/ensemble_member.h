@@ -12,10 +12,12 @@
 namespace synod::services {
 
 // How far from the other members a new one is placed; each is tried for a moment.
-enum class Spread { zone, machine, agent };
+enum class Spread { preferred, zone, machine, agent };
 
 // "shop/zk/member-2"
 std::string app_of_member(const std::string& ensemble, ensembles::MemberId id);
+// A pattern of the preferred agents that have no member; empty if there are none.
+std::string free_preferred_agents(const ensembles::Ensemble& ensemble);
 // A single run, so that the scheduler never moves it by itself.
 core::App reservation_of(const ensembles::Ensemble& ensemble, const ensembles::Member& member,
                          Spread spread);

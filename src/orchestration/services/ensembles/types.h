@@ -72,6 +72,7 @@ struct Adoption {
   bool took_over = false;    // a member has been seen to vote
   bool releasing = false;
   std::vector<Coordinator> coordinators;
+  std::vector<std::string> preferred_agents = {};  // those of the control plane nodes
 
   friend bool operator==(const Adoption&, const Adoption&) = default;
 };
