@@ -283,9 +283,8 @@ class Story:
         expect('a team may not pull', 'could be asked' in said, False)
         ann.run('down', '-f', other, '--group=/team/other')
         olga.run('acl', 'limit', '/team', 'root=yes')
-        for agent in 'a1', 'a2':  # as 0.5.0 left it; ann may not list volumes
-            os.makedirs(f'{self.c.directory}/{agent}/volumes/site_v/rows')
-            self.hub.write(f'{self.c.directory}/{agent}/meta/volume_namespaces', {'site_v': '/team\n'})
+        os.makedirs(f'{self.c.directory}/a2/volumes/site_v/rows')  # as 0.5.0 left it
+        self.hub.write(f'{self.c.directory}/a2/meta/volume_namespaces', {'site_v': '/team\n'})
         ann.run('apply', site, '--group=/team/site')
         expect('its volume', olga.run('exec', 'team/site/web', '--', 'sh', '-c', 'ls /v').stdout.split(), ['rows'])
         wait_for('the published port', lambda: fetch('http://127.0.0.1') == 'web')

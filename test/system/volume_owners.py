@@ -6,6 +6,7 @@
 import argparse
 import json
 import os
+import pathlib
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -32,6 +33,31 @@ def is_usable_after_a_restore(cluster, source, target, data):
     script = f'echo more >>{data}/f && echo new >{data}/g && read line <{data}/f && echo $line'
     expect(target, cluster.run('exec', target, '--', 'sh', '-c', script).stdout, 'saved')
     return backup
+
+
+def a_team_manages_its_own(cluster, backup, image):
+    admin = os.environ['SYNOD_TOKEN']
+    cluster.run('acl', 'grant', 'sam', 'change', '/shop')
+    cluster.run('acl', 'grant', 'sam', 'enter', '/shop')
+    os.environ['SYNOD_TOKEN'] = expect('a token', cluster.run('token', 'new', 'sam').stdout, r'synod_[\w-]{20,}')[0]
+    wait_for('the grant', lambda: 'shop/db.1' in cluster.run('volume', 'ls', check=False).stdout)
+    expect('its list', cluster.run('volume', 'ls').stdout, r'\A(?![\s\S]*pay)[\s\S]*/shop.* ago')
+    cluster.run('volume', 'backup', 'shop/db', backup + '.2')
+    cluster.run('volume', 'restore', 'shop/db', backup + '.2', '--yes')
+    foreign = cluster.run('volume', 'backup', 'pay/db', backup + '.3', check=False)
+    expect('another team', foreign.stderr, 'no app|may not')
+    if image:
+        source = pathlib.Path(cluster.directory, 'old')
+        source.mkdir()
+        (source / 'program').write_text('imported\n')
+        (source / 'program').chmod(0o4755)
+        cluster.run('volume', 'import', 'shop-files', str(source), '--yes')
+        script = 'test ! -u /data/program && read line </data/program && echo $line'
+        expect('an import', cluster.run('exec', 'shop/files', '--', 'sh', '-c', script).stdout, 'imported')
+        stolen = cluster.run('volume', 'import', 'pay-files', str(source), '--yes', '--for', '/shop', check=False)
+        expect("another team's volume", str(stolen.returncode), '[12]')
+    os.environ['SYNOD_TOKEN'] = admin
+    expect('the audit log', cluster.run('audit', '/shop').stdout, 'sam.*volume backup')
 
 
 def main() -> int:
@@ -67,6 +93,7 @@ def main() -> int:
                 volume = {'key': 'volume', 'value': f'{team}-files:/data'}
                 apply(cluster, f'/{team}/files', {'docker': {'image': image, 'parameters': [volume]}})
             is_usable_after_a_restore(cluster, 'shop/files', 'pay/files', '/data')
+        a_team_manages_its_own(cluster, backup, image)
     return 0
 
 

@@ -22,7 +22,8 @@ Result<json::Value> read_app_version(Session& session, const Target& target,
 std::int64_t count_of_tasks(const json::Value& app);
 
 // Any request to the scheduler, redirects followed. The answer's status is not judged.
-Result<http::Response> call_services(Session& session, const Target& target, http::Request request);
+Result<http::Response> call_services(Session& session, const Target& target, http::Request request,
+                                     Duration timeout = Duration::seconds(5));
 
 // /synod/v1/plan/loss. `lost`: a node or zone; "": each node in turn. unsupported: the app
 // scheduler is of an earlier release.

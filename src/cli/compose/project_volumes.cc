@@ -13,26 +13,6 @@
 namespace synod::cli {
 namespace {
 
-// An agent may measure or delete a large volume before it answers.
-constexpr Duration volume_answer_timeout = Duration::seconds(1800);
-
-Result<json::Value> ask_about_volumes(Session& session, const ClusterView& view,
-                                      const std::string& agent_id, const char* method,
-                                      const std::string& query) {
-  http::Request request;
-  request.method = method;
-  request.target = "/synod/v1/agents/" + agent_id + "/synod/v1/volumes" + query;
-  SYNOD_TRY_ASSIGN(const http::Response answer,
-                   session.call(view.master_leader(), std::move(request), volume_answer_timeout));
-  if (auto denial = denial_of(answer, session.proof())) {
-    return *std::move(denial);
-  }
-  if (answer.status != 200) {
-    return Error{ErrorCode::io, sentence_of(answer)};
-  }
-  return json::parse(answer.body);
-}
-
 std::set<std::string> declared_volumes(const compose::Project& project) {
   std::set<std::string> names;
   for (const compose::Node& volume : project.model["volumes"].children) {
@@ -53,72 +33,48 @@ std::vector<std::string> apps_that_mount(const json::Value::Array& apps, const s
   return ids;
 }
 
-class ClusterVolumes {
- public:
-  ClusterVolumes(Session& session, const Target& target, const ClusterView& view)
-      : session_(session), view_(view), client_(session, target, view) {}
-
-  // The last failure, if an agent did not list its volumes.
-  Status list(compose::VolumeFacts* facts) {
-    Status listed;
-    for (const json::Value& agent : client_.agents()) {
-      const std::string id(agent["id"].as_string());
-      const auto held = client_.reachable_agent(id).is_null()
-                            ? Error{ErrorCode::unreachable, "it cannot be reached"}
-                            : volumes_held_by(session_, view_, id);
-      if (held.ok()) {
-        facts->held.insert(facts->held.end(), held->begin(), held->end());
-      } else {
-        listed = with_context(fmt::format("volumes may be left on {}", agent["name"].as_string()),
-                              held.error());
-      }
-    }
-    return listed;
+// The agent decides whether it is the group's.
+Status remove_held(Session& session, const Target& target, const compose::HeldVolume& volume,
+                   const std::string& agent, const std::string& group) {
+  const auto answer =
+      remove_stored_volume(session, target, volume.agent_id, "volumes/" + volume.name, group);
+  if (!answer.ok()) {
+    return with_context("agent " + agent, answer.error());
   }
-
-  std::string agent_of(const compose::HeldVolume& volume) const {
-    return std::string(client_.reachable_agent(volume.agent_id)["name"].as_string());
+  if (const std::string_view owner = (*answer)["kept_for"].as_string(); !owner.empty()) {
+    fmt::print(" the volume {} on {} belongs to {} and is kept\n", volume.name, agent, owner);
+  } else {
+    fmt::print(" the volume {} was removed from {}\n", volume.name, agent);
   }
-
-  // The agent decides whether it is the group's.
-  Status remove(const compose::HeldVolume& volume, const std::string& group) {
-    const auto answer =
-        ask_about_volumes(session_, view_, volume.agent_id, "DELETE",
-                          "?volume=" + http::percent_encode("volumes/" + volume.name) +
-                              "&group=" + http::percent_encode(group));
-    if (!answer.ok()) {
-      return with_context("agent " + agent_of(volume), answer.error());
-    }
-    if (const std::string_view owner = (*answer)["kept_for"].as_string(); !owner.empty()) {
-      fmt::print(" the volume {} on {} belongs to {} and is kept\n", volume.name, agent_of(volume),
-                 owner);
-    } else {
-      fmt::print(" the volume {} was removed from {}\n", volume.name, agent_of(volume));
-    }
-    return {};
-  }
-
- private:
-  Session& session_;
-  const ClusterView& view_;
-  VolumeClient client_;
-};
+  return {};
+}
 
 }  // namespace
 
-Result<std::vector<compose::HeldVolume>> volumes_held_by(Session& session, const ClusterView& view,
-                                                         const std::string& agent_id) {
-  SYNOD_TRY_ASSIGN(const json::Value listed, ask_about_volumes(session, view, agent_id, "GET", ""));
-  constexpr std::string_view named = "volumes/";
-  std::vector<compose::HeldVolume> held;
-  for (const json::Value& one : listed["volumes"].items()) {
-    if (const std::string_view path = one["volume"].as_string(); path.starts_with(named)) {
-      held.push_back({agent_id, std::string(path.substr(named.size())),
-                      std::string(one["owner"].as_string()),
-                      std::string(one["namespace"].as_string())});
+HeldVolumes list_held_volumes(Session& session, const Target& target) {
+  HeldVolumes found;
+  const auto listed = list_stored_volumes(session, target);
+  if (!listed.ok()) {
+    found.listed = with_context("the volumes are not known", listed.error());
+    return found;
+  }
+  found.is_complete = (*listed)["sees_all"].as_bool();
+  for (const json::Value& agent : (*listed)["unlisted"].items()) {
+    found.is_complete = found.is_complete && !agent["reachable"].as_bool();
+    found.listed = Error{ErrorCode::unreachable,
+                         fmt::format("the volumes on {} are not known: {}",
+                                     agent["agent"].as_string(), agent["message"].as_string())};
+  }
+  std::set<std::pair<std::string, std::string>> seen;  // a row stands for each instance
+  for (const json::Value& row : (*listed)["volumes"].items()) {
+    const auto text = [&row](const char* name) { return std::string(row[name].as_string()); };
+    if (text("path").starts_with("volumes/") &&
+        seen.emplace(text("agent_id"), text("name")).second) {
+      found.held.push_back({text("agent_id"), text("name"), text("project"), text("namespace")});
+      found.agent_names[text("agent_id")] = text("agent");
     }
   }
-  return held;
+  return found;
 }
 
 std::set<std::string> untied_services_with_data(Session& session, const Target& target,
@@ -138,11 +94,8 @@ std::set<std::string> untied_services_with_data(Session& session, const Target& 
   if (untied.empty()) {
     return found;
   }
-  compose::VolumeFacts facts;
-  if (const auto view = read_cluster_view(session, target); view.ok()) {
-    static_cast<void>(ClusterVolumes(session, target, *view).list(&facts));
-  }
-  for (const compose::HeldVolume& volume : facts.held) {
+  const HeldVolumes volumes = list_held_volumes(session, target);
+  for (const compose::HeldVolume& volume : volumes.held) {
     if (const auto service = untied.find(volume.owner); service != untied.end()) {
       found.insert(service->second);
     }
@@ -152,10 +105,9 @@ std::set<std::string> untied_services_with_data(Session& session, const Target& 
 
 Status remove_volumes(Session& session, const Target& target, OpenProject open,
                       json::Value::Array deployed, const std::set<std::string>& services) {
-  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, target));
-  ClusterVolumes volumes(session, target, view);
-  compose::VolumeFacts facts{std::move(deployed), {}};
-  Status listed = volumes.list(&facts);
+  HeldVolumes volumes = list_held_volumes(session, target);
+  const compose::VolumeFacts facts{std::move(deployed), volumes.held};
+  const Status& listed = volumes.listed;
   const std::set<std::string> plain_names = declared_volumes(open.project);
   compose::name_volumes(&open.project, open.group, facts, compose::Unowned::leave);
   const std::set<std::string> names = declared_volumes(open.project);
@@ -166,12 +118,13 @@ Status remove_volumes(Session& session, const Target& target, OpenProject open,
     if (!is_anonymous && !names.contains(volume.name)) {
       if (plain_names.contains(volume.name) && volume.owner.empty()) {
         fmt::print(" the volume {} on {} may be another project's and is kept\n", volume.name,
-                   volumes.agent_of(volume));
+                   volumes.agent_names[volume.agent_id]);
       }
     } else if (const auto users = apps_that_mount(remaining, volume.name); !users.empty()) {
       fmt::print(" the volume {} is kept for {}\n", volume.name, fmt::join(users, ", "));
     } else {
-      SYNOD_TRY(volumes.remove(volume, open.group));
+      SYNOD_TRY(
+          remove_held(session, target, volume, volumes.agent_names[volume.agent_id], open.group));
     }
   }
   if (!listed.ok() && open.project.model["volumes"].children.empty()) {

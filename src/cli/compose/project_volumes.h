@@ -1,6 +1,7 @@
 // The volumes of a Compose project on the agents: finding them, and `down --volumes`.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,9 +12,14 @@
 
 namespace synod::cli {
 
-// Needs permissions on the whole cluster.
-Result<std::vector<compose::HeldVolume>> volumes_held_by(Session& session, const ClusterView& view,
-                                                         const std::string& agent_id);
+// The named volumes that the caller may see.
+struct HeldVolumes {
+  std::vector<compose::HeldVolume> held;
+  std::map<std::string, std::string> agent_names;  // by id
+  bool is_complete = false;  // all reachable agents have answered, and nothing is hidden
+  Status listed;             // the last failure, if an agent did not list its volumes
+};
+HeldVolumes list_held_volumes(Session& session, const Target& target);
 
 // The services that keep data in a VOLUME of their image, although nothing ties them to its agent.
 // Only agents know these volumes, so none is found unless the caller may list them.

@@ -6,7 +6,6 @@
 #include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/project_volumes.h"
-#include "cli/data/volume_client.h"
 #include "orchestration/compose/scalars.h"
 
 namespace synod::cli {
@@ -33,13 +32,22 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
   for (const compose::Agent& agent : survey->facts.agents) {
     machines.insert(agent.machine);
   }
-  VolumeClient volumes(session, target, view);
   std::set<std::string> warnings;
+  const bool has_volumes = !open.project.model["volumes"].children.empty();
+  const HeldVolumes volumes = has_volumes ? list_held_volumes(session, target) : HeldVolumes();
+  survey->volumes.held = volumes.held;
+  survey->volumes.is_complete = !has_volumes || volumes.is_complete;
+  if (!volumes.listed.ok() && survey->facts.deployed.empty() && survey->facts.agents.size() > 1) {
+    warnings.insert("data from before a `synod down -f` may not be found: " +
+                    volumes.listed.error().message);
+  }
   for (std::size_t i = 0; i < survey->facts.agents.size(); ++i) {
     compose::Agent& agent = survey->facts.agents[i];
-    const std::string id(volumes.agents()[i]["id"].as_string());
+    const Json& row = view.json["agents"].items()[i];
+    const std::string id(row["id"].as_string());
+    const std::string_view state = row["state"].as_string();
     agent.has_overlay = open.flags.spreads;
-    if (volumes.reachable_agent(id).is_null()) {
+    if (state != "active" && state != "draining" && state != "deactivated") {
       continue;
     }
     if (machines.size() > 1 && !agent.has_overlay) {
@@ -49,20 +57,10 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
         warnings.insert("cannot ask the agents whether they have an overlay; if so, give --spread");
       }
     }
-    if (open.project.model["volumes"].children.empty()) {
-      continue;
-    }
-    const auto stored = volumes_held_by(session, view, id);
-    for (const compose::HeldVolume& volume :
-         stored.ok() ? *stored : std::vector<compose::HeldVolume>()) {
-      agent.volumes.insert(volume.name);
-      survey->volumes.held.push_back(volume);
-    }
-    survey->volumes.is_complete = survey->volumes.is_complete && stored.ok();
-    if (!stored.ok() && survey->facts.deployed.empty() && survey->facts.agents.size() > 1) {
-      warnings.insert(
-          "cannot list the agents' volumes, so data from before a `synod down -f` "
-          "may not be found");
+    for (const compose::HeldVolume& volume : volumes.held) {
+      if (volume.agent_id == id) {
+        agent.volumes.insert(volume.name);
+      }
     }
   }
   survey->warnings.assign(warnings.begin(), warnings.end());
@@ -83,7 +81,8 @@ void warn_of_external_volumes(const OpenProject& open, Survey* survey) {
     if (compose::is_true(volume["external"]) && !known.contains(volume["name"].text)) {
       survey->warnings.push_back(volume.where + ": the external volume " + volume.key +
                                  (survey->volumes.is_complete
-                                      ? " was not found on any agent, and will be created empty"
+                                      ? " was not found on any agent, and will be created empty; "
+                                        "`synod volume import` fills it"
                                       : " will be created empty if it does not exist; the agents' "
                                         "volumes cannot be listed"));
     }

@@ -1,315 +1,179 @@
 #include "cli/data/volume_client.h"
 
-#include <algorithm>
+#include <fmt/format.h>
+
+#include <cstdio>
 
 #include "cli/client/services_client.h"
-#include "cli/cluster/drain.h"
-#include "cli/data/volume_reservations.h"
-#include "orchestration/containerizer/container.h"
-#include "orchestration/containerizer/parameters.h"
-#include "orchestration/containerizer/volume_seeds.h"
-#include "orchestration/services/core/names.h"
+#include "cli/client/waiting.h"
+#include "cli/config/typed.h"
 
 namespace synod::cli {
 namespace {
 
 // An agent may flush, measure or delete a large volume before it answers.
-constexpr Duration volume_call_patience = Duration::seconds(1800);
+constexpr Duration volume_call_timeout = Duration::seconds(1800);
+constexpr char operations_route[] = "/synod/v1/volume-operations";
+constexpr char stored_volumes_route[] = "/synod/v1/stored-volumes";
 
-StatefulApp stateful_app_from(const json::Value& row) {
-  StatefulApp app{std::string(row["app"].as_string()),
-                  row["is_pod"].as_bool(),
-                  row["instances"].as_int(),
-                  row["cpus"].as_double(),
-                  row["mem"].as_double(),
-                  {},
-                  {}};
-  for (const json::Value& one : row["persistent"].items()) {
-    app.volumes.push_back({false, std::string(one["path"].as_string()), one["size"].as_int(),
-                           one["is_on_main_disk"].as_bool(true)});
+Error failure_of(const json::Value& failure) {
+  const std::string_view kind = failure["kind"].as_string();
+  return {kind == "usage"         ? ErrorCode::invalid_argument
+          : kind == "unavailable" ? ErrorCode::unreachable
+                                  : ErrorCode::io,
+          std::string(failure["message"].as_string())};
+}
+
+Result<Bytes> call_volumes(Session& session, const Target& target, const char* method,
+                           const std::string& route, Bytes body = {},
+                           Duration timeout = volume_call_timeout) {
+  http::Request request;
+  request.method = method;
+  request.target = route;
+  request.headers.set("content-type",
+                      route == operations_route ? "application/json" : "application/octet-stream");
+  request.body = std::move(body);
+  SYNOD_TRY_ASSIGN(http::Response answer,
+                   call_services(session, target, std::move(request), timeout));
+  if (answer.status == 200) {
+    return std::move(answer.body);
   }
-  containerizer::Container container;
-  for (const json::Value& parameter : row["parameters"].items()) {
-    static_cast<void>(containerizer::apply_parameter(std::string(parameter["key"].as_string()),
-                                                     std::string(parameter["value"].as_string()),
-                                                     container));
-  }
-  for (const containerizer::Mount& mount : container.mounts) {
-    const auto is_it = [&](const AppVolume& one) {
-      return one.is_named && one.name == mount.source;
-    };
-    if (mount.is_named && !mount.source.empty() && std::ranges::none_of(app.volumes, is_it)) {
-      app.volumes.push_back({true, mount.source, 0});
-    }
-  }
-  for (const json::Value& one : row["homes"].items()) {
-    InstanceHome& home = app.homes[one["instance"].as_int()];
-    home.has_task = home.has_task || one["has_task"].as_bool();
-    if (home.agent_id.empty()) {
-      home.agent_id = one["agent_id"].as_string();
-      home.agent_name = one["agent"].as_string();
-      home.reservation = one["reservation"].as_string();
-    }
-  }
-  return app;
+  const json::Value failure = json::parse(answer.body).value_or({});
+  return !failure["kind"].is_null() ? failure_of(failure)
+         : answer.status == 404     ? Error{ErrorCode::unsupported,
+                                        "the app scheduler runs an earlier release: upgrade it"}
+                                    : Error{ErrorCode::io, message_of(answer)};
+}
+
+Result<json::Value> as_json(const Result<Bytes>& answer) {
+  return answer.ok()
+             ? json::parse(*answer, {.size_bytes_max = answer->size(), .values_max = SIZE_MAX})
+             : answer.error();
+}
+
+void print_step(const std::string& line) {
+  std::printf(" %s\n", as_typed(line).c_str());
+  std::fflush(stdout);
 }
 
 }  // namespace
 
-std::string volume_path(const StatefulApp& app, std::int64_t instance, const AppVolume& volume) {
-  return volume.is_named
-             ? "volumes/" + volume.name
-             : containerizer::seed_path(
-                   services::core::as_word(app.name) + "." + std::to_string(instance), volume.name);
+Result<json::Value> list_stored_volumes(Session& session, const Target& target,
+                                        const std::string& app) {
+  return as_json(
+      call_volumes(session, target, "GET",
+                   fmt::format("{}?app={}", stored_volumes_route, http::percent_encode(app))));
 }
 
-bool is_volume_at(const StoredVolume& stored, const std::string& path,
-                  const std::string& reservation) {
-  return (stored.path == path || containerizer::matches_seed(stored.path, path)) &&
-         (stored.reservation.empty() || reservation.empty() || stored.reservation == reservation);
+Result<json::Value> remove_stored_volume(Session& session, const Target& target,
+                                         const std::string& agent_id, const std::string& path,
+                                         const std::string& group) {
+  return as_json(
+      call_volumes(session, target, "DELETE",
+                   fmt::format("{}?agent_id={}&volume={}&group={}", stored_volumes_route,
+                               http::percent_encode(agent_id), http::percent_encode(path),
+                               http::percent_encode(group))));
 }
 
-bool was_volume_of(const StoredVolume& stored, const StatefulApp& app) {
-  const std::string path = stored.path.substr(0, stored.path.rfind(containerizer::set_aside_mark));
-  return std::ranges::any_of(app.homes, [&](const auto& home) {
-    return std::ranges::any_of(app.volumes, [&](const AppVolume& volume) {
-      const std::string own = volume_path(app, home.first, volume);
-      return path == own || containerizer::matches_seed(path, own);
-    });
-  });
+std::string VolumeOperation::route() const {
+  return fmt::format("{}/{}", operations_route, state_["id"].as_string());
 }
 
-bool VolumeClient::is_cut_off(const std::string& id) const {
-  return reachable_agent(id).is_null() && std::ranges::any_of(agents(), [&](const auto& one) {
-           return one["id"].as_string() == id;
-         });
-}
-
-json::Value VolumeClient::reachable_agent(const std::string& id) const {
-  for (const json::Value& agent : agents()) {
-    const std::string_view state = agent["state"].as_string();
-    if (agent["id"].as_string() == id &&
-        (state == "active" || state == "draining" || state == "deactivated")) {
-      return agent;
-    }
-  }
+Status VolumeOperation::begin(const json::Value& request) {
+  SYNOD_TRY_ASSIGN(state_, as_json(call_volumes(session_, target_, "POST", operations_route,
+                                                json::to_string(request))));
   return {};
 }
 
-Result<json::Value> VolumeClient::named_agent(const std::string& name) const {
-  SYNOD_TRY_ASSIGN(const json::Value agent, find_agent(view_, name));
-  if (reachable_agent(std::string(agent["id"].as_string())).is_null()) {
-    return Error{ErrorCode::unreachable,
-                 "the agent " + name + " is " + std::string(agent["state"].as_string())};
-  }
-  return agent;
-}
-
-Result<json::Value> VolumeClient::ask_scheduler(const char* method, const std::string& target,
-                                                const json::Value& body) {
-  http::Request request;
-  request.method = method;
-  request.target = target;
-  if (!body.is_null()) {
-    request.headers.set("content-type", "application/json");
-    request.body = json::to_string(body);
-  }
-  SYNOD_TRY_ASSIGN(const http::Response answer,
-                   call_services(session_, target_, std::move(request)));
-  if (answer.status == 404 && body.is_null()) {
-    return Error{ErrorCode::unsupported, "the app scheduler runs an earlier release: upgrade it"};
-  }
-  if (answer.status / 100 != 2) {
-    return Error{ErrorCode::io, message_of(answer)};
-  }
-  return json::parse(answer.body);
-}
-
-Result<std::vector<StatefulApp>> VolumeClient::apps() {
-  SYNOD_TRY_ASSIGN(const json::Value listed, ask_scheduler("GET", "/synod/v1/volumes", {}));
-  std::vector<StatefulApp> all;
-  for (const json::Value& row : listed["apps"].items()) {
-    all.push_back(stateful_app_from(row));
-  }
-  return all;
-}
-
-Result<StatefulApp> VolumeClient::app(const std::string& name) {
-  SYNOD_TRY_ASSIGN(const std::vector<StatefulApp> all, apps());
-  const auto found = std::ranges::find(all, name, &StatefulApp::name);
-  if (found == all.end()) {
-    return Error{ErrorCode::not_found, "there is no app \"" + name + "\" with volumes"};
-  }
-  StatefulApp app = *found;
-  if (!app.is_pod) {
-    SYNOD_TRY_ASSIGN(const json::Value whole,
-                     ask_scheduler("GET", "/v2/apps/" + http::percent_encode(name), {}));
-    app.version = whole["app"]["version"].as_string();
-  }
-  return app;
-}
-
-Status VolumeClient::scale(const std::string& app, std::int64_t instances) {
-  SYNOD_TRY(ask_scheduler("PUT", "/v2/apps/" + http::percent_encode(app) + "?force=true",
-                          json::Value::object({{"instances", instances}})));
-  return {};
-}
-
-Result<std::optional<InstanceHome>> VolumeClient::dry_run(const std::string& app,
-                                                          const Targets& targets) {
-  json::Value instances = json::Value::array();
-  for (const auto& [instance, agent_id] : targets) {
-    instances.push(json::Value::object({{"instance", instance}, {"agent_id", agent_id}}));
-  }
-  http::Request request;
-  request.method = "POST";
-  request.target = "/synod/v1/volumes/" + app;
-  request.headers.set("content-type", "application/json");
-  request.body = json::to_string(json::Value::object({{"instances", std::move(instances)}}));
-  SYNOD_TRY_ASSIGN(const http::Response answer,
-                   call_services(session_, target_, std::move(request)));
-  std::optional<InstanceHome> last;
-  if (answer.status == 404 || answer.status == 405) {
-    return last;
-  }
-  if (answer.status != 200) {
-    return Error{ErrorCode::io, message_of(answer)};
-  }
-  SYNOD_TRY_ASSIGN(const json::Value placed, json::parse(answer.body));
-  for (const json::Value& one : placed["instances"].items()) {
-    if (one["agent_id"].as_string().empty()) {
-      return Error{
-          one["reason"].as_string() == "constraint" ? ErrorCode::invalid_argument : ErrorCode::full,
-          app + " could not run there: " + std::string(one["message"].as_string())};
-    }
-    last = {std::string(one["agent_id"].as_string()), std::string(one["agent"].as_string())};
-  }
-  return last;
-}
-
-Status VolumeClient::place(const std::string& app, std::int64_t instance, const InstanceHome& home,
-                           bool deletes_old) {
-  SYNOD_TRY(ask_scheduler("PUT", "/synod/v1/volumes/" + app,
-                          json::Value::object({{"instance", instance},
-                                               {"agent_id", home.agent_id},
-                                               {"agent", home.agent_name},
-                                               {"delete_old", deletes_old}})));
-  return {};
-}
-
-Result<Bytes> VolumeClient::ask_agent(const std::string& agent_id, const char* method,
-                                      const std::string& rest, Bytes body) {
-  http::Request request;
-  request.method = method;
-  request.target = "/synod/v1/agents/" + agent_id + "/synod/v1/volumes" + rest;
-  request.headers.set("content-type", "application/octet-stream");
-  request.body = std::move(body);
-  SYNOD_TRY_ASSIGN(http::Response answer,
-                   session_.call(view_.master_leader(), std::move(request), volume_call_patience));
-  if (auto denial = denial_of(answer, session_.proof())) {
-    return *std::move(denial);
-  }
-  if (answer.status != 200) {
-    const bool is_older = answer.status == 404 && rest.empty();
-    return Error{ErrorCode::io,
-                 "agent " + std::string(reachable_agent(agent_id)["name"].as_string()) + ": " +
-                     (is_older ? "it is gone, or runs an earlier release" : sentence_of(answer))};
-  }
-  return std::move(answer.body);
-}
-
-Result<std::vector<StoredVolume>> VolumeClient::stored_on(const std::string& agent_id) {
-  if (!stored_.contains(agent_id)) {
-    SYNOD_TRY_ASSIGN(const Bytes answer, ask_agent(agent_id, "GET", ""));
-    SYNOD_TRY_ASSIGN(const json::Value listed, json::parse(answer));
-    SYNOD_TRY_ASSIGN(const auto reserved, VolumeReservations::read(session_, target_, agent_id));
-    std::vector<StoredVolume>& all = stored_[agent_id];
-    for (const json::Value& one : listed["volumes"].items()) {
-      const std::string path(one["volume"].as_string());
-      all.push_back({path, one["size_bytes"].as_int(), std::string(one["namespace"].as_string()),
-                     std::string(one["user"].as_string()), reserved.name_for(path)});
-    }
-  }
-  return stored_[agent_id];
-}
-
-Result<std::optional<StoredVolume>> VolumeClient::find(const std::string& agent_id,
-                                                       const std::string& path,
-                                                       const std::string& reservation) {
-  SYNOD_TRY_ASSIGN(std::vector<StoredVolume> all, stored_on(agent_id));
-  std::erase_if(all,
-                [&](const StoredVolume& one) { return !is_volume_at(one, path, reservation); });
-  if (all.size() > 1) {
-    return Error{ErrorCode::busy,
-                 "both " + all[0].path + " and " + all[1].path +
-                     " exist on that agent: one is about to be deleted, try again"};
-  }
-  return all.empty() ? std::nullopt : std::optional(all.front());
-}
-
-Result<json::Value> VolumeClient::begin_transfer(const std::string& agent_id,
-                                                 const std::string& path,
-                                                 const std::string& query) {
+Status VolumeOperation::refresh() {
   SYNOD_TRY_ASSIGN(
-      const Bytes answer,
-      ask_agent(agent_id, "POST", "/transfers?volume=" + http::percent_encode(path) + "&" + query));
-  SYNOD_TRY_ASSIGN(json::Value transfer, json::parse(answer));
-  open_transfers_[std::string(transfer["id"].as_string())] = agent_id;
-  return transfer;
+      state_, as_json(call_volumes(session_, target_, "GET", route(), {}, Duration::seconds(5))));
+  return {};
 }
 
-Result<PieceSource> VolumeClient::download(const std::string& agent_id, const std::string& path,
-                                           bool is_live) {
-  SYNOD_TRY_ASSIGN(const json::Value transfer,
-                   begin_transfer(agent_id, path, is_live ? "mode=live" : "mode=download"));
-  const std::string id(transfer["id"].as_string());
-  return PieceSource([this, agent_id, id] {
-    Result<Bytes> piece = ask_agent(agent_id, "POST", "/transfers/" + id);
-    if (piece.ok() && piece->empty()) {
-      open_transfers_.erase(id);
+Status VolumeOperation::await(const std::string& step) {
+  const std::string app(state_["app"].as_string());
+  Waiting waiting(session_, limit_);
+  do {
+    const std::string_view now = state_["step"].as_string();
+    if (now != "uploading" && state_["stops"].as_bool() && state_["instances"].as_int() != 0 &&
+        !std::exchange(has_told_of_stop_, true)) {
+      print_step("stopping " + app);
     }
-    return piece;
-  });
+    if (now == step || now == "done") {
+      return state_["failure"].is_null() ? Status() : failure_of(state_["failure"]);
+    }
+    if (now == "stopping") {
+      waiting.tell(app, "stopping", "its tasks may use their whole grace period");
+    } else {
+      waiting.moved();
+    }
+    // A change of leader does not end the operation.
+    if (const Status read = refresh(); !read.ok() && read.error().code != ErrorCode::unreachable) {
+      return read;
+    }
+    // The limit is for the app, not for the copy.
+  } while (state_["step"].as_string() == "stopping" ? waiting.goes_on()
+                                                    : session_.wait(Duration::millis(50)));
+  return Error{
+      session_.interrupted() ? ErrorCode::closed : ErrorCode::timed_out,
+      session_.interrupted() ? "interrupted" : app + " has not stopped: " + waiting.how_it_ended()};
 }
 
-Result<Upload> VolumeClient::upload(const std::string& agent_id, const std::string& path,
-                                    const VolumeOwner& owner, const PieceSource& source) {
-  SYNOD_TRY_ASSIGN(const json::Value transfer,
-                   begin_transfer(agent_id, path,
-                                  "mode=upload&owner=" + http::percent_encode(owner.user) +
-                                      (owner.keeps_other_users ? "&keep_other_users=true" : "")));
-  if (owner.is_required && transfer["owner"].as_string() != owner.user) {
-    return Error{ErrorCode::unsupported,
-                 "the agent runs an earlier release, which cannot give the data to the user of "
-                 "another namespace. Nothing was changed; upgrade it first"};
+Result<Bytes> VolumeOperation::exchange(Bytes piece) {
+  return call_volumes(session_, target_, "POST", fmt::format("{}?piece={}", route(), pieces_++),
+                      std::move(piece));
+}
+
+// Of an app that was not stopped, only the changed instances are waited for.
+Status VolumeOperation::wait_until_running(const std::string& instance) {
+  const std::string name(state_["app"].as_string());
+  const std::int64_t instances = state_["instances"].as_int();
+  const std::int64_t wanted = instance.empty()                    ? instances
+                              : std::stoll(instance) <= instances ? 1
+                                                                  : 0;
+  Waiting waiting(session_, limit_);
+  do {
+    SYNOD_TRY_ASSIGN(const json::Value app, find_app(session_, target_, name));
+    std::int64_t running = 0;
+    for (const json::Value& task : app["tasks"].items()) {
+      const bool counts = instance.empty() || task["name"].as_string() == name + "." + instance;
+      running += counts && task["phase"].as_string() == "running" ? 1 : 0;
+      if (counts && task["phase"].as_string() == "restarting" && task["failures"].as_int() > 1) {
+        return Error{ErrorCode::io, fmt::format("{} fails to start: synod explain {}",
+                                                task["name"].as_string(), name)};
+      }
+    }
+    if (running >= wanted) {
+      print_step(fmt::format("{} is running {}/{}", name, app["running"].as_int(), instances));
+      return {};
+    }
+    if (waiting.is_due("start")) {
+      const std::string why = why_waiting(session_, target_, app);
+      waiting.tell(name, "start", why.empty() ? "it is starting" : why);
+    }
+  } while (waiting.goes_on());
+  return Error{ErrorCode::timed_out, fmt::format("{0} is not running yet ({1}): synod explain {0}",
+                                                 name, waiting.how_it_ended())};
+}
+
+Status VolumeOperation::finish(const Status& outcome, const std::string& instance) {
+  const Status ended = outcome.ok() ? await("done") : outcome;
+  if (!ended.ok() && !state_.is_null()) {
+    const auto cancelled =
+        call_volumes(session_, target_, "DELETE", route(), {}, Duration::seconds(5));
+    if (!cancelled.ok()) {
+      print_step("the app scheduler ends the operation by itself: " + cancelled.error().message);
+    } else if (!session_.interrupted()) {
+      static_cast<void>(await("done").ok());  // so that the app is wanted again when we return
+    }
   }
-  const std::string id(transfer["id"].as_string());
-  for (bool more = true; more;) {
-    SYNOD_TRY_ASSIGN(Bytes piece, source());
-    more = !piece.empty();
-    SYNOD_TRY(ask_agent(agent_id, "POST", "/transfers/" + id, std::move(piece)));
+  SYNOD_TRY(ended);
+  for (const json::Value& note : state_["notes"].items()) {
+    print_step(std::string(note.as_string()));
   }
-  return Upload{agent_id, id, owner.name_space};
-}
-
-Status VolumeClient::commit(const Upload& upload) {
-  SYNOD_TRY(ask_agent(upload.agent_id, "PUT",
-                      "/transfers/" + upload.id +
-                          "?namespace=" + http::percent_encode(upload.owner_namespace) +
-                          (upload.sets_aside ? "&set_aside=true" : "")));
-  open_transfers_.erase(upload.id);
-  return {};
-}
-
-Status VolumeClient::remove(const std::string& agent_id, const std::string& path) {
-  SYNOD_TRY(ask_agent(agent_id, "DELETE", "?volume=" + http::percent_encode(path)));
-  return {};
-}
-
-void VolumeClient::abort_transfers() {
-  for (const auto& [id, agent_id] : std::exchange(open_transfers_, {})) {
-    static_cast<void>(ask_agent(agent_id, "DELETE", "/transfers/" + id));  // else it expires
-  }
+  const bool has_changed = state_["stops"].as_bool() || !state_["after"].items().empty();
+  return has_changed && state_["instances"].as_int() != 0 ? wait_until_running(instance) : Status();
 }
 
 }  // namespace synod::cli

@@ -124,6 +124,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   api_.take_snapshots_by(std::bind_front(&AgentSnapshots::get, &snapshots_));
   names_.vouch_by(doors_.voucher());
   calls_.vouch_by(doors_.voucher());
+  volume_agents_.vouch_by(doors_.voucher());
   add_routes();
   const auto why_no = [this](const core::App& app, const std::string& place) {
     return why_no_secrets(doors_.book().get(), app, place);
@@ -156,6 +157,7 @@ void Node::add_routes() {
   port_failures_.serve(router_);
   hosts_.serve(router_);
   rebalancing_.serve(router_);
+  volume_api_.serve(router_);
   losses_.serve(router_, doors_.voucher());
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
@@ -302,7 +304,7 @@ std::string Node::why_not_yet(const http::Request& request) const {
   const bool needs_leader =
       of_files || path.starts_with("/v0/") || path.starts_with("/v1/jobs") ||
       path.starts_with("/v1/queue") || path.starts_with("/synod/v1/deployments") ||
-      path.starts_with("/synod/v1/ensembles") ||
+      path.starts_with("/synod/v1/ensembles") || path.starts_with("/synod/v1/volume-operations") ||
       (path.starts_with("/v2/") && path != "/v2/info" && path != "/v2/leader");
   if (!needs_leader) {
     return "";
@@ -429,6 +431,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   rebalancing_.lead(
       *store_, content.rebalances,
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
+  volume_keeper_.lead(*store_, content.volume_operations);
   calls_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});
@@ -522,6 +525,7 @@ void Node::take_role() {
 void Node::perform(const core::Effect& effect) {
   api_.see(effect);
   names_.see(effect);
+  volume_keeper_.see(effect);
   if (const auto* store = std::get_if<core::Store>(&effect)) {
     store_->store(*store);
   } else if (const auto* erase = std::get_if<core::Erase>(&effect)) {

@@ -43,6 +43,7 @@
 #include "orchestration/services/scheduler_link.h"
 #include "orchestration/services/spec/patterns.h"
 #include "orchestration/services/spec/pod_instances.h"
+#include "orchestration/services/volume_ops/api.h"
 #include "platform/base/planted_tasks.h"
 #include "platform/http/audit.h"
 #include "platform/http/server.h"
@@ -143,6 +144,16 @@ class Node : public election::ElectionHandler {
        [this](const core::Event& event) { submit(event); }, [this] { return leader_status(); }}};
   LossApi losses_{lane_, network_,   options_.tls,
                   core_, snapshots_, [this] { return leader_status(); }};
+  volume_ops::Agents volume_agents_{lane_, network_, options_.tls,
+                                    [this] { return master_address_; }};
+  volume_ops::Keeper volume_keeper_{lane_,
+                                    core_,
+                                    volume_agents_,
+                                    {[this](const core::Event& event) { submit(event); },
+                                     [this] { return leader_status().leads; }}};
+  volume_ops::VolumeApi volume_api_{core_, volume_agents_, volume_keeper_,
+                                    std::bind_front(&AgentSnapshots::get, &snapshots_),
+                                    [this] { return leader_status(); }};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleKeeper ensembles_{lane_, network_, core_, ensemble_callbacks()};

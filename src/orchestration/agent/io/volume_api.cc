@@ -37,12 +37,16 @@ tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system
 
 // $1 where it is unpacked, $2 set if no other upload can be there, $3 the user who gets the files,
 // $4 set if that applies only to the files of the archive's own user. An agent that is not root
-// runs all tasks as itself.
+// runs all tasks as itself. $5 set if a team has made the archive: it keeps nothing by which a task
+// could gain privileges.
 constexpr char upload_script[] = R"sh(
 [ -z "$2" ] || rm -rf --one-file-system volumes/.upload-* persistent/*/.upload-*
 (umask 066 && mkdir -p -- "${1%/*}") && mkdir -m 700 -- "$1" &&
-  tar --extract --file=- --numeric-owner --preserve-permissions --xattrs --xattrs-include='*' \
-    --acls --directory="$1" && cat >/dev/null || exit
+  tar --extract --file=- --numeric-owner --preserve-permissions --xattrs \
+    --xattrs-include="${5:+user.}*" --acls --directory="$1" && cat >/dev/null || exit
+if [ -n "$5" ]; then
+  find "$1" \( -type b -o -type c \) -delete -o -type f -perm /6000 -exec chmod ug-s -- {} + || exit
+fi
 if [ -n "$3" ] && [ "$(id -u)" = 0 ]; then
   case $3 in
     *:*) user=${3%:*} group=${3#*:} ;;
@@ -56,11 +60,16 @@ sync -f -- "$1"
 )sh";
 
 // $1 the upload, $2 the volume, $3 the namespace of a named one, $4 the name under which the
-// volume that it replaces is kept, if it is.
+// volume that it replaces is kept, if it is, $5 set if that must be of the same namespace.
 constexpr char commit_script[] = R"sh(
 set -e
 old=${1%/*}/.replaced-${1##*/.upload-}
 [ -d "$1" ]
+if [ -n "$5" ] && [ -e "$2" ] &&
+  [ "$(cat "meta/volume_namespaces/${2#volumes/}" 2>/dev/null)" != "$3" ]; then
+  echo "$2 belongs to another namespace" >&2
+  exit 1
+fi
 if [ -n "$4" ] && [ -e "$2" ]; then
   record=meta/volume_namespaces/${2#volumes/}
   if [ -e "$record" ]; then cp -- "$record" "meta/volume_namespaces/${4#volumes/}"; fi
@@ -155,22 +164,29 @@ Result<std::unique_ptr<PipedProgram>> VolumeApi::start(const char* script,
 
 void VolumeApi::run(const char* script, const std::vector<std::string>& arguments,
                     http::Responder responder,
-                    const std::function<std::string(const Bytes&)>& answer) {
+                    const std::function<std::string(const Bytes&)>& answer,
+                    const std::string& commit) {
+  const auto respond = [this, commit, to = std::make_shared<http::Responder>(std::move(responder))](
+                           const http::Response& response) {
+    if (!commit.empty()) {
+      commits_[commit] = response;
+    }
+    to->respond(response);
+  };
   auto program = start(script, arguments, PipedProgram::Direction::reads_output);
   if (!program.ok()) {
-    responder.respond(http::text_response(500, program.error().message));
+    respond(http::text_response(500, program.error().message));
     return;
   }
   const std::uint64_t number = ++scripts_started_;
-  const auto to = std::make_shared<http::Responder>(std::move(responder));
   scripts_[number] = *std::move(program);
-  scripts_[number]->read([this, number, to, answer](const Result<Bytes>& output) {
+  scripts_[number]->read([this, number, respond, answer](const Result<Bytes>& output) {
     if (!output.ok()) {
-      to->respond(http::text_response(500, output.error().message));
+      respond(http::text_response(500, output.error().message));
     } else if (output->size() >= PipedProgram::piece_size_bytes) {
-      to->respond(http::text_response(500, "this agent has too many volumes to list"));
+      respond(http::text_response(500, "this agent has too many volumes to list"));
     } else {
-      to->respond(http::json_response(200, answer ? answer(*output) : "{}"));
+      respond(http::json_response(200, answer ? answer(*output) : "{}"));
     }
     scripts_.erase(number);
   });
@@ -230,10 +246,12 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   const std::string id = to_string(lane_.entropy().uuid());
   const bool is_alone = transfers_.empty() && scripts_.empty();
   const std::string owner = transfer.is_upload ? query_value(request, "owner") : "";
+  const bool is_untrusted = query_value(request, "untrusted") == "true";
   auto program = transfer.is_upload
                      ? start(upload_script,
                              {upload_path(transfer.volume, id), is_alone ? "1" : "", owner,
-                              query_value(request, "keep_other_users") == "true" ? "1" : ""},
+                              query_value(request, "keep_other_users") == "true" ? "1" : "",
+                              is_untrusted ? "1" : ""},
                              PipedProgram::Direction::writes_input)
                      : start(download_script, {transfer.volume, mode == "live" ? "1" : "0"},
                              PipedProgram::Direction::reads_output);
@@ -246,7 +264,8 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   transfers_.emplace(id, std::move(transfer));
   expire_later(id);
   responder.respond(http::json_response(
-      200, json::to_string(json::Value::object({{"id", id}, {"owner", owner}}))));
+      200, json::to_string(
+               json::Value::object({{"id", id}, {"owner", owner}, {"untrusted", is_untrusted}}))));
 }
 
 void VolumeApi::expire_later(const std::string& id) {
@@ -303,6 +322,11 @@ void VolumeApi::exchange(const http::Request& request, http::Responder responder
 }
 
 void VolumeApi::commit(const http::Request& request, http::Responder responder) {
+  // A new leader of the app schedulers repeats a commit whose answer was lost.
+  if (const auto earlier = commits_.find(request.params.at("id")); earlier != commits_.end()) {
+    responder.respond(earlier->second);
+    return;
+  }
   const Transfer* transfer = transfer_of(request, responder);
   if (transfer == nullptr || refuse_if_mounted(transfer->volume, responder)) {
     return;
@@ -316,10 +340,13 @@ void VolumeApi::commit(const http::Request& request, http::Responder responder) 
   const bool is_named = volume.starts_with(named_prefix);
   const bool sets_aside =
       (is_named || containerizer::is_seed(volume)) && query_value(request, "set_aside") == "true";
+  commits_[id] = http::text_response(503, "the commit is under way");
+  lane_.after(transfer_idle_max, scope_.wrap([this, id] { commits_.erase(id); }));
   run(commit_script,
       {upload_path(volume, id), volume, is_named ? query_value(request, "namespace") : "",
-       sets_aside ? volume + std::string(containerizer::set_aside_mark) + id.substr(0, 8) : ""},
-      std::move(responder));
+       sets_aside ? volume + std::string(containerizer::set_aside_mark) + id.substr(0, 8) : "",
+       is_named && query_value(request, "only_own") == "true" ? "1" : ""},
+      std::move(responder), nullptr, id);
   transfers_.erase(id);
 }
 

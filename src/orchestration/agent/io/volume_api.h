@@ -1,5 +1,5 @@
 // /synod/v1/volumes of an agent: its volumes are listed, read and written as tar archives, and
-// deleted. `synod volume` is the client.
+// deleted. The app scheduler is the client.
 //
 // Invariants  V1 an upload is unpacked beside its volume and flushed. Only a commit, which is a
 //                request of its own, replaces the volume.
@@ -66,13 +66,15 @@ class VolumeApi {
                                               PipedProgram::Direction direction);
   // Runs the script to its end, and answers with what `answer` makes of its output.
   void run(const char* script, const std::vector<std::string>& arguments, http::Responder responder,
-           const std::function<std::string(const Bytes&)>& answer = nullptr);
+           const std::function<std::string(const Bytes&)>& answer = nullptr,
+           const std::string& commit = "");
   void expire_later(const std::string& id);
 
   ports::Lane& lane_;
   ports::Processes& processes_;
   const Host host_;
   std::map<std::string, Transfer> transfers_;
+  std::map<std::string, http::Response> commits_;  // their answers, by the id of the transfer
   std::map<std::uint64_t, std::unique_ptr<PipedProgram>> scripts_;
   std::uint64_t scripts_started_ = 0;
   ports::Scope scope_;

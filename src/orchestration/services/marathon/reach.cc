@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "orchestration/services/apply/shared_networks.h"
 #include "orchestration/services/core/draft.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/marathon/answers.h"
@@ -196,6 +197,9 @@ std::optional<http::Response> forbidden(const access::Pass& pass, const core::Co
     if (const auto no = pass.judge(Right::change, place_named(name))) {
       return no->is_hidden ? refused_some(pass) : refusal(403, no->text);
     }
+  }
+  if (const auto why = why_not_these_networks(pass, core, change)) {
+    return refusal(403, *why);
   }
   static const std::vector<std::string> none;
   for (const core::App& app : change.apps) {

@@ -18,6 +18,7 @@ inline constexpr std::string_view job_prefix = "@job.";
 inline constexpr std::string_view ensemble_prefix = "@ensemble.";
 inline constexpr std::string_view hosts_node = "@hosts";
 inline constexpr std::string_view rebalancing_node = "@rebalancing";
+inline constexpr std::string_view volumes_node = "@volumes";
 // A record that lies in parts. Its format is above all that have been: releases that do not know of
 // parts leave it alone.
 inline constexpr std::string_view in_parts = R"({"format":1000,"parts":[)";

@@ -321,6 +321,8 @@ Status RecordStore::take_other(const std::string& node, const Bytes& data) {
   } else if (node == rebalancing_node) {
     SYNOD_TRY_ASSIGN(const json::Value json, json::parse(data));
     content_.rebalances = json["automatic"].as_bool();
+  } else if (node == volumes_node) {
+    content_.volume_operations = data;
   } else if (node == old_groups_node) {
     old_groups_ = data;
   } else {

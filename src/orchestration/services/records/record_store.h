@@ -53,6 +53,7 @@ struct StoreContent {
   std::vector<Bytes> ensembles;                    // their records: text to this folder
   std::map<std::string, std::string> host_owners;  // by host: a folder or an app
   std::optional<bool> rebalances;                  // by itself
+  Bytes volume_operations;                         // text to this folder
 };
 
 struct RecordStoreOptions {
@@ -98,6 +99,7 @@ class RecordStore {
   void store_host_owners(const std::map<std::string, std::string>& owners,
                          std::function<void()> done);
   void store_rebalancing(bool is_automatic, std::function<void()> done);
+  void store_volume_operations(Bytes record, std::function<void()> done);
   void store_ensemble(const std::string& name, Bytes record, std::function<void()> done);
   void erase_ensemble(const std::string& name);
   // In one order with those of apps.

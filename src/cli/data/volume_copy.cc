@@ -1,0 +1,172 @@
+#include "cli/data/volume_copy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+
+#include "cli/config/typed.h"
+#include "cli/data/volume_file.h"
+#include "orchestration/agent/io/piped_program.h"
+#include "platform/base/text/utc.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr char volume_manifest_name[] = "manifest.json";
+constexpr std::size_t volume_manifest_size_max = 1 << 20;
+
+Result<json::Value> read_volume_manifest(ports::File& file) {
+  SYNOD_TRY_ASSIGN(const auto members, list_members(file));
+  const auto found = members.find(volume_manifest_name);
+  if (found == members.end() || found->second.size > volume_manifest_size_max) {
+    return Error{
+        ErrorCode::corrupt,
+        "it was not made by `synod volume backup`; other archives go to `synod volume import`"};
+  }
+  SYNOD_TRY_ASSIGN(const Bytes text, file.read_at(found->second.offset, found->second.size));
+  SYNOD_TRY_ASSIGN(json::Value manifest, json::parse(text));
+  if (manifest["format"].as_int() != 1) {
+    return Error{ErrorCode::unsupported, "it has an unknown format"};
+  }
+  return manifest;
+}
+
+std::uint32_t checksum_of(const json::Value& manifest, const json::Value& member) {
+  for (const json::Value& instance : manifest["instances"].items()) {
+    for (const json::Value& volume : instance["volumes"].items()) {
+      if (volume["file"] == member) {
+        return static_cast<std::uint32_t>(volume["crc32c"].as_unsigned());
+      }
+    }
+  }
+  return 0;
+}
+
+Status upload_part(VolumeOperation& operation, const PieceSource& source) {
+  for (bool more = true; more;) {
+    SYNOD_TRY_ASSIGN(Bytes piece, source());
+    more = !piece.empty();
+    SYNOD_TRY(operation.exchange(std::move(piece)));
+  }
+  return {};
+}
+
+// The program that prints the source as a plain tar archive.
+Result<std::vector<std::string>> reader_of(ports::Disk& disk, const std::string& source) {
+  if (std::error_code error; std::filesystem::is_directory(source, error)) {
+    return std::vector<std::string>{"tar",      "--create", "--file=-", "--numeric-owner",
+                                    "--sparse", "--xattrs", "--acls",   "--directory=" + source,
+                                    "."};
+  }
+  SYNOD_TRY_ASSIGN(const auto file, disk.open(source, ports::OpenMode::read));
+  SYNOD_TRY_ASSIGN(const Bytes head, file->read_at(0, tar_block_size));
+  for (const auto& [magic, program] : {std::pair("\x1f\x8b", "gzip"),
+                                       {"BZh", "bzip2"},
+                                       {"\xfd\x37\x7a\x58\x5a", "xz"},
+                                       {"\x28\xb5\x2f\xfd", "zstd"}}) {
+    if (head.starts_with(magic)) {
+      return std::vector<std::string>{program, "-dc", "--", source};
+    }
+  }
+  if (!parse_tar_header(head).ok()) {
+    return Error{ErrorCode::invalid_argument, source + " is neither a directory nor a tar archive"};
+  }
+  if (read_volume_manifest(*file).ok()) {
+    return Error{ErrorCode::invalid_argument,
+                 source + " is a backup: synod volume restore APP " + source};
+  }
+  return std::vector<std::string>{"cat", "--", source};
+}
+
+}  // namespace
+
+Status back_up_volumes(Session& session, VolumeOperation& operation, const json::Value& request,
+                       const std::string& file) {
+  SYNOD_TRY_ASSIGN(NewFile out, NewFile::create(session.machine().disk(), file));
+  SYNOD_TRY(operation.begin(request));
+  SYNOD_TRY(operation.await("copying"));
+  const WallTime now = session.lane().wall();
+  const json::Value state = operation.state();
+  std::map<std::int64_t, json::Value::Array> volumes;
+  int count = 0;
+  for (const json::Value& part : state["parts"].items()) {
+    const std::string member = fmt::format("volume-{}.tar", ++count);
+    SYNOD_TRY_ASSIGN(
+        const std::uint32_t checksum,
+        append_member(out, member, now.millis / 1000, [&] { return operation.exchange(); }));
+    volumes[part["instance"].as_int()].push_back(
+        json::Value::object({{"kind", part["kind"]},
+                             {"name", part["name"]},
+                             {"namespace", part["namespace"]},
+                             {"file", member},
+                             {"crc32c", checksum}}));
+  }
+  json::Value instances = json::Value::array();
+  for (const auto& [instance, its] : volumes) {
+    instances.push(json::Value::object({{"instance", instance}, {"volumes", its}}));
+  }
+  const bool is_live = state["live"].as_bool();
+  Bytes manifest =
+      json::to_pretty_string(json::Value::object({{"format", 1},
+                                                  {"app", state["path"]},
+                                                  {"at", text::utc_seconds(now)},
+                                                  {"consistent", !is_live},
+                                                  {"instances", std::move(instances)}}));
+  SYNOD_TRY(append_member(out, volume_manifest_name, now.millis / 1000,
+                          [&manifest] { return std::exchange(manifest, {}); }));
+  SYNOD_TRY(out.append(Bytes(2 * tar_block_size, '\0')));
+  SYNOD_TRY(out.commit());
+  std::puts(fmt::format(" saved {} volume{} of {} in {}, {:.1f} MiB, not encrypted: {}", count,
+                        count == 1 ? "" : "s", state["app"].as_string(), short_path(file),
+                        static_cast<double>(out.size()) / (1 << 20),
+                        is_live ? "not consistent if the app wrote meanwhile"
+                                : "consistent, because the app was stopped")
+                .c_str());
+  return {};
+}
+
+Status restore_volumes(Session& session, VolumeOperation& operation, json::Value request,
+                       const std::string& file) {
+  SYNOD_TRY_ASSIGN(const auto in, session.machine().disk().open(file, ports::OpenMode::read));
+  const auto manifest = read_volume_manifest(*in);
+  if (!manifest.ok()) {
+    return with_context(file, manifest.error());
+  }
+  SYNOD_TRY_ASSIGN(const auto members, list_members(*in));
+  SYNOD_TRY(operation.begin(request.set("manifest", *manifest)));
+  for (const json::Value& part : operation.state()["parts"].items()) {
+    const auto member = members.find(std::string(part["file"].as_string()));
+    if (member == members.end()) {
+      return Error{ErrorCode::not_found,
+                   fmt::format("the backup has no {} volume {}", part["kind"].as_string(),
+                               part["name"].as_string())};
+    }
+    SYNOD_TRY(upload_part(operation,
+                          read_member(*in, member->second, checksum_of(*manifest, part["file"]))));
+  }
+  return {};
+}
+
+Status import_volume(Session& session, VolumeOperation& operation, const json::Value& request,
+                     const std::string& source) {
+  ports::ProcessSpec spec;
+  SYNOD_TRY_ASSIGN(spec.argv, reader_of(session.machine().disk(), absolute_path(source)));
+  spec.env = own_environment();
+  SYNOD_TRY(operation.begin(request));
+  SYNOD_TRY_ASSIGN(const auto reader,
+                   agent::PipedProgram::start(session.lane(), session.machine().processes(), spec,
+                                              agent::PipedProgram::Direction::reads_output));
+  return upload_part(operation, [&] {
+    Result<Bytes> piece = Error{ErrorCode::closed, "interrupted"};
+    reader->read([&](Result<Bytes> read) {
+      piece = std::move(read);
+      session.machine().stop();
+    });
+    session.turn();
+    return piece;
+  });
+}
+
+}  // namespace synod::cli
