@@ -33,7 +33,10 @@ struct Amount {
   std::optional<double> value;  // none: there is to be none
 };
 
-bool is_size(const std::string& name) { return name == "mem" || name == "disk"; }
+bool is_size(const std::string& name) {
+  return name == "mem" || name == "disk" || name == "max.mem" || name == "default.mem" ||
+         name == "limits.mem";
+}
 
 Result<Amount> amount_from(const std::string& word) {
   constexpr std::string_view guaranteed = "guaranteed.";
@@ -45,14 +48,16 @@ Result<Amount> amount_from(const std::string& word) {
   const std::string value = equals == std::string::npos ? "" : word.substr(equals + 1);
   const bool is_counted =
       amount.name == "instances" || amount.name == "apps" || amount.name == "priority";
-  const bool is_known = is_size(amount.name) || amount.name == "cpus" || amount.name == "gpus" ||
-                        (is_counted && !amount.is_guaranteed);
+  const bool is_limit_only = is_counted || amount.name.ends_with(".mem");
+  const bool is_known =
+      (is_size(amount.name) || amount.name == "cpus" || amount.name == "gpus" || is_counted) &&
+      !(is_limit_only && amount.is_guaranteed);
   if (!is_known || value.empty()) {
-    return Error{
-        ErrorCode::invalid_argument,
-        "\"" + word +
-            "\" is not a quota: use cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N, "
-            "apps=N and priority=N, and guaranteed.cpus=N and the like; NAME=none removes one"};
+    return Error{ErrorCode::invalid_argument,
+                 "\"" + word +
+                     "\" is not a quota: use cpus=N, mem=SIZE, disk=SIZE, gpus=N, instances=N, "
+                     "apps=N, priority=N, max.mem=SIZE, default.mem=SIZE and limits.mem=SIZE, and "
+                     "guaranteed.cpus=N and the like; NAME=none removes one"};
   }
   if (value == "none") {
     return amount;
@@ -183,9 +188,21 @@ int list_quotas(Session& session, const QuotaFlags& flags, const Target& target,
   return exit_success;
 }
 
+// A new memory quota also bounds each instance. One that an earlier release has set stays as it is.
+void follow_memory_quota(const Json& limits, std::vector<Amount>* amounts) {
+  const auto named = [amounts](const char* name) {
+    return std::ranges::find_if(
+        *amounts, [name](const Amount& one) { return one.name == name && !one.is_guaranteed; });
+  };
+  if (named("mem") != amounts->end() && named("max.mem") == amounts->end() &&
+      limits["max.mem"] == limits["mem"]) {
+    amounts->push_back({"max.mem", false, named("mem")->value});
+  }
+}
+
 // What the role has, with the amounts that were named changed.
 Result<Json> changed(Session& session, const Target& target, const std::string& role,
-                     const std::vector<Amount>& amounts) {
+                     std::vector<Amount> amounts) {
   SYNOD_TRY_ASSIGN(const Json configs, quotas_of_roles(session, target));
   Json limits = Json::object();
   Json guarantees = Json::object();
@@ -195,6 +212,7 @@ Result<Json> changed(Session& session, const Target& target, const std::string& 
       guarantees = one["guarantees"].is_null() ? guarantees : one["guarantees"];
     }
   }
+  follow_memory_quota(limits, &amounts);
   for (const Amount& amount : amounts) {
     Json& all = amount.is_guaranteed ? guarantees : limits;
     Json others = Json::object();
@@ -285,6 +303,9 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
       !(*quota)["limits"].members().empty() || !(*quota)["guarantees"].members().empty();
   std::printf(has_any ? " /%s has its quota; running tasks keep running\n" : " /%s has no quota\n",
               role->c_str());
+  if (const Json& most = (*quota)["limits"]["max.mem"]; !most.is_null()) {
+    std::printf(" each new instance is held to max.mem, whatever its own memory limit\n");
+  }
   return exit_success;
 }
 

@@ -32,6 +32,9 @@ std::string in_words(const Json& value) {
   if (value.is_string()) {
     return std::string(value.as_string());
   }
+  if (value.is_number()) {
+    return std::to_string(value.as_int());
+  }
   if (!value.is_array()) {
     return value.as_bool() ? "yes" : "no";
   }
@@ -112,6 +115,10 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
     const bool adds = key.ends_with('+');
     const std::string name = key.substr(0, key.size() - (adds ? 1 : 0));
     const std::string value = equals == std::string::npos ? "" : words[i].substr(equals + 1);
+    if (key == "secrets_mib") {
+      wish.set(key, value == "none" ? Json() : json::parse(value).value_or(Json(value)));
+      continue;
+    }
     const bool is_answer = name == "root" || name == "privileged";
     const bool is_list =
         name == "capabilities" || name == "host_paths" || name == "ports" || name == "roles";
@@ -119,8 +126,8 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
       return Error{ErrorCode::invalid_argument,
                    "\"" + words[i] +
                        "\" is not a limit: use run_as=USER, root=yes|no, privileged=yes|no, "
-                       "capabilities=NAME,..., host_paths=PATH[:ro],..., ports=PORT[-PORT],... and "
-                       "roles=ROLE,..."};
+                       "capabilities=NAME,..., host_paths=PATH[:ro],..., ports=PORT[-PORT],..., "
+                       "roles=ROLE,... and secrets_mib=N"};
     }
     if (adds && !is_list) {
       return Error{ErrorCode::invalid_argument, name + " is not a list: use =, not +="};

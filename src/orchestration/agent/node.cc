@@ -159,7 +159,8 @@ void Node::perform_master(const core::ToMaster& effect) {
 
 void Node::keep_members() {
   MembersOptions options{
-      options_.work_dir + "/members", options_.program, boot_id_, {}, options_.tls};
+      options_.work_dir + "/members", options_.program, boot_id_, {}, options_.tls,
+      launcher_->options().cgroups};
   // By which `synod down` finds what is left of a local cluster.
   if (const auto cluster = options_.executor_environment.find("SYNOD_CLUSTER");
       cluster != options_.executor_environment.end()) {

@@ -28,6 +28,8 @@ std::string to_text(const MemberOrder& order) {
                                               {"holds_cluster", order.holds_cluster},
                                               {"user", order.user},
                                               {"uses_node_tls", order.uses_node_tls},
+                                              {"cpus_milli", order.cpus_milli},
+                                              {"mem_max_milli", order.mem_max_milli},
                                               {"restart", order.restart}}));
 }
 
@@ -56,6 +58,8 @@ std::optional<MemberOrder> member_order_from(std::string_view text) {
   order.holds_cluster = json["holds_cluster"].as_bool();
   order.user = std::string(json["user"].as_string());
   order.uses_node_tls = json["uses_node_tls"].as_bool();
+  order.cpus_milli = json["cpus_milli"].as_int();
+  order.mem_max_milli = json["mem_max_milli"].as_int();
   order.restart = json["restart"].as_int();
   return is_member_key(order.key) ? std::optional(order) : std::nullopt;
 }

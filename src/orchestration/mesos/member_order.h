@@ -30,7 +30,9 @@ struct MemberOrder {
   // It holds the cluster's own state: it runs as `user`, and whatever becomes of its agent.
   bool holds_cluster = false;
   std::string user;
-  bool uses_node_tls = false;  // the agent's certificate, for peers and clients
+  bool uses_node_tls = false;      // the agent's certificate, for peers and clients
+  std::int64_t cpus_milli = 0;     // its weight
+  std::int64_t mem_max_milli = 0;  // 0: it gets no cgroup
 
   friend bool operator==(const MemberOrder&, const MemberOrder&) = default;
 };

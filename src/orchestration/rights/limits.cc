@@ -109,10 +109,12 @@ Status change_limits(Limits* limits, const json::Value& wish) {
       limits->ports = std::move(told.ports);
     } else if (name == "roles") {
       limits->roles = std::move(told.roles);
+    } else if (name == "secrets_mib") {
+      limits->secrets_mib = told.secrets_mib;
     } else if (name != "place") {
       return impossible("\"" + name +
                         "\" is not a limit: valid ones are run_as, root, privileged, capabilities, "
-                        "host_paths, ports and roles");
+                        "host_paths, ports, roles and secrets_mib");
     }
   }
   return check_lists(*limits);
@@ -163,7 +165,11 @@ Plan to_users(std::set<std::string> folders, std::map<std::string, std::string> 
 
 Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker) {
   return [=](const access::Book& book) -> Result<Writes> {
-    if (place == "/") {
+    const bool sets_secrets = wish.find("secrets_mib") != nullptr;
+    if (sets_secrets && place != access::top_of(place)) {
+      return impossible("secrets_mib applies to a whole namespace, or to / as their default");
+    }
+    if (place == "/" && (!sets_secrets || wish.members().size() != 2)) {
       return impossible(
           "workloads outside any namespace belong to the owners of / and have no limits");
     }
@@ -192,10 +198,10 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
           limits.run_as + "\"");
     }
     if (limits.run_as == own_user ||
-        (place == top && limits.run_as.empty() && changed.has_former)) {
+        (place == top && place != "/" && limits.run_as.empty() && changed.has_former)) {
       SYNOD_TRY_ASSIGN(limits.run_as, next_user(&changed, range));
     }
-    SYNOD_TRY(check_within(changed, place, limits));
+    SYNOD_TRY(place == "/" ? Status() : check_within(changed, place, limits));
     if (limits == Limits()) {
       changed.places.erase(place);
     }

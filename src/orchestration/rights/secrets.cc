@@ -43,6 +43,34 @@ std::size_t secrets_in(const Book& book, std::string_view folder) {
       [&](const auto& secret) { return access::folder_of_secret(secret.first) == folder; }));
 }
 
+std::uint64_t stored_bytes(const Secret& secret) {
+  std::uint64_t bytes = 0;
+  for (const SecretVersion& version : secret.versions) {
+    bytes += version.size_bytes;
+  }
+  return bytes;
+}
+
+// Only growth is rejected, so a namespace above its limit can still change its secrets.
+Status check_room(const Book& book, const std::string& place, const Secret& changed) {
+  const std::string top = access::top_of(place);
+  const auto limit = access::secret_bytes_max(book.limits, place);
+  std::uint64_t others = 0;
+  std::uint64_t before = 0;
+  for (const auto& [its, secret] : book.secrets) {
+    (its == place ? before : others) += access::top_of(its) == top ? stored_bytes(secret) : 0;
+  }
+  const std::uint64_t after = stored_bytes(changed);
+  if (!limit || top == place || after <= before || others + after <= *limit) {
+    return {};
+  }
+  return Error{
+      ErrorCode::busy,
+      "The secrets of " + top + " would exceed its " + std::to_string(*limit >> 20) +
+          " MiB, previous values included. An owner of / can raise that: synod acl limit " + top +
+          " secrets_mib=N"};
+}
+
 std::int64_t last_number(const Secret& secret) {
   std::int64_t last = 0;
   for (const SecretVersion& version : secret.versions) {
@@ -113,6 +141,7 @@ Plan to_set_secret(std::string place, Bytes value, access::SecretKeys keys, acce
       writes[access::sealed_node(place, secret.versions.back())] = std::nullopt;
       secret.versions.pop_back();
     }
+    SYNOD_TRY(check_room(book, place, secret));
     writes[node_of(place)] = access::record_of(secret);
     return writes;
   };

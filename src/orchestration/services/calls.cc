@@ -288,6 +288,12 @@ core::Update update_from(const v1::TaskStatus& status, Instant now) {
     update.probe = update.message;  // all that an agent of release 0.4.0 says
   }
   for (const v1::NetworkInfo& network : status.container_status().network_infos()) {
+    for (const v1::Label& label : network.labels().labels()) {
+      constexpr std::size_t size_max = 1000;
+      if (label.key() == "exposed" && label.value().size() <= size_max) {
+        update.exposed = label.value();
+      }
+    }
     for (const v1::NetworkInfo::IPAddress& address : network.ip_addresses()) {
       if (update.address.empty() && address.protocol() != v1::NetworkInfo::IPv6) {
         update.address = address.ip_address();

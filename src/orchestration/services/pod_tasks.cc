@@ -91,6 +91,9 @@ void fill_container_task(const core::App& pod, const PodContainer& container,
   app.name = pod.name;
   app.bridged = false;  // its network is that of the group
   app.stops_after = pod.stops_after;
+  if (pod.mem_max_milli != 0 && app.mem_max_milli != 0) {  // the namespace's maximum
+    app.mem_max_milli = std::max(app.mem_milli, std::min(app.mem_max_milli, pod.mem_max_milli));
+  }
   for (const auto& more : {own_variables(pod, container), endpoints}) {
     for (const auto& [name, value] : more) {
       app.env.emplace(name, value);

@@ -239,7 +239,10 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
     // An instance that runs beside its successor cannot hand its volumes over.
     const std::string instance =
         core::as_word(app.name) + "." + std::to_string(core::place_of(launch.index));
-    mesos::add_volume_labels("/" + app.name, core::replaces_in_turn(app) ? instance : "", task);
+    mesos::add_volume_labels(
+        "/" + app.name,
+        core::replaces_in_turn(app) && !app.labels.contains("compose.oneoff") ? instance : "",
+        task);
   }
   if (!app.keeps_all_output && !app.labels.contains(translate::output_label)) {
     add_labels({{translate::output_label, translate::output_as_usual}}, task->mutable_labels());

@@ -148,6 +148,16 @@ std::optional<Walls> walls_of(const LimitsBook& book, const std::string& place) 
   return walls;
 }
 
+std::optional<std::uint64_t> secret_bytes_max(const LimitsBook& book, std::string_view place) {
+  for (const std::string& at : {top_of(place), std::string("/")}) {
+    const auto found = book.places.find(at);
+    if (const auto mib = found == book.places.end() ? std::nullopt : found->second.secrets_mib) {
+      return static_cast<std::uint64_t>(*mib) << 20;
+    }
+  }
+  return std::nullopt;
+}
+
 bool covers(const std::vector<std::string>& host_paths, std::string_view path, bool read_only) {
   return std::any_of(host_paths.begin(), host_paths.end(), [&](const std::string& allowed) {
     return (read_only || !is_read_only(allowed)) &&
@@ -220,6 +230,9 @@ json::Value to_json(const std::string& place, const Limits& limits) {
   if (limits.roles) {
     json.set("roles", to_json(*limits.roles));
   }
+  if (limits.secrets_mib) {
+    json.set("secrets_mib", *limits.secrets_mib);
+  }
   return json;
 }
 
@@ -232,6 +245,12 @@ Result<Limits> limits_from(const json::Value& json) {
   SYNOD_TRY_ASSIGN(limits.host_paths, list_in(json, "host_paths"));
   SYNOD_TRY_ASSIGN(limits.ports, list_in(json, "ports"));
   SYNOD_TRY_ASSIGN(limits.roles, list_in(json, "roles"));
+  if (const json::Value& mib = json["secrets_mib"]; !mib.is_null()) {
+    if (mib.as_int(-1) < 0 || mib.as_int() > INT32_MAX) {
+      return Error{ErrorCode::invalid_argument, "secrets_mib must be a whole number"};
+    }
+    limits.secrets_mib = mib.as_int();
+  }
   return limits;
 }
 

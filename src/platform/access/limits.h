@@ -34,6 +34,7 @@ struct Limits {
   std::optional<std::vector<std::string>> host_paths;    // that may be mounted: "/srv/shop:ro"
   std::optional<std::vector<std::string>> ports;  // that may be published: "8080", "9000-9100"
   std::optional<std::vector<std::string>> roles;  // whose reserved resources apps may use
+  std::optional<std::int64_t> secrets_mib;        // of a top folder; of "/": the default for these
 
   friend bool operator==(const Limits&, const Limits&) = default;
 };
@@ -72,6 +73,9 @@ std::string top_of(std::string_view place);
 
 // nullopt for "/", which belongs to no team.
 std::optional<Walls> walls_of(const LimitsBook& book, const std::string& place);
+
+// How many bytes of secrets the top folder of a place may store; nullopt: any number.
+std::optional<std::uint64_t> secret_bytes_max(const LimitsBook& book, std::string_view place);
 
 // Whether `path` may be mounted by one of these: "/srv/shop", "/srv/shop:ro".
 bool covers(const std::vector<std::string>& host_paths, std::string_view path, bool read_only);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "orchestration/agent/os/kernel_file.h"
+#include "orchestration/agent/os/sweep.h"
 #include "platform/base/backoff.h"
 #include "platform/json/value.h"
 #include "platform/ports/entropy.h"
@@ -30,11 +32,41 @@ json::Value read_member_file(ports::Disk& disk, const std::string& path) {
   return json::parse(ports::read_file(disk, path, member_file_max).value_or("")).value_or({});
 }
 
-void rotate_member_log(ports::Disk& disk, const std::string& path) {
+// A log that is not private yet, as those of 0.5.0, is written anew.
+Status prepare_member_log(ports::Disk& disk, const std::string& path, const std::string& user,
+                          bool is_private) {
   const auto file = disk.open(path, ports::OpenMode::read);
-  if (file.ok() && (*file)->size().value_or(0) > member_log_max) {
+  const bool is_large = file.ok() && (*file)->size().value_or(0) > member_log_max;
+  if (is_large) {
     static_cast<void>(disk.rename(path, path + ".1"));  // else it grows on
   }
+  // Without another user there is nobody to hide it from, and only root appends to such a file.
+  if (user.empty() || (is_private && file.ok() && !is_large)) {
+    return {};
+  }
+  return disk.write_private(path, &user, ports::read_file(disk, path, member_log_max).value_or(""));
+}
+
+std::string member_cgroup(const mesos::MemberOrder& order) { return "member-" + order.key; }
+
+// Returns the directories that its process enters.
+Result<std::vector<std::string>> make_member_cgroup(ports::Disk& disk,
+                                                    const containerizer::Cgroups& cgroups,
+                                                    const mesos::MemberOrder& order) {
+  if (order.mem_max_milli == 0) {
+    return std::vector<std::string>();
+  }
+  const std::uint64_t bytes = (static_cast<std::uint64_t>(order.mem_max_milli) << 20) / 1000;
+  containerizer::CgroupPlan plan = containerizer::plan_cgroups(
+      cgroups, member_cgroup(order),
+      {.cpus_milli = order.cpus_milli, .memory_bytes = bytes, .memory_bytes_max = bytes});
+  for (const std::string& directory : plan.directories) {
+    SYNOD_TRY(disk.make_passing_directories(directory));
+  }
+  for (const containerizer::FileWrite& write : plan.writes) {
+    SYNOD_TRY(write_kernel_file(disk, write));
+  }
+  return std::move(plan.directories);
 }
 
 }  // namespace
@@ -222,8 +254,10 @@ Status Members::spawn(Member& member) {
   }
   SYNOD_TRY(disk.write_private(member.directory + "/zoo.cfg", &member.user, settings));
   const std::string log = member.directory + "/coordinator.log";
-  rotate_member_log(disk, log);
+  const json::Value last = read_member_file(disk, member.directory + "/process.json");
+  SYNOD_TRY(prepare_member_log(disk, log, member.user, last["private_log"].as_bool()));
   ports::ProcessSpec spec;
+  SYNOD_TRY_ASSIGN(spec.cgroups, make_member_cgroup(disk, options_.cgroups, member.order));
   spec.argv = {options_.program, "coordinator", "--config", member.directory + "/zoo.cfg"};
   spec.env = options_.environment;
   spec.env["SYNOD_MEMBERS"] = options_.directory;  // by which `synod leave` finds it
@@ -240,6 +274,7 @@ Status Members::spawn(Member& member) {
       json::to_string(json::Value::object({{"pid", process.pid},
                                            {"start_time", process.start_time},
                                            {"boot_id", options_.boot_id},
+                                           {"private_log", true},
                                            {"restart", member.order.restart}}))));
   SYNOD_TRY(child->release());
   ports_.lane.log().info("agent", "the ensemble member {} runs as pid {}", member.order.key,
@@ -302,6 +337,7 @@ void Members::exited(Member& member, const ports::ExitStatus& status) {
   member.child.reset();
   member.probe.reset();
   member.scope.reset();
+  remove_group(ports_.disk, options_.cgroups, member_cgroup(member.order));
   if (member.order.removes) {
     return remove(std::string(member.order.key));
   }

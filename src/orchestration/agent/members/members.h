@@ -11,6 +11,7 @@
 #include <string>
 
 #include "orchestration/agent/os/removal.h"
+#include "orchestration/containerizer/cgroups.h"
 #include "orchestration/mesos/member_order.h"
 #include "platform/http/client.h"
 #include "platform/ports/scope.h"
@@ -23,6 +24,7 @@ struct MembersOptions {
   std::string boot_id;
   std::map<std::string, std::string> environment;
   ports::Tls tls = {};  // of this node
+  containerizer::Cgroups cgroups = {};
 };
 
 struct MembersHandler {

@@ -181,7 +181,7 @@ void Draft::place_group(std::size_t index) {
 }
 
 void Draft::add_to_quotas(const App& app, int factor) {
-  const Quotas::Amounts amounts = amounts_of(app);
+  const Quotas::Amounts amounts = core_.quotas_.amounts_of(app);
   for (const auto& [folder, quota] : core_.quotas_.folders()) {
     for (std::size_t i = 0; i < amounts.size() && is_within(app.name, folder); ++i) {
       more_[folder][i] += factor * amounts[i];

@@ -75,6 +75,7 @@ struct Update {
   std::string probe = {};        // the result of its last health probe, if that failed
   bool agent_restarted = false;  // failed because its machine was rebooted
   std::string address = {};      // IPv4, of its container
+  std::string exposed = {};      // the ports that its image declares
 };
 // The master gave the agent up. What ran there may be lost, whoever was told of it.
 struct AgentLost {

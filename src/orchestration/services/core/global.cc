@@ -64,8 +64,8 @@ void Core::add_node(Entry& entry, const Offer& offer, Instant now) {
   if (!quotas_.empty()) {
     App one = entry.app;
     one.instances = 1;
-    Quotas::Amounts more = amounts_of(one);
-    more.back() = 0;  // the app itself is counted already
+    Quotas::Amounts more = quotas_.amounts_of(one);
+    more[Quotas::apps_index] = 0;  // the app itself is counted already
     if (const auto excess = quotas_.excess(entry.app.name, more)) {
       entry.beyond_quota[offer.agent_id] =
           "no instance on " + offer.agent_name + ": " + excess_in_words(*this, *excess);

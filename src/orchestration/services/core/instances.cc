@@ -465,6 +465,7 @@ void Core::on(const Update& event, Effects& effects) {
   if (instance != nullptr && !event.address.empty() && instance->address != event.address &&
       ran(*entry, *instance).bridged) {
     instance->address = event.address;
+    instance->exposed = event.exposed;
     unsettled_.insert({entry->app.name, instance->index});
   }
   if (instance != nullptr && instance->phase == Phase::running) {

@@ -350,6 +350,7 @@ void Core::launch(const Pending& pending, Instant now, Effects& effects) {
     });
     if (group == accept.apps.end()) {
       group = accept.apps.insert(group, AppLaunch{app, {}});
+      group->app.mem_max_milli = quotas_.memory_limit_of(app);
     }
     const auto own = pending.kept.find(task);
     group->tasks.push_back(TaskLaunch{

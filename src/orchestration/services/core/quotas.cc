@@ -10,8 +10,14 @@
 namespace synod::services::core {
 namespace {
 
-constexpr std::array<const char*, Quotas::names.size()> units = {"cpus", "MB of memory",
-                                                                 "MB of disk", "instances", "apps"};
+constexpr std::array<const char*, Quotas::names.size()> units = {
+    "cpus", "MB of memory", "MB of disk", "instances", "apps", "MB of memory limits"};
+
+std::string namespace_of(const App& app) {
+  std::string top = folder_of(app);
+  top.erase(std::min(top.find('/'), top.size()));
+  return top;
+}
 
 }  // namespace
 
@@ -85,8 +91,7 @@ std::optional<Quotas::Excess> Quotas::excess(const std::string& place, const Amo
 }
 
 std::string Quotas::why_not_priority(const App& app) const {
-  std::string top = folder_of(app);
-  top.erase(std::min(top.find('/'), top.size()));
+  const std::string top = namespace_of(app);
   std::int64_t most = placement::default_priority;
   if (const auto folder = folders_.find(top);
       folder != folders_.end() && folder->second.limits.contains("priority")) {
@@ -111,14 +116,39 @@ std::string folder_of(const App& app) {
   return folder;
 }
 
-Quotas::Amounts amounts_of(const App& app) {
+std::int64_t Quotas::memory_limit_of(const App& app) const {
+  const auto folder = folders_.find(namespace_of(app));
+  if (folder == folders_.end()) {
+    return app.mem_max_milli;
+  }
+  const auto limit = [&limits = folder->second.limits](const char* name) {
+    const auto found = limits.find(name);
+    return found == limits.end() ? without_limit : found->second;
+  };
+  const std::int64_t most = std::min(limit("max.mem"), limit("limits.mem"));
+  if (!app.pod.empty()) {
+    // Its containers' limits are not counted, so under a sum they are held to their requests.
+    return limit("limits.mem") != without_limit ? 1
+           : most == without_limit              ? 0
+                                                : std::max<std::int64_t>(most, 1);
+  }
+  const std::int64_t asked =
+      app.mem_max_milli == without_limit ? limit("default.mem") : app.mem_max_milli;
+  return app.mem_max_milli == 0 ? 0 : std::max(app.mem_milli, std::min(asked, most));
+}
+
+Quotas::Amounts Quotas::amounts_of(const App& app) const {
   const std::int64_t count = app.instances;
   const std::int64_t apps = app.name.starts_with(run_prefix) ? 0 : 1000;
   std::int64_t disk = app.disk_milli;
   for (const Volume& volume : app.volumes) {
     disk += volume.size_milli;
   }
-  return {count * app.cpus_milli, count * app.mem_milli, count * disk, count * 1000, apps};
+  const std::int64_t limit = app.pod.empty() ? memory_limit_of(app) : 0;
+  // Only a namespace without "limits.mem" has apps without a limit.
+  const std::int64_t counted = limit == without_limit || limit == 0 ? app.mem_milli : limit;
+  return {count * app.cpus_milli, count * app.mem_milli, count * disk, count * 1000, apps,
+          count * counted};
 }
 
 std::string in_words(const Quotas::Excess& excess) {
@@ -163,8 +193,7 @@ void Core::on(const SetQuotas& event, Effects& effects) {
 
 // Volumes are reserved for the scheduler's own role, which no offer to another one allows.
 std::string Core::guarantee_for(const Entry& entry) const {
-  std::string top = folder_of(entry.app);
-  top.erase(std::min(top.find('/'), top.size()));
+  const std::string top = namespace_of(entry.app);
   return entry.app.volumes.empty() && guaranteed_.contains(top) ? top : "";
 }
 
@@ -194,9 +223,9 @@ void Core::count_wanted(const App& app, bool is_wanted) {
     return;
   }
   if (is_wanted) {
-    quotas_.add(folder_of(app), amounts_of(app));
+    quotas_.add(folder_of(app), quotas_.amounts_of(app));
   } else {
-    quotas_.subtract(folder_of(app), amounts_of(app));
+    quotas_.subtract(folder_of(app), quotas_.amounts_of(app));
     offers_.want_again();
   }
 }
@@ -207,7 +236,7 @@ Quotas counted(const Core& core) {
   for (const auto& [name, entry] : core.apps()) {
     const bool is_run = name.starts_with(run_prefix);
     if (!anew.empty() && (is_run ? !entry.tasks_on.empty() : !entry.removed)) {
-      anew.add(folder_of(entry.app), amounts_of(entry.app));
+      anew.add(folder_of(entry.app), anew.amounts_of(entry.app));
     }
   }
   return anew;
@@ -221,7 +250,7 @@ std::string Core::waits_for_quota(const Entry& entry) const {
   if (quotas_.empty() || !entry.app.name.starts_with(run_prefix) || !entry.tasks_on.empty()) {
     return "";
   }
-  const auto excess = quotas_.excess(folder_of(entry.app), amounts_of(entry.app));
+  const auto excess = quotas_.excess(folder_of(entry.app), quotas_.amounts_of(entry.app));
   return excess ? excess_in_words(*this, *excess) : "";
 }
 
@@ -230,7 +259,7 @@ std::string excess_in_words(const Core& core, const Quotas::Excess& excess) {
   std::int64_t of_jobs = 0;
   for (const auto& [name, entry] : core.apps()) {
     const std::string folder = folder_of(entry.app);
-    const std::int64_t amount = amounts_of(entry.app)[excess.which];
+    const std::int64_t amount = core.quotas().amounts_of(entry.app)[excess.which];
     if (!is_within(folder, excess.folder) || amount == 0) {
       continue;
     }

@@ -21,7 +21,9 @@ namespace synod::services::core {
 class Quotas {
  public:
   // In thousandths, by the names that quotas of roles use.
-  static constexpr std::array<const char*, 5> names = {"cpus", "mem", "disk", "instances", "apps"};
+  static constexpr std::array<const char*, 6> names = {"cpus",      "mem",  "disk",
+                                                       "instances", "apps", "limits.mem"};
+  static constexpr std::size_t apps_index = 4;
   using Amounts = std::array<std::int64_t, names.size()>;
   using Limits = std::map<std::string, std::int64_t>;
   struct Folder {
@@ -56,6 +58,11 @@ class Quotas {
   // The same of one more there.
   std::optional<Excess> excess(const std::string& place, const Amounts& more) const;
 
+  // Of a run of a job: once it has begun.
+  Amounts amounts_of(const App& app) const;
+  // Its memory limit, lowered to what its namespace allows. Of a pod: the most for each container.
+  std::int64_t memory_limit_of(const App& app) const;
+
   // "" if its namespace allows the priority: up to its limit "priority", or else the default.
   std::string why_not_priority(const App& app) const;
 
@@ -67,8 +74,6 @@ class Quotas {
 
 // Where it counts: "shop/web"; of a run of the job shop.web the same.
 std::string folder_of(const App& app);
-// Of a run of a job: once it has begun.
-Quotas::Amounts amounts_of(const App& app);
 // "44 of its 40 cpus"
 std::string in_words(const Quotas::Excess& excess);
 // "38 are taken by web (20), api (12) and 3 others"; in thousandths, by app.

@@ -369,6 +369,7 @@ struct Instance {
   Crashes crashes;
   CheckResults check_results;
   std::string address;                   // of its container, if that has a network of its own
+  std::string exposed;                   // with it: the ports that its image declares
   Allotment allotment;                   // storing: for its launch
   std::optional<Nomination> nomination;  // until it runs
   std::string preempted_by;              // an app; until it has its next task
