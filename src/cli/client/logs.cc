@@ -67,7 +67,9 @@ Result<http::Response> AgentBook::get(const std::string& agent_id, const std::st
   }
   http::Request request;
   request.target = path;
-  if (!by_master_.contains(agent_id)) {
+  // With access control an agent answers only masters, and would log a denial.
+  const bool may_be_denied = !session_.proof().token.empty() || session_.tls().enabled();
+  if (!may_be_denied && !by_master_.contains(agent_id)) {
     auto answer = session_.call(address->second, request, log_timeout);
     if (answer.ok() && answer->status != 403) {
       return answer;

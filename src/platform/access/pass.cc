@@ -47,8 +47,10 @@ bool Pass::sees_everything() const {
 }
 
 std::optional<Refusal> Pass::judge(Right right, std::string_view place) const {
-  if (noted_ && noted_->empty()) {
-    *noted_ = place;
+  if (noted_ && noted_->first.empty()) {
+    noted_->first = place;
+  } else if (noted_ && right == Right::change && place != noted_->first) {
+    noted_->changed.emplace(place);
   }
   if (opens_all_) {
     return std::nullopt;

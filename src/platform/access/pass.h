@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -67,8 +68,12 @@ class Pass {
   // How that fence calls them; "": they have shown no name.
   std::string_view principal() const;
   const Who& who() const { return who_; }
-  // Where the first place is written that is judged: for the audit of calls whose body names it.
-  void note_in(std::shared_ptr<std::string> place) { noted_ = std::move(place); }
+  // For the audit of calls whose body names their places.
+  struct Noted {
+    std::string first;              // that is judged
+    std::set<std::string> changed;  // others at which the caller is judged for a change
+  };
+  void note_in(std::shared_ptr<Noted> places) { noted_ = std::move(places); }
   // Hears of what would be refused, while rights are rehearsed.
   using Missed = std::function<void(const Who&, Right, const std::string& place)>;
   void tell_missed(std::shared_ptr<const Missed> to) { missed_ = std::move(to); }
@@ -96,7 +101,7 @@ class Pass {
  private:
   Who who_;
   std::shared_ptr<const Book> book_;
-  std::shared_ptr<std::string> noted_;    // shared with the audit
+  std::shared_ptr<Noted> noted_;          // shared with the audit
   std::shared_ptr<const Missed> missed_;  // shared with all passes of a server
   std::int64_t now_ms_ = 0;
   bool opens_all_ = false;

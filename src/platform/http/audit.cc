@@ -73,6 +73,21 @@ std::string name_in(std::string_view subject) {
   return cut_text(name.substr(0, name.find(',')));
 }
 
+// A larger change is recorded by namespace, so that it cannot push all others out.
+std::vector<std::string> places_of(const access::Pass::Noted& noted, bool is_change) {
+  constexpr std::size_t places_max = 500;
+  std::set<std::string> others;
+  for (const std::string& place : noted.changed) {
+    if (is_change && others.size() < places_max) {
+      others.insert(noted.changed.size() <= places_max ? place : access::top_of(place));
+    }
+  }
+  std::vector<std::string> places = {noted.first.empty() ? "/" : noted.first};
+  others.erase(places.front());
+  places.insert(places.end(), others.begin(), others.end());
+  return places;
+}
+
 }  // namespace
 
 struct Audit::Deed {
@@ -81,7 +96,8 @@ struct Audit::Deed {
   std::string from;
   std::string said_for;
   std::string did;
-  std::shared_ptr<std::string> at;  // shared with the Pass: what a body names is known later
+  std::shared_ptr<access::Pass::Noted>
+      at;  // shared with the Pass: what a body names is known later
   Action action;
   bool is_told = true;       // whatever becomes of it; else only if it is refused
   bool is_anybodys = false;  // its route needs no right, and nobody has logged in by it
@@ -112,8 +128,8 @@ Audit::Deed Audit::deed_of(const Request& request, const access::Need& need, con
   deed.said_for = name_said_in(request);
   deed.did = cut_text(request.method + " " + request.path);
   deed.did += action.call.empty() ? "" : " " + cut_text(action.call);
-  deed.at =
-      std::make_shared<std::string>(action.place.empty() ? place_in(request, need) : action.place);
+  deed.at = std::make_shared<access::Pass::Noted>();
+  deed.at->first = action.place.empty() ? place_in(request, need) : action.place;
   deed.action = action;
   deed.action.subject = cut_text(action.subject);
   deed.is_anybodys = need.where == Where::open && who.name.empty() && !who.owns_all;
@@ -227,7 +243,6 @@ void Audit::write(const Deed& deed, const std::string& result, const std::string
     ++lost_;
     return;
   }
-  const std::string at = deed.at->empty() ? "/" : cut_text(*deed.at);
   const std::string time = text::utc_millis(lane_.wall());
   Value line = Value::object({{"time", time},
                               {"server", options_.server ? options_.server() : ""},
@@ -241,19 +256,22 @@ void Audit::write(const Deed& deed, const std::string& result, const std::string
   if (!deed.action.subject.empty()) {
     line.set("subject", deed.action.subject);
   }
-  line.set("at", at).set("result", result);
+  line.set("at", "").set("result", result);
   if (!why.empty()) {
     line.set("why", why);
   }
   if (times > 1) {
     line.set("times", times);
   }
-  const std::string text = json::to_string(line);
-  keep(buffer, time, at, text);
-  if (const auto& store = is_change ? options_.keep : options_.keep_denial) {
-    store(text);
+  for (const std::string& place : places_of(*deed.at, is_change && deed.action.place.empty())) {
+    const std::string at = cut_text(place);
+    const std::string text = json::to_string(line.set("at", at));
+    keep(buffer, time, at, text);
+    if (const auto& store = is_change ? options_.keep : options_.keep_denial) {
+      store(text);
+    }
+    put(text);
   }
-  put(text);
 }
 
 void Audit::keep(Buffer& buffer, const std::string& time, const std::string& at,
