@@ -103,6 +103,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
   };
   facts.rights = ask("/synod/v1/rights");
   facts.backup = ask(backup_route);
+  facts.nodes = ask_master(session, target, "/synod/v1/nodes").value_or({});
   facts.frameworks = ask("/frameworks");
   facts.ensembles =
       view.subscribed("synod-services") ? all_ensembles(session, target) : json::Value();
@@ -112,6 +113,7 @@ DoctorFacts examine(Session& session, const Target& target, const ClusterView& v
       facts.unanswered.push_back("the loss of a node: " + loss.error().message);
     }
     facts.loss = std::move(loss).value_or({});
+    facts.quotas = ask_master(session, target, "/synod/v1/quotas").value_or({});
   }
   facts.tls = facts.masters_use_tls ? ask("/synod/v1/tls") : json::Value();
   for (const json::Value& agent : view.json["agents"].items()) {

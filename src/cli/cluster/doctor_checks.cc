@@ -41,10 +41,12 @@ class Checklist {
     check_etcd();
     check_versions();
     if (!facts_.view["masters"].items().empty()) {
+      check_masters();
       check_health();
       check_node_loss();
       check_spread();
       check_access();
+      check_quotas();
       check_backup();
       check_clocks();
       check_root();
@@ -87,6 +89,43 @@ class Checklist {
     }
   }
 
+  std::string how_to_add_nodes(const std::string& any) const {
+    return "on more machines, until there are three: synod join " + any +
+           (facts_.nodes["managed"].as_bool()
+                ? " --token TOKEN, with a token of `synod node token --control-plane`"
+                : " --coordinator --auth digest:super:PASSWORD");
+  }
+
+  // Voters can outlive the machines that have a master, as those of an adopted ensemble do.
+  void check_masters() {
+    std::set<std::string> hosts;
+    for (const json::Value& one : facts_.view["masters"].items()) {
+      const std::string_view address = one["address"].as_string();
+      hosts.emplace(address.substr(0, address.rfind(':')));
+    }
+    const bool has_failed = std::ranges::any_of(
+        findings_, [](const Finding& one) { return one.check == "quorum" && !one.fix.empty(); });
+    if (hosts.size() == 1 && !has_failed) {
+      add("masters", "only one machine has a master: without it no task is started or replaced",
+          how_to_add_nodes(*hosts.begin()));
+    }
+  }
+
+  // The time of the last backup says nothing of whether its machine still exists.
+  void check_backup_copies() {
+    std::size_t copies = 0;
+    for (const json::Value& node : facts_.nodes["nodes"].items()) {
+      copies +=
+          facts_.view["now_at_ms"].as_int() - node["backup_at_ms"].as_int() <= backup_age_max_ms
+              ? 1
+              : 0;
+    }
+    add("backup", fmt::format("control plane nodes with a recent backup: {}", copies),
+        copies < 2
+            ? "each control plane node makes one every hour; synod nodes says why one does not"
+            : "");
+  }
+
   void check_quorum() {
     std::map<std::string, std::size_t> by_host;
     std::size_t voters = 0;
@@ -111,12 +150,13 @@ class Checklist {
       add("quorum", text + ": the loss of one machine stops the cluster",
           facts_.is_local ? "`synod up` is for one machine. Create a cluster that can grow: synod "
                             "join --first ADDRESS"
-                          : "on more machines, until there are three: synod join " + any +
-                                " --coordinator --auth digest:super:PASSWORD");
+                          : how_to_add_nodes(any));
     }
     if (!down.empty()) {
       add("quorum", "no response from " + first_few(down),
-          "start it, or remove it: synod zk reconfig --remove N --auth digest:super:PASSWORD");
+          facts_.nodes["managed"].as_bool() ? "start it, or remove it: synod node remove HOST"
+                                            : "start it, or remove it: synod zk reconfig --remove "
+                                              "N --auth digest:super:PASSWORD");
     }
     pass_unless_found("quorum", text);
   }
@@ -209,7 +249,33 @@ class Checklist {
     }
   }
 
+  void check_quotas() {
+    for (const json::Value& one : facts_.quotas["quotas"].items()) {
+      const json::Value& limits = one["limits"];
+      if (!limits["mem"].is_null() && limits["max.mem"].is_null() &&
+          limits["limits.mem"].is_null()) {
+        add("quota",
+            fmt::format("tasks of {} can use more memory than its quota",
+                        one["folder"].as_string()),
+            fmt::format("synod quota {} max.mem={:.0f}MB", one["folder"].as_string(),
+                        limits["mem"].as_double()));
+      }
+    }
+    // No failure: it matters only where teams do not trust each other.
+    const auto& limits = facts_.rights["limits"].items();
+    if (facts_.rights["state"].as_string() == "on" &&
+        std::ranges::none_of(
+            limits, [](const json::Value& one) { return one["place"].as_string() == "/"; })) {
+      add("quota",
+          "secrets of a namespace can fill the cluster's state; to limit them: synod acl limit / "
+          "secrets_mib=32");
+    }
+  }
+
   void check_backup() {
+    if (facts_.nodes["managed"].as_bool()) {
+      return check_backup_copies();
+    }
     const std::int64_t last = facts_.backup["last_at_ms"].as_int();
     const std::int64_t age = std::max<std::int64_t>(facts_.view["now_at_ms"].as_int() - last, 0);
     if (!facts_.backup.is_null()) {

@@ -41,8 +41,10 @@ struct DoctorFacts {
   json::Value rights;
   json::Value tls;
   json::Value backup;
+  json::Value nodes;  // /synod/v1/nodes
   json::Value frameworks;
   json::Value ensembles;  // of the app scheduler
+  json::Value quotas;     // its /synod/v1/quotas
   json::Value loss;       // its /synod/v1/plan/loss
   std::vector<ServerFacts> agents;
   std::vector<ServerFacts> coordinators;

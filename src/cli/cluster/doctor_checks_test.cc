@@ -9,7 +9,8 @@ namespace {
 
 DoctorFacts sound_cluster() {
   DoctorFacts facts;
-  facts.view = json::parse(R"({"now_at_ms": 100000000, "masters": [{}], "coordinators": [
+  facts.view = json::parse(R"({"now_at_ms": 100000000,
+      "masters": [{"address": "10.0.0.1:5050"}, {"address": "10.0.0.2:5050"}], "coordinators": [
       {"address": "10.0.0.1:2181"}, {"address": "10.0.0.2:2181"}, {"address": "10.0.0.3:2181"}]})")
                    .value();
   facts.masters_use_tls = facts.coordinators_use_tls = true;
@@ -50,6 +51,11 @@ TEST(Doctor, TwoOfThreeCoordinatorsOnOneMachineAreNoQuorum) {
   const auto coordinators = json::parse(
       R"([{"address": "10.0.0.1:2181"}, {"address": "10.0.0.1:2182"}, {"address": "10.0.0.3:2181"}])");
   EXPECT_EQ(failed_checks([&](auto& f) { f.view.set("coordinators", *coordinators); }), "quorum;");
+}
+
+TEST(Doctor, OneMasterBesideThreeVotersIsNamed) {
+  const auto masters = json::parse(R"([{"address": "10.0.0.1:5050"}])");
+  EXPECT_EQ(failed_checks([&](auto& f) { f.view.set("masters", *masters); }), "masters;");
 }
 
 TEST(Doctor, WithoutAccessControlRootTasksAreNamed) {

@@ -10,6 +10,7 @@
 #include "cli/client/key_copy.h"
 #include "cli/client/local_users.h"
 #include "cli/client/notices.h"
+#include "cli/client/services_client.h"
 #include "cli/client/session.h"
 #include "cli/client/without_quorum.h"
 #include "cli/client/word.h"
@@ -223,6 +224,32 @@ std::string coordinator_lines(Session& session, const Target& target) {
   return etcd.has_value() ? text + " etcd     " + etcd->text() + "\n" : text;
 }
 
+// An app that one of them has stopped looks stopped on purpose.
+std::string volume_operation_lines(Session& session, const Target& target) {
+  http::Request request;
+  request.target = "/synod/v1/volume-operations";
+  const auto answer = call_services(session, target, std::move(request));
+  const Json listed = json::parse(answer.ok() ? answer->body : "").value_or({});
+  std::string lines;
+  for (const Json& one : listed["operations"].items()) {
+    if (one["step"].as_string() != "done") {
+      lines += fmt::format(" volumes  {} of {} by {}: {}\n", one["kind"].as_string(),
+                           one["path"].as_string(), one["by"].as_string(), one["step"].as_string());
+    }
+  }
+  return lines;
+}
+
+void print_tls(const Target& target) {
+  if (!target.tls.empty()) {
+    std::printf(" secured  by mutual TLS; your certificate: %s\n", short_path(target.tls).c_str());
+    const auto zk = zkclient::parse_connect_string(target.zk);
+    if (zk.ok() && !zk->tls.enabled()) {
+      std::printf(" open     the coordinators use plaintext and need no certificate\n");
+    }
+  }
+}
+
 }  // namespace
 
 int status_main(const std::vector<std::string>& arguments) {
@@ -269,13 +296,7 @@ int status_main(const std::vector<std::string>& arguments) {
     return exit_success;
   }
   std::fputs(quorum_line(*view, *target).c_str(), stdout);
-  if (!target->tls.empty()) {
-    std::printf(" secured  by mutual TLS; your certificate: %s\n", short_path(target->tls).c_str());
-    const auto zk = zkclient::parse_connect_string(target->zk);
-    if (zk.ok() && !zk->tls.enabled()) {
-      std::printf(" open     the coordinators use plaintext and need no certificate\n");
-    }
-  }
+  print_tls(*target);
   std::fputs(coordinator_lines(session, *target).c_str(), stdout);
   std::fputs(open_line(session, *target).c_str(), stdout);
   std::fputs(notice_lines(merged["notices"]).c_str(), stdout);
@@ -289,7 +310,9 @@ int status_main(const std::vector<std::string>& arguments) {
   print_agents(*view);
   std::fputs(apps.lines.c_str(), stdout);
   if (view->subscribed("synod-services")) {
-    std::fputs(ingress_notices(session, *target).c_str(), stdout);
+    std::fputs(
+        (volume_operation_lines(session, *target) + ingress_notices(session, *target)).c_str(),
+        stdout);
   }
   std::fputs(key_copy_line(session, *target).c_str(), stdout);
   std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());
