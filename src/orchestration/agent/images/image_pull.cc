@@ -213,8 +213,8 @@ void ImagePull::copy(std::size_t source) {
     argv.emplace_back("--src-tls-verify=false");
   }
   // umoci reads no other compression.
-  argv.insert(argv.end(),
-              {"--quiet", "--dest-compress-format=gzip", source_name(source), layout_image});
+  argv.insert(argv.end(), {"--quiet", "--remove-signatures", "--dest-compress-format=gzip",
+                           source_name(source), layout_image});
   run(std::move(argv), [this, source](const ProgramEnd& end) { copied(end, source); });
   if (is_remote()) {
     watch(0, Duration());

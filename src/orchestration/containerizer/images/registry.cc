@@ -118,8 +118,9 @@ std::vector<std::string> layers_program(const ImageReference& image,
 }
 
 bool passes(int curl_code) {
-  // No connection, a part of the file, no answer in time, and what ends a connection.
-  constexpr std::array codes = {6, 7, 16, 18, 28, 35, 52, 55, 56, 92};
+  // No connection, a part of the file, no answer in time, and what ends a connection. Not a name
+  // that does not resolve: skopeo may know a mirror.
+  constexpr std::array codes = {7, 16, 18, 28, 35, 52, 55, 56, 92};
   return std::find(codes.begin(), codes.end(), curl_code) != codes.end();
 }
 
