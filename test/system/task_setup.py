@@ -378,6 +378,8 @@ class Containers(Apps):
         expect(rest, [user, 'mine', '0'])
         errors = text_of(self.sandboxes('shop/boxed')[0] + '/stderr')
         demand('VOLUME /data, /out is deleted when this task ends' in errors, f'no warning: {errors}')
+        self.submit('shop/fails', container=self.boxed(docker={'image': image}), cmd='echo its reason; exit 1')
+        self.explains('shop/fails', 'last log line: its reason')
         expect(self.printed('shop/plain'), [user] * 3)
         self.submit('shop/through', cmd=STAY, files=[{'path': 'out/file', 'content': 'mine\n'}],
                     container={'type': 'MESOS',

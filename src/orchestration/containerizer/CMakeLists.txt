@@ -1,4 +1,5 @@
 add_subdirectory(images)
+add_subdirectory(seccomp)
 
-synod_folder(containerizer LINKS synod_containerizer_images synod_resources synod_translate synod_access synod_json
+synod_folder(containerizer LINKS synod_containerizer_images synod_containerizer_seccomp synod_resources synod_translate synod_access synod_json
   synod_mesos synod_ports synod_base)

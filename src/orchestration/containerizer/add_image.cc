@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "orchestration/containerizer/compose_service.h"
 #include "orchestration/containerizer/confinement.h"
 #include "orchestration/containerizer/images/health_check.h"
 #include "orchestration/containerizer/network.h"
@@ -271,9 +272,10 @@ void add_network(const Options& options, const Request& request, const std::stri
   }
   // Programs such as nginx resolve a name once, so a restarted instance should keep its address.
   const std::string name = request.tasks.empty() ? "" : request.tasks.front().name();
-  plan.files.push_back({directory + "/connect",
-                        wanted_mtu(container) + connect_script(request.key.container_id, addresses,
-                                                               container.hostname, name)});
+  plan.files.push_back(
+      {directory + "/connect",
+       (container.is_internal ? "internal=yes\n" : "") + wanted_mtu(container) +
+           connect_script(request.key.container_id, addresses, container.hostname, name)});
   plan.process.env["SYNOD_PORTS"] = ports_text(container.ports, options.agent_ip);
 }
 
@@ -288,6 +290,26 @@ Status add_setup(const Options& options, const Request& request, const ImageFile
     plan.process.env["SYNOD_IMAGE_CHECK"] = text::to_base64(check.SerializeAsString());
   }
   return add_container_files(options, request, directory, plan);
+}
+
+Surroundings place_of_container(const Options& options, const Request& request,
+                                const HostFiles& host, const std::string& directory,
+                                const Plan& plan) {
+  Surroundings around;
+  around.sandbox = plan.sandbox;
+  around.sandbox_target = options.sandbox_directory;
+  around.bundle = directory;
+  // Below the group that limits the whole container, its executor included.
+  around.cgroup = "/" + options.cgroups.root + "/" + cgroup_name(request.key) + runtime_group;
+  // Shown to programs that size themselves by it.
+  if (options.cgroups.memory) {
+    around.memory_bytes = plan.limits.memory_bytes_max;
+    around.dies_whole = options.cgroups.version == CgroupVersion::v2;
+  }
+  around.cpus_milli = options.cgroups.cpu ? plan.limits.cpus_milli_max : 0;
+  around.hides_other_cgroups = options.cgroups.version == CgroupVersion::v2;
+  around.binds_read_only_below = binds_read_only_below(host.kernel);
+  return around;
 }
 
 }  // namespace
@@ -312,20 +334,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
                  const HostFiles& host, Plan& plan) {
   Container& container = *plan.container;
   const std::string directory = bundle_directory(options.work_dir, request.key.container_id);
-  Surroundings around;
-  around.sandbox = plan.sandbox;
-  around.sandbox_target = options.sandbox_directory;
-  around.bundle = directory;
-  // Below the group that limits the whole container, its executor included.
-  around.cgroup = "/" + options.cgroups.root + "/" + cgroup_name(request.key) + runtime_group;
-  // Shown to programs that size themselves by it.
-  if (options.cgroups.memory) {
-    around.memory_bytes = plan.limits.memory_bytes_max;
-    around.dies_whole = options.cgroups.version == CgroupVersion::v2;
-  }
-  around.cpus_milli = options.cgroups.cpu ? plan.limits.cpus_milli_max : 0;
-  around.hides_other_cgroups = options.cgroups.version == CgroupVersion::v2;
-  around.binds_read_only_below = binds_read_only_below(host.kernel);
+  Surroundings around = place_of_container(options, request, host, directory, plan);
   const bool is_command = request.kind == RunKind::command;
   around.secrets = take_secrets(plan.process.env);
   around.environment =
@@ -344,7 +353,9 @@ Status add_image(const Options& options, const Request& request, const ImageFile
       is_command ? mesos::volume_labels_of(request.tasks.front()) : mesos::VolumeLabels();
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   hide_cluster_directory(options.work_dir, &container);
+  add_docker_socket(request, volumes, directory, plan);
   SYNOD_TRY_ASSIGN(const Bundle bundle, make_bundle(container, command, image, around));
+  add_service_files(options, image, bundle, volumes, directory, plan);
   SYNOD_TRY(own_container_files(image, bundle.user, container));
   container.owns_persistent = !around.user;
   if (bundle.user.uid != 0) {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "orchestration/containerizer/preparation.h"
-#include "orchestration/containerizer/seccomp.h"
+#include "orchestration/containerizer/seccomp/profiles.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/json/value.h"
 
@@ -517,7 +517,7 @@ Result<Bundle> make_bundle(const Container& container, const v1::CommandInfo& co
   }
   const std::string of_image(config["StopSignal"].as_string());
   return Bundle{json::to_string(made),
-                container.stop_signal.empty() ? of_image : container.stop_signal, user};
+                container.stop_signal.empty() ? of_image : container.stop_signal, user, arguments};
 }
 
 }  // namespace synod::containerizer

@@ -62,6 +62,7 @@ struct Bundle {
   std::string config;
   std::string stop_signal;  // "SIGQUIT", "3"; empty: SIGTERM
   User user;
+  std::vector<std::string> arguments = {};
 };
 
 // Where a source that is confined to a directory is mounted first, for the runtime to find.

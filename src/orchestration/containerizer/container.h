@@ -103,6 +103,11 @@ struct Container : ImageWish {
   Network network = Network::host;
   std::vector<PortMapping> ports;  // bridge only
   std::string joined_network;      // the file of one that others share; empty: it has its own
+  bool is_internal = false;        // bridge: it reaches only containers and this machine
+  bool has_terminal = false;
+  // Its command does not run until a session asks for it (compose_service.h).
+  bool is_held = false;
+  std::string docker_socket;  // where it finds the read-only Docker API; empty: nowhere
   std::string hostname;
   std::string user;                       // as docker's --user; empty: not said
   std::vector<std::string> groups;        // in addition to the user's: names or numbers

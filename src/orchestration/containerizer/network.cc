@@ -12,6 +12,7 @@ namespace {
 // The same for everybody who puts it there. What comes from outside answers a container, or does
 // not get in: its ports are open where they are mapped, and nowhere else. The data plane knows a
 // container by its source address, so it may use no other, where the kernel can check that.
+// The interfaces of the group 87 are those of internal networks.
 constexpr char firewall_rules[] = R"sh(load_rules() { nft -f - <<RULES
 add table ip synod
 delete table ip synod
@@ -24,6 +25,7 @@ table ip synod {
   }
   chain enter {
     type filter hook forward priority 0
+    iifgroup 87 oifname != "synod*" drop
     ct status dnat accept
     iifname != "synod*" oifname "synod*" ct state != { established, related } drop
   }
@@ -178,7 +180,7 @@ done
 mtu=${wanted_mtu:-$mtu}
 ip link add "$name" mtu $mtu type veth peer name eth0 mtu $mtu netns "$pid"
 ip addr add "$net.0.1/32" dev "$name"
-ip link set "$name" up
+ip link set "$name" ${internal:+group 87} up
 tries=0 range=$net.0.0/16
 while :; do
   address=$net.$((n / 254 + 1)).$((n % 254 + 1))

@@ -260,6 +260,19 @@ Status apply_parameter(const std::string& key, const std::string& value, Contain
   if (key == "init") {
     return read_switch(key, value, container.has_init);
   }
+  if (key == "tty") {
+    return read_switch(key, value, container.has_terminal);
+  }
+  if (key == "internal") {
+    return read_switch(key, value, container.is_internal);
+  }
+  if (key == "hold") {
+    return read_switch(key, value, container.is_held);
+  }
+  if (key == "docker-api") {
+    container.docker_socket = value;
+    return value.starts_with('/') ? Status() : wrong(key, value, "an absolute path");
+  }
   if (key == "stop-signal") {
     container.stop_signal = value;
     return mesos::signal_number(value) ? Status() : wrong(key, value, "a signal such as SIGQUIT");

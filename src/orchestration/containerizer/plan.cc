@@ -9,7 +9,7 @@
 #include "orchestration/containerizer/host_links.h"
 #include "orchestration/containerizer/ignored_fields.h"
 #include "orchestration/containerizer/kept_volumes.h"
-#include "orchestration/containerizer/seccomp.h"
+#include "orchestration/containerizer/seccomp/profiles.h"
 #include "orchestration/containerizer/walls.h"
 #include "orchestration/mesos/shutdown_grace.h"
 #include "orchestration/mesos/v1.h"
@@ -607,7 +607,7 @@ Status add_terminal(const Options&, const Request& request, Plan& plan) {
   const bool is_command = request.kind == RunKind::command && !request.tasks.empty();
   const v1::ContainerInfo& container =
       is_command ? request.tasks.front().container() : request.executor.container();
-  if (!container.has_tty_info()) {
+  if (!container.has_tty_info() && !(plan.container && plan.container->has_terminal)) {
     return {};
   }
   const v1::TTYInfo::WindowSize& size = container.tty_info().window_size();

@@ -27,6 +27,8 @@ std::string preparation(const Container& container, const PreparationPlace& plac
 // user of the machine.
 inline constexpr char private_directory[] = "/private";
 
+inline constexpr char docker_socket_file[] = "/docker.sock";  // in it
+
 // Where the first process of a container waits that is not the task's: a namespace, by its file.
 inline constexpr char init_file[] = "/init";
 

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "orchestration/mesos/task_setup.h"
 #include "orchestration/mesos/v1.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::containerizer {
 
@@ -63,6 +65,19 @@ Status enter_container(const Options& options, const Request& task, const Sessio
   const std::string& container = task.key.container_id;
   const std::string bundle = bundle_directory(options.work_dir, container);
   std::vector<std::string> argv{options.runtime, "--root=" + bundle + "/state", "exec"};
+  if (spec.argv.front() == signal_command) {
+    const auto number = mesos::signal_number(spec.argv.back());
+    if (!number) {
+      return Error{ErrorCode::invalid_argument, spec.argv.back() + " is not a signal"};
+    }
+    spec.argv = {argv[0], argv[1], "kill", container, std::to_string(*number)};
+    return {};
+  }
+  if (spec.argv.front() == held_command) {
+    argv.insert(argv.begin(), {"/bin/sh", bundle + "/main"});  // which adds the arguments
+    argv.push_back("--pid-file=" + bundle + "/main.pid");
+    spec.argv.clear();
+  }
   if (wish.terminal) {
     argv.emplace_back("--tty");
   }
@@ -70,7 +85,12 @@ Status enter_container(const Options& options, const Request& task, const Sessio
     if (user.find_first_not_of("0123456789:") != std::string::npos) {
       return refused_in_session("a user of a container by name (its number is)");
     }
-    argv.push_back("--user=" + user);
+    // Further numbers are supplementary groups.
+    const std::vector<std::string> numbers = text::to_strings(text::split(user, ':'));
+    argv.push_back("--user=" + numbers[0] + (numbers.size() > 1 ? ":" + numbers[1] : ""));
+    for (std::size_t i = 2; i < numbers.size(); ++i) {
+      argv.push_back("--additional-gids=" + numbers[i]);
+    }
   }
   for (const char* name : {session_variable, session_agent_variable}) {
     argv.push_back("--env=" + std::string(name) + "=" + spec.env[name]);

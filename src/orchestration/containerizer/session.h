@@ -25,6 +25,11 @@ struct SessionWish {
   std::int64_t beside = 0;
 };
 
+// In place of a program in a container: sends its first process the signal that follows; runs the
+// command of one that is held.
+inline constexpr char signal_command[] = "synod:signal";
+inline constexpr char held_command[] = "synod:main";
+
 // invalid_argument, unsupported: what of the wish cannot be given, by name.
 Result<ports::ProcessSpec> plan_session(const Options& options, const Request& task,
                                         const SessionWish& wish);

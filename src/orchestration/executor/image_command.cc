@@ -13,7 +13,7 @@ namespace {
 
 // The paths are the agent's and plain. The variable lets newer mount(8)s take long options.
 constexpr char create_script[] =
-    "LIBMOUNT_FORCE_MOUNT2=always "
+    "{ [ ! -e layer ] || . ./layer; } && LIBMOUNT_FORCE_MOUNT2=always "
     "mount -t overlay overlay -o \"lowerdir=$0,upperdir=upper,workdir=work\" rootfs && "
     "{ [ ! -e prepare ] || . ./prepare; } && exec \"$@\"";
 
@@ -47,10 +47,16 @@ ImageCommand::ImageCommand(ImageCommandOptions options, Output& output,
       processes_(processes),
       handler_(std::move(handler)) {}
 
+std::string volume_warning(const ImageCommandOptions& options) {
+  return options.unmounted_volumes.empty()
+             ? ""
+             : "synod: warning: data in the image's VOLUME " + options.unmounted_volumes +
+                   " is deleted when this task ends; mount a volume there to keep it";
+}
+
 void ImageCommand::start() {
-  if (!options_.unmounted_volumes.empty()) {
-    output_.complain("synod: warning: data in the image's VOLUME " + options_.unmounted_volumes +
-                     " is deleted when this task ends; mount a volume there to keep it");
+  if (const std::string warning = volume_warning(options_); !warning.empty()) {
+    output_.complain(warning);
   }
   // What others mount later is seen, what is mounted here is not.
   std::vector<std::string> argv({"unshare", "--mount", "--propagation=slave", "/bin/sh", "-c",
@@ -105,6 +111,7 @@ void ImageCommand::created() {
     output_.take_terminal(std::move(*terminal));
   }
   watch_ = processes_.watch(lane_, *process, scope_.wrap([this](const ports::ExitStatus& status) {
+    options_.is_held = false;
     running_ ? handler_.exited(status) : static_cast<void>(ended_early_ = status);
   }));
   if (!options_.connects) {
@@ -136,7 +143,30 @@ void ImageCommand::ready(ports::ProcessId process) {
   handler_.ready(scope_.wrap([this, process] { start_it(process); }));
 }
 
+// It ends a while after its command, or if no session comes to run that.
+void ImageCommand::hold(Instant until) {
+  constexpr Duration patience = Duration::seconds(10);
+  const std::string pid_path = options_.bundle + "/main.pid";
+  if (process_in(disk_, processes_, pid_path).ok()) {
+    until = lane_.now() + patience;
+  }
+  if (!options_.is_held) {
+    return;  // it was stopped
+  }
+  if (lane_.now() < until) {
+    lane_.after(Duration::millis(500), scope_.wrap([this, until] { hold(until); }));
+  } else {
+    watch_.reset();
+    handler_.exited({.code = std::nullopt, .signal = ports::signal_kill});
+  }
+}
+
 void ImageCommand::start_it(ports::ProcessId process) {
+  if (options_.is_held) {
+    running_ = true;
+    hold(lane_.now() + Duration::seconds(120));
+    return handler_.running(process);
+  }
   run({options_.runtime, "--root=state", "--log=runtime.log", "--log-format=json", "start",
        options_.container},
       Output::descriptors(), [this, id = process] {

@@ -39,7 +39,12 @@ struct ImageCommandOptions {
   bool connects = false;
   std::string unmounted_volumes = {};  // the image's VOLUMEs that end with the container
   ports::ListenForTerminal listen_for_terminal = {};  // needed if the output is a terminal's
+  std::string exposed = {};                           // the image's ports
+  bool is_held = false;                               // a session runs its command
 };
+
+// The line that precedes the command's own errors; empty if there is none.
+std::string volume_warning(const ImageCommandOptions& options);
 
 // What the agent has put into the environment; without an image nothing.
 ImageCommandOptions image_from_environment(const std::map<std::string, std::string>& environment);
@@ -69,6 +74,7 @@ class ImageCommand {
   void connected(ports::ProcessId process);
   void ready(ports::ProcessId process);
   void start_it(ports::ProcessId process);
+  void hold(Instant until);
   void fail(const std::string& otherwise);
 
   ImageCommandOptions options_;

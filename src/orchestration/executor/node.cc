@@ -62,14 +62,18 @@ void tell_ports(const Options& options, v1::NetworkInfo& network) {
   }
 }
 
-// What it printed last: complaints first.
-std::vector<std::string> last_words(ports::Disk& disk, const std::string& sandbox) {
+// What it printed last: complaints first. `own` is what the executor has printed for it.
+std::vector<std::string> last_words(ports::Disk& disk, const std::string& sandbox,
+                                    const std::string& own) {
   constexpr std::uint64_t tail_size = 4096;
   for (const char* name : {"stderr", "stdout"}) {
     const auto file = disk.open_beneath(sandbox, name);
     const auto size = file.ok() ? (*file)->size() : Result<std::uint64_t>(file.error());
-    const auto tail = size.ok() ? (*file)->read_at(*size - std::min(*size, tail_size), tail_size)
-                                : Result<Bytes>(size.error());
+    auto tail = size.ok() ? (*file)->read_at(*size - std::min(*size, tail_size), tail_size)
+                          : Result<Bytes>(size.error());
+    if (tail.ok() && tail->starts_with(own)) {
+      tail->erase(0, own.size());
+    }
     std::vector<std::string> lines =
         tail.ok() ? mesos::last_lines_in(*tail) : std::vector<std::string>();
     if (!lines.empty()) {
@@ -402,7 +406,8 @@ void Node::ended(const ports::ExitStatus& status) {
 void Node::end(v1::TaskState state, const std::string& message, const ports::ExitStatus& status) {
   v1::TaskStatus last = make_status(state, message);
   if (state == v1::TASK_FAILED) {
-    mesos::set_last_lines(last_words(disk_, options_.sandbox), &last);
+    mesos::set_last_lines(last_words(disk_, options_.sandbox, volume_warning(options_.image)),
+                          &last);
   }
   phase_ = Phase::ended;
   stop_checks();
@@ -469,6 +474,11 @@ void Node::describe_container(v1::TaskStatus& status) const {
   v1::NetworkInfo& network = *status.mutable_container_status()->add_network_infos();
   if (!address_.empty()) {
     network.add_ip_addresses()->set_ip_address(address_);
+  }
+  if (!options_.image.exposed.empty()) {
+    v1::Label& label = *network.mutable_labels()->add_labels();
+    label.set_key("exposed");
+    label.set_value(options_.image.exposed);
   }
   const auto tell = [&network](const auto& mappings) {
     for (const auto& mapping : mappings) {

@@ -42,6 +42,8 @@ ImageCommandOptions image_from_environment(const std::map<std::string, std::stri
   image.container = text("SYNOD_CONTAINER");
   image.unmounted_volumes = text("SYNOD_IMAGE_VOLUMES");
   image.stop_signal = signal_from(text("SYNOD_STOP_SIGNAL"));
+  image.exposed = text("SYNOD_EXPOSED");
+  image.is_held = !text("SYNOD_HOLD").empty();
   image.connects = text("SYNOD_NETWORK") == "bridge";
   return image;
 }
