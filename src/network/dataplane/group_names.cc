@@ -13,6 +13,7 @@ GroupNames::GroupNames(names::Directory& directory, Steering* steering, Machine 
 }
 
 void GroupNames::on_replaced() {
+  networks_.reset();
   std::set<std::string> groups;
   for (const auto& [group, containers] : containers_) {
     groups.insert(group);
@@ -25,11 +26,15 @@ void GroupNames::on_replaced() {
   for (const std::string& group : groups) {
     update(group);
   }
+  isolate();
 }
 
 void GroupNames::on_change(const names::core::Change& change) {
   std::set<std::string> groups;
   for (const names::core::AppChange& one : change.apps) {
+    if (one.is_gone || one.app) {
+      networks_.reset();
+    }
     const std::string group(names::dns::group_of(one.name));
     const names::core::Row* row = directory_.table().find(one.name);
     if (containers_.contains(group) || (row != nullptr && names::dns::has_local_names(row->app))) {
@@ -38,6 +43,55 @@ void GroupNames::on_change(const names::core::Change& change) {
   }
   for (const std::string& group : groups) {
     update(group);
+  }
+  if (!groups.empty() || !networks_) {
+    isolate();
+  }
+}
+
+const names::core::Networks& GroupNames::networks() const {
+  return networks_ ? *networks_ : networks_.emplace(directory_.table());
+}
+
+// Only addresses that the table knows are kept out, so a new container never waits for its rules.
+void GroupNames::isolate() {
+  std::map<std::set<std::string>, IsolationRule> by_networks;
+  for (const auto& [group, containers] : containers_) {
+    for (const Container& one : containers) {
+      const names::core::Row* row = directory_.table().find(one.app);
+      if (!one.address.empty() && row != nullptr && names::core::is_isolated(row->app.labels)) {
+        by_networks[networks().ids_of(one.app)].containers.insert(one.address);
+      }
+    }
+  }
+  std::map<std::string, std::set<std::string>> addresses;  // by network
+  if (!by_networks.empty()) {
+    for (const auto& [id, apps] : networks().members()) {
+      for (const std::string& app : apps) {
+        for (const auto& [task, instance] : directory_.table().find(app)->instances) {
+          if (machine_.reaches_container(instance)) {
+            addresses[id].insert(instance.container_address.value_or(""));
+          }
+        }
+      }
+    }
+  }
+  std::vector<IsolationRule> rules;
+  for (auto& [own, rule] : by_networks) {
+    for (const auto& [id, on_it] : addresses) {
+      rule.strangers.insert(on_it.begin(), on_it.end());
+    }
+    for (const std::string& id : own) {
+      std::erase_if(rule.strangers, [&on_it = addresses[id]](const std::string& one) {
+        return on_it.contains(one);
+      });
+    }
+    if (!rule.strangers.empty()) {
+      rules.push_back(std::move(rule));
+    }
+  }
+  if (steering_ != nullptr) {
+    steering_->set_isolation(std::move(rules));
   }
 }
 
@@ -96,7 +150,7 @@ std::optional<names::dns::Answer> GroupNames::answer_as(
     return virtual_ip_of(row);
   };
   const auto made = names::dns::answer_locally(
-      {directory_.table(), *asker, machine_.reaches_container, virtual_ip}, question);
+      {directory_.table(), networks(), *asker, machine_.reaches_container, virtual_ip}, question);
   return is_pending ? names::dns::Answer{.code = names::dns::Code::failed} : made;
 }
 

@@ -1,5 +1,6 @@
 // The short names of network/names/dns/local_names.h on one machine: which app a container that
-// asks belongs to, and the kernel's rules behind the virtual IPs of such names.
+// asks belongs to, and the kernel's rules behind the virtual IPs of such names and between
+// networks.
 //
 // Threads  Confined to its Lane.
 #pragma once
@@ -10,6 +11,7 @@
 #include <string>
 
 #include "network/dataplane/steering.h"
+#include "network/names/core/networks.h"
 #include "network/names/directory.h"
 #include "network/names/dns/message.h"
 
@@ -41,6 +43,8 @@ class GroupNames final : public names::DirectoryListener {
   };
 
   void update(const std::string& group);
+  void isolate();
+  const names::core::Networks& networks() const;
   std::string virtual_ip_of(const names::core::Row& row) const;
   std::optional<names::dns::Answer> answer_as(const std::string& app,
                                               const names::dns::Question& question) const;
@@ -49,6 +53,7 @@ class GroupNames final : public names::DirectoryListener {
   Steering* const steering_;
   const Machine machine_;
   std::map<std::string, std::vector<Container>> containers_;  // of this machine, by group
+  mutable std::optional<names::core::Networks> networks_;     // made when it is needed
 };
 
 }  // namespace synod::dataplane

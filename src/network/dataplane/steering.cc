@@ -100,6 +100,14 @@ void Steering::set_group(const std::string& group, const GroupRules& rules) {
   apply_later(Duration());
 }
 
+void Steering::set_isolation(std::vector<IsolationRule> rules) {
+  if (rules != isolation_ && is_available_ && !is_frozen_ && slot(0) != 0) {
+    isolation_ = std::move(rules);
+    groups_changed_ = true;
+    apply_later(Duration());
+  }
+}
+
 void Steering::apply_later(Duration delay) {
   if (command_ == nullptr && apply_timer_ == ports::TimerId()) {
     apply_timer_ = lane_.after(delay, [this] { apply(); });
@@ -125,7 +133,8 @@ void Steering::apply() {
   pending_.clear();
   const auto done = [this](const Status& status) { on_applied(status); };
   const bool has_groups = std::exchange(groups_changed_, false) || needs_whole_table_;
-  const std::string groups = has_groups ? groups_update(id(), groups_) : "";
+  const std::string groups =
+      has_groups ? groups_update(id(), groups_) + isolation_update(id(), isolation_) : "";
   if (std::exchange(needs_whole_table_, false)) {
     installed_[probe_endpoint()] = slots_.front().tcp->address();
     command_ = std::make_unique<Command>(

@@ -54,6 +54,7 @@ class Steering {
   void set(const std::string& app, const Translations& translations);
   // In place of the group's earlier ones. is_pending() takes its name too.
   void set_group(const std::string& group, const GroupRules& rules);
+  void set_isolation(std::vector<IsolationRule> rules);
   bool is_pending(const std::string& app) const {
     return pending_.contains(app) || applying_.contains(app);
   }
@@ -91,7 +92,8 @@ class Steering {
   std::map<Endpoint, std::map<std::string, ports::Address>> claims_;
   std::set<Endpoint> changed_;
   std::map<std::string, GroupRules> groups_;
-  bool groups_changed_ = false;
+  std::vector<IsolationRule> isolation_;
+  bool groups_changed_ = false;  // or isolation_
   Translations installed_;
   std::set<std::string> pending_;
   std::set<std::string> applying_;

@@ -60,6 +60,9 @@ table ip synod_vip_{0} {{
   }}
   chain groups {{
   }}
+  chain isolation {{
+    type filter hook forward priority -1
+  }}
   chain from_containers {{
     type nat hook prerouting priority -101
     iifname "synodvx" return
@@ -106,6 +109,17 @@ std::string groups_update(std::uint16_t id, const std::map<std::string, GroupRul
           "dnat ip to numgen random mod {} map {{ {} }}\n",
           id, virtual_ip, fmt::join(rules.callers, ", "), choices.size(), fmt::join(choices, ", "));
     }
+  }
+  return text;
+}
+
+std::string isolation_update(std::uint16_t id, const std::vector<IsolationRule>& rules) {
+  const std::string chain = fmt::format("ip synod_vip_{} isolation", id);
+  std::string text = "flush chain " + chain + "\n";
+  text += rules.empty() ? "" : "add rule " + chain + " ct status dnat return\n";
+  for (const IsolationRule& rule : rules) {
+    text += fmt::format("add rule {} ip daddr {{ {} }} ip saddr {{ {} }} drop\n", chain,
+                        fmt::join(rule.containers, ", "), fmt::join(rule.strangers, ", "));
   }
   return text;
 }

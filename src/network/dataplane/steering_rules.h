@@ -13,6 +13,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "network/names/core/ip_range.h"
 #include "platform/ports/address.h"
@@ -45,6 +46,18 @@ struct GroupRules {
 
 // For `nft -f`: replaces the rules of all groups.
 std::string groups_update(std::uint16_t id, const std::map<std::string, GroupRules>& groups);
+
+// These containers of this machine take no packets from those, unless a port or virtual IP led
+// there.
+struct IsolationRule {
+  std::set<std::string> containers;
+  std::set<std::string> strangers;
+
+  friend bool operator==(const IsolationRule&, const IsolationRule&) = default;
+};
+
+// For `nft -f`: replaces all of them.
+std::string isolation_update(std::uint16_t id, const std::vector<IsolationRule>& rules);
 
 // A shell script that adds the route, and replaces the table by what it reads from standard input.
 std::string install_script(const names::core::IpRange& range, std::uint16_t id);

@@ -49,6 +49,9 @@ void append_instance(Writer& out, const Instance& instance) {
   if (instance.container_address) {
     out.field("container_address", *instance.container_address);
   }
+  if (!instance.exposed.empty()) {
+    out.field("exposed", instance.exposed);
+  }
   out.field("since_ms", instance.since_ms).end_object();
 }
 
@@ -86,6 +89,7 @@ Instance instance_of(const Value& json) {
   instance.zone = std::string(json["zone"].as_string());
   instance.region = std::string(json["region"].as_string());
   instance.since_ms = json["since_ms"].as_int();
+  instance.exposed = json["exposed"].as_string();
   instance.trial = json["trial"].as_unsigned();
   if (const Value* address = json.find("container_address")) {
     instance.container_address = std::string(address->as_string());

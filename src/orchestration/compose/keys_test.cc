@@ -38,12 +38,14 @@ secrets: {k: {file: a}}
 configs: {k: {file: a}}
 )";
 
-// The loader's own keys, and those that need company: load_test.cc and translate_test.cc have them.
+// The loader's own keys, and those that need company: load_test.cc, translate_test.cc and
+// test/system/compose_living.py have them.
 bool is_tested_elsewhere(std::string_view path) {
   constexpr std::array parts = {
       "include",        ".extends",       ".env_file",       ".label_file",   ".profiles",
       ".required",      ".bind.",         ".tmpfs.",         "build.context", ".dockerfile",
-      "secrets.*.name", "configs.*.name", "networks.*.name", "domainname",    "services.*.restart"};
+      "secrets.*.name", "configs.*.name", "networks.*.name", "domainname",    "services.*.restart",
+      ".expose",        ".tty",           ".internal"};
   return std::ranges::any_of(
       parts, [path](const char* part) { return path.find(part) != std::string::npos; });
 }

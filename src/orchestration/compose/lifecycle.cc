@@ -191,8 +191,11 @@ void add_updates(Draft* draft) {
   }
   draft->app.set("upgradeStrategy", strategy);
   if (draft->labels.find("discovery.drain") == nullptr) {
+    // Traefik applies changes at most every two seconds.
     const bool others_serve = draft->site.is_stack && (all > 1 || order == "start-first");
-    draft->labels.set("discovery.drain", others_serve ? "2s" : "0s");
+    draft->labels.set("discovery.drain", !others_serve                       ? "0s"
+                                         : is_behind_traefik(draft->service) ? "5s"
+                                                                             : "2s");
   }
 }
 

@@ -77,6 +77,43 @@ void add_names(Draft* draft) {
   }
 }
 
+// Returns whether all its networks are internal.
+bool add_networks(Draft* draft) {
+  std::vector<std::string> named;
+  bool is_internal = !draft->service["networks"].children.empty();
+  for (const Node& use : draft->service["networks"].children) {
+    const Node& network = draft->project.model["networks"][use.key];
+    const std::string& name = network["name"].text;
+    if (name.find(',') != std::string::npos) {
+      draft->verdicts.reject(network, "networks." + use.key + ".name", "must have no comma");
+    } else if (is_true(network["external"]) || name != draft->project.name + "_" + use.key) {
+      named.push_back(text::to_lower(use.key) + "=" + name);
+    }
+    is_internal = is_internal && read_boolean(network["internal"].text).value_or(false);
+  }
+  if (!named.empty()) {
+    draft->labels.set("discovery.networks", fmt::format("{}", fmt::join(named, ",")));
+  }
+  if (draft->site.isolates_networks) {
+    draft->labels.set(isolated_label, "true");
+  }
+  if (is_internal) {
+    draft->parameter("internal", "true");
+  }
+  return is_internal;
+}
+
+// Traefik chooses among these and the image's ports, unless a label names one.
+void add_exposed(Draft* draft) {
+  std::vector<std::string> ports = texts_of(draft->service["expose"]);
+  for (const Node& port : draft->service["ports"].children) {
+    ports.push_back(port["target"].text + "/" + port["protocol"].text);
+  }
+  if (!ports.empty() && is_behind_traefik(draft->service)) {
+    draft->labels.set("compose.expose", fmt::format("{}", fmt::join(ports, ",")));
+  }
+}
+
 // A container has one interface for all its networks.
 void add_mtu(Draft* draft) {
   std::set<std::int64_t> sizes;
@@ -225,9 +262,13 @@ void add_networking(Draft* draft) {
   draft->app.set("networks", Json::array().push(Json::object({{"mode", "container/bridge"}})));
   add_names(draft);
   add_mtu(draft);
+  add_exposed(draft);
+  const bool is_internal = add_networks(draft);
   Json mappings = Json::array();
   for (const Node& port : service["ports"].children) {
-    if (port["host_ip"].text.find(':') != std::string::npos) {
+    if (is_internal) {
+      draft->ignore("ports (on internal networks only)");
+    } else if (port["host_ip"].text.find(':') != std::string::npos) {
       draft->ignore("ports at IPv6 addresses");
     } else {
       mappings.push(mapping_of(port, draft));

@@ -21,7 +21,8 @@ class Placer {
       for (const Node& mount : mounts_of(project, service)) {
         const std::string& source = mount["source"].text;
         // In a stack, other paths are those of whichever node runs the service.
-        if (mount["type"].text == "bind" && (!is_stack || is_within(project.directory, source))) {
+        if (mount["type"].text == "bind" && !is_docker_socket(mount) &&
+            (!is_stack || is_within(project.directory, source))) {
           local_.emplace(service.key, "a bind mount");
         } else if (mount["type"].text == "volume" && !source.empty()) {
           users_[source].insert(service.key);

@@ -142,6 +142,11 @@ void add_plain_parameters(Draft* draft) {
       }
     }
   }
+  if (service["labels"][oneoff_label].text == "held") {
+    draft->parameter("hold", "true");
+  } else if (read_boolean(service["tty"].text).value_or(false)) {
+    draft->parameter("tty", "true");
+  }
   for (const Node& setting : service["sysctls"].children) {
     draft->parameter("sysctl", setting.key + "=" + setting.text);
   }

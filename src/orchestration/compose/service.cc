@@ -84,6 +84,16 @@ std::vector<Node> mounts_of(const Project& project, const Node& service) {
   return mounts;
 }
 
+bool is_docker_socket(const Node& mount) {
+  return mount["type"].text == "bind" && mount["source"].text.ends_with("/docker.sock");
+}
+
+bool is_behind_traefik(const Node& service) {
+  const auto is_its = [](const Node& label) { return label.key.starts_with("traefik."); };
+  return std::ranges::any_of(service["labels"].children, is_its) ||
+         std::ranges::any_of(service["deploy"]["labels"].children, is_its);
+}
+
 std::string id_of(const std::string& name) {
   std::string id = text::to_lower(name);
   std::ranges::replace_if(

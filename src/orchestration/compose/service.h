@@ -24,6 +24,10 @@ bool is_built(const Node& service, bool is_stack);
 // directory is that bind mount.
 std::vector<Node> mounts_of(const Project& project, const Node& service);
 
+bool is_docker_socket(const Node& mount);
+// It has labels by which Traefik routes to it.
+bool is_behind_traefik(const Node& service);
+
 // A part of an app's id: "my-db" of "My_DB".
 std::string id_of(const std::string& name);
 

@@ -17,8 +17,9 @@ void add_bind(const Node& mount, Draft* draft, Json* volumes) {
   const std::string& source = mount["source"].text;
   const bool is_read_only = is_true(mount["read_only"]);
   const std::string& propagation = mount["bind"]["propagation"].text;
-  if (source.ends_with("/docker.sock")) {
-    draft->reject(mount, "volumes", "mounts the Docker socket, but there is no Docker daemon");
+  if (is_docker_socket(mount)) {
+    draft->translation.with_docker_socket.insert(draft->service.key);
+    return draft->parameter("docker-api", mount["target"].text);
   }
   if (propagation.ends_with("shared")) {
     draft->reject(mount, "volumes.bind.propagation", "mounts cannot propagate to the node");

@@ -25,6 +25,12 @@ inline constexpr char reruns_label[] = "compose.reruns";
 // What the tag of its `image` was resolved to. The app's image is then IMAGE@DIGEST.
 inline constexpr char digest_label[] = "compose.digest";
 
+// Differs for each creation of the service's containers, which keep their files until the next.
+inline constexpr char created_label[] = "compose.created";
+inline constexpr char isolated_label[] = "discovery.isolated";
+// "held" or "detached", on the app of `synod compose run`.
+inline constexpr char oneoff_label[] = "compose.oneoff";
+
 struct Site {
   std::string group;  // of the apps: "/shop"
   bool is_stack = false;
@@ -34,6 +40,8 @@ struct Site {
   std::map<std::string, std::string> former_volumes = {};    // as name_volumes returns them
   std::map<std::string, std::int64_t> reruns = {};           // by service
   std::map<std::string, std::string> digests = {};           // by service, of its image's tag
+  std::map<std::string, std::string> created = {};           // by service
+  bool isolates_networks = false;
 };
 
 struct ServiceApp {
@@ -64,7 +72,8 @@ struct Translation {
   std::map<std::string, std::string> secrets;  // to be stored, by path
   std::vector<PublishedPort> ports;
   Privileges privileges;
-  std::set<std::string> ignored;  // keys
+  std::set<std::string> ignored;             // keys
+  std::set<std::string> with_docker_socket;  // services
 };
 
 Result<Translation> translate(const Project& project, const Files& files, const Site& site);

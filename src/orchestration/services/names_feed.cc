@@ -347,6 +347,7 @@ names::core::Instance NamesFeed::told_instance(const core::Core::Entry& entry,
   told.ports = instance.ports;
   if (!instance.address.empty() || !told.container_address) {
     told.container_address = instance.address;
+    told.exposed = instance.exposed;
   }
   told.since_ms = instance.started_ms != 0 ? instance.started_ms : told.since_ms;
   if (instance.phase == core::Phase::leaving || instance.phase == core::Phase::stopping) {

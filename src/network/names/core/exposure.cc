@@ -247,7 +247,8 @@ class LabelReader {
       } else if (!is_one_of(value, {"off", "on"})) {
         warn("label discovery has no effect: only the value \"off\" hides the app");
       }
-    } else if (is_one_of(name, {"discovery.tls", "discovery.panic", "discovery.names.vip"})) {
+    } else if (is_one_of(name, {"discovery.tls", "discovery.panic", "discovery.names.vip",
+                                "discovery.isolated"})) {
       if (!is_one_of(value, {"true", "false"})) {
         warn("label " + name + " has no effect: its value must be true or false");
       } else if (name == "discovery.tls" && value == "true" &&
@@ -264,7 +265,8 @@ class LabelReader {
       }
     } else if (name.starts_with("discovery.") &&
                !is_one_of(name, {"discovery.wait", "discovery.drain", "discovery.zookeeper",
-                                 "discovery.serverset", "discovery.nerve", "discovery.names"})) {
+                                 "discovery.serverset", "discovery.nerve", "discovery.names",
+                                 "discovery.networks"})) {
       warn("label " + name + " is unknown and has no effect");
     }
   }

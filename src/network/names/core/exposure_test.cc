@@ -3,10 +3,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "network/names/core/networks.h"
+
 namespace synod::names::core {
 namespace {
 
-using Labels = std::map<std::string, std::string>;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;

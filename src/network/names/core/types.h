@@ -51,6 +51,7 @@ struct Instance {
   std::uint64_t trial = 0;
   // In a network of its own; "": it has none, or none yet. nullopt: from a scheduler of 0.4.0.
   std::optional<std::string> container_address = {};
+  std::string exposed = {};  // by the image of a Compose service: "80/tcp,53/udp"
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };

@@ -8,38 +8,31 @@
 namespace synod::names::dns {
 namespace {
 
-constexpr char names_label[] = "discovery.names";
-
-struct LocalName {
-  std::string_view network;
-  std::string_view name;
-};
-
-std::vector<LocalName> local_names_of(const core::App& app) {
-  std::vector<LocalName> names;
-  const auto label = app.labels.find(names_label);
-  if (label == app.labels.end()) {
-    return names;
-  }
-  for (const std::string_view entry : text::fields(label->second, ", ")) {
-    const std::size_t colon = entry.find(':');
-    names.push_back(colon == std::string_view::npos
-                        ? LocalName{"default", entry}
-                        : LocalName{entry.substr(0, colon), entry.substr(colon + 1)});
-  }
-  return names;
-}
-
 // Those of `row` on the asker's networks.
-std::vector<std::string_view> visible_names(const std::vector<LocalName>& of_asker,
-                                            const core::Row& row) {
+std::vector<std::string_view> visible_names(const LocalView& view, const core::Row& row) {
+  const std::set<std::string> of_asker = view.networks.ids_of(view.asker.app.name);
+  const core::Networks::OfApp& its = view.networks.of(row.app.name);
   std::vector<std::string_view> names;
-  for (const LocalName& one : local_names_of(row.app)) {
-    if (std::ranges::count(of_asker, one.network, &LocalName::network) != 0) {
+  for (const core::LocalName& one : core::local_names_of(row.app.labels)) {
+    if (const auto network = its.find(one.network);
+        network != its.end() && of_asker.contains(network->second.id)) {
       names.push_back(one.name);
     }
   }
   return names;
+}
+
+bool is_of_askers_group(const LocalView& view, const core::Row& row) {
+  return group_of(row.app.name) == group_of(view.asker.app.name);
+}
+
+std::vector<const core::Row*> neighbor_rows(const LocalView& view) {
+  std::vector<const core::Row*> rows;
+  for (const std::string& app : view.networks.neighbors_of(view.asker.app.name)) {
+    rows.push_back(view.table.find(app));
+  }
+  std::erase(rows, nullptr);
+  return rows;
 }
 
 // "2" of the task "shop_web.2.5f3a1c22-7".
@@ -83,7 +76,8 @@ struct Found {
 void add_containers(const LocalView& view, const core::Row& row, const Meaning& meaning,
                     Found* found) {
   // A program may listen on its own name, so that stays the address of a container.
-  if (!meaning.is_of_tasks && &row != &view.asker && wants_local_vip(row.app)) {
+  if (!meaning.is_of_tasks && &row != &view.asker && wants_local_vip(row.app) &&
+      is_of_askers_group(view, row)) {
     if (const std::string address = view.virtual_ip(row); !address.empty()) {
       found->addresses.insert(address);
       return;
@@ -112,9 +106,8 @@ std::string reverse_name_of(const std::string& address) {
 }
 
 std::optional<Answer> answer_address(const LocalView& view, const Question& question) {
-  const std::vector<LocalName> own = local_names_of(view.asker.app);
-  for (const core::Row* row : members_of(view.table, group_of(view.asker.app.name))) {
-    const std::vector<std::string_view> names = visible_names(own, *row);
+  for (const core::Row* row : neighbor_rows(view)) {
+    const std::vector<std::string_view> names = visible_names(view, *row);
     for (const auto& [id, instance] : row->instances) {
       if (names.empty() || !view.reaches(instance) ||
           reverse_name_of(instance.container_address.value_or("")) != question.name) {
@@ -133,10 +126,8 @@ std::optional<Answer> answer_address(const LocalView& view, const Question& ques
 
 }  // namespace
 
-std::string_view group_of(std::string_view app) { return app.substr(0, app.rfind('/') + 1); }
-
 bool has_local_names(const core::App& app) {
-  return app.labels.contains(names_label) && !group_of(app.name).empty();
+  return app.labels.contains(core::local_names_label) && !group_of(app.name).empty();
 }
 
 bool wants_local_vip(const core::App& app) {
@@ -159,13 +150,15 @@ std::optional<Answer> answer_locally(const LocalView& view, const Question& ques
   if (question.type == Type::ptr) {
     return answer_address(view, question);
   }
-  const std::vector<LocalName> own = local_names_of(view.asker.app);
-  std::optional<Found> found;
-  for (const core::Row* row : members_of(view.table, group_of(view.asker.app.name))) {
-    if (const auto meaning = meaning_of(question.name, visible_names(own, *row))) {
-      add_containers(view, *row, *meaning, found ? &*found : &found.emplace());
+  std::optional<Found> own;
+  std::optional<Found> others;
+  for (const core::Row* row : neighbor_rows(view)) {
+    if (const auto meaning = meaning_of(question.name, visible_names(view, *row))) {
+      std::optional<Found>& into = is_of_askers_group(view, *row) ? own : others;
+      add_containers(view, *row, *meaning, into ? &*into : &into.emplace());
     }
   }
+  const std::optional<Found>& found = own ? own : others;
   if (!found) {
     return std::nullopt;
   }

@@ -1,7 +1,8 @@
-// Short names among the containers of one group of apps, as Docker gives them to a project.
+// Short names among the containers of one network, as Docker gives them.
 //
 // An app's label discovery.names lists NETWORK:NAME. A container of an app with that label sees
-// the names that apps of its own group have on a network that it is on too:
+// the names that apps have on a network that it is on too (core/networks.h). Those of its own group
+// come first:
 //
 //   NAME         A     their containers, healthy or not; with discovery.names.vip, one virtual IP
 //   tasks.NAME   A     their containers
@@ -17,13 +18,12 @@
 #include <string_view>
 #include <vector>
 
-#include "network/names/core/table.h"
+#include "network/names/core/networks.h"
 #include "network/names/dns/message.h"
 
 namespace synod::names::dns {
 
-// "shop/" of "shop/web"; "" for an app that is in no group, which has no such names.
-std::string_view group_of(std::string_view app);
+using core::group_of;
 bool has_local_names(const core::App& app);
 bool wants_local_vip(const core::App& app);
 // The apps of that group that have such names.
@@ -31,6 +31,7 @@ std::vector<const core::Row*> members_of(const core::Table& table, std::string_v
 
 struct LocalView {
   const core::Table& table;
+  const core::Networks& networks;
   const core::Row& asker;
   std::function<bool(const core::Instance&)> reaches;
   // That leads to all ports of the app's containers; "": there is none.

@@ -33,8 +33,9 @@ class LocalNamesTest : public testing::Test {
   }
 
   std::string ask(const std::string& asker, const std::string& name, Type type = Type::a) const {
+    const core::Networks networks(table_);
     const LocalView view{
-        table_, *table_.find(asker),
+        table_, networks, *table_.find(asker),
         [](const core::Instance& one) { return one.container_address != "10.9.9.9"; },
         [](const core::Row&) { return "240.96.0.1"; }};
     Question question;

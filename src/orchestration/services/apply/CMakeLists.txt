@@ -1,2 +1,2 @@
-synod_folder(services/apply LINKS synod_base synod_services_core synod_services_spec synod_access synod_json synod_yaml
+synod_folder(services/apply LINKS synod_base synod_names_core synod_services_core synod_services_spec synod_access synod_json synod_yaml
   TEST_LINKS synod_services_records)

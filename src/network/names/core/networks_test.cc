@@ -1,0 +1,30 @@
+#include "network/names/core/networks.h"
+
+#include <gtest/gtest.h>
+
+namespace synod::names::core {
+namespace {
+
+Labels labels_of(const char* project, const char* names, const char* named = "") {
+  return {{"compose.project", project}, {"discovery.names", names}, {"discovery.networks", named}};
+}
+
+TEST(Networks, AreSharedOnlyByAName) {
+  const Labels site = labels_of("site", "default:web");
+  const Labels proxy = labels_of("proxy", "default:traefik");
+  const Labels wiki = labels_of("wiki", "edge:wiki,back:wiki", "edge=proxy_default");
+  const Labels db = labels_of("wiki", "back:db");
+  const Networks networks({{"shop/site/web", &site},
+                           {"pay/site/web", &site},
+                           {"proxy/traefik", &proxy},
+                           {"wiki/wiki", &wiki},
+                           {"wiki/db", &db}});
+  using Apps = std::set<std::string>;
+  EXPECT_EQ(networks.neighbors_of("shop/site/web"), Apps{"shop/site/web"});
+  EXPECT_EQ(networks.neighbors_of("proxy/traefik"), (Apps{"proxy/traefik", "wiki/wiki"}));
+  EXPECT_EQ(networks.neighbors_of("wiki/db"), (Apps{"wiki/db", "wiki/wiki"}));
+  EXPECT_EQ(networks.of("wiki/db").at("back").name, "wiki_back");
+}
+
+}  // namespace
+}  // namespace synod::names::core
