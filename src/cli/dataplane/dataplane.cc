@@ -19,6 +19,7 @@
 #include "cli/dataplane/dataplane_files.h"
 #include "cli/dataplane/reserved_ports.h"
 #include "cli/dataplane/task_resolver.h"
+#include "network/dockerapi/docker_server.h"
 #include "network/names/ads/door.h"
 #include "network/names/node.h"
 #include "network/names/window.h"
@@ -132,6 +133,7 @@ class DataplaneProcess {
   std::unique_ptr<dataplane::Dataplane> dataplane_;
   std::unique_ptr<names::PortReports> port_reports_;
   std::unique_ptr<names::WindowServer> api_;
+  std::unique_ptr<dockerapi::DockerServer> docker_;
   std::unique_ptr<names::ads::Door> xds_;
   std::unique_ptr<AbandonmentWatch> abandonment_;
   Instant needed_at_;
@@ -144,6 +146,7 @@ class DataplaneProcess {
 DataplaneProcess::~DataplaneProcess() {
   xds_.reset();
   api_.reset();
+  docker_.reset();
   port_reports_.reset();
   dataplane_.reset();
   for (auto& worker : workers_) {
@@ -255,6 +258,9 @@ Status DataplaneProcess::serve() {
       lane_, machine_.network(), node_->directory(),
       settings_.ip + ":" + std::to_string(settings_.agent_port));
   SYNOD_TRY(api_->start(directory_.short_path("api")));
+  docker_ =
+      std::make_unique<dockerapi::DockerServer>(lane_, machine_.network(), node_->directory());
+  SYNOD_TRY(docker_->start(directory_.short_path("docker")));
   SYNOD_TRY(handover_.take_over([this] { retire(); }));
   const ports::ProcessId self = machine_.processes().self();
   lane_.log().info("dataplane", "process {} {}", self.pid,
@@ -346,6 +352,7 @@ void DataplaneProcess::retire() {
   port_reports_.reset();
   xds_.reset();
   api_.reset();
+  docker_.reset();
 }
 
 void DataplaneProcess::tick() {

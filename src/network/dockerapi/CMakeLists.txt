@@ -1,0 +1,1 @@
+synod_folder(dockerapi LINKS synod_base synod_names synod_names_core synod_http synod_json synod_ports)
