@@ -121,7 +121,7 @@ set(SYNOD_PURE_FOLDERS
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/services/ensembles network/names/core network/names/dns
   network/names/xds coordination/keyspace orchestration/services/placement
-  orchestration/services/forecast)
+  orchestration/services/forecast orchestration/nodes)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -129,7 +129,7 @@ set(SYNOD_FOLDERS
   coordination/keyspace coordination/etcdwire
   orchestration/translate orchestration/allocator coordination/zkclient
   platform/http orchestration/mesosclient orchestration/containerizer coordination/election
-  orchestration/rights orchestration/master/core
+  orchestration/rights orchestration/master/core orchestration/nodes
   orchestration/services/placement
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/services/ensembles
   network/names/core network/names/dns network/names/xds network/names/calls network/proxy network/names
@@ -137,9 +137,9 @@ set(SYNOD_FOLDERS
   orchestration/services/forecast
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/apply
-  orchestration/services/marathon orchestration/services/metronome orchestration/compose
+  orchestration/services/marathon orchestration/services/metronome orchestration/services/volume_ops orchestration/compose
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
-  network/ingress network/dataplane
+  network/ingress network/dockerapi network/dataplane
   orchestration/jvm cli)
 if(SYNOD_TESTS)
   add_subdirectory(test/script)

@@ -44,6 +44,7 @@ int logs_main(const std::vector<std::string>& arguments);
 int master_main(const std::vector<std::string>& arguments);
 int mirror_main(const std::vector<std::string>& arguments);
 int names_main(const std::vector<std::string>& arguments);
+int node_role_main(const std::vector<std::string>& arguments);
 int nodes_main(const std::vector<std::string>& arguments);
 int plan_main(const std::vector<std::string>& arguments);
 int promote_main(const std::vector<std::string>& arguments);
@@ -116,6 +117,7 @@ constexpr Command all_commands[] = {
     {"master", master_main},
     {"mirror", mirror_main},
     {"names", names_main},
+    {"node-role", node_role_main},
     {"nodes", nodes_main},
     {"plan", plan_main},
     {"promote", promote_main},

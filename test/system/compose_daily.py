@@ -20,7 +20,8 @@ from reported_compose import Projects
 
 # Exits with the code that is written into /tmp/exit; at once with 7 while /state/broken exists.
 SERVER = """command: [sh, -c, 'test -e /state/broken && exit 7; until test -s /tmp/exit; do sleep 0.1; done;
-                               exit `cat /tmp/exit`'], volumes: ['./state:/state'], stop_grace_period: 0s"""
+                               exit `cat /tmp/exit; rm /tmp/exit`'], volumes: ['./state:/state'],
+                               stop_grace_period: 0s"""
 
 APP = '''
 services:
@@ -282,9 +283,9 @@ def compose_prints_the_project(d: Day) -> None:
 
 def compose_rejects_the_rest_by_name(d: Day) -> None:
     compose = d.compose('rest')
-    for words, message in (('run --rm web sh', '`run` is not supported'), ('uo -d', 'did you mean "up"'),
+    for words, message in (('pause web', '`pause` is not supported'), ('uo -d', 'did you mean "up"'),
                            ('up --abort-on-container-exit', 'unknown flag --abort-on-container-exit'),
-                           ('--ansi never ps', 'unknown flag --ansi'), ('exec -u root web id', '-u'),
+                           ('--ansi never ps', 'unknown flag --ansi'), ('exec -d web id', '-d'),
                            ('stop -t 1', '-t'), ('down web', 'unexpected argument "web"'),
                            ('exec web', 'needs a service and a command'), ('logs wbe', 'no such service: wbe'),
                            ('up -d wbe', 'no such service: wbe'), ('up -d --scale web', '--scale'),

@@ -40,8 +40,8 @@ void print_warnings(const http::Response& response) {
 
 }  // namespace
 
-Result<http::Response> call_services(Session& session, const Target& target,
-                                     http::Request request) {
+Result<http::Response> call_services(Session& session, const Target& target, http::Request request,
+                                     Duration timeout) {
   request.headers.set(services::author_header, author(session));
   // A change of leader answers nothing, or 503, for a moment: worth a little patience.
   constexpr Duration patience = Duration::seconds(5);
@@ -59,11 +59,11 @@ Result<http::Response> call_services(Session& session, const Target& target,
     }
     put_responsive_first(session, "/ping", services, target.found->services);
     for (const std::string& address : services) {
-      auto response = session.call(address, request, Duration::seconds(5));
+      auto response = session.call(address, request, timeout);
       if (response.ok() && response->status == 307) {
         const auto url = http::parse_url(std::string(response->headers.get("location")));
         if (url.ok()) {
-          response = session.call(ports::to_string(url->endpoint), request, Duration::seconds(5));
+          response = session.call(ports::to_string(url->endpoint), request, timeout);
         }
       }
       if (response.ok() && response->status != 503) {
@@ -87,8 +87,7 @@ Result<http::Response> call_services(Session& session, const Target& target,
   } while ((!known || !target.services.empty()) && session.lane().now() < deadline &&
            (!target.file || may_recover(session, target)) && session.wait(pause));
   if (target.file && !may_recover(session, target)) {
-    last.message = "no cluster is running in " + target.directory + " (" + last.message +
-                   "); start it with `synod up`";
+    last.message = not_running(target, last.message).message;
   }
   return last;
 }

@@ -142,10 +142,11 @@ void Session::sign(const ports::HostPort& to, http::Request* request) {
                                                                   proof_.token.substr(colon + 1)}));
   } else if (!said_why_unsigned_) {
     said_why_unsigned_ = true;
-    std::fprintf(stderr,
-                 "%s does not use HTTPS, so no credentials are sent: the token from %s could be "
-                 "read in transit\n",
-                 ports::to_string(to).c_str(), proof_.source.c_str());
+    std::fprintf(
+        stderr,
+        "%s is not reached over HTTPS, so no credentials are sent: the token from %s could be "
+        "read in transit. If it has TLS, name its CA: --tls authority.pem\n",
+        ports::to_string(to).c_str(), proof_.source.c_str());
   }
 }
 
@@ -202,6 +203,11 @@ void add_target_flags(Flags& flags, TargetOptions* options) {
 std::string default_directory() {
   const char* named = std::getenv("SYNOD_DIR");
   return named != nullptr && *named != '\0' ? named : ".synod";
+}
+
+std::string machine_cluster_directory() {
+  const char* named = std::getenv("SYNOD_MACHINE_DIR");
+  return absolute_path(named != nullptr && *named != '\0' ? named : "/var/lib/synod-compose");
 }
 
 void Session::reach_coordinators_as(const std::string& zk) {
@@ -333,7 +339,13 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
     directory = default_directory();
   }
   directory = absolute_path(directory);
-  auto file = read_cluster_file(session.machine().disk(), directory);
+  ports::Disk& disk = session.machine().disk();
+  if (may_use_context && !disk.exists(cluster_file_path(directory)).value_or(true) &&
+      disk.exists(cluster_file_path(machine_cluster_directory())).value_or(false) &&
+      (installed_zk(disk).empty() || is_never_started(disk))) {
+    directory = machine_cluster_directory();
+  }
+  auto file = read_cluster_file(disk, directory);
   if (!file.ok()) {
     if (file.error().code == ErrorCode::not_found) {
       target.zk = named ? "" : installed_zk(session.machine().disk());
@@ -457,6 +469,13 @@ Result<Target> find_target(Session& session, const TargetOptions& options) {
   return target;
 }
 
+Error not_running(const Target& target, const std::string& why) {
+  return {
+      ErrorCode::unreachable,
+      fmt::format("no cluster is running in {} ({}); start it with `synod {}`", target.directory,
+                  why, target.directory == machine_cluster_directory() ? "compose up -d" : "up")};
+}
+
 bool may_recover(Session& session, const Target& target) {
   return target.file && !target.joined
              ? session.machine().processes().alive(target.file->supervisor)
@@ -481,10 +500,7 @@ Result<http::Response> call_master(Session& session, const Target& target,
       return response.error();
     }
     if (!may_recover(session, target) && (is_own || !is_there)) {
-      return is_own ? Error{ErrorCode::unreachable, "no cluster is running in " + target.directory +
-                                                        " (" + response.error().message +
-                                                        "); start it with `synod up`"}
-                    : response.error();
+      return is_own ? not_running(target, response.error().message) : response.error();
     }
     if (waited > master_patience) {
       return response.error();

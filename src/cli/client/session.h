@@ -113,6 +113,11 @@ void add_target_flags(Flags& flags, TargetOptions* options);
 // SYNOD_DIR, or else .synod.
 std::string default_directory();
 
+// Of the cluster that `synod compose` starts: SYNOD_MACHINE_DIR, or else /var/lib/synod-compose.
+std::string machine_cluster_directory();
+// Says which command starts it: a plain `synod up` may create another, without its volumes.
+Error not_running(const Target& target, const std::string& why);
+
 // not_found, with a sentence that says what to do.
 Result<Target> find_target(Session& session, const TargetOptions& options);
 

@@ -542,6 +542,16 @@ int ready(Session& session, const UpFlags& up, ports::ProcessId supervisor, Inst
   return take_down(session, up.options.directory);
 }
 
+void warn_of_second_cluster(ports::Disk& disk, const Flags& flags, const std::string& directory) {
+  if (!flags.given().contains("dir") && !read_cluster_file(disk, directory).ok() &&
+      read_cluster_file(disk, machine_cluster_directory()).ok()) {
+    std::fprintf(stderr,
+                 " warning: this is a second cluster, without the projects and volumes of %s. "
+                 "Commands use it from here until you delete %s\n",
+                 machine_cluster_directory().c_str(), directory.c_str());
+  }
+}
+
 }  // namespace
 
 int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workload) {
@@ -566,6 +576,7 @@ int start_cluster(const std::vector<std::string>& arguments, UpWorkload& workloa
   if (const Status settled = settle_access(earlier, &up.options); !settled.ok()) {
     return fail("up", settled.error());
   }
+  warn_of_second_cluster(disk, flags, up.options.directory);
   if (earlier.ok() && up.options.base_port == 0) {
     up.options.base_port = base_port_of(*earlier);
   }

@@ -16,18 +16,15 @@ struct MissingVerb {
 constexpr MissingVerb missing_verbs[] = {
     {"attach", "synod attach PROJECT/SERVICE"},
     {"commit"},
-    {"cp", "synod compose exec -T SERVICE cat PATH >FILE"},
     {"create"},
     {"events"},
     {"export"},
     {"images", "synod compose config --images"},
-    {"kill", "synod compose stop"},
     {"pause"},
     {"port", "synod compose ps"},
     {"publish"},
     {"push"},
     {"rm", "synod compose down"},
-    {"run", "synod compose exec SERVICE COMMAND"},
     {"scale", "synod compose up -d --scale SERVICE=N"},
     {"stats", "synod top"},
     {"top", "synod top PROJECT/SERVICE"},
@@ -38,16 +35,17 @@ constexpr MissingVerb missing_verbs[] = {
     {"watch"},
 };
 
-// Of the flags before the verb and those of `exec`: whether the next word is its value.
+// Of the flags before the verb and those of `exec` and `run`: whether the next word is its value.
 bool is_followed_by_value(const std::string& flag) {
-  constexpr std::array<std::string_view, 14> names = {
+  constexpr std::array<std::string_view, 17> names = {
       "--file",    "--project-name", "--project-directory",
       "--profile", "--env-file",     "--group",
       "--dir",     "--zk",           "--master",
       "--tls",     "--env",          "--index",
-      "--user",    "--workdir"};
+      "--user",    "--workdir",      "--entrypoint",
+      "--volume",  "--publish"};
   return flag.starts_with("--") ? std::ranges::count(names, flag) != 0
-                                : flag.find_first_of("fpeuw") == flag.size() - 1;
+                                : flag.find_first_of("fpeuwv") == flag.size() - 1;
 }
 
 // The position of the next word that is neither a flag nor a flag's value, or the size.
@@ -68,8 +66,8 @@ std::string with_long_file_flag(const std::string& word) {
 
 std::unique_ptr<ComposeVerb> make_verb(const std::string& typed) {
   const VerbInfo* info = find_verb(*find_command("compose"), typed);
-  for (const auto make :
-       {make_lifecycle_verb, make_listing_verb, make_container_verb, make_config_verb}) {
+  for (const auto make : {make_lifecycle_verb, make_listing_verb, make_container_verb,
+                          make_config_verb, make_run_verb, make_copy_verb}) {
     if (auto verb = info == nullptr ? nullptr : make(first_name(info->names))) {
       return verb;
     }
@@ -107,11 +105,16 @@ int compose_main(const std::vector<std::string>& arguments) {
   }
   ComposeCall call;
   const std::unique_ptr<ComposeVerb> verb = make_verb(name);
-  if (name == "exec" || verb == nullptr) {
+  const bool has_command = name == "exec" || name == "run";
+  if (has_command || verb == nullptr) {
     const std::size_t last = verb == nullptr ? at : next_argument(own, at + 1);
     const auto rest = own.begin() + static_cast<std::ptrdiff_t>(std::min(last + 1, own.size()));
     call.command.assign(rest + (rest != own.end() && *rest == "--" ? 1 : 0), own.end());
     own.erase(rest, own.end());
+    if (name == "run") {  // before the verb, -p is --project-name
+      std::replace(own.begin() + static_cast<std::ptrdiff_t>(at), own.end(), std::string("-p"),
+                   std::string("--publish"));
+    }
   }
   std::vector<std::string> words;
   Flags flags("compose");
@@ -120,7 +123,8 @@ int compose_main(const std::vector<std::string>& arguments) {
     verb->add_flags(flags);
   }
   flags.rest("VERB", &words, "the verb, then services");
-  flags.footer("As in Compose, every failure exits with 1. `exec` exits as its command does.");
+  flags.footer(
+      "As in Compose, every failure exits with 1. `exec` and `run` exit as their command does.");
   if (const auto exit = flags.parse(own); exit || verb == nullptr) {
     return exit == exit_success ? exit_success : exit_failed;
   }
@@ -130,7 +134,7 @@ int compose_main(const std::vector<std::string>& arguments) {
     static_cast<void>(fail("compose", exit.error()));
     return exit_failed;
   }
-  return name == "exec" || *exit == exit_success || *exit == exit_interrupted ? *exit : exit_failed;
+  return has_command || *exit == exit_success || *exit == exit_interrupted ? *exit : exit_failed;
 }
 
 }  // namespace synod::cli

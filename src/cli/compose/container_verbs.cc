@@ -1,14 +1,18 @@
-// `synod compose logs` and `exec`.
+// `synod compose logs`, `exec` and `kill`.
 #include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 
 #include "cli/client/services_client.h"
-#include "cli/compose/verb.h"
+#include "cli/compose/container_io.h"
 #include "cli/tasks/exec.h"
 #include "cli/tasks/logs_command.h"
 #include "orchestration/compose/scalars.h"
+#include "orchestration/containerizer/images/user.h"
+#include "orchestration/containerizer/session.h"
+#include "orchestration/mesos/task_setup.h"
+#include "platform/base/text/strings.h"
 
 namespace synod::cli {
 namespace {
@@ -78,55 +82,87 @@ class LogsVerb final : public ComposeVerb {
 class ExecVerb final : public ComposeVerb {
  public:
   void add_flags(Flags& flags) override {
-    flags.list("env,-e=NAME=VALUE", &variables_, "exec: set an environment variable");
+    process_.add_to(flags);
     flags.number("index", &index_,
                  "exec: which container of the service; 0 is the first that runs");
-    flags.toggle("no-tty,-T", &no_terminal_, "exec: allocate no terminal");
-    flags.toggle("tty,-t", &terminal_, "exec: allocate a terminal, if input and output are one");
-    flags.toggle("interactive,-i", &interactive_, "exec: pass standard input to the command");
   }
 
   Result<int> run(const ComposeCall& call) override {
     if (call.command.empty()) {
       return Error{ErrorCode::invalid_argument, "exec needs a service and a command"};
     }
-    ConversationOptions options;
+    ConversationOptions options = process_.conversation();
     options.command = call.command;
-    options.interactive = interactive_;
-    options.terminal = terminal_ && !no_terminal_ && machine::Console::is_terminal(STDIN_FILENO) &&
-                       machine::Console::is_terminal(STDOUT_FILENO);
-    const auto own = own_environment();
-    for (const std::string& variable : variables_) {
-      if (const std::size_t equals = variable.find('='); equals != std::string::npos) {
-        options.environment[variable.substr(0, equals)] = variable.substr(equals + 1);
-      } else if (own.contains(variable)) {
-        options.environment[variable] = own.at(variable);
-      }
+    if (!process_.directory.empty()) {
+      options.command.insert(options.command.begin(),
+                             {"sh", "-c", R"(cd -- "$0" && exec "$@")", process_.directory});
     }
     Session session;
     SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
-    for (const DeployedService& one : project.chosen(call.project.services)) {
-      SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, project.target, one.app));
-      for (const json::Value& instance : app["tasks"].items()) {
-        if (instance["phase"].as_string() == "running" &&
-            (index_ == 0 ||
-             instance["name"].as_string() == fmt::format("{}.{}", one.app, index_))) {
-          return exec_in(session, project.target, std::string(instance["task_id"].as_string()),
-                         options);
-        }
+    SYNOD_TRY_ASSIGN(const auto tasks,
+                     running_containers(session, project, call.project.services.front(), index_));
+    if (!process_.user.empty()) {
+      const auto read = [&](const char* path) {
+        const Captured file =
+            capture_in(session, project.target, tasks.front(), {{"cat", path}, false, false, {}});
+        return file.exit == 0 ? file.output : "";
+      };
+      SYNOD_TRY_ASSIGN(
+          const containerizer::User user,
+          containerizer::find_user(process_.user, read("/etc/passwd"), read("/etc/group")));
+      options.user = fmt::format("{}:{}", user.uid, user.gid);
+      for (const std::uint32_t group : user.groups) {
+        options.user += fmt::format(":{}", group);
       }
+      options.environment.emplace("HOME", user.home.empty() ? "/" : user.home);
     }
-    return Error{ErrorCode::not_found,
-                 fmt::format("service \"{}\" is not running{}", call.project.services.front(),
-                             index_ == 0 ? "" : fmt::format(" container #{}", index_))};
+    return exec_in(session, project.target, tasks.front(), options);
   }
 
  private:
-  std::vector<std::string> variables_;
+  ProcessFlags process_;
   std::int64_t index_ = 0;
-  bool no_terminal_ = false;
-  bool terminal_ = true;
-  bool interactive_ = true;
+};
+
+class KillVerb final : public ComposeVerb {
+ public:
+  void add_flags(Flags& flags) override {
+    flags.text("signal,-s=SIGNAL", &signal_, "kill: the signal to send");
+  }
+
+  // As under Docker, no restart policy revives a container that was killed so.
+  Result<int> run(const ComposeCall& call) override {
+    const auto number = mesos::signal_number(signal_);
+    if (!number) {
+      return Error{ErrorCode::invalid_argument, signal_ + " is not a signal"};
+    }
+    SYNOD_TRY(send(call, *number));
+    return *number == ports::signal_kill ? stop_services(call) : exit_success;
+  }
+
+ private:
+  static Status send(const ComposeCall& call, int number) {
+    Session session;
+    SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+    const ConversationOptions options{
+        {containerizer::signal_command, std::to_string(number)}, false, false, {}};
+    for (const DeployedService& one : project.chosen(call.project.services)) {
+      const auto running = [&] {
+        return running_containers(session, project, one.service, 0).value_or({});
+      };
+      for (const std::string& task : running()) {
+        const Captured sent = capture_in(session, project.target, task, options);
+        // The container may end before its agent has answered.
+        if (sent.exit != 0 && number != ports::signal_kill &&
+            std::ranges::count(running(), task) != 0) {
+          return Error{ErrorCode::io, one.service + ": " + std::string(text::trim(sent.output))};
+        }
+      }
+    }
+    return {};
+  }
+
+  std::string signal_ = "SIGKILL";
 };
 
 }  // namespace
@@ -141,6 +177,9 @@ int follow_service_logs(Session& session, const Target& target,
 std::unique_ptr<ComposeVerb> make_container_verb(std::string_view name) {
   if (name == "logs") {
     return std::make_unique<LogsVerb>();
+  }
+  if (name == "kill") {
+    return std::make_unique<KillVerb>();
   }
   return name == "exec" ? std::make_unique<ExecVerb>() : nullptr;
 }

@@ -87,16 +87,7 @@ class Deployer {
     site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
                                                  compose::Unowned::adopt);
     SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
-    for (const Json& app : survey_.apps) {
-      if (is_of_project(app, open_)) {
-        const std::string service(app["labels"][compose::service_label].as_string());
-        images_before_[service] = app["container"]["docker"]["image"].as_string();
-        if (const auto reruns =
-                compose::read_integer(app["labels"][compose::reruns_label].as_string())) {
-          site_.reruns[service] = *reruns;
-        }
-      }
-    }
+    recall_deployed();
     const std::string directory = image_directory(target_, open_);
     for (const compose::Node* service : built_services()) {
       const std::string& before = images_before_[service->key];
@@ -262,6 +253,32 @@ class Deployer {
   const std::set<std::string>& changed_secrets() const { return changed_secrets_; }
 
  private:
+  void recall_deployed() {
+    for (const Json& app : survey_.apps) {
+      if (!is_of_project(app, open_)) {
+        continue;
+      }
+      const Json& labels = app["labels"];
+      const std::string service(labels[compose::service_label].as_string());
+      images_before_[service] = app["container"]["docker"]["image"].as_string();
+      if (const auto reruns = compose::read_integer(labels[compose::reruns_label].as_string())) {
+        site_.reruns[service] = *reruns;
+      }
+      if (!labels[compose::created_label].is_null()) {
+        site_.created[service] = labels[compose::created_label].as_string();
+      }
+      site_.isolates_networks =
+          site_.isolates_networks || !labels[compose::isolated_label].is_null();
+    }
+    site_.isolates_networks = site_.isolates_networks || open_.flags.isolates_networks ||
+                              (choices_.isolates_new_project && images_before_.empty());
+    for (const compose::Node& service : open_.project.model["services"].children) {
+      if (!images_before_.contains(service.key) || choices_.recreated.contains(service.key)) {
+        site_.created[service.key] = std::to_string(session_.lane().wall().millis);
+      }
+    }
+  }
+
   bool is_chosen(const std::string& service) const {
     return choices_.services.empty() || choices_.services.contains(service);
   }
@@ -344,9 +361,16 @@ class Deployer {
   void announce() const {
     std::vector<std::string> warnings = warnings_of(open_, translation_);
     warnings.insert(warnings.end(), survey_.warnings.begin(), survey_.warnings.end());
+    if (!site_.isolates_networks && open_.project.model["networks"].children.size() > 1) {
+      warnings.emplace_back(
+          "networks separate the names of services, but not their traffic; --isolate-networks "
+          "changes that");
+    }
     for (const Json& app : open_.flags.removes_orphans ? Json::Array() : orphans()) {
-      warnings.push_back(fmt::format("{} has no service in the file; --remove-orphans deletes it",
-                                     app["id"].as_string()));
+      if (app["labels"][compose::oneoff_label].as_string() != "held") {
+        warnings.push_back(fmt::format("{} has no service in the file; --remove-orphans deletes it",
+                                       app["id"].as_string()));
+      }
     }
     for (const std::string& warning : warnings) {
       fmt::print(stderr, " warning: {}\n", warning);
@@ -471,7 +495,8 @@ int plan_project(Session& session, const Target& target, const OpenProject& open
   }
   std::vector<std::string> words = project_words(open.flags);
   for (const auto& [flag, is_given] :
-       {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads)}) {
+       {std::pair("--stack", open.flags.is_stack), std::pair("--spread", open.flags.spreads),
+        std::pair("--isolate-networks", open.flags.isolates_networks)}) {
     if (is_given) {
       words.emplace_back(flag);
     }

@@ -20,6 +20,7 @@ struct DeployChoices {
   Pulls pulls = Pulls::changed;
   // Scripts rely on `apply` to run an unchanged migration only once.
   bool reruns_completed = false;
+  bool isolates_new_project = false;
 };
 
 // Checks everything, pulls, builds, stores the secrets, and submits all apps as one deployment.

@@ -7,6 +7,7 @@
 #include "cli/client/services_client.h"
 #include "cli/compose/builder.h"
 #include "cli/compose/deploy.h"
+#include "cli/compose/machine_cluster.h"
 #include "cli/compose/remove.h"
 #include "cli/compose/verb.h"
 #include "orchestration/compose/scalars.h"
@@ -14,24 +15,6 @@
 
 namespace synod::cli {
 namespace {
-
-// Dependents first. One that fails does not keep the others running.
-Result<int> stop_services(const ComposeCall& call) {
-  Session session;
-  SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
-  std::vector<DeployedService> services = project.chosen(call.project.services);
-  std::ranges::reverse(services);
-  int exit = exit_success;
-  for (const DeployedService& one : services) {
-    SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, project.target, one.app));
-    exit = std::max(exit,
-                    stop_app(session, project.target, {"compose", {}, call.cluster}, one.app, app));
-    if (session.interrupted()) {
-      return exit_interrupted;
-    }
-  }
-  return exit;
-}
 
 class UpVerb final : public ComposeVerb {
  public:
@@ -69,6 +52,7 @@ class UpVerb final : public ComposeVerb {
     open.flags.removes_orphans = removes_orphans_;
     SYNOD_TRY(scale(&open.project));
     SYNOD_TRY(translate_for_any_cluster(open));
+    SYNOD_TRY(provide_machine_cluster(call.cluster));
     const DeployChoices choices = choices_for(open);
     ComposeCall started = call;
     started.project.files = open.flags.files;
@@ -114,6 +98,7 @@ class UpVerb final : public ComposeVerb {
     const std::vector<std::string>& named = open.flags.services;
     DeployChoices choices;
     choices.reruns_completed = true;
+    choices.isolates_new_project = true;
     choices.pulls = pull_ == "always" ? Pulls::always : Pulls::missing;
     choices.services = no_dependencies_ ? std::set<std::string>(named.begin(), named.end())
                                         : with_dependencies(open, named);
@@ -176,6 +161,7 @@ class PullVerb final : public ComposeVerb {
   Result<int> run(const ComposeCall& call) override {
     SYNOD_TRY_ASSIGN(const OpenProject open, open_called_project(call));
     SYNOD_TRY(translate_for_any_cluster(open));
+    SYNOD_TRY(provide_machine_cluster(call.cluster));
     Session session;
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
     const std::vector<std::string>& named = call.project.services;
@@ -203,6 +189,7 @@ class BuildVerb final : public ComposeVerb {
   Result<int> run(const ComposeCall& call) override {
     SYNOD_TRY_ASSIGN(const OpenProject open, open_called_project(call));
     SYNOD_TRY(translate_for_any_cluster(open));
+    SYNOD_TRY(provide_machine_cluster(call.cluster));
     Session session;
     SYNOD_TRY_ASSIGN(const Target target, find_target(session, call.cluster));
     const std::vector<std::string>& named = call.project.services;
@@ -306,6 +293,24 @@ class StartVerb final : public ComposeVerb {
 };
 
 }  // namespace
+
+// One that fails does not keep the others running.
+Result<int> stop_services(const ComposeCall& call) {
+  Session session;
+  SYNOD_TRY_ASSIGN(const DeployedProject project, find_deployed_project(session, call));
+  std::vector<DeployedService> services = project.chosen(call.project.services);
+  std::ranges::reverse(services);
+  int exit = exit_success;
+  for (const DeployedService& one : services) {
+    SYNOD_TRY_ASSIGN(const json::Value app, find_app(session, project.target, one.app));
+    exit = std::max(exit,
+                    stop_app(session, project.target, {"compose", {}, call.cluster}, one.app, app));
+    if (session.interrupted()) {
+      return exit_interrupted;
+    }
+  }
+  return exit;
+}
 
 std::unique_ptr<ComposeVerb> make_lifecycle_verb(std::string_view name) {
   if (name == "up") {

@@ -42,6 +42,8 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
     return;
   }
   flags.toggle("stack", &project->is_stack, "use the defaults of `docker stack deploy`");
+  flags.toggle("isolate-networks", &project->isolates_networks,
+               "from now on, let only containers with a common network reach the project's");
   if (command == "apply" || command == "plan" || command == "compose") {
     flags.toggle("spread", &project->spreads,
                  "assume that all agents have a container overlay, without asking them");
@@ -50,7 +52,7 @@ void add_project_flags(Flags& flags, const std::string& command, ProjectFlags* p
 
 Status reject_project_flags(const Flags& flags) {
   for (const std::string name : {"project-name", "group", "profile", "env-file", "stack", "spread",
-                                 "remove-orphans", "volumes"}) {
+                                 "remove-orphans", "volumes", "isolate-networks"}) {
     if (flags.given().contains(name)) {
       return Error{ErrorCode::invalid_argument, "--" + name + " needs a Compose file"};
     }
@@ -188,8 +190,10 @@ std::vector<std::string> warnings_of(const OpenProject& open,
       }
     }
   }
-  if (open.project.model["networks"].children.size() > 1) {
-    warnings.emplace_back("networks separate the names of services, but not their traffic");
+  for (const std::string& service : translation.with_docker_socket) {
+    warnings.push_back(
+        service +
+        " gets a read-only Docker socket: it can list containers, but not start or change any");
   }
   return warnings;
 }

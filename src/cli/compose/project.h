@@ -21,6 +21,7 @@ struct ProjectFlags {
   bool is_stack = false;
   bool spreads = false;
   bool removes_orphans = false;
+  bool isolates_networks = false;
 };
 
 // Those that `command` has.

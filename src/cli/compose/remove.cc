@@ -61,6 +61,7 @@ bool spare_orphans(const OpenProject& open, json::Value::Array* apps) {
   for (json::Value& app : *apps) {
     const std::string service(app["labels"][compose::service_label].as_string());
     if (open.project.model["services"].find(service) != nullptr ||
+        app["labels"][compose::oneoff_label].as_string() == "held" ||  // its `run` was killed
         open.project.disabled["services"].find(service) != nullptr) {
       own.push_back(std::move(app));
     } else {

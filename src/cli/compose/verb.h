@@ -14,7 +14,7 @@ namespace synod::cli {
 struct ComposeCall {
   TargetOptions cluster;
   ProjectFlags project;              // its `services` are the arguments
-  std::vector<std::string> command;  // of `exec`
+  std::vector<std::string> command;  // of `exec` and `run`
 };
 
 class ComposeVerb {
@@ -30,6 +30,11 @@ std::unique_ptr<ComposeVerb> make_lifecycle_verb(std::string_view name);  // lif
 std::unique_ptr<ComposeVerb> make_listing_verb(std::string_view name);    // listing_verbs.cc
 std::unique_ptr<ComposeVerb> make_container_verb(std::string_view name);  // container_verbs.cc
 std::unique_ptr<ComposeVerb> make_config_verb(std::string_view name);     // config_verb.cc
+std::unique_ptr<ComposeVerb> make_run_verb(std::string_view name);        // run_verb.cc
+std::unique_ptr<ComposeVerb> make_copy_verb(std::string_view name);       // copy_verb.cc
+
+// Dependents first. The exit code.
+Result<int> stop_services(const ComposeCall& call);
 
 // Without --file, that of the working directory or of one above it. Checks the named services.
 Result<OpenProject> open_called_project(const ComposeCall& call);

@@ -26,6 +26,8 @@ constexpr VerbInfo verbs_of_volume[] = {
      "synod volume backup shop/db db.tar"},
     {"restore", "APP FILE", "start an app, or APP.N, with the data of a backup",
      "synod volume restore shop/db db.tar"},
+    {"import", "VOLUME SOURCE", "fill a named volume from a directory or a tar file",
+     "synod volume import shop_db /var/lib/docker/volumes/shop_db/_data"},
     {"move mv", "APP AGENT",
      "move the volumes of an app, or of APP.N, to another agent; stops the app meanwhile",
      "synod volume move shop/db a2"},
@@ -44,6 +46,12 @@ constexpr VerbInfo verbs_of_compose[] = {
      "synod compose logs -f --tail 20 web db"},
     {"exec", "SERVICE [--] COMMAND...", "run a command in a running container",
      "synod compose exec web sh\nsynod compose exec -T db psql <dump.sql"},
+    {"run", "SERVICE [--] [COMMAND...]", "run a command in a new container of a service",
+     "synod compose run --rm web rake db:migrate"},
+    {"cp", "SOURCE DESTINATION", "copy files from or to SERVICE:PATH",
+     "synod compose cp web:/etc/nginx/nginx.conf ."},
+    {"kill", "[SERVICE...]", "kill services, or send them another signal",
+     "synod compose kill -s HUP web"},
     {"start", "[SERVICE...]", "start services that are stopped or have exited",
      "synod compose start"},
     {"stop", "[SERVICE...]", "stop services, and keep their definitions", "synod compose stop web"},
@@ -110,13 +118,25 @@ constexpr CommandInfo debugging_commands[] = {
      "synod names\nsynod names web --calls"},
 };
 
-constexpr VerbInfo verbs_of_nodes[] = {{"ls list", "", "list the nodes", "synod nodes ls"}};
+constexpr VerbInfo verbs_of_nodes[] = {
+    {"ls list", "", "list the nodes", "synod nodes ls"},
+    {"remove rm", "NAME", "drain a live or dead node, and take it out of the cluster for good",
+     "synod node remove 10.0.0.3"},
+    {"token", "", "create a token with which machines join",
+     "synod node token\nsynod node token --control-plane --for 1h"},
+    {"tokens", "", "list the join tokens", "synod node tokens"},
+    {"revoke", "ID", "revoke a join token", "synod node revoke 5f0c1e2a"},
+    {"set", "", "change the size of the control plane, or when a lost node is replaced",
+     "synod node set --size 5 --replace-after 30m"},
+};
 
 constexpr VerbInfo verbs_of_cluster[] = {
     {"backup", "FILE", "save apps, jobs, users, secrets and all znodes in an encrypted file",
      "synod cluster backup synod.backup\nsynod cluster backup /srv/backups/ --keep 72"},
     {"restore", "FILE", "create a cluster on this machine from such a file; others then join it",
      "synod cluster restore synod.backup --auth digest:super:PASSWORD"},
+    {"recover", "", "continue from this control plane node after a quorum is lost for good",
+     "synod cluster recover\nsynod cluster recover --yes"},
 };
 
 constexpr CommandInfo cluster_commands[] = {
@@ -126,17 +146,17 @@ constexpr CommandInfo cluster_commands[] = {
      "synod down\nsynod down -f compose.yaml --volumes"},
     {"status", "", "summarize the health of the cluster",
      "synod status\nsynod status -q leader.master.address"},
-    {"nodes", "", "list the agents with their status and capacity", "synod nodes", verbs_of_nodes,
-     "ls"},
+    {"nodes node", "", "list and remove nodes, and manage join tokens", "synod nodes",
+     verbs_of_nodes, "ls"},
     {"join", "HOST[:PORT]", "add this machine to a cluster",
-     "synod join --first 10.0.0.1\nsynod join 10.0.0.1"},
+     "synod join --first 10.0.0.1 --secure\nsynod join 10.0.0.1 --token TOKEN"},
     {"leave", "", "drain this machine and remove it from its cluster", "synod leave"},
     {"drain", "AGENT", "move tasks off an agent and cordon it, for maintenance",
      "synod drain a1\nsynod drain a1 --off"},
     {"rebalance", "", "move instances so that apps are spread over zones and nodes",
      "synod rebalance --dry-run\nsynod rebalance\nsynod rebalance --auto on"},
-    {"cluster", "", "back up and restore the whole cluster", "synod cluster backup synod.backup",
-     verbs_of_cluster},
+    {"cluster", "", "back up, restore or recover the whole cluster",
+     "synod cluster backup synod.backup", verbs_of_cluster},
     {"doctor", "", "check the cluster against the production checklist", "synod doctor"},
 };
 

@@ -54,6 +54,9 @@ Result<int> Conversation::run(const ConversationOptions& options) {
   for (const std::string& word : options.command) {
     launch.mutable_command()->add_arguments(word);
   }
+  if (!options.user.empty()) {
+    launch.mutable_command()->set_user(options.user);
+  }
   if (options.terminal) {
     launch.mutable_container()->set_type(::mesos::v1::ContainerInfo::MESOS);
     set_window(*launch.mutable_container()->mutable_tty_info());
@@ -75,6 +78,12 @@ Result<int> Conversation::run(const ConversationOptions& options) {
     id->mutable_parent()->set_value(container_);
     wait_for_end(wait);
     send_input();
+    for (const int number : {SIGINT, SIGTERM}) {
+      if (options.forwards_signals) {
+        session_.machine().on_signal(number,
+                                     scope_.wrap([this, number] { forward_signal(number); }));
+      }
+    }
     if (options.terminal) {
       session_.machine().on_signal(SIGWINCH, scope_.wrap([this] { send_size(); }));
       send_size();  // it may have changed since
@@ -227,6 +236,29 @@ void Conversation::send_size() {
   io.mutable_control()->set_type(ProcessIO::Control::TTY_INFO);
   set_window(*io.mutable_control()->mutable_tty_info());
   send(call);
+}
+
+// A second signal ends the session, and so kills a command that ignores the first.
+void Conversation::forward_signal(int number) {
+  if (signal_ != nullptr) {
+    heard_all_ = true;
+    exit_code_ = 128 + number;
+    return session_.machine().stop();
+  }
+  Call call;
+  call.set_type(Call::KILL_NESTED_CONTAINER);
+  auto& kill = *call.mutable_kill_nested_container();
+  kill.mutable_container_id()->set_value(id_);
+  kill.mutable_container_id()->mutable_parent()->set_value(container_);
+  kill.set_signal(number);
+  http::Request request = agent_.request_of(call);
+  session_.sign(agent_.endpoint(), &request);
+  signal_ = client_.request(agent_.endpoint(), std::move(request), {},
+                            [this, number](const Result<http::Response>& answer) {
+                              if (!answer.ok() || answer->status != 200) {
+                                forward_signal(number);
+                              }
+                            });
 }
 
 // What stands between may end connections on which nothing is said.

@@ -22,6 +22,8 @@ struct ConversationOptions {
   bool interactive = false;  // with our standard input
   bool terminal = false;
   std::map<std::string, std::string> environment;  // on top of the task's
+  std::string user = {};                           // "UID:GID" in a container; empty: the task's
+  bool forwards_signals = false;  // the first SIGINT or SIGTERM goes to the command
 };
 
 class Conversation {
@@ -47,6 +49,7 @@ class Conversation {
   void send(const Call& call);
   void send_typed(ByteView piece);
   void send_size();
+  void forward_signal(int number);
   void beat_later();
   void wait_for_end(const Call& call);
   Result<int> turn();
@@ -60,6 +63,7 @@ class Conversation {
   std::unique_ptr<http::Call> output_;
   std::unique_ptr<http::Call> input_;
   std::unique_ptr<http::Call> end_;
+  std::unique_ptr<http::Call> signal_;
   mesos::RecordDecoder records_;
   int refused_ = 0;      // status of an answer that is no success
   std::string refusal_;  // and its text
