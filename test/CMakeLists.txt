@@ -39,7 +39,7 @@ endif()
 # Who may do what at each server.
 if(TARGET synod_agent AND TARGET synod_master AND TARGET synod_services AND TARGET synod_coordinator)
   synod_test(access_routes_test SOURCES access/routes_test.cc
-    LINKS synod_agent synod_master synod_services synod_coordinator synod_machine FOLDER test/access)
+    LINKS synod_agent synod_master synod_services synod_coordinator synod_machine synod_cli_controller FOLDER test/access)
 endif()
 
 # For the thread sanitizer.
@@ -58,6 +58,16 @@ endif()
 # they say means something; the others run side by side. HUNT: in `./dev test --all` only.
 # Most of them wait, so two share a core; a BUSY one takes a whole core.
 set(system "/usr/bin/python3" -B)
+# A plain `./dev test` runs these, one for each capability. The others have the label `rest`: `./dev test --rest`.
+set(first_step
+  system_first_minutes system_manual_examples system_reference system_route_access
+  system_chaos system_members system_zookeeper_ways interop_kazoo interop_c interop_back-to-back
+  system_etcd_api system_managed_ensembles system_cluster_backup
+  system_marathon system_marathon_pods system_job_limits system_canary system_desired_state system_quotas
+  system_scheduler_failover system_grace_periods system_operator_calls
+  system_image_layers system_compose_daily system_volume_commands system_mapped_ports
+  system_names system_dataplane system_ingress
+  system_rights system_secure_up system_task_confinement system_joining system_console_kinds)
 function(synod_system_test name timeout)
   cmake_parse_arguments(arg "TIMED;HUNT;BUSY" "" "" ${ARGN})
   set(when "")
@@ -67,6 +77,9 @@ function(synod_system_test name timeout)
   add_test(NAME ${name} COMMAND ${arg_UNPARSED_ARGUMENTS} ${when})
   set_tests_properties(${name} PROPERTIES RUN_SERIAL ${arg_TIMED} TIMEOUT ${timeout} LABELS system
     ENVIRONMENT "SYNOD=$<TARGET_FILE:synod>")
+  if(NOT name IN_LIST first_step)
+    set_property(TEST ${name} APPEND PROPERTY LABELS rest)
+  endif()
   set(folder test/system)
   if(name MATCHES "^interop")
     set(folder interop)
@@ -244,7 +257,9 @@ synod_system_test(system_compose_daily 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_daily.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_compose_images 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_images.py" --synod $<TARGET_FILE:synod>)
-set_tests_properties(system_compose system_compose_machines system_compose_daily system_compose_images
+synod_system_test(system_compose_living 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/compose_living.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_compose_living system_compose system_compose_machines system_compose_daily system_compose_images
   PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_task_setup 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/task_setup.py" --synod $<TARGET_FILE:synod>)
@@ -265,6 +280,8 @@ synod_system_test(system_volume_safety 300 ${system}
 synod_system_test(system_volume_owners 180 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_owners.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_volume_owners PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_operations_resumed 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/operations_resumed.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_team_tokens 120 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/team_tokens.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_cluster_backup_joined 300 ${system}
@@ -291,6 +308,9 @@ synod_system_test(system_names_balancers 240 ${system}
 set_tests_properties(system_names_balancers PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_wanted 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/wanted.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_namespace_limits 240 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/namespace_limits.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_namespace_limits PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_quotas 240 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/quotas.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_quota_of_role 240 ${system}
@@ -398,6 +418,11 @@ set_tests_properties(system_joining PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_joining_secured 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/joining.py" --synod $<TARGET_FILE:synod> --secured)
 set_tests_properties(system_joining_secured PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_secure_join 600 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/secure_join.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_adoption_placement 300 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/adoption_placement.py" --synod $<TARGET_FILE:synod>)
+set_tests_properties(system_secure_join system_adoption_placement PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_first_lost 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/first_lost.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_first_lost PROPERTIES SKIP_RETURN_CODE 77)
@@ -471,6 +496,10 @@ synod_system_test(system_three_machines_reboot 1500 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_reboot.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")
 set_tests_properties(system_three_machines_reboot PROPERTIES SKIP_RETURN_CODE 77)
+synod_system_test(system_five_machines 1500 TIMED HUNT ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/five_machines.py" --synod $<TARGET_FILE:synod>
+  --roots "${PROJECT_BINARY_DIR}/roots")
+set_tests_properties(system_five_machines PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_one_year 3600 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/one_year.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")
