@@ -6,6 +6,7 @@
 #include <map>
 #include <sstream>
 
+#include "cli/controller/node_routes.h"
 #include "coordination/coordinator/admin/admin.h"
 #include "coordination/coordinator/zookeeper/crowded_edge_test.h"
 #include "orchestration/agent/node.h"
@@ -42,6 +43,7 @@ class Servers {
           agent::NodePorts{real.lane(), real.lane(), real.lane(), machine.network(), machine.disk(),
                            machine.processes(), machine.host()},
           agent::NodeHandler{[](const ports::Address&) {}, [](const Status&) {}});
+      cli::add_node_controller(machine.network(), &master_options);  // without the CA's routes
       master_options.tls = secured();
       master_options.assets["/"] = {"text/html", "<html>"};
       master = std::make_unique<master::ApiServer>(

@@ -23,7 +23,8 @@ ports: {master: 5050, scheduler: 8080, agent: 5051, coordinator: 8081}
 
 # A master forwards every request below these paths to the leading app scheduler.
 forwarded: [/v2, /v1/jobs, /v0/scheduled-jobs, /synod/v1/services, /synod/v1/plan, /synod/v1/jobs, /synod/v1/quotas,
-            /synod/v1/endpoints, /synod/v1/calls, /synod/v1/deployments, /synod/v1/health, /synod/v1/ensembles]
+            /synod/v1/endpoints, /synod/v1/calls, /synod/v1/deployments, /synod/v1/health, /synod/v1/ensembles,
+            /synod/v1/stored-volumes, /synod/v1/volume-operations]
 
 schemas:
   Error:
@@ -372,10 +373,38 @@ groups:
         gives: {200: {pruned!: [object]}}
       GET /v1/queue: {at: {scheduler: see}, does: List the runs that wait for capacity}
 
+  - name: Nodes
+    about: See [nodes.md](nodes.md) and [formats/node-records.md](formats/node-records.md).
+    parameters:
+      id: string A join token's ID.
+      key: string The `key` of a drain, which is its agent's ID.
+    routes:
+      GET /synod/v1/nodes: {at: {master: see /}, does: 'List control plane nodes, spares, drains and removals'}
+      POST /synod/v1/nodes:
+        {at: {master: own /}, does: Change the control plane's settings, body: {size: integer, replace_after_s: integer}}
+      GET /synod/v1/nodes/tokens: {at: {master: own /}, does: List join tokens}
+      POST /synod/v1/nodes/tokens:
+        at: {master: own /}
+        does: Create a join token
+        body: {control_plane: boolean, lifetime_s: integer}
+        gives: {200: {token!: string, id!: string, expires_at_ms!: integer}}
+      DELETE /synod/v1/nodes/tokens/{id}: {at: {master: own /}, does: Revoke a join token}
+      POST /synod/v1/drains:
+        at: {master: own /}
+        does: Drain or remove a node
+        note: '`gone` forgets the agent afterwards, `remove` the whole machine. `host` names a node without an agent.'
+        body: {agent_id: string, host: string, now: boolean, grace_ms: integer, gone: boolean, remove: boolean, lose_data: boolean}
+      DELETE /synod/v1/drains/{key}: {at: {master: own /}, does: Cancel a drain, note: The node stays cordoned.}
+
   - name: Ensembles and volumes
     about: See [managed-ensembles.md](managed-ensembles.md) and [formats/volumes.md](formats/volumes.md).
     parameters:
-      id: string The name of an ensemble or app, or a transfer's ID.
+      id: string The name of an ensemble or app, or the ID of an operation or transfer.
+      app: string Only the volumes of this app.
+      agent_id: string The volume's agent.
+      volume: string The volume's `path`.
+      group: string Keep the volume if it belongs to another Compose project than this.
+      piece: integer The number of this piece, from 0.
       restart: boolean `true` restarts the members.
       adopt: boolean `true` moves the cluster's state onto the ensemble, and creates that if need be.
       release: boolean `true` moves the cluster's state back to the coordinators, and deletes the ensemble.
@@ -397,6 +426,19 @@ groups:
         query: [restart, adopt, release]
         note: 'Adopting, and every change of an adopted ensemble, needs `own` on `/`. `synod ensemble adopt` prepares the coordinators, and sends `login`, `super_digest`, `coordinators` and `definition` as JSON.'
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
+      GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app]}
+      DELETE /synod/v1/stored-volumes:
+        {at: {scheduler: change}, does: Delete a volume that no instance has, query: [agent_id, volume, group]}
+      GET /synod/v1/volume-operations: {at: {scheduler: see}, does: List running and recent volume operations}
+      POST /synod/v1/volume-operations:
+        at: {scheduler: change}
+        does: Begin a backup, restore, import, move or removal
+        body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
+               path: string, live: boolean, 'yes': boolean, manifest: object}
+      GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
+      POST /synod/v1/volume-operations/{id}:
+        {at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}
+      DELETE /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Cancel an operation}
       GET /synod/v1/volumes:
         {at: {master: read, scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
       POST /synod/v1/volumes/{id}:
