@@ -8,7 +8,7 @@ import shlex
 import subprocess
 import threading
 import time
-from typing import Callable
+from collections.abc import Callable
 
 SHOP = """
 services:
@@ -89,6 +89,7 @@ class Project:
             capture_output=True,
             text=True,
             timeout=180,
+            check=False,
         )
         if must and out.returncode != 0:
             raise SystemExit(f'{self.engine.command} {line}: {out.stdout}{out.stderr}')
@@ -108,7 +109,7 @@ class Project:
 def fetch(url: str, *flags: str, outside: bool = False) -> str:
     where = ['ip', 'netns', 'exec', 'out'] if outside else []
     return subprocess.run(
-        [*where, 'curl', '-sf', '-m', '5', '--noproxy', '*', *flags, url], capture_output=True, text=True
+        [*where, 'curl', '-sf', '-m', '5', '--noproxy', '*', *flags, url], capture_output=True, text=True, check=False
     ).stdout.strip()
 
 

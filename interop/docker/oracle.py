@@ -12,7 +12,7 @@ import pathlib
 import re
 import subprocess
 import sys
-from typing import Iterator
+from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE / '../../test/system'))
@@ -58,13 +58,16 @@ def docker_engine(directory: str) -> Iterator[None]:
         )
     try:
         wait_for(
-            'dockerd', lambda: subprocess.run(['/usr/bin/docker', 'info'], capture_output=True).returncode == 0, 90, 0.5
+            'dockerd',
+            lambda: subprocess.run(['/usr/bin/docker', 'info'], capture_output=True, check=False).returncode == 0,
+            90,
+            0.5,
         )
         yield
     finally:
         daemon.terminate()
         daemon.wait(60)
-        subprocess.run(['umount', '-R', f'{directory}/docker'], capture_output=True)
+        subprocess.run(['umount', '-R', f'{directory}/docker'], capture_output=True, check=False)
         for cgroup in glob.glob(f'/sys/fs/cgroup/{CGROUP}') + glob.glob(f'/sys/fs/cgroup/*/{CGROUP}'):
             with contextlib.suppress(OSError):
                 os.rmdir(cgroup)
@@ -80,14 +83,14 @@ def observe(engine: Engine, only: list[str]) -> dict[str, str]:
 def documented() -> set[str]:
     page = (HERE / '../../docs/from-compose.md').read_text()
     section = page.partition('## Differences from Docker')[2].partition('\n## ')[0]
-    return set(re.findall(r'^\| ([^|]+) \|', section, re.M)[2:])
+    return set(re.findall(r'^\| ([^|]+) \|', section, re.MULTILINE)[2:])
 
 
 def compare(docker: dict[str, str], synod: dict[str, str], is_whole: bool) -> int:
     differing = {name for name in docker if docker[name] != synod[name]}
-    for name in docker:
+    for name, seen in docker.items():
         verdict = 'same ' if name not in differing else 'known' if name in documented() else 'WRONG'
-        print(f'{verdict} {name}: {docker[name]!r}' + (f', Synod {synod[name]!r}' if name in differing else ''))
+        print(f'{verdict} {name}: {seen!r}' + (f', Synod {synod[name]!r}' if name in differing else ''))
     stale = documented() - differing if is_whole else set()
     if stale:
         print(f'the manual lists differences that were not observed: {sorted(stale)}')

@@ -166,7 +166,7 @@ def the_docker_socket_only_tells(d):
 
     def ask(path, *flags):
         return subprocess.run(
-            [*curl, *flags, 'http://docker/v1.24' + path], cwd=bundle, capture_output=True, text=True
+            [*curl, *flags, 'http://docker/v1.24' + path], cwd=bundle, capture_output=True, text=True, check=False
         ).stdout
 
     seen = json.loads(ask('/containers/json', '-H', 'X-Synod-App: wiki/db'))

@@ -56,6 +56,7 @@ def secrets_are_bounded(cluster):
             capture_output=True,
             text=True,
             env={**os.environ, 'SYNOD_DIR': cluster.directory},
+            check=False,
         )
 
     cluster.run('acl', 'limit', '/', 'secrets_mib=1')

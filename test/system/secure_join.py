@@ -44,6 +44,7 @@ class Nodes(Machines):
             timeout=120,
             input=text,
             env={**self.environment[number], 'SYNOD_TOKEN': self.token},
+            check=False,
         )
 
     def admin(self, number, *words, code=0):
@@ -86,7 +87,7 @@ class Nodes(Machines):
         def is_off():
             pids = self.pids(number)
             for pid in pids:
-                subprocess.run(['kill', f'-{signal.SIGKILL.value}', str(pid)], capture_output=True)
+                subprocess.run(['kill', f'-{signal.SIGKILL.value}', str(pid)], capture_output=True, check=False)
             return not pids
 
         wait_for('no process is left', is_off)
