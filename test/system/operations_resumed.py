@@ -13,7 +13,8 @@ import signal
 import subprocess
 import sys
 
-from cluster import Cluster, Failed, wait_for
+from cluster import Cluster, Failed, wait_for, why_no_images
+from image_registry import Image, shell_files
 from joining import expect
 from residents import call
 
@@ -112,6 +113,41 @@ def volume_operations_end(scene):
     expect('after the removal', scene.in_db('ls data; echo end'), '^end')
 
 
+def a_prune_ends(scene):
+    directory = pathlib.Path(scene.cluster.directory, 'team')
+    directory.mkdir()
+    command = f"trap '{scene.wait}; exit 0' TERM; while :; do sleep 0.1; done"
+    for name in 'kept', 'pruned':
+        os.rename(scene.file_of(name, command, taskKillGracePeriodSeconds=60), directory / f'{name}.json')
+    scene.cluster.run('apply', str(directory), '--prune')
+    (directory / 'pruned.json').unlink()
+    scene.interrupt(
+        ['apply', str(directory), '--prune'],
+        lambda: [task['phase'] for task in scene.tasks('pruned')] != ['running'],
+        'services',
+    )
+    wait_for('the deletion', lambda: scene.tasks('kept') and not scene.tasks('pruned'), 60, 0.2)
+
+
+def an_import_ends(scene):
+    if why_not := why_no_images(scene.cluster.addresses('agent')):
+        print(f'skipped: {why_not}')
+        return
+    image, source = (pathlib.Path(scene.cluster.directory, name) for name in ('layout', 'source'))
+    Image({'Cmd': ['/bin/sh']}, [shell_files('sleep', 'cat')]).write_layout(str(image))
+    source.mkdir()
+    (source / 'f').write_text('imported\n')
+    scene.cluster.run('delete', '--wipe', 'db')
+    container = {
+        'docker': {'image': str(image), 'parameters': [{'key': 'volume', 'value': 'files:/data'}]},
+        'volumes': [{'containerPath': scene.cluster.directory, 'hostPath': scene.cluster.directory, 'mode': 'RO'}],
+    }
+    command = f"trap '{scene.wait}; exit 0' TERM; while :; do sleep 0.1; done"
+    scene.cluster.run('apply', scene.file_of('db', command, container=container, taskKillGracePeriodSeconds=60))
+    scene.interrupt_volume('import', 'files', str(source), '--yes')
+    expect('after the import', scene.in_db('cat /data/f'), 'imported')
+
+
 def a_damaged_journal_keeps_the_volumes(scene):
     scene.in_db('echo kept >data/f')
     for _ in range(3):  # so that the damage lies after the volume's record
@@ -163,6 +199,8 @@ def main():
             a_drain_ends,
             volume_operations_end,
             a_damaged_journal_keeps_the_volumes,
+            a_prune_ends,
+            an_import_ends,
         ):
             check(scene)
             print('ok', check.__name__, flush=True)
