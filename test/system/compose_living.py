@@ -35,6 +35,10 @@ services:
   worker: {image: box, volumes: ['data:/data']}
 volumes: {data: }
 """
+APART = """
+services: {a: {image: box, networks: [x]}, b: {image: box, networks: [y]}}
+networks: {x: , y: }
+"""
 EDGE = """
 services:
   proxy: {image: box, volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro'], networks: [edge]}
@@ -156,6 +160,19 @@ def networks_join_and_separate(d):
         subprocess.run(['ip', 'netns', 'del', f'compose-out-{os.getpid()}'], check=True)
 
 
+def an_earlier_project_stays_connected_until_it_opts_in(d):
+    compose = d.compose('apart', APART)
+    d.synod('apply', compose.directory)  # as 0.5.0 deploys it
+    compose('up', '-d')
+    fetch = 'timeout 1 wget -qO- ' + compose('exec', 'b', 'resolve', 'b').strip()
+    expect('before', compose('exec', 'a', 'sh', '-c', fetch), 'b\n')
+    compose('up', '-d', '--isolate-networks')
+    fetch = 'timeout 1 wget -qO- ' + compose('exec', 'b', 'resolve', 'b').strip()
+    wait_for('b to serve', lambda: compose('exec', 'b', 'sh', '-c', fetch + '; true') == 'b\n')
+    wait_for('the filter', lambda: compose('exec', 'a', 'sh', '-c', fetch + '; true') == '')
+    compose('down')
+
+
 def the_docker_socket_only_tells(d):
     d.compose('edge', EDGE)('up', '-d')
     wiki = d.compose('wiki', WIKI)
@@ -220,6 +237,7 @@ CHECKS = (
     a_shared_volume_stops_nobody_in_vain,
     files_and_signals_reach_containers,
     networks_join_and_separate,
+    an_earlier_project_stays_connected_until_it_opts_in,
     the_docker_socket_only_tells,
     projects_share_the_machines_cluster,
     a_team_joins_no_foreign_network,
