@@ -37,6 +37,9 @@ synod_unite(synod_cli)
 
 add_executable(synod main.cc)
 target_link_libraries(synod PRIVATE synod_cli)
+if(SYNOD_COLD)
+  synod_link_optimized_first(synod)
+endif()
 if(NOT SYNOD_SANITIZE)  # whose reports name functions
   target_link_options(synod PRIVATE $<$<CONFIG:None>:-s>)
 endif()

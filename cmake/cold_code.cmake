@@ -1,0 +1,25 @@
+# Folders that no benchmark spends time in are compiled without optimization (decision 2800): commands, and what runs
+# once for an operator's request or waits for other programs.
+set(SYNOD_COLD_TARGETS
+  "cli|cli_.*" compose dockerapi jvm
+  "containerizer|containerizer_.*" "agent_(fetcher|images|members|secrets)"
+  "services_(apply|metronome|volume_ops)" master_zkbrowser coordinator_config)
+list(JOIN SYNOD_COLD_TARGETS "|" SYNOD_COLD_TARGETS)
+set(SYNOD_COLD_TARGETS "^synod_(${SYNOD_COLD_TARGETS})$")
+set(SYNOD_COLD OFF)
+if(SYNOD_PRECOMPILE AND CMAKE_CXX_FLAGS MATCHES "-O2" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  set(SYNOD_COLD ON)
+endif()
+
+function(synod_unoptimized target)
+  # A section for each function lets the linker drop those that nothing calls.
+  target_compile_options(${target} PRIVATE -O0 -ffunction-sections)
+endfunction()
+
+# Of the copies of an inline function or template the linker keeps the first. That must be an optimized one.
+function(synod_link_optimized_first program)
+  get_property(optimized GLOBAL PROPERTY SYNOD_OPTIMIZED_TARGETS)
+  get_target_property(links ${program} LINK_LIBRARIES)
+  set_target_properties(${program} PROPERTIES LINK_LIBRARIES "${optimized};${links}")
+  target_link_options(${program} PRIVATE -Wl,--gc-sections)
+endfunction()
