@@ -67,7 +67,7 @@ inline constexpr Limit app_variables{"app_variables", 5'000, "variables", "an ap
 inline constexpr Limit app_labels{"app_labels", 2'000, "labels", "an app", "rejected (422)"};
 // All that its JSON may hold, whatever it is: what has no limit of its own has this one.
 inline constexpr Limit app_values{"app_values", 50'000, "values", "an app", "rejected (422)"};
-inline constexpr Limit app_ports{"app_ports", 100, "ports", "an app", "rejected (422)"};
+inline constexpr Limit app_ports{"app_ports", 1024, "ports", "an app", "rejected (422)"};
 inline constexpr Limit app_instances{"app_instances", 20'000, "instances", "an app",
                                      "rejected (422)"};
 inline constexpr Limit app_constraints{"app_constraints", 100, "constraints", "an app",
