@@ -9,3 +9,8 @@
 #include "orchestration/mesos/v1/mesos.pb.h"
 #include "orchestration/mesos/v1/scheduler.pb.h"
 #include "pch.h"
+
+#ifdef SYNOD_PRECOMPILE_PLATFORM
+#include "platform/http/client.h"
+#include "platform/http/server.h"
+#endif

@@ -27,3 +27,7 @@
 #include <utility>
 #include <variant>
 #include <vector>
+
+#ifdef SYNOD_PRECOMPILE_PLATFORM
+#include "platform_pch.h"
+#endif

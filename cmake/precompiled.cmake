@@ -1,5 +1,5 @@
-# Three precompiled headers, each built once and shared by all targets: standard headers (pch.h), these with
-# the Mesos messages (mesos_pch.h), and these with GoogleTest (test_pch.h).
+# Precompiled headers, each built once and shared by all targets: standard headers (pch.h), these with
+# the Mesos messages (mesos_pch.h, cold_pch.h), and these with GoogleTest (test_pch.h).
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # CMake would also name the header itself, by an absolute path that differs in each checkout.
@@ -18,6 +18,10 @@ function(synod_precompiled_header name)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     target_compile_options(${target} PRIVATE -fpch-preprocess)
     return()
+  endif()
+  if(SYNOD_UNITY)
+    target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/src")
+    target_compile_definitions(${target} PRIVATE SYNOD_PRECOMPILE_PLATFORM)
   endif()
   # clang writes absolute paths into the result, so each checkout compiles its own. The compiler cache hashes
   # the .sum file in its place, and the headers through the dependencies of each object.

@@ -7,12 +7,12 @@
 namespace synod::sim::coordination {
 namespace {
 
-struct Kind {
+struct FaultKind {
   const char* name;
   std::uint64_t FaultOptions::*weight;
 };
 
-constexpr Kind kinds[] = {
+constexpr FaultKind kinds[] = {
     {"kill", &FaultOptions::kill},
     {"stop", &FaultOptions::stop},
     {"power", &FaultOptions::power},
@@ -42,7 +42,7 @@ constexpr Kind kinds[] = {
 };
 
 void silence(FaultOptions& faults) {
-  for (const Kind& kind : kinds) {
+  for (const FaultKind& kind : kinds) {
     faults.*kind.weight = 0;
   }
 }
@@ -55,7 +55,7 @@ void draw_mixture(Prng& prng, FaultOptions& faults) {
   faults.fail_flush = 5;
   faults.fail_io = 3;
   faults.full_disk = 5;
-  for (const Kind& kind : kinds) {
+  for (const FaultKind& kind : kinds) {
     if (prng.chance(1, 3)) {
       faults.*kind.weight = 0;
     }
@@ -492,7 +492,7 @@ std::string show(const Parameters& p) {
                             p.releases.older_format, p.releases.older_rules);
   text += p.linearizable_reads ? " linearizable_reads" : "";
   text += p.lease_ms != 0 ? fmt::format(" lease={}ms", p.lease_ms) : "";
-  for (const Kind& kind : kinds) {
+  for (const FaultKind& kind : kinds) {
     if (p.faults.*kind.weight != 0) {
       text += fmt::format(" {}={}", kind.name, p.faults.*kind.weight);
     }

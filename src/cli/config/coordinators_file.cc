@@ -34,7 +34,7 @@ Servers read_servers(const std::string& path, const std::string& given) {
   return servers;
 }
 
-bool flush_path(const std::string& path) {
+bool try_flush(const std::string& path) {
   const int descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   const bool flushed = descriptor >= 0 && ::fsync(descriptor) == 0;
   return descriptor >= 0 && ::close(descriptor) == 0 && flushed;
@@ -52,14 +52,14 @@ void write_servers(const std::string& path, const std::string& given, const Serv
     file << "server " << ports::to_string(server) << "\n";
   }
   file.close();
-  if (file && flush_path(fresh)) {
+  if (file && try_flush(fresh)) {
     // Everybody's commands on this machine read it.
     using std::filesystem::perms;
     std::filesystem::permissions(
         fresh, perms::owner_read | perms::owner_write | perms::group_read | perms::others_read,
         error);
     std::filesystem::rename(fresh, path, error);
-    flush_path(std::filesystem::path(path).parent_path());
+    try_flush(std::filesystem::path(path).parent_path());
   }
   std::filesystem::remove(fresh, error);
 }

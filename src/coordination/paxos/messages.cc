@@ -35,7 +35,7 @@ struct Hasher {
   void operator()(const T& part) { each_field(part, *this); }
 };
 
-struct Printer {
+struct MessagePrinter {
   std::ostream& out;
 
   void operator()(const Who& m) const {
@@ -110,7 +110,7 @@ std::uint64_t hash_of(const Message& message) {
 }
 
 std::ostream& operator<<(std::ostream& out, const Message& message) {
-  std::visit(Printer{out}, message);
+  std::visit(MessagePrinter{out}, message);
   return out;
 }
 

@@ -99,7 +99,7 @@ Bytes packed(ByteView body) {
 namespace {
 
 constexpr std::size_t tail_size = 8;  // checksum and size
-constexpr std::size_t piece_size = 64 << 10;
+constexpr std::size_t packed_piece_size = 64 << 10;
 
 Error damaged() { return Error{ErrorCode::malformed, "the body is not valid gzip"}; }
 
@@ -155,7 +155,7 @@ Result<ByteView> unpack_member(ByteView packed, std::size_t size_bytes_max, Byte
   while (fault != zlib::error::end_of_stream) {
     const std::size_t before = out->size();
     // One byte above the bound shows that there is more.
-    const std::size_t room = std::min(piece_size, size_bytes_max + 1 - before);
+    const std::size_t room = std::min(packed_piece_size, size_bytes_max + 1 - before);
     out->resize(before + room);
     at.next_out = out->data() + before;
     at.avail_out = room;

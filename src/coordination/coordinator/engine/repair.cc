@@ -8,7 +8,7 @@ namespace synod::coordinator {
 namespace {
 
 // Tickets of reads for others; those of replay, applier and transfers lie elsewhere.
-constexpr std::uint64_t ticket_base = std::uint64_t{1} << 61;
+constexpr std::uint64_t repair_ticket_base = std::uint64_t{1} << 61;
 constexpr std::size_t give_size_bytes = 1 << 20;
 constexpr Duration ask_interval = Duration::millis(200);
 
@@ -100,7 +100,7 @@ void Repair::hear(const peer::RepairGive& m) {
 // ---- others'
 
 void Repair::hear(NodeId from, const peer::RepairAsk& m) {
-  const std::uint64_t ticket = ticket_base | ++last_ticket_;
+  const std::uint64_t ticket = repair_ticket_base | ++last_ticket_;
   reads_[ticket] = from;
   owner_.journal(ReadLog{ticket, m.first, m.through, give_size_bytes});
 }
