@@ -35,6 +35,7 @@ struct Limits {
   std::optional<std::vector<std::string>> ports;  // that may be published: "8080", "9000-9100"
   std::optional<std::vector<std::string>> roles;  // whose reserved resources apps may use
   std::optional<std::int64_t> secrets_mib;        // of a top folder; of "/": the default for these
+  std::optional<bool> userns;                     // containers may be root in a user namespace
 
   friend bool operator==(const Limits&, const Limits&) = default;
 };
@@ -64,6 +65,7 @@ struct Walls {
   bool framework_names_user = true;
   std::vector<std::string> ports = {};
   std::vector<std::string> roles = {};
+  bool userns = false;
 
   friend bool operator==(const Walls&, const Walls&) = default;
 };
