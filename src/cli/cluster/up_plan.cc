@@ -253,10 +253,10 @@ class Planner {
 std::string registry_file(const std::string& directory) { return directory + "/registry"; }
 
 std::int64_t base_port_of(const ClusterFile& file) {
-  const Ports usual = ports_from(0);
+  const Ports defaults = ports_from(0);
   const Ports offsets = ports_from(1);
-  for (const auto& [id, port, offset] : {std::tuple{"c1", usual.client, offsets.client - 1},
-                                         std::tuple{"m1", usual.master, offsets.master - 1}}) {
+  for (const auto& [id, port, offset] : {std::tuple{"c1", defaults.client, offsets.client - 1},
+                                         std::tuple{"m1", defaults.master, offsets.master - 1}}) {
     const ClusterProcess* process = file.find(id);
     const auto at = process == nullptr ? Result<ports::HostPort>(Error{})
                                        : ports::parse_host_port(process->address, 0);

@@ -87,7 +87,6 @@ class Election::Contest final : public std::enable_shared_from_this<Election::Co
   Instant rivals_changed_at_;  // or gives_way_, if that was later
   bool watching_ = false;
   std::optional<Leader> leader_;
-  bool leader_told_ = false;
   std::optional<Leadership> leadership_;
   std::optional<bool> needs_rights_;  // once it is known
 

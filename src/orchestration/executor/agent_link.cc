@@ -15,7 +15,7 @@ namespace {
 
 namespace v1 = ::mesos::v1;
 
-constexpr char path[] = "/api/v1/executor";
+constexpr char executor_api_path[] = "/api/v1/executor";
 constexpr std::size_t endpoint_size_max = 256;
 
 }  // namespace
@@ -29,7 +29,7 @@ AgentLink::AgentLink(const AgentLinkOptions& options, ports::Lane& lane, ports::
       backoff_(mesosclient::pause_first, options.backoff_max),
       subscription_(
           lane, network,
-          {path,
+          {executor_api_path,
            mesosclient::authorized_by(options.token.empty() ? "" : "Bearer " + options.token)},
           [this](ByteView record) { handle(record); },
           // 503: the agent recovers. 400 and 403 come while it does not know us yet, or no more:

@@ -15,8 +15,8 @@ constexpr std::size_t piece_size = 64 << 10;
 constexpr std::size_t output_ahead_max = 256 << 10;
 
 // Names are in lower case, and no field ends its line.
-void append_field(std::vector<std::pair<std::string, std::string>>* fields, std::string_view name,
-                  std::string value) {
+void append_http2_field(std::vector<std::pair<std::string, std::string>>* fields,
+                        std::string_view name, std::string value) {
   std::replace_if(
       value.begin(), value.end(), [](char c) { return static_cast<unsigned char>(c) < 0x20; }, ' ');
   fields->emplace_back(text::to_lower(name), std::move(value));
@@ -79,7 +79,7 @@ struct Http2Connection::Answers {
 bool Http2Connection::send_trailers(std::uint64_t id, const Exchange& exchange) {
   std::vector<std::pair<std::string, std::string>> fields;
   for (const auto& [name, value] : exchange.trailers) {
-    append_field(&fields, name, value);
+    append_http2_field(&fields, name, value);
   }
   if (!fields.empty()) {
     const auto pairs = as_pairs(fields);
@@ -101,12 +101,12 @@ void Http2Connection::submit(std::uint64_t id, Exchange& exchange, const Respons
     if (names_field(behind, name)) {
       exchange.trailers.add(name, value);
     } else if (!is_framing(name) && !equals_ignoring_case(name, "trailer")) {
-      append_field(&fields, name, value);
+      append_http2_field(&fields, name, value);
     }
   }
-  append_field(&fields, "date", owner_.date.at(owner_.lane.wall()));
+  append_http2_field(&fields, "date", owner_.date.at(owner_.lane.wall()));
   if (!exchange.is_streaming && !is_bodiless(head.status) && exchange.trailers.size() == 0) {
-    append_field(&fields, "content-length", std::to_string(head.body.size()));
+    append_http2_field(&fields, "content-length", std::to_string(head.body.size()));
   }
   const auto pairs = as_pairs(fields);
   nghttp2_data_provider from{};
