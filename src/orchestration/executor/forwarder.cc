@@ -10,46 +10,64 @@ namespace synod::executor {
 namespace {
 
 constexpr std::size_t connections_max = 4096;
-// What one side has not taken, beyond which the other is not read.
-constexpr std::size_t unread_max = 256 << 10;
+
+// What one side has not taken, beyond which the other is not read. It counts against the task's
+// memory, so the connections share a budget. One that stalled early keeps its larger share: all
+// together hold less than 20 MiB in a direction.
+std::uint32_t unread_max(std::size_t connections) {
+  constexpr std::size_t budget = 1 << 20;
+  return static_cast<std::uint32_t>(
+      std::clamp<std::size_t>(budget / std::max<std::size_t>(connections, 1), 2 << 10, 256 << 10));
+}
 
 }  // namespace
 
 class Forwarder::Connection {
  public:
-  Connection(ports::Lane& lane, ports::Network& network, std::unique_ptr<ports::Stream> client,
+  Connection(const Forwarder& owner, std::unique_ptr<ports::Stream> client,
              const ports::Address& to, std::function<void()> over)
-      : lane_(lane), over_(std::move(over)) {
+      : owner_(owner), over_(std::move(over)) {
     client_.stream = std::move(client);
-    dial_ = network.dial(lane, to, {},
-                         scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> stream) {
-                           if (!stream.ok()) {
-                             client_.stream.reset();  // as if nobody listened
-                             return over_();
-                           }
-                           server_.stream = std::move(stream).value();
-                           client_.stream->attach(lane_, client_);
-                           server_.stream->attach(lane_, server_);
-                           ports::keep_alive(*client_.stream);  // the server's probes end here
-                         }));
+    dial_ = owner.network_.dial(
+        owner.lane_, to, {}, scope_.wrap([this](Result<std::unique_ptr<ports::Stream>> stream) {
+          if (!stream.ok()) {
+            client_.stream.reset();  // as if nobody listened
+            return over_();
+          }
+          server_.stream = std::move(stream).value();
+          client_.attach();
+          server_.attach();
+          ports::keep_alive(*client_.stream);  // the server's probes end here
+        }));
   }
 
  private:
   struct Side final : ports::StreamHandler {
     explicit Side(Connection& owner) : connection(owner) {}
 
+    void attach() {
+      stream->attach(connection.owner_.lane_, *this);
+      read_what_fits();
+    }
+    void read_what_fits() {
+      const std::size_t most = unread_max(connection.owner_.connections_.size());
+      const std::size_t unread = other().stream->buffered();
+      if (unread >= most) {
+        return stream->pause_reading();
+      }
+      ports::limit_reads(*stream, static_cast<std::uint32_t>(most - unread));
+    }
     void on_bytes(ByteView bytes) override {
       if (other().closed) {
         return;
       }
       other().stream->write(Bytes(bytes));
-      if (other().stream->buffered() > unread_max) {
-        stream->pause_reading();
-      }
+      read_what_fits();
     }
     void on_drained() override {
       if (!other().closed) {
         other().stream->resume_reading();
+        other().read_what_fits();
       }
     }
     // Once both have said so, each ends by itself when the last bytes have left.
@@ -75,7 +93,7 @@ class Forwarder::Connection {
     bool closed = false;
   };
 
-  ports::Lane& lane_;
+  const Forwarder& owner_;
   std::function<void()> over_;
   Side client_{*this};
   Side server_{*this};
@@ -117,7 +135,7 @@ void Forwarder::accept(std::unique_ptr<ports::Stream> stream, const ports::Addre
     }));
   });
   connections_.push_back(
-      std::make_unique<Connection>(lane_, network_, std::move(stream), to, std::move(over)));
+      std::make_unique<Connection>(*this, std::move(stream), to, std::move(over)));
   *key = connections_.back().get();
 }
 

@@ -65,6 +65,9 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
 
   std::size_t buffered() const { return output_ == nullptr ? 0 : output_->size_bytes; }
 
+  void limit_reads(std::uint32_t bytes) {
+    read_kib_max_ = std::clamp(bytes >> 10, 1U, 127U) & 127U;
+  }
   void pause() { paused_ = true; }
   void resume() {
     if (closing_) {
@@ -154,7 +157,9 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
     }
     Bytes& scratch = lane_->scratch();
     for (int i = 0; i < turn_reads_max && !paused_ && !finished_ && handler_ != nullptr; ++i) {
-      IoResult got = transport_->read(scratch.data(), scratch.size());
+      const std::size_t wanted =
+          std::min<std::size_t>(scratch.size(), std::size_t{read_kib_max_} << 10);
+      IoResult got = transport_->read(scratch.data(), wanted);
       switch (got.kind) {
         case IoResult::Kind::done: handler_->on_bytes(ByteView(scratch.data(), got.size)); break;
         case IoResult::Kind::want_read: arm_read(); return;
@@ -162,7 +167,7 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
         case IoResult::Kind::end_of_file: on_end_of_file(); return;
         case IoResult::Kind::failed: finish(got.error); return;
       }
-      if (got.size < scratch.size()) {
+      if (got.size < wanted) {
         break;  // drained; what came since shows when armed again
       }
     }
@@ -422,6 +427,7 @@ class Core final : public TurnEnd, private WatchOwner, public std::enable_shared
   bool lingering_ : 1 = false;  // closed for the handler, swallowing what still comes
   bool finished_ : 1 = false;
   bool retransmitted_ : 1 = false;  // at the last check_silence()
+  std::uint8_t read_kib_max_ : 7 = 127;
 };
 
 // There may be ten thousand idle ones; 16 bytes more stand before each (std::make_shared).
@@ -447,6 +453,7 @@ class CoreStream final : public ports::Stream, public ports::TcpControls {
   bool by_tls() const override { return core_->by_tls(); }
 
   void reset() override { core_->reset(); }
+  void limit_reads(std::uint32_t bytes) override { core_->limit_reads(bytes); }
   void keep_alive(Duration idle, Duration interval, int probes) override {
     set_option(IPPROTO_TCP, TCP_KEEPIDLE, static_cast<int>(idle.seconds()));
     set_option(IPPROTO_TCP, TCP_KEEPINTVL, static_cast<int>(interval.seconds()));

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "platform/base/instant.h"
 #include "platform/ports/stream.h"
@@ -16,6 +17,7 @@ class TcpControls {
   virtual void reset() = 0;
   virtual void keep_alive(Duration idle, Duration interval, int probes) = 0;
   virtual std::size_t unacknowledged() const = 0;
+  virtual void limit_reads(std::uint32_t bytes) = 0;
 };
 
 // Drops what is queued and sends RST. The handler's on_closed follows, with ErrorCode::unreachable.
@@ -37,6 +39,13 @@ inline void keep_alive(Stream& stream, Duration idle = Duration::seconds(30),
 inline std::size_t unacknowledged(const Stream& stream) {
   const auto* const tcp = dynamic_cast<const TcpControls*>(&stream);
   return tcp != nullptr ? tcp->unacknowledged() : 0;
+}
+
+// No call of on_bytes gets more from now on, or more than 1 KiB if that is larger.
+inline void limit_reads(Stream& stream, std::uint32_t bytes) {
+  if (auto* const tcp = dynamic_cast<TcpControls*>(&stream)) {
+    tcp->limit_reads(bytes);
+  }
 }
 
 }  // namespace synod::ports
