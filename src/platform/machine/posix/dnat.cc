@@ -76,14 +76,23 @@ Result<Bytes> ipv4_bytes(const std::string& host) {
   return bytes;
 }
 
-Result<Bytes> dnat_rule(const ports::MappedPort& port, const Bytes& container) {
+// Whether one rule serves both: it can change the address of a range, but not shift its ports.
+bool continues_range(const ports::MappedPort& last, const ports::MappedPort& next) {
+  return last.inside == last.at.port && next.inside == next.at.port &&
+         next.inside == last.inside + 1 && next.at.host == last.at.host &&
+         next.is_udp == last.is_udp;
+}
+
+// For the ports from this one to `last`.
+Result<Bytes> dnat_rule(const ports::MappedPort& port, std::uint16_t last, const Bytes& container) {
   SYNOD_TRY_ASSIGN(const Bytes host, ipv4_bytes(port.at.host));
   const Bytes loopback = nf::big_endian(127, 1);
   Bytes rule =
       expression("meta", nf::number(NFTA_META_DREG, NFT_REG_1) +
                              nf::number(NFTA_META_KEY, NFT_META_L4PROTO)) +
       comparison(NFT_CMP_EQ, nf::big_endian(port.is_udp ? IPPROTO_UDP : IPPROTO_TCP, 1)) +
-      header_field(NFT_PAYLOAD_TRANSPORT_HEADER, 2, NFT_CMP_EQ, nf::big_endian(port.at.port, 2));
+      header_field(NFT_PAYLOAD_TRANSPORT_HEADER, 2, NFT_CMP_GTE, nf::big_endian(port.at.port, 2)) +
+      header_field(NFT_PAYLOAD_TRANSPORT_HEADER, 2, NFT_CMP_LTE, nf::big_endian(last, 2));
   // Virtual IPs and the containers' name server are local too, in 240.0.0.0/4.
   rule += port.at.host == "0.0.0.0"
               ? address_field(destination_offset, NFT_CMP_LT, nf::big_endian(240U << 24))
@@ -91,12 +100,15 @@ Result<Bytes> dnat_rule(const ports::MappedPort& port, const Bytes& container) {
   // The kernel routes no packet with a loopback address to another interface.
   rule += address_field(destination_offset, NFT_CMP_NEQ, loopback) +
           address_field(source_offset, NFT_CMP_NEQ, loopback) + destination_is_local();
-  return rule + immediate(NFT_REG_1, nf::attribute(NFTA_DATA_VALUE, container)) +
-         immediate(NFT_REG_2, nf::attribute(NFTA_DATA_VALUE, nf::big_endian(port.inside, 2))) +
-         expression("nat", nf::number(NFTA_NAT_TYPE, NFT_NAT_DNAT) +
-                               nf::number(NFTA_NAT_FAMILY, NFPROTO_IPV4) +
-                               nf::number(NFTA_NAT_REG_ADDR_MIN, NFT_REG_1) +
-                               nf::number(NFTA_NAT_REG_PROTO_MIN, NFT_REG_2));
+  rule += immediate(NFT_REG_1, nf::attribute(NFTA_DATA_VALUE, container));
+  Bytes target = nf::number(NFTA_NAT_TYPE, NFT_NAT_DNAT) +
+                 nf::number(NFTA_NAT_FAMILY, NFPROTO_IPV4) +
+                 nf::number(NFTA_NAT_REG_ADDR_MIN, NFT_REG_1);
+  if (last == port.at.port) {
+    rule += immediate(NFT_REG_2, nf::attribute(NFTA_DATA_VALUE, nf::big_endian(port.inside, 2)));
+    target += nf::number(NFTA_NAT_REG_PROTO_MIN, NFT_REG_2);
+  }
+  return rule + expression("nat", target);
 }
 
 class OwnedTable {
@@ -204,8 +216,13 @@ Result<std::unique_ptr<ports::PortRedirects>> redirect_ports(std::vector<ports::
   }
   SYNOD_TRY_ASSIGN(const Bytes target, ipv4_bytes(container));
   std::vector<Bytes> rules;
-  for (const ports::MappedPort& port : ports) {
-    SYNOD_TRY_ASSIGN(Bytes rule, dnat_rule(port, target));
+  std::ranges::stable_sort(ports, {}, &ports::MappedPort::is_udp);
+  for (std::size_t i = 0; i < ports.size(); ++i) {
+    const ports::MappedPort& first = ports[i];
+    while (i + 1 < ports.size() && continues_range(ports[i], ports[i + 1])) {
+      ++i;
+    }
+    SYNOD_TRY_ASSIGN(Bytes rule, dnat_rule(first, ports[i].at.port, target));
     rules.push_back(std::move(rule));
   }
   SYNOD_TRY_ASSIGN(nf::Socket socket, nf::Socket::open());
