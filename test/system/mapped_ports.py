@@ -6,6 +6,7 @@
 The machine is a network namespace, and the clients are in another. Needs root and images; 77 without.
 """
 import argparse
+import contextlib
 import os
 import pathlib
 import re
@@ -21,7 +22,7 @@ from joining import SKIPPED, Machines
 from namespaces import CLIENTS, Unavailable, enter, run
 
 # Answers TCP and UDP at port 80 with its name and the client's address.
-SERVER = r'''$at = pack("Sna4x8", 2, 80, "\0" x 4);
+SERVER = r'''$at = pack("Sna4x8", 2, $ARGV[1] || 80, "\0" x 4);
 sub seen { "$ARGV[0] " . join(".", unpack("x4C4", $_[0])) }
 if (fork) {
   socket(S, 2, 1, 6); bind(S, $at) or die "bind: $!"; listen(S, 9);
@@ -29,6 +30,16 @@ if (fork) {
 }
 socket(U, 2, 2, 17); bind(U, $at) or die "bind: $!";
 while ($from = recv(U, $_, 99, 0)) { send(U, seen($from), 0, $from) }
+'''
+# Sends to each client as much as it takes, and says when none takes any more.
+FLOOD = r'''socket(S, 2, 2049, 6); bind(S, pack("Sna4x8", 2, 80, "\0" x 4)) or die "bind: $!"; listen(S, 999);
+setsockopt(S, 1, 7, 8192); $| = 1; $SIG{PIPE} = "IGNORE";
+for (;;) {
+  while (accept(my $one, S)) { push @all, $one }
+  $idle = grep({ send($_, "x" x 65536, 64) } @all) ? 0 : $idle + 1;
+  print "stalled " . @all . "\n" if $idle == 20;
+  select(undef, undef, undef, 0.05) if $idle;
+}
 '''
 CLIENT = r'''socket(S, 2, 1, 6); alarm 5;
 connect(S, pack("SnC4x8", 2, $ARGV[1], split(/\./, $ARGV[0]))) or die "connect: $!"; print <S>'''
@@ -60,7 +71,8 @@ class Test:
     def __init__(self, machines):
         self.machines, self.switch = machines, machines.switch
         self.layout = f'{machines.directory}/image'
-        Image({}, [{**shell_files('perl'), '/server': SERVER, '/client': CLIENT}]).write_layout(self.layout)
+        programs = {'/server': SERVER, '/client': CLIENT, '/flood': FLOOD}
+        Image({}, [{**shell_files('perl'), **programs}]).write_layout(self.layout)
 
     def synod(self, command, *words, code=0):
         return self.machines.on(1, command, '--dir', self.machines.folder(1), *words, code=code)
@@ -116,6 +128,44 @@ class Test:
             program.settimeout(2)
             early()
             demand(works(lambda: program.recv(9)), 'the UDP flow does not reach a program of the machine')
+
+    def publish(self, name, ports, *args, addresses=('',)):
+        self.synod('apply', app_file(self.machines.directory, {
+            'id': name, 'args': ['perl', *args], 'cpus': 0.05, 'mem': 256, 'taskKillGracePeriodSeconds': 0,
+            'networks': [{'mode': 'container/bridge'}],
+            'container': {'type': 'DOCKER', 'docker': {'image': self.layout}, 'portMappings': [
+                {'containerPort': port, 'hostPort': port, 'publish': True, 'protocol': 'udp,tcp', 'hostIp': address}
+                for port in ports for address in addresses]}}))
+
+    def one_port_at_two_addresses(self):
+        self.publish('both', [80], '/server', 'both', addresses=('127.0.0.1', MACHINE))
+        expect('the first', lambda: self.locally(lambda: call('127.0.0.1', 80)), f'both {GATEWAY}')
+        expect('the second', lambda: call(MACHINE, 80), f'both {CLIENT_ADDRESS}')
+        demand(not works(lambda: call('10.0.0.51', 80)), 'it is open at a third address')
+        self.synod('kill', 'both')
+
+    def a_range_is_one_rule(self):
+        self.publish('range', range(6000, 7001), '/server', 'range', '7000')
+        expect('the last port', lambda: call(MACHINE, 7000), f'range {CLIENT_ADDRESS}')
+        expect('the last port by UDP', udp_client(MACHINE, 7000), f'range {CLIENT_ADDRESS}')
+        demand(not works(lambda: call(MACHINE, 6999)), 'another port leads to the last one')
+        with self.locally(lambda: socket.create_server((MACHINE, 7001))):
+            socket.create_connection((MACHINE, 7001), 2).close()
+        rules = self.on_machine('nft', 'list', 'chain', 'ip', *self.tables(), 'incoming').count('dnat')
+        demand(rules == 2, f'{rules} rules for TCP and UDP')
+        self.synod('kill', 'range')
+
+    def slow_clients_of_the_relay_cost_little(self):
+        self.publish('flood', [80], '/flood')
+        wait_for('the server', lambda: works(lambda: call(MACHINE_V6[0], 80)))
+        executor = re.search(r'pid=(\d+)', self.on_machine('ss', '-Hltnp', 'sport = 80'))[1]
+        with contextlib.ExitStack() as clients:
+            for _ in range(400):
+                clients.enter_context(socket.create_connection((MACHINE_V6[0], 80), 5))
+            wait_for('all downloads to stall', lambda: 'stalled 40' in self.synod('logs', 'flood'), 90, 0.5)
+            used = int(re.search(r'RssAnon:\s*(\d+)', pathlib.Path(f'/proc/{executor}/status').read_text())[1]) >> 10
+            demand(used < 32, f'the executor takes {used} MiB, more than is added to the limit for it')
+        self.synod('kill', 'flood')
 
     def a_port_in_use_is_refused(self):
         with self.locally(lambda: socket.create_server((MACHINE, 82))):
@@ -192,7 +242,8 @@ def main():
             print(f'skipped: {why_not}')
             return SKIPPED
         test = Test(machines)
-        for check in (test.clients_keep_their_address, test.a_port_in_use_is_refused,
+        for check in (test.clients_keep_their_address, test.slow_clients_of_the_relay_cost_little,
+                      test.a_range_is_one_rule, test.one_port_at_two_addresses, test.a_port_in_use_is_refused,
                       test.rules_end_with_their_executor, test.firewalls_are_respected, test.an_upgrade_opens_no_port):
             check()
             print(f' {check.__name__.replace("_", " ")}', flush=True)

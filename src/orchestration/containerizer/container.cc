@@ -304,12 +304,17 @@ Status check_name(const Mount& mount) {
 
 void apply_setup(const mesos::TaskSetup& setup, Container& container) {
   container.ignores_image_cmd = setup.ignores_image_cmd;
+  // One number may be mapped at several addresses: both lists have them in the same order.
+  std::multimap<std::pair<std::uint32_t, bool>, PortMapping*> unbound;
+  for (PortMapping& mapping : container.ports) {
+    unbound.emplace(std::pair(mapping.host, mapping.is_udp), &mapping);
+  }
   for (const mesos::PortBinding& binding : setup.ports) {
-    for (PortMapping& mapping : container.ports) {
-      if (mapping.host == binding.host_port && mapping.is_udp == binding.is_udp) {
-        mapping.address = binding.address;
-        mapping.is_published = binding.is_published;
-      }
+    if (const auto [first, end] = unbound.equal_range({binding.host_port, binding.is_udp});
+        first != end) {
+      first->second->address = binding.address;
+      first->second->is_published = binding.is_published;
+      unbound.erase(first);
     }
   }
 }
