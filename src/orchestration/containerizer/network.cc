@@ -165,7 +165,8 @@ std::string connect_script(const std::string& container_id, const NetworkAddress
       " n=" + std::to_string(first_try(task_name.empty() ? container_id : task_name)) + "\n";
   script += R"sh(case $pid in /*) at=$pid ;; *) at=/proc/$pid/ns/net ;; esac
 forward=/proc/sys/net/ipv4/ip_forward
-[ "$(cat $forward)" = 1 ] || echo 1 >$forward
+read -r forwards <$forward || :
+[ "$forwards" = 1 ] || echo 1 >$forward
 # A network with smaller frames may drop larger ones without ICMP.
 mtu=1500 before=
 ways_out=$(ip -o -4 route show default 2>/dev/null | while read -r route; do
@@ -178,9 +179,16 @@ for word in $ways_out; do
   [ "$word" = lock ] || before=$word
 done
 mtu=${wanted_mtu:-$mtu}
-ip link add "$name" mtu $mtu type veth peer name eth0 mtu $mtu netns "$pid"
-ip addr add "$net.0.1/32" dev "$name"
-ip link set "$name" ${internal:+group 87} up
+ip -batch - <<LINK
+link add $name mtu $mtu type veth peer name eth0 mtu $mtu netns $pid
+addr add $net.0.1/32 dev $name
+link set $name ${internal:+group 87} up
+LINK
+)sh";
+  // This mostly waits for the kernel. With the interface there, nobody removes the rules again.
+  script += std::string(firewall) + "(" +
+            locked(std::string(firewall_rules) + "firewall -I yes\n") + ") &\n";
+  script += R"sh(trap wait EXIT
 tries=0 range=$net.0.0/16
 while :; do
   address=$net.$((n / 254 + 1)).$((n % 254 + 1))
@@ -193,11 +201,13 @@ while :; do
     *) echo "$problem" >&2; exit 1;;
   esac
 done
-nsenter "--net=$at" /bin/sh -ec "ip link set lo up
-  ip addr add $address/32 dev eth0
-  ip link set eth0 up
-  ip route add $net.0.1 dev eth0
-  ip route add default via $net.0.1
+nsenter "--net=$at" /bin/sh -ec "ip -batch - <<INSIDE
+link set lo up
+addr add $address/32 dev eth0
+link set eth0 up
+route add $net.0.1 dev eth0
+route add default via $net.0.1
+INSIDE
   # As under Docker, unless the container has set it. A user namespace may refuse the range.
   ping=/proc/sys/net/ipv4/ping_group_range
   set -- \$(cat \$ping)
@@ -208,8 +218,7 @@ nsenter "--net=$at" /bin/sh -ec "ip link set lo up
   if (!hostname.empty()) {
     script += "printf '%s\\t%s\\n' \"$address\" '" + hostname + "' >>hosts\n";
   }
-  return script + firewall + locked(std::string(firewall_rules) + "firewall -I yes\n") +
-         "echo \"$address\"\n";
+  return script + "wait $!\necho \"$address\"\n";
 }
 
 GroupNetwork group_network(const std::string& container_id, const std::string& directory,
