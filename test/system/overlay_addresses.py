@@ -6,12 +6,13 @@
 Every machine is a network namespace. Needs root and images; 77 without.
 """
 import argparse
+import json
 import os
 import shutil
 import sys
 
 from cluster import Failed, wait_for, why_no_images
-from dataplane_clients import address_of, app_file
+from dataplane_clients import address_of, app_file, demand
 from dataplane_machines import BIG_PAGE, DNS, SIZE, synod
 from image_registry import Image, shell_files
 from joining import SKIPPED, Machines
@@ -53,13 +54,19 @@ def play(machines):
                 number, switch.visit(number, lambda: address_of(DNS, f'{name}.synod')))) == SIZE, interval=0.3)
         print(f' {name}: its container is reached', flush=True)
 
+    def problems():
+        return {one['code']: one['text'] for one in json.loads(synod(machines, 'status', '-q', 'health.problems'))}
+
     def is_reported():
         return f'the container overlay does not reach {PUBLIC}' in synod(machines, 'explain', 'natted')
     run(*switch.on(3), 'nft', 'add table ip wall; add chain ip wall in { type filter hook input priority 0; }; '
         'add rule ip wall in udp dport 8487 drop')
     wait_for('the report of a broken overlay', is_reported, interval=0.5)
+    wait_for('the same in the status', lambda: f'to {PUBLIC}' in problems().get('OverlayBroken', ''), interval=0.5)
+    doctor = machines.on(1, 'doctor', '--dir', machines.folder(1), code=1)
+    demand('overlay carries no traffic' in doctor, doctor)
     run(*switch.on(3), 'nft', 'delete table ip wall')
-    wait_for('the report to end', lambda: not is_reported(), interval=0.5)
+    wait_for('the report to end', lambda: not is_reported() and 'OverlayBroken' not in problems(), interval=0.5)
     print(' a broken overlay is reported', flush=True)
 
 

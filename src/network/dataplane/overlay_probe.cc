@@ -79,7 +79,7 @@ std::vector<names::PortFailure> OverlayProbe::failures(std::size_t count_max) co
       if (peer.misses < misses_until_broken || all.size() == count_max) {
         break;
       }
-      all.push_back({app, {container, 0}, about_silence(machine)});
+      all.push_back({app, {container, 0}, about_silence(machine), machine});
     }
   }
   return all;

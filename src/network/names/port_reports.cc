@@ -29,8 +29,10 @@ void PortReports::look() {
   json::Value list = json::Value::array();
   for (const PortFailure& one : failures) {
     const std::string address = one.at.port == 0 ? one.at.host : ports::to_string(one.at);
-    list.push(json::Value::object(
-        {{"app", "/" + one.app}, {"address", address}, {"reason", one.reason}}));
+    list.push(json::Value::object({{"app", "/" + one.app},
+                                   {"address", address},
+                                   {"reason", one.reason},
+                                   {"overlay_peer", one.overlay_peer}}));
   }
   http::Request request;
   request.method = "POST";

@@ -26,6 +26,7 @@ struct PortFailure {
   std::string app;
   ports::Address at;
   std::string reason;
+  std::string overlay_peer = {};  // the machine that the overlay does not reach, if that is why
 
   friend bool operator==(const PortFailure&, const PortFailure&) = default;
 };

@@ -35,6 +35,7 @@ class IngressHosts final : public ExposureRules {
                                    const core::Deploy& change) const override;
   std::vector<std::string> warnings(const core::App& app) const override;
   std::vector<std::string> obstacles(const core::App& app) const override;
+  std::string overlay_failure() const override { return ports_.overlay_failure(); }
 
  private:
   using Work = void (IngressHosts::*)(const http::Request&, http::Responder);

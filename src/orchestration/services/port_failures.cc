@@ -41,6 +41,9 @@ http::Response PortFailures::take(const http::Request& request) {
           failure["app"].as_string(),
           fmt::format("on {} requests to {} do not reach this app: {}", machine,
                       failure["address"].as_string(), failure["reason"].as_string()));
+      if (const std::string_view peer = failure["overlay_peer"].as_string(); !peer.empty()) {
+        report.broken_paths.insert(fmt::format("from {} to {}", machine, peer.substr(0, 253)));
+      }
     }
   }
   const std::string reporter((*json)["reporter"].as_string());
@@ -66,6 +69,26 @@ std::vector<std::string> PortFailures::of(const std::string& app) const {
     shown.push_back(fmt::format("{} more addresses are not open", texts.size() - shown_max));
   }
   return shown;
+}
+
+std::string PortFailures::overlay_failure() const {
+  constexpr std::size_t shown_max = 3;
+  std::set<std::string_view> shown;
+  std::size_t count = 0;
+  for (const auto& [reporter, report] : reports_) {
+    if (report.expires > lane_.now() && !report.broken_paths.empty()) {
+      count += report.broken_paths.size();
+      if (shown.size() < shown_max) {
+        shown.insert(*report.broken_paths.begin());
+      }
+    }
+  }
+  return count == 0 ? ""
+                    : fmt::format("the container overlay carries no traffic {}{} (UDP port 8487)",
+                                  fmt::join(shown, ", "),
+                                  count > shown.size()
+                                      ? fmt::format(" and on {} more paths", count - shown.size())
+                                      : "");
 }
 
 }  // namespace synod::services

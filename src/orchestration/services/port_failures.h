@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,11 +23,14 @@ class PortFailures {
   void serve(http::Router& router);
   // In words, the first few.
   std::vector<std::string> of(const std::string& app) const;
+  // Between which machines the overlay fails, in words; empty if it works.
+  std::string overlay_failure() const;
 
  private:
   struct Report {
     Instant expires;
     std::multimap<std::string, std::string> by_app;
+    std::set<std::string> broken_paths = {};  // of the overlay: "from A to B"
   };
   http::Response take(const http::Request& request);
 

@@ -124,6 +124,7 @@ std::string schedulers_away(const Picture& picture) {
 // Returns how many are progressing.
 std::size_t check_apps(const AppHealth& health, Problems& problems) {
   problems.add("SchedulerUnresponsive", health.trouble);
+  problems.add("OverlayBroken", health.overlay_failure);
   std::size_t progressing = 0;
   std::size_t unhealthy = 0;
   for (const AppHealth::App& app : health.apps) {
@@ -155,6 +156,7 @@ AppHealth app_health_from(const Result<Bytes>& response) {
     return health;
   }
   health.is_known = true;
+  health.overlay_failure = (*page)["overlay"].as_string();
   for (const json::Value& app : (*page)["apps"].items()) {
     const auto member = [&app](const char* name) { return std::string(app[name].as_string()); };
     health.apps.push_back({member("id"), member("state"), member("reason"), member("message")});

@@ -33,6 +33,7 @@ struct AppHealth {
   bool is_known = false;  // not without a scheduler, or with one of release 0.4.0
   std::vector<App> apps;  // those that are neither Healthy nor Stopped
   std::string trouble;    // why the scheduler could not be asked
+  std::string overlay_failure = {};
 };
 
 // All that is shown, as it was at a moment. Nothing in it changes: any Lane may render it.

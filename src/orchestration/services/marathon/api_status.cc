@@ -54,7 +54,10 @@ void Api::app_health(const http::Request& request, http::Responder responder) {
                                                   {"reason", status["reason"]},
                                                   {"message", status["message"]}}));
     };
-    answer_in_turns({"{\"apps\":[", ",", "]}", std::move(text_of)}, http::json_response(200, ""),
+    const std::string overlay = exposure_ == nullptr ? "" : exposure_->overlay_failure();
+    const std::string tail =
+        overlay.empty() ? "]}" : "],\"overlay\":" + json::to_string(overlay) + "}";
+    answer_in_turns({"{\"apps\":[", ",", tail, std::move(text_of)}, http::json_response(200, ""),
                     std::move(*to));
   });
 }

@@ -25,6 +25,8 @@ class ExposureRules {
   virtual std::vector<std::string> warnings(const core::App& app) const = 0;
   // What keeps callers from an app that exists. It may look at all apps.
   virtual std::vector<std::string> obstacles(const core::App& app) const = 0;
+  // Where the container overlay is broken; empty if nowhere.
+  virtual std::string overlay_failure() const = 0;
 };
 
 }  // namespace synod::services
