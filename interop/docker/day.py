@@ -63,7 +63,10 @@ networks: {edge: {external: true}, back: {internal: true}}
 
 
 class Engine:
-    def __init__(self, command: list[str], directory: str, variables: dict[str, str]) -> None:
+    def __init__(
+        self, command: list[str], directory: str, variables: dict[str, str], reboot: Callable[[], None]
+    ) -> None:
+        self.reboot = reboot  # stops the engine with all its containers, and starts it again
         self.command, self.directory = command, pathlib.Path(directory)
         self.environment = {**os.environ, **variables, 'VERSION': '1'}
         self.seen: dict[str, str] = {}
@@ -174,6 +177,9 @@ def commands(engine: Engine) -> None:
     )
     seen['errors'] = ' '.join(
         shop(line) for line in ('logs nothing', 'exec migrate true', 'cp web:/nothing .', 'kill -s NO db')
+    )
+    seen['a missing command'] = ' '.join(
+        shop(f'{command} web nothing').rpartition('(')[2] for command in ('exec -T', 'run --rm -T --no-deps')
     )
     shop.do('kill -s HUP db')
     shop.do('stop db')
