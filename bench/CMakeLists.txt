@@ -38,8 +38,13 @@ target_include_directories(instructions_bench PRIVATE "${PROJECT_SOURCE_DIR}")
 target_link_options(instructions_bench PRIVATE -fuse-ld=bfd)
 # Counts depend on how it was compiled: the bounds are those of the release build.
 if(SYNOD_TESTS AND NOT SYNOD_SANITIZE AND CMAKE_CXX_FLAGS MATCHES "-O2" AND
-    CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_test(NAME instructions COMMAND /usr/bin/python3 "${PROJECT_SOURCE_DIR}/tools/instructions.py"
     $<TARGET_FILE:instructions_bench>)
-  set_tests_properties(instructions PROPERTIES TIMEOUT 300)
+  set_tests_properties(instructions PROPERTIES TIMEOUT 300 LABELS rest PROCESSORS 2)
 endif()
+
+# A plain `./dev test` runs none of them, and so does not wait for them.
+set(benchmarks synod_bench coordination_bench allocator_bench master_bench instructions_bench)
+set_target_properties(${benchmarks} PROPERTIES EXCLUDE_FROM_ALL ON)
+add_custom_target(benchmarks DEPENDS ${benchmarks})

@@ -23,6 +23,7 @@ constexpr const char* help = R"(coordination_bench: the coordination service bes
 Every point is measured in alternating rounds: a round of each system, then the next round.
 Printed: the median of the rounds (worst-best), the servers' CPU for an operation, ratios of ours to
 the others' beside both, latencies over all rounds. All servers flush before they answer.
+ZOOKEEPER_CLASSPATH names another ZooKeeper than Debian's.
 
   --quick               few points, three short rounds
   --servers=N[,N]       sizes of the ensemble (1,3)

@@ -20,7 +20,7 @@
 namespace synod::bench {
 namespace {
 
-constexpr const char* class_path = "/etc/zookeeper/conf:/usr/share/java/zookeeper.jar";
+constexpr const char* debian_class_path = "/etc/zookeeper/conf:/usr/share/java/zookeeper.jar";
 constexpr double start_seconds_max = 60;
 constexpr double end_seconds_max = 10;
 
@@ -121,6 +121,8 @@ void Servers::start() {
       launch(name, {options_.synod, "coordinator", "--config=" + config});
       continue;
     }
+    const char* const given = std::getenv("ZOOKEEPER_CLASSPATH");
+    const char* const class_path = given != nullptr ? given : debian_class_path;
     launch(name, {"/usr/bin/java", "-Xmx1000m", "-Dzookeeper.root.logger=WARN,CONSOLE", "-cp",
                   class_path, "org.apache.zookeeper.server.quorum.QuorumPeerMain", config});
   }
