@@ -28,7 +28,7 @@ def documents(program: str) -> dict[Path, str]:
     """What each file should contain."""
     commands = help_tables.read_commands(os.path.abspath(program))
     specs = {kind: json.loads((DOCS / 'schema' / f'{kind}.json').read_text('utf-8')) for kind in spec_tables.SECTIONS}
-    fields = {kind: spec_tables.sections(kind, spec) for kind, spec in specs.items()}
+    fields = {kind: spec_tables.sections(kind, spec, specs['app']) for kind, spec in specs.items()}
     api = yaml.safe_load((HERE / 'http_api.yaml').read_text('utf-8'))
     pages = {
         'cli.md': help_tables.cli_sections(commands),

@@ -1,15 +1,27 @@
 """The tables of cli.md and server-flags.md, from `synod help --output json`."""
 import json
+import re
 import subprocess
-from typing import Any
+from collections import Counter
+from collections.abc import Iterable
+from typing import Any, NamedTuple
 
-from markup import literal, paragraph, table
+from markup import code_list, literal, paragraph, table
 
 Json = dict[str, Any]
 
+HEADINGS = ['Flag', 'Default', 'Description']
 SERVERS = 'Servers'  # the group that has its own page
+GUIDE_NAMES = {'kill': 'delete (kill)', 'rights': 'acl (rights)'}  # the guides use these aliases
+NEVER_SHARED = {'--work_dir'}  # "holds no required state" would be dangerous if taken for the agent's
 # Defaults that the help takes from the machine or the caller.
 VARYING = {('services', '--user'): 'the user that runs the scheduler'}
+
+
+class Row(NamedTuple):
+    flag: str
+    default: str
+    description: str
 
 
 def read_commands(program: str) -> dict[str, list[Json]]:
@@ -19,12 +31,26 @@ def read_commands(program: str) -> dict[str, list[Json]]:
     return {group['title']: group['commands'] for group in json.loads(text)['groups']}
 
 
-def flag_table(command: str, flags: list[Json]) -> str:
-    def row(flag: Json) -> list[str]:
-        names = [flag['short'], f'{flag["name"]} {flag["type"]}'.strip()]
-        default = VARYING.get((command, flag['name']), f'`{flag["default"]}`' if flag['default'] else '')
-        return [', '.join(f'`{name}`' for name in names if name), default, literal(flag['help'])]
-    return table(['Argument', 'Default', 'Description'], map(row, flags))
+def row_of(command: Json, flag: Json) -> Row:
+    names = [flag['short'], f'{flag["name"]} {flag["type"]}'.strip()]
+    default = VARYING.get((command['names'][0], flag['name']), f'`{flag["default"]}`' if flag['default'] else '')
+    return Row(code_list(filter(None, names)), default, literal(flag['help']))
+
+
+def own_rows(command: Json) -> dict[str, Row]:
+    """By name: the flags that all of its verbs have."""
+    flags = [flag for flag in command['flags'] if not (flag['common'] or flag['ignored'] or flag['verbs'])]
+    return {flag['name']: row_of(command, flag) for flag in flags}
+
+
+def shared_rows(commands: Iterable[Json], at_least: int) -> list[Row]:
+    """The rows that several commands have. Of those with one name only the most frequent, so a name finds its row."""
+    counts = Counter(item for command in commands for item in own_rows(command).items())
+    shared: dict[str, Row] = {}
+    for (name, row), count in counts.most_common():
+        if count >= at_least and name not in NEVER_SHARED:
+            shared.setdefault(name, row)
+    return [shared[name] for name in sorted(shared)]
 
 
 def ignored_table(flags: list[Json]) -> str:
@@ -35,46 +61,73 @@ def ignored_table(flags: list[Json]) -> str:
                  [[', '.join(names), literal(reason)] for reason, names in reasons.items()])
 
 
-def introduction(entry: Json) -> list[str]:
+def summary_of(entry: Json) -> str:
     """Of a command or a verb."""
-    aliases = ', '.join(f'`{name}`' for name in entry['names'][1:])
     about = literal(entry['summary'][0].upper() + entry['summary'][1:]) + '.'
-    examples = entry['example'].replace('\n', '\n         ')
-    return [paragraph(about + (f' Also: {aliases}.' if aliases else '')),
-            f'```text\nUsage:   {entry["usage"]}\nExample: {examples}\n```']
+    return about + (f' Also: {code_list(entry["names"][1:])}.' if entry['names'][1:] else '')
 
 
-def describe(command: Json) -> str:
-    name = command['names'][0]
-    ignored = [flag for flag in command['flags'] if flag['ignored']]
-    own = [flag for flag in command['flags'] if not (flag['common'] or flag['ignored'] or flag['verbs'])]
-    parts = introduction(command)
-    if command['arguments'] or own:
-        parts.append(flag_table(name, command['arguments'] + own))
-    if any(flag['common'] for flag in command['flags']):
-        parts.append('Takes the [common flags](cli.md#common-flags).')
-    if ignored:
-        parts.append(ignored_table(ignored))
-    if command['footer']:
-        parts.append(f'```text\n{command["footer"]}\n```')
+def usage_of(entry: Json) -> str:
+    return str(entry['usage']).replace(' [FLAGS]', '')
+
+
+def examples_of(entry: Json) -> list[str]:
+    """Those that show more than the usage does: a flag, an assignment or shell syntax."""
+    return [line for line in entry['example'].splitlines() if re.search(r' -|[=<>|,@:]', line)]
+
+
+def verb_tables(command: Json) -> list[str]:
+    verbs: list[list[str]] = []
+    flags: dict[Row, list[str]] = {}
     for verb in command['verbs']:
-        parts += [f'#### synod {name} {verb["names"][0]}', *introduction(verb)]
-        if flags := [flag for flag in verb['flags'] if flag['verbs']]:
-            parts.append(flag_table(name, flags))
+        verbs.append([f'`{usage_of(verb).split(maxsplit=2)[2]}`', summary_of(verb)])
+        for flag in verb['flags']:
+            if flag['verbs']:
+                flags.setdefault(row_of(command, flag), []).append(verb['names'][0])
+    rows = [[code_list(names), *row] for row, names in flags.items()]
+    return [table(['Verb', 'Description'], verbs), *([table(['Verbs', *HEADINGS], rows)] if rows else [])]
+
+
+def describe(command: Json, shared: list[Row]) -> str:
+    examples = dict.fromkeys(line for entry in (command, *command['verbs']) for line in examples_of(entry))
+    synopsis = f'Usage:   {usage_of(command)}' + ('\nExample: ' + '\n         '.join(examples) if examples else '')
+    parts = [paragraph(summary_of(command)), f'```text\n{synopsis}\n```']
+    parts += [paragraph(f'`{one["name"]}`: {literal(one["help"])}.') for one in command['arguments']]
+    rows = own_rows(command)
+    if own := [row for row in rows.values() if row not in shared]:
+        parts.append(table(HEADINGS, own))
+    if names := [name for name, row in rows.items() if row in shared]:
+        parts.append(paragraph(f'[Shared flags](#shared-flags): {code_list(names)}.'))
+    if ignored := [flag for flag in command['flags'] if flag['ignored']]:
+        parts.append(ignored_table(ignored))
+    if command['verbs']:
+        parts += verb_tables(command)
+    if command['footer']:
+        parts.append(paragraph(literal(command['footer'])))
     return '\n\n'.join(parts)
+
+
+def common_flags(commands: dict[str, Json]) -> str:
+    rows = {name: [row_of(command, flag) for flag in command['flags'] if flag['common']]
+            for name, command in commands.items()}
+    others = code_list(name for name in rows if not rows[name])
+    return paragraph(f'Every command has these flags, except {others}.') + '\n\n' + table(HEADINGS, rows['status'])
 
 
 def cli_sections(groups: dict[str, list[Json]]) -> dict[str, str]:
     named = {title: {command['names'][0]: command for command in commands}
              for title, commands in groups.items() if title != SERVERS}
+    clients = {name: command for commands in named.values() for name, command in commands.items()}
+    shared = shared_rows(clients.values(), at_least=3)
     index, parts = [], []
     for title, commands in named.items():
-        index.append([title, ', '.join(f'[{name}](#synod-{name})' for name in commands)])
-        parts += [f'## {title}', *(f'### synod {name}\n\n{describe(command)}' for name, command in commands.items())]
-    common = [flag for flag in named['Cluster']['status']['flags'] if flag['common']]
-    return {'index': table(['Topic', 'Commands'], index), 'common flags': flag_table('', common),
-            'commands': '\n\n'.join(parts)}
+        index.append([title, ', '.join(f'[{GUIDE_NAMES.get(name, name)}](#synod-{name})' for name in commands)])
+        parts += [f'## {title}', *(f'### synod {name}\n\n{describe(one, shared)}' for name, one in commands.items())]
+    return {'index': table(['Topic', 'Commands'], index), 'common flags': common_flags(clients),
+            'shared flags': table(HEADINGS, shared), 'commands': '\n\n'.join(parts)}
 
 
 def server_sections(groups: dict[str, list[Json]]) -> dict[str, str]:
-    return {command['names'][0]: describe(command) for command in groups[SERVERS]}
+    shared = shared_rows(groups[SERVERS], at_least=2)
+    return {'shared flags': table(HEADINGS, shared),
+            **{command['names'][0]: describe(command, shared) for command in groups[SERVERS]}}

@@ -7,6 +7,8 @@
 #   body    the request's body
 #   gives   the body of each successful status; without it, 200 with JSON that has no schema here
 #
+# A route or group with `internal: true` is only for Synod's own programs: openapi.json has it, the page does not.
+#
 # A body is json, text, html, events, bytes, form, protobuf, grpc, or a schema. A schema is
 #   TYPE Description.   a JSON type, `any`, `string/null`, an enumeration `a|b`, or the Name of another schema
 #   [SCHEMA]            a list
@@ -227,6 +229,7 @@ groups:
         body: [object]
         gives: {200: Plan}
       POST /synod/v1/plan/convert:
+        internal: true
         at: {scheduler: read}
         does: Convert an app's definition between YAML and JSON
         note: Give `yaml` or `json`; the response has the other. The definition is not validated.
@@ -442,25 +445,35 @@ groups:
       GET /synod/v1/volumes:
         {at: {master: read, scheduler: read, agent: read /}, does: 'List apps with volumes, or the volumes of an agent'}
       POST /synod/v1/volumes/{id}:
+        internal: true
         at: {scheduler: read}
         does: Check whether instances could run on other agents with their volumes
         note: It changes nothing. Without `agent_id`, the scheduler chooses the agent.
         body: {instances!: [{instance!: integer, agent_id: string}]}
         gives: {200: {instances!: [{agent_id!: string, agent!: string, reason: constraint|capacity, message: string}]}}
       PUT /synod/v1/volumes/{id}:
+        internal: true
         at: {scheduler: change}
         does: Assign the volumes of a stopped instance to an agent, or give them up
         note: Naming an agent needs `own` on `/`. Persistent volumes on the former agent are set aside, unless `delete_old` is true.
         body: {instance!: integer, agent_id: string, agent: string, delete_old: boolean}
       DELETE /synod/v1/volumes:
-        {at: {agent: read /}, does: Delete a volume, note: This and the transfers need `own` on `/`., body: json}
-      POST /synod/v1/volumes/transfers: {at: {agent: read /}, does: Begin a volume's download or upload, body: json}
-      POST /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Send or receive a piece, body: bytes}
-      PUT /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Commit an upload}
-      DELETE /synod/v1/volumes/transfers/{id}: {at: {agent: read /}, does: Abandon a transfer}
+        {internal: true, at: {agent: read /}, does: Delete a volume,
+         note: This and the transfers need `own` on `/`., body: json}
+      POST /synod/v1/volumes/transfers:
+        {internal: true, at: {agent: read /}, does: Begin a volume's download or upload, body: json}
+      POST /synod/v1/volumes/transfers/{id}:
+        {internal: true, at: {agent: read /}, does: Send or receive a piece, body: bytes}
+      PUT /synod/v1/volumes/transfers/{id}:
+        {internal: true, at: {agent: read /}, does: Commit an upload}
+      DELETE /synod/v1/volumes/transfers/{id}:
+        {internal: true, at: {agent: read /}, does: Abandon a transfer}
       POST /synod/v1/pulls:
-        {at: {agent: read /}, does: Begin to pull an image, note: 'It needs `own` on `/`; through a master, `change` on `group`.'}
-      GET /synod/v1/pulls: {at: {agent: read /}, does: Show the progress or the digest of a pull, note: With the same permission.}
+        {internal: true, at: {agent: read /}, does: Begin to pull an image,
+         note: 'It needs `own` on `/`; through a master, `change` on `group`.'}
+      GET /synod/v1/pulls:
+        {internal: true, at: {agent: read /}, does: Show the progress or the digest of a pull,
+         note: With the same permission.}
 
   - name: Cluster status and operations
     about: >-
@@ -491,6 +504,7 @@ groups:
       GET /synod/v1/task:
         {at: {master: see}, does: Get a task with its history and usage, query: [task_id!, framework_id]}
       GET /synod/v1/changes:
+        internal: true
         at: {master: see, scheduler: read /}
         does: Get what has changed
         note: 'A master streams it for `Accept: text/event-stream`.'
@@ -503,18 +517,22 @@ groups:
         {at: {scheduler: see}, does: Get the state of a deployment, note: 'See [formats/status.md](formats/status.md).'}
       GET /synod/v1/health: {at: {scheduler: see}, does: List the apps that are neither healthy nor stopped}
       GET /synod/v1/explain:
+        internal: true
         at: {master: see}
         does: Ask on how many agents a task would fit
         query: [cpus, mem, disk, ports, role, framework]
       GET /synod/v1/quotas: {at: {scheduler: see}, does: Get the quotas of namespaces and their use}
-      GET /synod/v1/roles: {at: {master: see}, does: Get what other frameworks use of each quota}
-      GET /synod/v1/notices: {at: {master: see, scheduler: see}, does: List the security steps that remain to be done}
+      GET /synod/v1/roles:
+        {internal: true, at: {master: see}, does: Get what other frameworks use of each quota}
+      GET /synod/v1/notices:
+        {internal: true, at: {master: see, scheduler: see}, does: List the security steps that remain to be done}
       POST /synod/v1/kill:
         at: {master: change}
         does: Kill a task of any framework
         body: {framework_id!: string, task_id!: string}
         gives: {200: null}
       POST /synod/v1/leave:
+        internal: true
         at: {master: change /, scheduler: change /}
         does: Move the apps off an agent before it is drained
         note: With `data_on` instead of `agent_id`, it only lists the apps that have data there.
@@ -665,18 +683,21 @@ groups:
         body: {name: string, password!: string A password or a token.}
         gives: {200: Empty}
       GET /synod/v1/login:
+        internal: true
         at: {master: none}
         does: Log a browser in by single sign-on or a one-time link
         query: [once, code.oidc, state]
         gives: {303: null}
       DELETE /synod/v1/login: {at: {master: none}, does: Log out, gives: {200: Empty}}
       POST /synod/v1/terminals:
+        internal: true
         at: {master: none}
         does: Begin the login of a terminal
         note: With the `secret` of the first response, it polls for the credential.
         body: {secret: string}
         gives: {200: {code: string, secret: string, login: string Empty until the user has confirmed.}}
-      POST /synod/v1/terminals/{code}: {at: {master: see}, does: Confirm a terminal's login, gives: {200: Empty}}
+      POST /synod/v1/terminals/{code}:
+        {internal: true, at: {master: see}, does: Confirm a terminal's login, gives: {200: Empty}}
       POST /synod/v1/names: {at: {master: own /}, does: Create or update a user, body: User, gives: {200: Empty}}
       DELETE /synod/v1/names/{name}: {at: {master: own /}, does: Delete a user, gives: {200: Empty}}
       PUT /synod/v1/names/{name}/password:
@@ -736,7 +757,8 @@ groups:
         gives: {200: {may!: boolean, why: string, grant: Grant}}
       GET /synod/v1/rights/rehearsed:
         {at: {master: own /, scheduler: own /}, does: List what this server would have denied in audit mode}
-      GET /synod/v1/rights/beyond: {at: {scheduler: own /}, does: List the apps that exceed their namespace's limits}
+      GET /synod/v1/rights/beyond:
+        {internal: true, at: {scheduler: own /}, does: List the apps that exceed their namespace's limits}
       GET /synod/v1/audit:
         at: {master: own, scheduler: own, agent: own}
         does: Read this server's recent audit records
@@ -857,6 +879,7 @@ groups:
         {at: {coordinator: own /}, does: The same as `shed_connections`, body: {percentage!: integer}}
 
   - name: Between servers
+    internal: true
     about: Synod's servers call these routes. They are not for clients.
     routes:
       POST /synod/v1/agent:

@@ -1,5 +1,6 @@
 """openapi.json and the route tables of http-api.md, from http_api.yaml and the JSON Schemas."""
 import re
+from collections import Counter
 from typing import Any
 
 from markup import paragraph, table
@@ -17,6 +18,7 @@ MEDIA: dict[str, tuple[str, Json]] = {
     'protobuf': ('application/x-protobuf', {}),
     'grpc': ('application/grpc', {}),
 }
+SELF_EVIDENT = re.compile(r"An? [\w ]+'s (ID|name)\.")  # parameters that the page explains once for all routes
 STATUS = {200: 'OK', 201: 'Created', 202: 'Accepted', 204: 'No content', 303: 'See other', 307: 'Redirect'}
 
 
@@ -124,7 +126,9 @@ def openapi(source: Json, specs: dict[str, Json]) -> Json:
                            'responses': {'Error': error}, 'schemas': definitions(source, specs)}}
 
 
-def access_text(at: dict[str, str]) -> str:
+def access_text(at: dict[str, str], usual: str) -> str:
+    if list(at) == [usual]:
+        return f'`{at[usual]}`'
     servers: dict[str, list[str]] = {}
     for server, permission in at.items():
         servers.setdefault(permission, []).append(server)
@@ -140,16 +144,20 @@ def body_text(short: Any) -> str:
 
 
 def group_text(group: Json) -> str:
-    rows = []
-    for line, route in group['routes'].items():
+    routes = {line: route for line, route in group['routes'].items() if not route.get('internal')}
+    usual = Counter(server for route in routes.values() for server in route['at']).most_common(1)[0][0]
+    rows, used = [], set()
+    for line, route in routes.items():
+        used |= {key.removesuffix('!') for key in re.findall(r'{(.*?)}', line) + route.get('query', [])}
         inputs = [', '.join(f'`?{plain_name(key)}`' for key in route.get('query', [])),
                   f'body: {body_text(route["body"])}' if 'body' in route else '']
-        rows.append([f'`{line}`', access_text(route['at']), '; '.join(filter(None, inputs)),
+        rows.append([f'`{line}`', access_text(route['at'], usual), '; '.join(filter(None, inputs)),
                      f'{route["does"]}. {route.get("note", "")}'.strip()])
     parts = [f'### {group["name"]}', *([paragraph(group['about'])] if 'about' in group else []),
-             table(['Route', 'Server and permission', 'Input', 'Description'], rows)]
-    if 'parameters' in group:
-        parts.append(table(['Parameter', 'Description'], [parameter_row(*one) for one in group['parameters'].items()]))
+             table(['Route', f'Permission ({usual})', 'Input', 'Description'], rows)]
+    parameters = [parameter_row(key, short) for key, short in group.get('parameters', {}).items() if key in used]
+    if explained := [row for row in parameters if not SELF_EVIDENT.fullmatch(row[1])]:
+        parts.append(table(['Parameter', 'Description'], explained))
     return '\n\n'.join(parts)
 
 
@@ -161,5 +169,5 @@ def parameter_row(key: str, short: Any) -> list[str]:
 
 
 def sections(source: Json) -> dict[str, str]:
-    return {'routes': '\n\n'.join(group_text(group) for group in source['groups']),
+    return {'routes': '\n\n'.join(group_text(group) for group in source['groups'] if not group.get('internal')),
             'forwarded': paragraph(', '.join(f'`{prefix}`' for prefix in source['forwarded']) + '.')}

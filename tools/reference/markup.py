@@ -18,6 +18,10 @@ def paragraph(text: str) -> str:
     return textwrap.fill(text, WIDTH, break_long_words=False, break_on_hyphens=False)
 
 
+def code_list(names: Iterable[str]) -> str:
+    return ', '.join(f'`{name}`' for name in names)
+
+
 def literal(text: str) -> str:
     """Plain text that Markdown must not interpret. Its `code` stays code."""
     parts = re.split(r'(`[^`]*`)', text)

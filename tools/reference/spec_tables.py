@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from markup import table
+from markup import code_list, table
 
 Schema = dict[str, Any]
 EACH = '[]'  # in a path: every item of a list
@@ -85,21 +85,55 @@ def type_of(schema: Schema) -> str:
     return 'map' if isinstance(schema.get('additionalProperties'), dict) else str(schema['type'])
 
 
-def row_of(field: Field, examples: list[Any]) -> list[str]:
+def default_of(field: Field) -> str:
+    if field.required:
+        return '**required**'
+    return code(field.schema['default']) if 'default' in field.schema else str(field.schema.get('x-default', 'none'))
+
+
+def example_of(field: Field, examples: list[Any]) -> str:
+    """Empty if the type lists all values, or the field has fields of its own."""
     schema = field.schema
-    default = code(schema['default']) if 'default' in schema else schema.get('x-default', 'none')
     values = [value for example in examples for value in values_of(example, field.path)]
     if not values:
         raise ValueError(f'no example of the schema has the field {field.name}')
-    example = '' if any(fields_of(schema)) else code(values[0])
-    return [f'`{field.name}`', type_of(schema), '**required**' if field.required else default, example,
-            schema['description']]
+    is_listed = schema.get('type') == 'boolean' or 'enum' in schema or 'const' in schema
+    return '' if is_listed or any(fields_of(schema)) else code(values[0])
 
 
-def sections(kind: str, schema: Schema) -> dict[str, str]:
-    rows: dict[str, list[list[str]]] = {section: [] for section in SECTIONS[kind]}
+def members_of(schema: Schema) -> dict[str, list[tuple[str, ...]]]:
+    """By name, what the tables say of each direct member and of the fields below it."""
+    members: dict[str, list[tuple[str, ...]]] = {}
     for field in fields_of(schema):
+        path = [part for part in field.path if part != EACH]
+        members.setdefault(path[0], []).append(
+            (*path, type_of(field.schema), default_of(field), field.schema['description']))
+    return members
+
+
+def repeated_members(field: Field, app: Schema) -> tuple[list[str], str]:
+    """The members that are documented exactly as in one object of an app, and a sentence that refers to it."""
+    ours = members_of(field.schema)
+    same = {one.name: [name for name, rows in members_of(one.schema).items() if ours.get(name) == rows]
+            for one in fields_of(app)}
+    place = max(same, key=lambda one: len(same[one]))
+    if len(same[place]) < 2:
+        return [], ''
+    return same[place], f" Its fields {code_list(same[place])} are as in [an app's](app-spec.md#app-fields) `{place}`."
+
+
+def sections(kind: str, schema: Schema, app: Schema) -> dict[str, str]:
+    rows: dict[str, list[list[str]]] = {section: [] for section in SECTIONS[kind]}
+    omitted: list[str] = []
+    for field in fields_of(schema):
+        example = example_of(field, schema['examples'])
+        stem = field.name.replace(EACH, '') + '.'
+        if stem.startswith(tuple(omitted)):
+            continue
+        repeated, reference = ([], '') if kind == 'app' else repeated_members(field, app)
+        omitted += [f'{stem}{name}.' for name in repeated]
         _, section = max((len(prefix), section) for section, prefixes in SECTIONS[kind].items()
                          for prefix in prefixes if field.name.startswith(prefix))
-        rows[section].append(row_of(field, schema['examples']))
+        rows[section].append([f'`{field.name}`', type_of(field.schema), default_of(field), example,
+                              field.schema['description'] + reference])
     return {section: table(['Field', 'Type', 'Default', 'Example', 'Description'], rows[section]) for section in rows}
