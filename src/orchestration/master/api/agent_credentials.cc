@@ -54,7 +54,7 @@ std::vector<Notice> agent_credential_notices(const NoticeFacts& facts) {
            facts.options.tls.enabled()
                ? "make a node certificate by `synod tls init HOST,ADDRESS`, and restart the agent "
                  "with it as --tls"
-               : "restart it as root or as the master's user, or give both a --join_token"});
+               : "restart it as root or as the master's user"});
     }
   }
   return notices;

@@ -72,7 +72,7 @@ void Core::on(const AgentSubscribe& event) {
     refuse(event, Refused::Reason::invalid,
            "it presented a user's credential (" + event.info.user_credential +
                "). Agents need a node certificate, from `synod tls init HOST`; without TLS they "
-               "run as root or as the master's user, or present a --join_token");
+               "run as root or as the master's user");
     return;
   }
   if (is_down(event.info)) {
