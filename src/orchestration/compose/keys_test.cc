@@ -129,8 +129,15 @@ TEST(ComposeKeys, no_key_is_dropped_without_a_word) {
 
 std::string table_of_keys() {
   std::string table = "\n| Key | Support | Notes |\n| --- | --- | --- |\n";
+  std::vector<std::string> of_services;
+  std::vector<std::string> of_top_level;
   for (const Key& key : all_keys()) {
     if (key.path.ends_with("*")) {
+      continue;
+    }
+    if (key.support != Support::rejected && key.support != Support::ignored && key.note.empty()) {
+      (key.path.starts_with("services.") ? of_services : of_top_level)
+          .push_back(short_key(key.path));
       continue;
     }
     const bool is_rejected = key.support == Support::rejected;
@@ -141,7 +148,10 @@ std::string table_of_keys() {
                                                            : "yes",
                          key.note, is_rejected ? "." : "");
   }
-  return table;
+  return table + fmt::format(
+                     "\nThese keys of a service work as under Docker: `{}`.\n\nSo do these at the "
+                     "top level: `{}`.\n",
+                     fmt::join(of_services, "`, `"), fmt::join(of_top_level, "`, `"));
 }
 
 TEST(ComposeKeys, the_manual_lists_them_all) {
