@@ -1,11 +1,12 @@
 #include "orchestration/agent/images/image_pull.h"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include "orchestration/agent/images/layers.h"
 #include "orchestration/containerizer/confinement.h"
+#include "orchestration/containerizer/images/manifest.h"
+#include "platform/access/digest.h"
 #include "platform/ports/submit.h"
 
 namespace synod::agent {
@@ -18,6 +19,7 @@ constexpr int tries_max = 5;
 constexpr int first_tries_max = 3;  // while nothing has arrived at all: is it there?
 // Less than that is no reason to go on for ever.
 constexpr std::uint64_t progress_min = 64 << 10;
+constexpr int curl_timed_out = 28;
 constexpr int watches_per_stall = 6;
 constexpr std::uint64_t bytes_per_mb = 1'000'000;
 
@@ -33,7 +35,8 @@ ImagePull::ImagePull(const LauncherPorts& ports, PullWish wish, Known known, Sto
       wish_(std::move(wish)),
       known_(std::move(known)),
       stored_(std::move(stored)),
-      done_(std::move(done)) {
+      done_(std::move(done)),
+      source_(wish_.reference.sources.front()) {
   if (!is_remote() && !wish_.confined_to.empty()) {
     confined_file_ = std::exchange(wish_.reference.file, mounted_file);
     for (std::string& source : wish_.reference.sources) {
@@ -115,7 +118,36 @@ void ImagePull::keep_credentials(const std::string& file) {
       back);
 }
 
-void ImagePull::begin() { inspect(); }
+// `then` gets its result, unless that is an error.
+template <typename Work, typename Then>
+void ImagePull::on_disk(Work work, Then then) {
+  ports::submit(
+      ports_.lane, ports_.journal_lane,
+      [disk = &ports_.disk, directory = wish_.directory, work = std::move(work)] {
+        return work(*disk, directory);
+      },
+      scope_.wrap([this, then = std::move(then)](const auto& result) {
+        result.ok() ? then(result) : finish(result.error());
+      }));
+}
+
+void ImagePull::begin() {
+  if (wish_.last_names.empty()) {
+    return on_disk(add_stand_ins, [this](const Status&) { download(); });
+  }
+  run(containerizer::digest_program(wish_.reference, print_manifest()), [this](
+                                                                            const ProgramEnd& end) {
+    if (!end.well()) {
+      return try_again(containerizer::pull_failure(last_words(end.errors)), [this] { begin(); });
+    }
+    // A HEAD proves nothing, so it cannot lead to any other image.
+    const std::string digest = end.output.substr(0, end.output.find('\n'));
+    tries_ = 0;
+    std::exchange(wish_.last_names, {}).contains(digest) && known_(digest)
+        ? finish(Pulled{digest, ""})
+        : begin();
+  });
+}
 
 // A file that was written anew is another image.
 void ImagePull::identify() {
@@ -126,24 +158,8 @@ void ImagePull::identify() {
       return fail(last_words(end.errors));
     }
     digest_ = wish_.reference.name + "@" + end.output.substr(0, end.output.find('\n'));
-    proceed();
+    known_(digest_) ? finish(Pulled{digest_, ""}) : copy(0);
   });
-}
-
-void ImagePull::proceed() {
-  if (known_(digest_)) {
-    return finish(Pulled{digest_, ""});
-  }
-  image_.layers = layer_names(layers_);
-  auto back =
-      scope_.wrap([this](const Status& made) { made.ok() ? copy(0) : finish(made.error()); });
-  ports::submit(
-      ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, directory = wish_.directory, digests = layers_,
-       stored = stored_(image_.layers)] {
-        return pretend_downloaded(*disk, directory, digests, stored);
-      },
-      back);
 }
 
 std::vector<std::string> ImagePull::skopeo(const char* command) const {
@@ -172,7 +188,7 @@ void ImagePull::run(std::vector<std::string> argv, Program::Ended ended) {
                                        });
 }
 
-std::vector<std::string> ImagePull::skopeo_inspect() const {
+std::vector<std::string> ImagePull::print_manifest() const {
   std::vector<std::string> argv = skopeo("inspect");
   argv.insert(argv.begin() + 1,
               "--command-timeout=" +
@@ -180,55 +196,109 @@ std::vector<std::string> ImagePull::skopeo_inspect() const {
   if (wish_.reference.plain_http) {
     argv.emplace_back("--tls-verify=false");
   }
+  argv.insert(argv.end(), {"--raw", source_});
   return argv;
 }
 
-// By digest: the tag may have moved on since.
 std::string ImagePull::source_name(std::size_t source) const {
-  return is_remote() ? wish_.reference.repository + "@" + digest_ : wish_.reference.sources[source];
+  return is_remote() ? std::string("dir:") + download_blobs : wish_.reference.sources[source];
 }
 
-void ImagePull::inspect() {
-  std::vector<std::string> argv = skopeo_inspect();
-  argv.insert(argv.end(), {"--no-tags", "--format={{.Digest}}{{range .Layers}}\n{{.}}{{end}}",
-                           wish_.reference.sources.front()});
+// An index comes alone: skopeo would not tell its digest otherwise.
+void ImagePull::download() {
+  std::vector<std::string> argv = skopeo("copy");
+  if (wish_.reference.plain_http) {
+    argv.emplace_back("--src-tls-verify=false");
+  }
+  argv.insert(argv.end(),
+              {"--quiet", "--remove-signatures", "--preserve-digests",
+               has_index_ ? "--multi-arch=system" : "--multi-arch=index-only",
+               std::string("--digestfile=") + download_digest_file, source_, "oci:download:image"});
   run(std::move(argv), [this](const ProgramEnd& end) {
     if (!end.well()) {
-      return try_again(containerizer::pull_failure(last_words(end.errors)), [this] { inspect(); });
+      return recover(containerizer::pull_failure(last_words(end.errors)));
     }
-    std::istringstream lines(end.output);
-    std::getline(lines, digest_);
-    layers_.clear();
-    for (std::string layer; std::getline(lines, layer);) {
-      layers_.push_back(layer);
-    }
-    tries_ = 0;
-    proceed();
+    on_disk(downloaded_manifest, [this](const Result<Manifest>& manifest) { use(*manifest, {}); });
   });
+  watch(0, Duration());
+}
+
+// A failed download leaves no manifest, which resuming needs. That of Docker's kind of index always
+// fails, since a layout cannot hold it.
+void ImagePull::recover(const containerizer::PullFailure& failure) {
+  if (!layers_.empty() || failure.needs_login) {
+    return try_again(failure, [this] { mend(); });
+  }
+  run(print_manifest(), [this, failure](const ProgramEnd& end) {
+    if (!end.well()) {
+      return try_again(containerizer::pull_failure(last_words(end.errors)), [this] { download(); });
+    }
+    use({"sha256:" + access::to_hex(access::sha256(end.output)), end.output}, failure);
+  });
+}
+
+// `failure`: of the download that was to bring it.
+void ImagePull::use(const Manifest& manifest,
+                    const std::optional<containerizer::PullFailure>& failure) {
+  const json::Value read = json::parse(manifest.text).value_or({});
+  const bool is_first_index = read.find("manifests") != nullptr && !has_index_;
+  if (failure && !is_first_index && read.find("layers") == nullptr) {
+    return try_again(*failure, [this] { download(); });
+  }
+  if (const std::size_t at = source_.find('@');
+      failure && at != std::string::npos && source_.substr(at + 1) != manifest.digest) {
+    return fail("the registry sent a manifest with another digest");
+  }
+  digest_ = digest_.empty() ? manifest.digest : digest_;
+  if (known_(digest_)) {
+    return finish(Pulled{digest_, ""});
+  }
+  // By digest from now on: the tag may move. Where we find no instance, skopeo may.
+  const std::string instance = containerizer::instance_for(read, containerizer::own_architecture);
+  source_ = wish_.reference.repository + "@" +
+            (is_first_index && !instance.empty() ? instance : manifest.digest);
+  if (is_first_index) {
+    has_index_ = true;
+    return download();
+  }
+  layers_ = containerizer::layer_digests(read);
+  image_.layers = layer_names(layers_);
+  on_disk(
+      [read, stored = stored_(image_.layers)](ports::Disk& disk, const std::string& directory) {
+        return remove_wrong_stand_ins(disk, directory, read, stored);
+      },
+      [this, failure, text = manifest.text](const Result<bool>& lacks_blobs) {
+        if (failure) {
+          try_again(*failure, [this] { mend(); });
+        } else if (*lacks_blobs && !std::exchange(has_lacked_blobs_, true)) {
+          download();
+        } else {
+          on_disk(
+              [text](ports::Disk& disk, const std::string& directory) {
+                return finish_download(disk, directory, text);
+              },
+              [this](const Status&) { copy(0); });
+        }
+      });
 }
 
 void ImagePull::copy(std::size_t source) {
   std::vector<std::string> argv = skopeo("copy");
-  if (wish_.reference.plain_http) {
-    argv.emplace_back("--src-tls-verify=false");
+  if (is_remote()) {  // policy.json has judged the download, and may forbid directories
+    argv.insert(argv.begin() + 1, "--insecure-policy");
   }
   // umoci reads no other compression.
   argv.insert(argv.end(), {"--quiet", "--remove-signatures", "--dest-compress-format=gzip",
                            source_name(source), layout_image});
   run(std::move(argv), [this, source](const ProgramEnd& end) { copied(end, source); });
-  if (is_remote()) {
-    watch(0, Duration());
-  }
 }
 
 void ImagePull::copied(const ProgramEnd& end, std::size_t source) {
   if (end.well()) {
     read_config(source_name(source));
-  } else if (is_remote()) {
-    try_again(containerizer::pull_failure(last_words(end.errors)), [this] { mend(); });
   } else if (source + 1 < wish_.reference.sources.size()) {
     copy(source + 1);
-  } else if (!is_opened_) {
+  } else if (!is_opened_ && !is_remote()) {
     open_archive(end);
   } else {
     fail(last_words(end.errors));
@@ -262,9 +332,12 @@ void ImagePull::mend() {
   run(containerizer::layers_program(wish_.reference, layers_, wish_.stall_timeout),
       [this](const ProgramEnd& end) {
         if (!containerizer::passes(end.status.code.value_or(0))) {
-          return copy(0);  // which finds what is there now, and knows more ways
+          return download();  // which finds what is there now, and knows more ways
         }
-        try_again({"the connection to the registry was lost", true}, [this] { mend(); });
+        try_again({end.status.code == curl_timed_out ? "the registry does not answer"
+                                                     : "the connection to the registry was lost",
+                   true},
+                  [this] { mend(); });
       });
 }
 
@@ -295,9 +368,7 @@ void ImagePull::watch(std::uint64_t bytes, Duration still) {
       }
       ++runs_;
       program_.reset();
-      try_again(
-          {"the registry has sent no data for " + seconds_in_words(wish_.stall_timeout), true},
-          [this] { mend(); });
+      recover({"the registry has sent no data for " + seconds_in_words(wish_.stall_timeout), true});
     });
   }));
 }
@@ -330,15 +401,12 @@ std::string ImagePull::progress() const {
 
 // The copy has OCI's format, which has no place for Docker's HEALTHCHECK.
 void ImagePull::read_config(const std::string& source) {
-  std::vector<std::string> argv = is_remote() ? skopeo_inspect() : skopeo("inspect");
+  std::vector<std::string> argv = skopeo("inspect");
   argv.insert(argv.end(), {"--config", "--raw", source});
-  run(std::move(argv), [this, source](const ProgramEnd& end) {
+  run(std::move(argv), [this](const ProgramEnd& end) {
     if (end.well()) {
       original_config_ = end.output;
       describe();
-    } else if (is_remote()) {
-      try_again(containerizer::pull_failure(last_words(end.errors)),
-                [this, source] { read_config(source); });
     } else {
       fail(last_words(end.errors));
     }
@@ -346,18 +414,15 @@ void ImagePull::read_config(const std::string& source) {
 }
 
 void ImagePull::describe() {
-  auto back = scope_.wrap([this](const Result<Described>& image) {
-    if (!image.ok()) {
-      return finish(image.error());
-    }
-    image_ = *image;
-    unpack();
-  });
-  ports::submit(
-      ports_.lane, ports_.journal_lane,
-      [disk = &ports_.disk, directory = wish_.directory, config = original_config_,
-       digests = layers_] { return describe_image(*disk, directory, config, digests); },
-      back);
+  on_disk(
+      [config = original_config_, digests = layers_](ports::Disk& disk,
+                                                     const std::string& directory) {
+        return describe_image(disk, directory, config, digests);
+      },
+      [this](const Result<Described>& image) {
+        image_ = *image;
+        unpack();
+      });
 }
 
 void ImagePull::unpack() {

@@ -1,10 +1,10 @@
 // One image on its way from a registry or file to an unpacked directory.
 //
 //   credentials  whose file says that another program knows them: it is asked
-//   inspect      which digest does the name mean?     at hand already: done
-//                (of a file: which of its versions)
-//   copy         into an OCI layout, without the layers that are stored already
-//   mend         after a lost connection: its layers, each from where it broke off; then copy again
+//   begin        does a known name, or file, still mean the same image? Then it is done
+//   download     its manifests, each once, and the layers that are not stored
+//   mend         after a lost connection: each layer from where it broke off; then download again
+//   copy         the download or the file into an OCI layout
 //   describe     its configuration and the names of its layers
 //   unpack       the new layers, and sync them
 //
@@ -19,9 +19,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "orchestration/agent/images/download.h"
 #include "orchestration/agent/images/pull_files.h"
 #include "orchestration/agent/os/program.h"
 #include "orchestration/containerizer/images/credentials.h"
@@ -39,9 +42,10 @@ struct PullWish {
   Duration stall_timeout;  // a registry that sends nothing for so long has failed
   // The credentials are the operator's: a helper that they name may run, as root.
   bool runs_helpers = true;
-  std::string confined_to = {};       // the directory that an image in a file must not leave
-  std::string program = {};           // this binary, which holds it there
-  std::string credentials_file = {};  // replaces `credentials` if it can be read
+  std::string confined_to = {};           // the directory that an image in a file must not leave
+  std::string program = {};               // this binary, which holds it there
+  std::string credentials_file = {};      // replaces `credentials` if it can be read
+  std::set<std::string> last_names = {};  // and digests, of the image that the name meant last
 };
 
 struct Pulled {
@@ -74,9 +78,12 @@ class ImagePull {
   void ask_helper(const containerizer::Credentials& credentials);
   void keep_credentials(const std::string& file);
   void begin();
-  void inspect();
   void identify();
-  void proceed();
+  void download();
+  void recover(const containerizer::PullFailure& failure);
+  void use(const Manifest& manifest, const std::optional<containerizer::PullFailure>& failure);
+  template <typename Work, typename Then>
+  void on_disk(Work work, Then then);
   void copy(std::size_t source);
   void copied(const ProgramEnd& end, std::size_t source);
   void open_archive(const ProgramEnd& refused);
@@ -92,7 +99,7 @@ class ImagePull {
   void fail(const std::string& said);
   void finish(const Result<Pulled>& result);
   std::vector<std::string> skopeo(const char* command) const;
-  std::vector<std::string> skopeo_inspect() const;
+  std::vector<std::string> print_manifest() const;
   std::string source_name(std::size_t source) const;
 
   LauncherPorts ports_;
@@ -102,6 +109,9 @@ class ImagePull {
   Stored stored_;
   Described image_;
   Done done_;
+  std::string source_;  // in the registry
+  bool has_index_ = false;
+  bool has_lacked_blobs_ = false;
   std::string digest_;
   std::string original_config_;      // as the source has it
   std::vector<std::string> layers_;  // digests

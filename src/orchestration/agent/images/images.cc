@@ -312,6 +312,9 @@ void Images::pull(Asked asked, const std::string& name) {
   wish.credentials_file = asked.wish.credentials.empty() ? options_.credentials_file : "";
   wish.confined_to = asked.wish.confined_to;
   wish.program = options_.program;
+  if (const std::string* id = id_of(name)) {
+    wish.last_names = index_.at(*id).names;
+  }
   ports_.lane.log().info("agent", "pulling the image {}", asked.wish.image.name);
   begun.asked.push_back(std::move(asked));
   auto back = scope_.wrap([this, key, name, wish](const Status& made) {

@@ -42,11 +42,6 @@ for name in passwd group; do
 done
 )sh";
 
-Status write_layout_file(ports::Disk& disk, const std::string& path, const std::string& text) {
-  SYNOD_TRY_ASSIGN(const auto file, disk.open(path, ports::OpenMode::create));
-  return file->write_at(0, text);
-}
-
 Result<json::Value> add_blob(ports::Disk& disk, const std::string& layout, const char* type,
                              const json::Value& document) {
   const std::string text = json::to_string(document);
@@ -57,11 +52,6 @@ Result<json::Value> add_blob(ports::Disk& disk, const std::string& layout, const
   return json::Value::object({{"mediaType", std::string("application/vnd.oci.image.") + type},
                               {"digest", "sha256:" + name},
                               {"size", static_cast<std::uint64_t>(text.size())}});
-}
-
-bool is_sha256_digest(const std::string& digest) {
-  return digest.size() == 71 && digest.starts_with("sha256:") &&
-         digest.find_first_not_of("0123456789abcdef", 7) == std::string::npos;
 }
 
 }  // namespace
@@ -80,21 +70,9 @@ std::vector<std::string> layer_names(const std::vector<std::string>& digests) {
   return names;
 }
 
-Status pretend_downloaded(ports::Disk& disk, const std::string& directory,
-                          const std::vector<std::string>& digests, std::size_t stored) {
-  const std::string blobs = directory + "/layout/blobs/sha256";
-  SYNOD_TRY(disk.make_passing_directories(blobs));
-  const auto needed = stored >= std::min(digests.size(), stacked_layers_max)
-                          ? digests.end()
-                          : digests.begin() + static_cast<std::ptrdiff_t>(stored);
-  for (auto digest = digests.begin(); digest != needed; ++digest) {
-    // A blob may occur several times in an image.
-    if (is_sha256_digest(*digest) &&
-        std::find(digest + 1, digests.end(), *digest) == digests.end()) {
-      SYNOD_TRY(write_layout_file(disk, blobs + "/" + digest->substr(7), ""));
-    }
-  }
-  return {};
+Status write_layout_file(ports::Disk& disk, const std::string& path, const std::string& text) {
+  SYNOD_TRY_ASSIGN(const auto file, disk.open(path, ports::OpenMode::create));
+  return file->write_at(0, text);
 }
 
 Status split_image(ports::Disk& disk, const std::string& directory, const json::Value& manifest,

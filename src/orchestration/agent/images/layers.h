@@ -21,10 +21,7 @@ inline constexpr std::size_t stacked_layers_max = 32;
 // From the bottom up, as `digests` are.
 std::vector<std::string> layer_names(const std::vector<std::string>& digests);
 
-// Of a pull's layout: empty files in place of the blobs of the lowest `stored` layers, so that
-// skopeo does not download them.
-Status pretend_downloaded(ports::Disk& disk, const std::string& directory,
-                          const std::vector<std::string>& digests, std::size_t stored);
+Status write_layout_file(ports::Disk& disk, const std::string& path, const std::string& text);
 
 // Adds to a pull's layout one image for each of `names`, which holds only that layer.
 Status split_image(ports::Disk& disk, const std::string& directory, const json::Value& manifest,

@@ -2,6 +2,7 @@
 
 #include "orchestration/agent/images/layers.h"
 #include "orchestration/containerizer/images/credentials.h"
+#include "orchestration/containerizer/images/manifest.h"
 #include "platform/access/digest.h"
 #include "platform/json/value.h"
 
@@ -77,10 +78,10 @@ Status write_credentials(ports::Disk& disk, const std::string& directory, const 
 
 std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory) {
   std::uint64_t bytes = 0;
-  for (const char* folder : {"/layout/blobs/sha256/", "/layout/", "/layers/"}) {
+  for (const char* folder : {"/download/blobs/sha256/", "/download/", "/layers/"}) {
     const auto names = disk.list(directory + folder);
     for (const std::string& name : names.ok() ? *names : std::vector<std::string>()) {
-      if (name == "blobs") {
+      if (name == "blobs" || name == "index.json" || name == "oci-layout") {
         continue;
       }
       const auto file = disk.open(directory + folder + name, ports::OpenMode::read);
@@ -109,10 +110,7 @@ Result<Described> describe_image(ports::Disk& disk, const std::string& directory
     return Error{ErrorCode::unsupported, "it is an image for " + std::string(system)};
   }
   if (digests.size() != manifest["layers"].items().size()) {  // a file, or of schema 1
-    digests.clear();
-    for (const json::Value& layer : manifest["layers"].items()) {
-      digests.emplace_back(layer["digest"].as_string());
-    }
+    digests = containerizer::layer_digests(manifest);
   }
   Described image{"", layer_names(digests)};
   std::string listed;

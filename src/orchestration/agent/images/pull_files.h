@@ -1,7 +1,8 @@
 // The files of a pull, in its directory.
 //
 //   login/      credentials, closed to others
-//   layout/     an OCI layout; layers/, what mending has brought of its layers so far
+//   download/   what a registry has sent (download.h); layers/, the blobs that are being resumed
+//   layout/     an OCI layout that umoci can read
 //   new/        the layers that it has unpacked
 //   image/      what stays of the image itself
 //

@@ -2,15 +2,18 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
+
+#include "orchestration/containerizer/images/manifest.h"
 
 namespace synod::containerizer {
 
 namespace {
 
-// $0 the URL of the layers, $1 the seconds after which silence is an end, then the digests. Who
+// $0 the URL, $1 the seconds after which silence is an end, then arguments. Who
 // may read is asked anew for each try: tokens live for minutes. curl forgets them when it is led to
 // another server.
-constexpr char layers_script[] = R"sh(
+constexpr char curl_prelude[] = R"sh(
 url=$0 stall=$1
 shift
 umask 077
@@ -21,32 +24,66 @@ ask() {
     --speed-limit 1 --speed-time "$stall" "$@"
 }
 said() { printf '%s' "$challenge" | sed -n "s/^.*[ ,]$1=\"\([^\"]*\)\".*$/\1/p"; }
-mkdir -p layers layout/blobs/sha256 login
+header() { tr -d '\r' | sed -n "s/^$1: *//Ip" | head -n 1; }
+mkdir -p layers download/blobs/sha256 login
 [ -e login/curl ] || : >login/curl
-for digest; do
-  name=${digest#sha256:}
-  [ ! -e "layout/blobs/sha256/$name" ] || continue
-  challenge=$(ask --head "$url$digest" | tr -d '\r' |
-    sed -n 's/^[Ww][Ww][Ww]-[Aa]uthenticate: *//p' | head -n 1)
+log_in() {
   case $challenge in
     [Bb]earer*)
       token=$(ask --config login/curl --get --data-urlencode "service=$(said service)" \
-        --data-urlencode "scope=$(said scope)" "$(said realm)" | tr -d '\n' |
+        --data-urlencode "scope=$(said scope)" --url "$(said realm)" | tr -d '\n' |
         sed -n 's/^.*"\(access_\)\{0,1\}token" *: *"\([^"]*\)".*$/\2/p')
-      printf 'header = "Authorization: Bearer %s"\n' "$token" >login/allowed ;;
-    [Bb]asic*) cat login/curl >login/allowed ;;
-    *) : >login/allowed ;;
-  esac
+      printf 'header = "Authorization: Bearer %s"\n' "$token" ;;
+    [Bb]asic*) cat login/curl ;;
+  esac >login/allowed
+}
+)sh";
+
+// The arguments are digests.
+constexpr char layers_script[] = R"sh(
+for digest; do
+  name=${digest#sha256:}
+  [ ! -e "download/blobs/sha256/$name" ] || continue
+  challenge=$(ask --head "$url$digest" | header www-authenticate)
+  log_in
   ask --config login/allowed --fail --continue-at - --output "layers/$name" "$url$digest" || exit
-  # What is packed otherwise only skopeo makes readable.
-  [ "$(head -c 2 "layers/$name" | od -An -tx1)" = ' 1f 8b' ] || exit 1
   if [ "$(sha256sum <"layers/$name")" != "$name  -" ]; then
     rm "layers/$name"
     exit 1
   fi
-  mv "layers/$name" "layout/blobs/sha256/$name"
+  mv "layers/$name" "download/blobs/sha256/$name"
 done
 )sh";
+
+// The arguments print the manifest.
+constexpr char digest_script[] = R"sh(
+oci=application/vnd.oci.image docker=application/vnd.docker.distribution.manifest
+accept="Accept: $oci.manifest.v1+json, $oci.index.v1+json, $docker.v2+json, $docker.list.v2+json"
+# Only skopeo follows the mirrors and other rules of registries.conf.
+if ! grep -Rqs '^[^#]*\[ *registr' /etc/containers/registries.conf* \
+    "$HOME"/.config/containers/registries.conf* "${CONTAINERS_REGISTRIES_CONF:-/dev/null}"; then
+  answer=$(ask --head --header "$accept" "$url")
+  challenge=$(printf %s "$answer" | header www-authenticate)
+  if [ -n "$challenge" ]; then
+    log_in
+    answer=$(ask --config login/allowed --head --header "$accept" "$url")
+  fi
+  printf %s "$answer" | header docker-content-digest | grep '^sha256:' && exit
+fi 2>/dev/null
+setpriv --pdeathsig=KILL -- "$@" >manifest && echo "sha256:$(sha256sum <manifest | head -c 64)"
+)sh";
+
+// `route`: below the image's repository.
+std::vector<std::string> curl_program(const char* script, const ImageReference& image,
+                                      const std::string& route, Duration stall_timeout) {
+  const std::string host = image.host == "docker.io" ? "registry-1.docker.io" : image.host;
+  // "docker://HOST/PATH"
+  const std::string path = image.repository.substr(
+      image.repository.find(image.host) + std::min(image.host.size(), image.repository.size()));
+  return {"/bin/sh", "-c", std::string(curl_prelude) + script,
+          std::string(image.plain_http ? "http" : "https") + "://" + host + "/v2" + path + route,
+          std::to_string(std::max<std::int64_t>(stall_timeout.seconds(), 1))};
+}
 
 struct KnownFailure {
   const char* said;
@@ -105,15 +142,19 @@ constexpr std::array known_failures = {
 std::vector<std::string> layers_program(const ImageReference& image,
                                         const std::vector<std::string>& digests,
                                         Duration stall_timeout) {
-  const std::string host = image.host == "docker.io" ? "registry-1.docker.io" : image.host;
-  // "docker://HOST/PATH"
-  const std::string path = image.repository.substr(
-      image.repository.find(image.host) + std::min(image.host.size(), image.repository.size()));
-  std::vector<std::string> argv = {
-      "/bin/sh", "-c", layers_script,
-      std::string(image.plain_http ? "http" : "https") + "://" + host + "/v2" + path + "/blobs/",
-      std::to_string(std::max<std::int64_t>(stall_timeout.seconds(), 1))};
-  argv.insert(argv.end(), digests.begin(), digests.end());
+  std::vector<std::string> argv = curl_program(layers_script, image, "/blobs/", stall_timeout);
+  std::ranges::copy_if(digests, std::back_inserter(argv), is_sha256_digest);  // they name files
+  return argv;
+}
+
+std::vector<std::string> digest_program(const ImageReference& image,
+                                        const std::vector<std::string>& print_manifest) {
+  const std::size_t at = image.name.find('@');
+  const std::string version =
+      image.name.substr((at == std::string::npos ? image.name.rfind(':') : at) + 1);
+  std::vector<std::string> argv =
+      curl_program(digest_script, image, "/manifests/" + version, Duration::seconds(5));
+  argv.insert(argv.end(), print_manifest.begin(), print_manifest.end());
   return argv;
 }
 

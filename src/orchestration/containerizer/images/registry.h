@@ -16,12 +16,17 @@
 
 namespace synod::containerizer {
 
-// Brings the layers that the layout does not have yet, each from where its last connection broke.
+// Brings the layers that `download` does not have yet, each from where its last connection broke.
 // Runs in the pull's directory, where `login/curl` may be (login_for). What it cannot do is
 // skopeo's to do.
 std::vector<std::string> layers_program(const ImageReference& image,
                                         const std::vector<std::string>& digests,
                                         Duration stall_timeout);
+
+// Prints the digest that the name has now. It asks with HEAD, which rate limits do not count; where
+// that cannot be done, it runs `print_manifest`.
+std::vector<std::string> digest_program(const ImageReference& image,
+                                        const std::vector<std::string>& print_manifest);
 
 // Whether curl's exit code says that the same may go well a little later.
 bool passes(int curl_code);
