@@ -426,9 +426,14 @@ void ImagePull::describe() {
 }
 
 void ImagePull::unpack() {
-  run(unpack_program(image_.layers, stored_(image_.layers)), [this](const ProgramEnd& end) {
-    end.well() ? sync() : fail("unpack: " + last_words(end.errors));
-  });
+  run(unpack_program(image_.layers, stored_(image_.layers), image_.architecture),
+      [this](const ProgramEnd& end) {
+        if (end.status.code == exit_wrong_architecture) {
+          return fail("it is built for " + image_.architecture + ", but this machine is " +
+                      std::string(containerizer::own_architecture) + " and has no emulator for it");
+        }
+        end.well() ? sync() : fail("unpack: " + last_words(end.errors));
+      });
 }
 
 // After a power cut an image is whole, or not there at all.

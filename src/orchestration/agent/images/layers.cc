@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/containerizer/images/manifest.h"
 #include "platform/access/digest.h"
 #include "platform/base/text/strings.h"
 
@@ -17,7 +18,8 @@ constexpr std::size_t layer_name_size = 32;  // hexadecimal digits
 constexpr char unpack_script[] = R"sh(
 set -e
 export LIBMOUNT_FORCE_MOUNT2=always
-stored=$0 lower=
+stored=$0 native=$1 lower=
+shift
 mkdir new merged work top
 plain=index=off,metacopy=off,redirect_dir=off
 for name; do
@@ -40,6 +42,17 @@ for name in passwd group; do
   from=$(realpath -e "merged/etc/$name" 2>/dev/null) || continue
   case $from in "$root"/*) [ ! -f "$from" ] || head -c 4M "$from" >"image/$name" ;; esac
 done
+[ -n "$native" ] || exit 0
+# Labels are often wrong, so the programs decide: by e_machine of their ELF headers.
+machines=$(find merged -type f -perm /111 -size +19c -exec head -qc20 {} + |
+  od -An -v -tx1 -w20 | tr -d ' ' | sed -n 's/^7f454c46.\{28\}//p' | sort -u)
+binfmt=/proc/sys/fs/binfmt_misc
+[ -e $binfmt/status ] || mount -t binfmt_misc none $binfmt 2>/dev/null || true
+for machine in $machines; do
+  case $native in *$machine*) exit 0 ;; esac
+  ! grep -qs "^magic 7f454c46.\{28\}$machine" $binfmt/* || exit 0
+done
+[ -z "$machines" ] || exit 86
 )sh";
 
 Result<json::Value> add_blob(ports::Disk& disk, const std::string& layout, const char* type,
@@ -106,9 +119,16 @@ Status split_image(ports::Disk& disk, const std::string& directory, const json::
       json::to_string(Json::object({{"schemaVersion", 2}, {"manifests", images}})));
 }
 
-std::vector<std::string> unpack_program(const std::vector<std::string>& names, std::size_t stored) {
-  std::vector<std::string> argv = {"unshare", "--mount",     "/bin/sh",
-                                   "-c",      unpack_script, std::to_string(stored)};
+std::vector<std::string> unpack_program(const std::vector<std::string>& names, std::size_t stored,
+                                        const std::string& architecture) {
+  using containerizer::own_architecture;
+  // With the 32-bit programs that such a processor may run.
+  const char* native = architecture == own_architecture || architecture.empty() ? ""
+                       : own_architecture == "amd64"                            ? "3e00 0300"
+                       : own_architecture == "arm64"                            ? "b700 2800"
+                                                                                : "";
+  std::vector<std::string> argv = {
+      "unshare", "--mount", "/bin/sh", "-c", unpack_script, std::to_string(stored), native};
   argv.insert(argv.end(), names.begin(), names.end());
   return argv;
 }

@@ -112,7 +112,7 @@ Result<Described> describe_image(ports::Disk& disk, const std::string& directory
   if (digests.size() != manifest["layers"].items().size()) {  // a file, or of schema 1
     digests = containerizer::layer_digests(manifest);
   }
-  Described image{"", layer_names(digests)};
+  Described image{"", layer_names(digests), std::string(config["architecture"].as_string())};
   std::string listed;
   for (const std::string& name : image.layers) {
     listed.append(name).append("\n");

@@ -36,6 +36,7 @@ std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory);
 struct Described {
   std::string id;
   std::vector<std::string> layers;  // their names
+  std::string architecture;
 };
 
 // Writes image/config.json and image/layers, and prepares the layout for unpacking. `digests`: of
