@@ -112,7 +112,7 @@ def a_silent_registry_is_not_waited_for(cluster, registry, images_of):
         registry.flows.clear()
         try:
             out = images.once(f'{registry.host}/team/silent:1', check=False)
-            if 'the registry does not answer, 3 times' not in out.stderr:
+            if 'the registry has sent no data for 1 second, 3 times' not in out.stderr:
                 raise Failed(f'a silent registry: {out}')
             registry.flows.set()
             registry.still_after = MEGABYTE // 2  # of each connection: the next one goes on there

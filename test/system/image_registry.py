@@ -17,6 +17,7 @@ import threading
 import time
 
 MANIFEST = 'application/vnd.oci.image.manifest.v1+json'
+SCHEMA_1 = 'application/vnd.docker.distribution.manifest.v1+prettyjws'
 
 
 def digest(data):
@@ -210,7 +211,8 @@ class Registry:
                 return 401, login, b'{"errors":[{"code":"UNAUTHORIZED","message":"who are you?"}]}'
         if kind == 'manifests' and (name, reference) in self.images:
             image = self.images[name, reference]
-            media_type = json.loads(image.manifest).get('mediaType', MANIFEST)
+            read = json.loads(image.manifest)
+            media_type = SCHEMA_1 if 'fsLayers' in read else read.get('mediaType', MANIFEST)
             return 200, {'Content-Type': media_type, 'Docker-Content-Digest': image.digest}, image.manifest
         for (owner, _), image in self.images.items():
             if kind == 'blobs' and owner == name and reference in image.blobs:

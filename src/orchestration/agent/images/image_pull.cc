@@ -19,7 +19,6 @@ constexpr int tries_max = 5;
 constexpr int first_tries_max = 3;  // while nothing has arrived at all: is it there?
 // Less than that is no reason to go on for ever.
 constexpr std::uint64_t progress_min = 64 << 10;
-constexpr int curl_timed_out = 28;
 constexpr int watches_per_stall = 6;
 constexpr std::uint64_t bytes_per_mb = 1'000'000;
 
@@ -334,10 +333,9 @@ void ImagePull::mend() {
         if (!containerizer::passes(end.status.code.value_or(0))) {
           return download();  // which finds what is there now, and knows more ways
         }
-        try_again({end.status.code == curl_timed_out ? "the registry does not answer"
-                                                     : "the connection to the registry was lost",
-                   true},
-                  [this] { mend(); });
+        // Where curl gets nothing, skopeo may know a mirror.
+        try_again({"the connection to the registry was lost", true},
+                  [this] { tries_ == 2 ? download() : mend(); });
       });
 }
 
