@@ -98,6 +98,9 @@ def only_a_pull_moves_a_project(r: Releases) -> None:
     r.release('app', 'three')
     compose('up', '-d', '--pull', 'always')
     expect('with --pull', r.versions('mine/a'), ['three'])
+    r.release('app', 'four')
+    r.apply('other', text, '--pull')
+    expect('with apply --pull', r.versions('other/a'), ['four'])
     r.down('mine')
     r.down('other')
 

@@ -25,6 +25,7 @@ using services::SpecKind;
 struct ApplyFlags {
   std::string canary;
   bool atomic = false;
+  bool pulls = false;
   SetFlags set;
 };
 
@@ -117,7 +118,7 @@ class Applier {
       const auto planned = plan_specs(session_, target_, batch, "check=true" + canary_query());
       if (!planned.ok()) {
         is_old_scheduler_ = planned.error().code == ErrorCode::unsupported;
-        return is_old_scheduler_ ? Status() : planned.error();
+        return is_old_scheduler_ && !flags_.pulls ? Status() : planned.error();
       }
       for (const Json& app : (*planned)["apps"].items()) {
         if (!app["reset"].items().empty() && app["action"].as_string() != "none") {
@@ -161,7 +162,11 @@ class Applier {
       return Error{code_of_rejection(response), rejection_of_list(response, apps)};
     };
     Submission all{
-        {}, "PUT", "/synod/v1/apply/apps?force=true" + canary_query(), Json::array(), rejection};
+        {},
+        "PUT",
+        "/synod/v1/apply/apps?force=true" + canary_query() + (flags_.pulls ? "&pull=true" : ""),
+        Json::array(),
+        rejection};
     for (const Spec& app : apps) {
       all.apps.push_back(app.name());
       all.body.push(is_old_scheduler_ ? with_stored_canary(app.json, flags_.canary)
@@ -243,6 +248,7 @@ int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
              "first send this percentage of the requests to the new version: 20, or 20,50");
   flags.toggle("atomic", &how.atomic,
                "submit all apps as one deployment: if one is invalid, none is changed");
+  flags.toggle("pull", &how.pulls, "ask the registry again, and deploy image tags that have moved");
   flags.list("go-on=APP", &promoted, "the same as `synod promote APP`");
   how.set.add_to(flags);
   other.add_flags(flags);

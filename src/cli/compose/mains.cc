@@ -52,8 +52,13 @@ class ComposeFormat final : public OtherFormat {
     if (!target.ok()) {
       return give_up(target.error());
     }
+    DeployChoices choices;
+    if (const auto pull = flags.given().find("pull");
+        pull != flags.given().end() && pull->second != "false") {
+      choices.pulls = Pulls::always;
+    }
     return command_ == "plan" ? plan_project(session, *target, *open, options.as_json())
-                              : deploy_project(session, *target, *open, options);
+                              : deploy_project(session, *target, *open, options, choices);
   }
 
  private:

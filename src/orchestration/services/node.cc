@@ -433,6 +433,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
   volume_keeper_.lead(*store_, content.volume_operations);
   calls_.lead();
+  images_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
                                      election::private_acl_for(options_.zk)});
   names_.tell_others([this] { return zkclient::member_servers(options_.zk); },
@@ -526,6 +527,7 @@ void Node::perform(const core::Effect& effect) {
   api_.see(effect);
   names_.see(effect);
   volume_keeper_.see(effect);
+  images_.see(effect);
   if (const auto* store = std::get_if<core::Store>(&effect)) {
     store_->store(*store);
   } else if (const auto* erase = std::get_if<core::Erase>(&effect)) {

@@ -26,6 +26,7 @@
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/ensemble_api.h"
+#include "orchestration/services/image_puller.h"
 #include "orchestration/services/ingress_hosts.h"
 #include "orchestration/services/loss_api.h"
 #include "orchestration/services/marathon/api.h"
@@ -186,6 +187,14 @@ class Node : public election::ElectionHandler {
       {std::bind_front(&AgentSnapshots::get, &snapshots_),
        [this](const core::Event& event) { submit(event); },
        [this] { return leads_ && !silent_ && link_ != nullptr && link_->subscribed(); }}};
+  ImagePuller images_{
+      lane_,
+      network_,
+      options_.tls,
+      core_,
+      {std::bind_front(&AgentSnapshots::get, &snapshots_),
+       [this](const core::Event& event) { submit(event); },
+       [this] { return leads_ && !silent_ ? master_address_ : std::nullopt; }, doors_.voucher()}};
   std::size_t learnt_ = 0;  // records, of the leader before
   ports::TimerId timer_;
   ports::Turns turns_;

@@ -9,6 +9,7 @@
 #include "orchestration/mesos/probe_labels.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/volume_labels.h"
+#include "orchestration/services/core/images.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/app_parts.h"
 #include "orchestration/services/spec/app_secrets.h"
@@ -141,6 +142,18 @@ void fill_command(const core::App& app, const core::TaskLaunch& launch, const st
   }
 }
 
+void pin_image(const core::Image& image, v1::ContainerInfo* container) {
+  if (image.digest.empty()) {
+    return;
+  }
+  if (container->has_docker()) {
+    container->mutable_docker()->set_image(core::reference_of(image));
+  } else {
+    container->mutable_mesos()->mutable_image()->mutable_docker()->set_name(
+        core::reference_of(image));
+  }
+}
+
 }  // namespace
 
 std::map<std::string, std::string> environment_of(const core::App& app,
@@ -217,6 +230,7 @@ void fill_task(const core::App& app, const core::TaskLaunch& launch, const std::
   const std::vector<std::uint32_t> listens_at = inside_ports(app, launch);
   if (!app.container.empty()) {
     fill_container(app.container, task->mutable_container(), core::place_of(launch.index), host);
+    pin_image(app.image, task->mutable_container());
   } else if (!app.plain_container.empty()) {
     fill_plain_container(app.plain_container, task->mutable_container());
   }

@@ -47,18 +47,23 @@ http::Response PullApi::begin(const http::Request& request) {
   pulls_[id] = {lane_.now()};
   expire_later(id);
   const bool refreshes = pull_parameter(request, "refresh") == "true";
-  host_.images().provide(
-      {*image, refreshes, ""}, id,
-      scope_.wrap([this, id, name = image->name](const Result<Images::Provided>& provided) {
-        const auto pull = pulls_.find(id);
-        if (pull == pulls_.end()) {
-          host_.images().release(id);
-        } else if (provided.ok()) {
-          pull->second.digest = host_.images().digest_of(name);
-        } else {
-          pull->second.digest = provided.error();
-        }
-      }));
+  // To ask for the digest of a known tag does not keep its image from being collected.
+  const bool only_asks = !refreshes && !host_.images().digest_of(image->name).empty();
+  host_.images().provide({*image, refreshes, ""}, id,
+                         scope_.wrap([this, id, only_asks, name = image->name](
+                                         const Result<Images::Provided>& provided) {
+                           const auto pull = pulls_.find(id);
+                           if (pull == pulls_.end()) {
+                             host_.images().release(id);
+                           } else if (provided.ok()) {
+                             pull->second.digest = host_.images().digest_of(name);
+                             if (only_asks) {
+                               host_.images().release(id);
+                             }
+                           } else {
+                             pull->second.digest = provided.error();
+                           }
+                         }));
   return report(id);
 }
 

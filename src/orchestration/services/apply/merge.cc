@@ -105,6 +105,10 @@ core::App applied_app(const Json& item, const ApplyContext& context, Faults* fau
   const bool has_no_weights = lend_weights(weights, &file);
   core::App app = defines_pod(file) ? merged_pod(file, context.current, faults)
                                     : merged_app(file, context.current, faults);
+  app.image.refreshes = context.pulls && app.image.is_pinned;
+  if (app.image.refreshes) {
+    app.image.digest.clear();
+  }
   core::App with_canary = app;
   if (!weights.items().empty()) {
     read_canary(Json::object({{"weight", weights}}), &with_canary, faults);

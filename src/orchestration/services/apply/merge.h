@@ -21,6 +21,7 @@ struct ApplyContext {
   bool is_rolling_out = false;
   std::string canary = {};  // weights for this deployment alone: "20,50"
   std::int64_t now_ms = 0;
+  bool pulls = false;  // the image's tag is resolved again
 };
 
 // `item`: an app or a pod, which may name its set in `applySet`. The result is checked.

@@ -9,8 +9,8 @@
 namespace synod::services::core {
 
 std::optional<std::uint32_t> Core::canary_share(const Entry& entry) {
-  const bool is_tried = entry.former && entry.after.empty() && !entry.removed &&
-                        !entry.places.empty() && entry.canary_step < entry.app.canary.size();
+  const bool is_tried = entry.former && !entry.waits() && !entry.removed && !entry.places.empty() &&
+                        entry.canary_step < entry.app.canary.size();
   return is_tried ? std::optional(entry.app.canary[entry.canary_step]) : std::nullopt;
 }
 

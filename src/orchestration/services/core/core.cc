@@ -287,9 +287,7 @@ void choose_places(Core::Entry& entry, const std::set<std::string>& chosen) {
     }
     return;
   }
-  const std::size_t wanted = entry.removed         ? 0
-                             : entry.after.empty() ? entry.app.instances
-                                                   : entry.held;
+  const std::size_t wanted = entry.removed ? 0 : !entry.waits() ? entry.app.instances : entry.held;
   if (entry.places.size() > wanted) {
     using Rank = std::tuple<bool, int, std::int64_t, std::uint32_t>;
     std::vector<Rank> ranks;

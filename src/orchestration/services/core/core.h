@@ -135,6 +135,9 @@ class Core {
     std::map<std::string, std::uint32_t> place_on;    // the reverse, by the agent's id
     std::map<std::string, std::string> beyond_quota;  // why these agents get no instance
     std::optional<Instant> discovers_until;           // agents may still have to be offered
+
+    // The change has not begun, for its dependencies or its image.
+    bool waits() const { return !after.empty() || status.awaits_image; }
   };
   const std::map<std::string, Entry>& apps() const { return apps_; }
   const std::map<std::string, Plan>& plans() const { return plans_; }
@@ -382,6 +385,9 @@ class Core {
   void overtake(Entry& entry, const App& before) const;
   void go_back(Entry& entry, const App& before) const;
   bool stands_in(Entry& entry, Instance& next);
+
+  // images.cc
+  void on(const ImageReport& event, Effects& effects);
 
   // global.cc: one instance on each matching agent
   static constexpr Duration node_patience = Duration::seconds(30);  // without an offer

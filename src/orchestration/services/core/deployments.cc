@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/images.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/words.h"
 
@@ -31,8 +32,8 @@ bool has_reached(const Core::Entry& entry, std::uint32_t index, Condition condit
 
 // By the current version in each place. Old instances may still be on their way out.
 bool has_reached(const Core::Entry& entry, Condition condition) {
-  const bool is_settled = !entry.is_unseen && entry.after.empty() &&
-                          (!entry.discovers_until || !is_deploying(entry.status));
+  const bool is_settled =
+      !entry.is_unseen && !entry.waits() && (!entry.discovers_until || !is_deploying(entry.status));
   return is_settled && std::ranges::all_of(entry.places, [&](std::uint32_t place) {
            return has_reached(entry, place, condition) ||
                   has_reached(entry, place + next_place, condition);
@@ -164,8 +165,8 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
     }
   }
   // Whoever waits for it later runs on with as many as there were.
-  entry.held = is_new ? 0 : entry.after.empty() ? before.instances : entry.held;
-  if (!entry.after.empty() && entry.former && app.instances != before.instances) {
+  entry.held = is_new ? 0 : entry.waits() ? entry.held : before.instances;
+  if (entry.waits() && entry.former && app.instances != before.instances) {
     entry.held = app.instances;  // it is scaled while it waits: so many of what runs
   }
   service_ports_.release(entry.app);
@@ -182,6 +183,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
     count_wanted(entry.app, true);
   }
   entry.removed = false;
+  await_image(is_new ? nullptr : &before, &entry);
   entry.home = event.home;
   entry.failed_dependency.clear();
   has_reserved_roles_ = has_reserved_roles_ || !reserved_role(app).empty();
@@ -207,7 +209,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
 void Core::restart(const std::string& name, const Deploy& event, Instant now, Effects& effects) {
   Entry& entry = apps_.at(name);
   const App before = entry.app;
-  entry.held = entry.after.empty() ? before.instances : entry.held;
+  entry.held = entry.waits() ? entry.held : before.instances;
   ++entry.app.version;
   if (entry.former) {
     overtake(entry, before);
@@ -502,7 +504,7 @@ bool is_there(Core::Entry& entry) {
   const auto resting = entry.app.keeps != Keeps::volumes
                            ? 0
                            : std::count_if(entry.instances.begin(), entry.instances.end(), rests);
-  if (entry.removed || !entry.after.empty() || entry.former || entry.discovers_until ||
+  if (entry.removed || entry.waits() || entry.former || entry.discovers_until ||
       entry.instances.size() != entry.places.size() + static_cast<std::size_t>(resting)) {
     return false;
   }

@@ -177,6 +177,15 @@ struct SetEnsembles {
   Instant now;
   std::set<std::string> names;
 };
+// What agents say of an app's image. Ignored if the app has another one by now.
+struct ImageReport {
+  enum class State : std::uint8_t { pulling, pulled, failed };
+  Instant now;
+  std::string app;
+  Image image;
+  State state = State::pulling;
+  std::string text;  // the progress; the digest, if it is known; the error
+};
 // What callers of apps were answered.
 struct Answered {
   struct Of {
@@ -204,7 +213,7 @@ struct GoOn {
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn, MoveInstance, Preempt, SetEnsembles);
+             GoOn, MoveInstance, Preempt, SetEnsembles, ImageReport);
 
 // --- effects
 

@@ -52,7 +52,7 @@ void Core::follow_nodes(const Offer& offer, Instant now) {
       if (matches && has_resources && takes_offers_of(entry, offer.folder)) {
         add_node(entry, offer, now);
       }
-    } else if (!matches && entry.after.empty() && !entry.on_hold) {
+    } else if (!matches && !entry.waits() && !entry.on_hold) {
       drop_node(entry, known->second);
     } else {
       entry.nodes.at(known->second).offered_at = now;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "orchestration/services/core/images.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
 
@@ -121,6 +122,9 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
   if (entry.removed) {
     return {HealthState::progressing, waiting_for(entry, census)};
   }
+  if (has_failed_pull(entry)) {
+    return {census.ready == 0 ? HealthState::failed : HealthState::degraded, *entry.tracking.pull};
+  }
   if (auto failure = failure_of(entry, census)) {
     return *failure;
   }
@@ -140,7 +144,7 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
                              census.counted + census.finished == census.desired &&
                              census.counted == census.ready;
   const bool is_changing =
-      (is_deploying(entry.status) && !has_converged) || entry.former || !entry.after.empty();
+      (is_deploying(entry.status) && !has_converged) || entry.former || entry.waits();
   if (!is_changing && census.unready == 0) {
     return census.desired == 0 && entry.app.global
                ? Health{HealthState::stopped, {reasons::no_matching_nodes, "no node matches"}}
@@ -151,7 +155,7 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
                : Health{HealthState::healthy, {reasons::ready, progress_text(entry, census)}};
   }
   Cause cause = waiting_for(entry, census);
-  if (census.launched == 0 && (census.waiting != nullptr || !entry.after.empty())) {
+  if (census.launched == 0 && (census.waiting != nullptr || entry.waits())) {
     return {HealthState::pending, std::move(cause)};
   }
   if (entry.status.is_stalled) {
@@ -264,6 +268,10 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
     return share && entry.canary_passed ? canary_cause(entry, *share)
                                         : Cause{reasons::paused, "the deployment is paused: " +
                                                                      progress_text(entry, census)};
+  }
+  if (entry.status.awaits_image) {
+    return entry.tracking.pull.value_or(
+        Cause{reasons::pulling_image, "pulling the image " + entry.app.image.name});
   }
   if (!entry.after.empty()) {
     const std::size_t others = entry.after.size() - 1;

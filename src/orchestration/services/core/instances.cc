@@ -59,7 +59,7 @@ bool settle_preemption(const App& app, const Update& event, Instance* instance) 
 
 // Its result is that of an older version, and the current one may run now.
 bool has_outdated_result(const Core::Entry& entry, const Instance& instance) {
-  return is_over(instance.phase) && instance.version != entry.app.version && entry.after.empty() &&
+  return is_over(instance.phase) && instance.version != entry.app.version && !entry.waits() &&
          entry.app.keeps_result && !is_next(instance.index) &&
          !entry.instances.contains(instance.index + next_place) && !Core::canary_share(entry);
 }
@@ -316,7 +316,7 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
     watch(entry, instance);  // the setting may be newer than the instance
   }
   const bool surplus = !entry.places.contains(place_of(instance.index)) ||
-                       (is_next(instance.index) && (!entry.former || !entry.after.empty()));
+                       (is_next(instance.index) && (!entry.former || entry.waits()));
   const bool outdated =
       instance.version != entry.app.version && (is_next(instance.index) || !entry.former);
   const bool alive = instance.phase == Phase::launching || instance.phase == Phase::running;

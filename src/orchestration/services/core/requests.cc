@@ -146,7 +146,7 @@ placement::Allocation allocation_of(const Core::Entry& entry, const Instance& in
 }
 
 bool is_held_back(const Core::Entry& entry) {
-  return !entry.after.empty() && (entry.app.completes || (entry.app.global && !entry.former));
+  return entry.waits() && (entry.app.completes || (entry.app.global && !entry.former));
 }
 
 bool is_preemptible(const Core& core, const Core::Entry& entry, const Instance& instance) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/images.h"
 #include "orchestration/services/core/names.h"
 
 namespace synod::services::core {
@@ -101,6 +102,9 @@ bool runs_the_same(App a, const App& b) {
     return false;
   }
   copy_bookkeeping(b, &a);
+  if (a.image.digest.empty() || b.image.digest.empty()) {
+    a.image.digest = b.image.digest;
+  }
   a.applied_fields = b.applied_fields;
   a.canary_override = b.canary_override;
   a.instances = b.instances;
@@ -138,7 +142,7 @@ bool runs_the_same(App a, const App& b) {
 const App& Core::definition(const Entry& entry, std::uint32_t index) {
   const bool serves_on =
       entry.former && !is_next(index) &&
-      (!entry.after.empty() || canary_share(entry) || entry.instances.contains(index + next_place));
+      (entry.waits() || canary_share(entry) || entry.instances.contains(index + next_place));
   return serves_on ? *entry.former : entry.app;
 }
 
@@ -169,6 +173,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
     entry.app.instances = static_cast<std::uint32_t>(entry.nodes.size());
   }
   inherit_bookkeeping(before, is_new, &entry.app);
+  inherit_digest(before, &entry);
   if (!is_new && entry.app == before) {
     return;
   }
@@ -249,7 +254,7 @@ bool Core::is_movable(const App& app) {
 }
 
 bool Core::can_move_now(const Entry& entry) {
-  return is_movable(entry.app) && !entry.removed && !entry.former && entry.after.empty() &&
+  return is_movable(entry.app) && !entry.removed && !entry.former && !entry.waits() &&
          entry.deployment.empty() && !is_deploying(entry.status) &&
          entry.instances.size() == entry.app.instances &&
          std::ranges::all_of(entry.instances, [&](const auto& one) {
@@ -397,7 +402,7 @@ void Core::put_in(Entry& entry, Unplaced unplaced, std::uint32_t index) {
 
 // Precondition: a change is under way.
 void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
-  if (!entry.after.empty()) {
+  if (entry.waits()) {
     return;
   }
   if (canary_share(entry)) {

@@ -7,6 +7,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/health.h"
+#include "orchestration/services/core/images.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/words.h"
@@ -123,7 +124,7 @@ bool counts_towards_deadline(const Core::Entry& entry, const Census& census) {
   const bool in_canary_step = Core::canary_share(entry) && entry.canary_since;
   const bool only_stops = census.stopping != 0 && census.unready == 0;
   const bool works = entry.app.completes && census.unready == 0;
-  return !entry.removed && !entry.on_hold && entry.after.empty() && !in_canary_step && !works &&
+  return !entry.removed && !entry.on_hold && !entry.waits() && !in_canary_step && !works &&
          census.pulling == nullptr && !only_stops;
 }
 
@@ -138,6 +139,11 @@ bool reverts_at_once(const Core& core, const Core::Entry& entry) {
   return label != entry.app.labels.end() && label->second == "true" &&
          (own == nullptr || !own->is_stable) &&
          last_stable_version(core, entry.app.name).has_value();
+}
+
+// A canary is rolled back whatever `autoRevert` says, also if it could not begin.
+bool wants_revert(const Core::Entry& entry) {
+  return entry.app.auto_revert || (has_failed_pull(entry) && !entry.app.canary.empty());
 }
 
 // Fewer instances were part of what has failed, unless the app was scaled afterwards.
@@ -344,7 +350,8 @@ std::optional<Instant> Core::assess_deployment(Entry& entry, const Census& censu
     return std::nullopt;
   }
   const std::optional<Instant> deadline = advance_clock(entry, census, now, wall_ms(now));
-  if (census.gave_up != nullptr && census.gave_up->version == entry.app.version) {
+  if (has_failed_pull(entry) ||
+      (census.gave_up != nullptr && census.gave_up->version == entry.app.version)) {
     return fail_deployment(entry, health_of(entry, census).cause, now, effects);
   }
   if (reverts_at_once(*this, entry)) {
@@ -398,7 +405,7 @@ std::optional<Instant> Core::assess_deployment(Entry& entry, const Census& censu
 std::optional<Instant> Core::fail_deployment(Entry& entry, const Cause& cause, Instant now,
                                              Effects& effects) {
   const VersionMark* own = mark_of(entry.status, entry.app.configured_ms);
-  const bool may_revert = entry.app.auto_revert && !entry.status.deployments.back().is_revert &&
+  const bool may_revert = wants_revert(entry) && !entry.status.deployments.back().is_revert &&
                           (own == nullptr || !own->is_stable);
   const std::optional<App> target =
       may_revert ? last_stable_version(*this, entry.app.name) : std::nullopt;

@@ -41,6 +41,7 @@ inline constexpr char draining[] = "Draining";
 inline constexpr char rebalancing[] = "Rebalancing";
 inline constexpr char deleting[] = "Deleting";
 inline constexpr char pulling_image[] = "PullingImage";
+inline constexpr char image_pull_failed[] = "ImagePullFailed";
 inline constexpr char min_healthy_time[] = "MinHealthyTime";
 inline constexpr char canary[] = "Canary";
 inline constexpr char canary_no_traffic[] = "CanaryNoTraffic";
@@ -122,7 +123,8 @@ struct AppStatus {
   std::vector<AppDeployment> deployments;  // the oldest first
   std::vector<VersionMark> marks;          // the oldest first
   ProgressClock clock;
-  bool is_stalled = false;  // the progress deadline passed, and the app has not converged since
+  bool is_stalled = false;    // the progress deadline passed, and the app has not converged since
+  bool awaits_image = false;  // the change begins once agents have pulled it
 };
 
 // Null if the version has no mark yet.
@@ -137,6 +139,7 @@ struct StatusTracking {
   std::optional<Instant> alarm;  // when it is assessed again at the latest
   std::optional<Cause> revert;   // why a rollback is queued
   Instant revert_at;
+  std::optional<Cause> pull;  // the progress or failure of the awaited image
 };
 
 }  // namespace synod::services::core

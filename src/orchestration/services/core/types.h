@@ -90,6 +90,16 @@ struct CanaryOverride {
   friend bool operator==(const CanaryOverride&, const CanaryOverride&) = default;
 };
 
+// The image of App::container, if agents can pull it ahead of a task (images.h).
+struct Image {
+  std::string name;
+  bool is_pinned = false;   // a tag that is resolved once for all instances
+  std::string digest = {};  // empty: not known yet
+  bool refreshes = false;   // the registry is yet to be asked for it, whatever agents have
+
+  friend bool operator==(const Image&, const Image&) = default;
+};
+
 // What is wanted. A record of it lies in the coordination service; the newest version counts.
 struct App {
   std::string name;               // "web", or in folders "team/web" (names.h)
@@ -98,6 +108,7 @@ struct App {
   std::string container;          // the image it runs in, as text; it may have a command of its own
   std::string pod;                // as text, what runs together in its place; then none of these
   std::string plain_container;    // as text, the settings of a container without an image
+  Image image;
   std::int64_t cpus_milli = 100;
   std::int64_t mem_milli = 128'000;
   std::int64_t disk_milli = 0;

@@ -38,6 +38,9 @@ std::string changed_parts(const core::App& before, const core::App& after) {
   add("its command", before.command != after.command || before.argv != after.argv);
   add("its container",
       before.container != after.container || before.plain_container != after.plain_container);
+  add("its image",
+      before.container == after.container &&
+          (after.image.refreshes || (!before.image.digest.empty() && before.image != after.image)));
   add_changed("env.", before.env, after.env, parts);
   add("cpus", before.cpus_milli != after.cpus_milli);
   add("mem", before.mem_milli != after.mem_milli);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/health.h"
+#include "orchestration/services/core/images.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
@@ -320,6 +321,11 @@ Why why_tried(const Entry& entry, const std::string& share, const Surroundings& 
 std::optional<Why> why_at_present(const Entry& entry, const Surroundings& around) {
   if (entry.removed) {
     return Why{"stopping", false, "it is being deleted", ""};
+  }
+  if (entry.status.awaits_image) {
+    return Why{"waits_for", core::has_failed_pull(entry),
+               core::waiting_for(entry, core::census_of(entry)).message,
+               "is updated once its image is pulled"};
   }
   auto why = worst_of(entry, around);
   if (!entry.after.empty()) {

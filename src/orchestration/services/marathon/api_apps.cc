@@ -46,7 +46,8 @@ core::App read_applied(const http::Request& request, const Json& json,
                      {.current = there == nullptr ? nullptr : &there->app,
                       .is_rolling_out = there != nullptr && there->former.has_value(),
                       .canary = query_of(request, "canary"),
-                      .now_ms = now.millis},
+                      .now_ms = now.millis,
+                      .pulls = flag(request, "pull")},
                      faults);
 }
 

@@ -197,6 +197,10 @@ Json changes_between(const core::App& before, const core::App& after) {
     by_field[one.path] =
         Json::object({{"field", one.path}, {"from", text(one.before)}, {"to", text(one.after)}});
   }
+  if (before.image.name == after.image.name && before.image.digest != after.image.digest) {
+    by_field["image digest"] = Json::object(
+        {{"field", "image digest"}, {"from", before.image.digest}, {"to", after.image.digest}});
+  }
   Json list = Json::array();
   for (const auto& [field, change] : by_field) {
     list.push(change);
@@ -236,6 +240,7 @@ Json app_row(const Entry& entry, const Surroundings& around) {
                            {"restart_policy", policy_of(app)},
                            {"misfits", misfits_in_words(entry)},
                            {"waits_for", texts_of({entry.after.begin(), entry.after.end()})},
+                           {"image_digest", app.image.digest},
                            {"deployment", entry.deployment},
                            {"version", core::version_number(app)},
                            {"since_at_ms", since_ms(entry, around)},

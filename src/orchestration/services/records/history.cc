@@ -49,6 +49,19 @@ void drop_old(core::Versions* versions) {
   *versions = std::move(kept);
 }
 
+// To all versions of the app's definition. False: they have it.
+bool add_digest(const core::App& app, core::Versions* versions) {
+  bool is_added = false;
+  for (core::Then& then : *versions) {
+    if (then.app && then.app->configured_ms == app.configured_ms &&
+        then.app->image.name == app.image.name && then.app->image != app.image) {
+      then.app->image = app.image;
+      is_added = true;
+    }
+  }
+  return is_added;
+}
+
 }  // namespace
 
 void History::take(const std::string& app, Bytes text) {
@@ -66,7 +79,15 @@ void History::take(const std::string& app, Bytes text) {
 void History::remember(const core::StorePast& past) {
   Kept& kept = apps_[past.app];
   if (!kept.times.empty() && kept.times.back() == past.now.at_ms) {
-    return;  // the leader before has stored it
+    // It is stored, but perhaps from before its digest was known.
+    if (past.now.app && !past.now.app->image.digest.empty()) {
+      if (core::Versions all = versions(past.app); add_digest(*past.now.app, &all)) {
+        kept.text.clear();
+        kept.unwritten = std::move(all);
+        read_.clear();
+      }
+    }
+    return;
   }
   read_.clear();
   if (kept.times.empty() && past.before) {

@@ -250,6 +250,12 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
     json->set(prefix + "canary_override",
               Json::object({{"version", once->version}, {"own", list(once->own)}}));
   }
+  if (!app.image.digest.empty()) {
+    json->set(prefix + "image_digest", app.image.digest);
+  }
+  if (app.image.refreshes) {
+    json->set(prefix + "image_refreshes", true);
+  }
   if (app.relocations != 0) {
     json->set(prefix + "relocations", app.relocations);
   }
@@ -270,6 +276,8 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
       app->canary_override->own.push_back(static_cast<std::uint32_t>(weight.as_int()));
     }
   }
+  app->image.digest = json[prefix + "image_digest"].as_string();
+  app->image.refreshes = json[prefix + "image_refreshes"].as_bool();
   app->relocations = json[prefix + "relocations"].as_unsigned();
 }
 
@@ -350,7 +358,7 @@ std::string record_to_json(const core::Record& record, const std::vector<std::st
   if (!record.status.health.cause.reason.empty() || !record.status.deployments.empty()) {
     json.set("status", status_to_json(record.status));
   }
-  if (!record.after.empty()) {
+  if (!record.after.empty() || record.status.awaits_image) {
     json.set("after", list(record.after));
     json.set("held", record.held);
   }

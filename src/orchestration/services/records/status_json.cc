@@ -96,6 +96,9 @@ Json status_to_json(const core::AppStatus& status) {
                                        {"elapsed", status.clock.elapsed.millis()},
                                        {"since", status.clock.since_ms}}));
   }
+  if (status.awaits_image) {
+    json.set("awaits_image", true);
+  }
   if (status.is_stalled) {
     json.set("stalled", true);
   }
@@ -119,6 +122,7 @@ core::AppStatus status_from_json(const Json& json) {
   status.clock.best = static_cast<std::uint32_t>(progress["best"].as_int());
   status.clock.elapsed = Duration::millis(progress["elapsed"].as_int());
   status.clock.since_ms = progress["since"].as_int();
+  status.awaits_image = json["awaits_image"].as_bool();
   status.is_stalled = json["stalled"].as_bool();
   return status;
 }

@@ -62,6 +62,7 @@ class AppReader {
                   &app_, &faults_);
     refuse_others();
     read_kept_data();
+    app_.image = image_of(app_);
     app_.lingers = lingers_of(app_).value_or(Duration());
     app_.keeps_all_output = false;
   }

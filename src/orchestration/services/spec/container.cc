@@ -5,9 +5,11 @@
 
 #include "orchestration/containerizer/container.h"
 #include "orchestration/containerizer/host_links.h"
+#include "orchestration/containerizer/images/reference.h"
 #include "orchestration/containerizer/parameters.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/services/spec/app_parts.h"
+#include "orchestration/services/spec/app_secrets.h"
 #include "orchestration/services/spec/unknown_fields.h"
 #include "orchestration/translate/file_template.h"
 
@@ -259,6 +261,23 @@ Status check_for_agents(const std::string& text, bool bridged) {
     why.replace(at, one.size(), " by agents");
   }
   return Error{ErrorCode::invalid_argument, why};
+}
+
+core::Image image_of(const core::App& app) {
+  // Compose resolves its own tags, and only a task is given an app's credentials.
+  if (app.container.empty() || app.restart == core::RestartPolicy::never ||
+      app.labels.contains("compose.project") || !secrets_of(app).pull_config.empty()) {
+    return {};
+  }
+  const Json docker = json::parse(app.container).value_or({})["docker"];
+  const std::string name(docker["image"].as_string());
+  const auto reference = containerizer::parse_reference(name);
+  if (!reference.ok() || !reference->file.empty()) {
+    return {};
+  }
+  const bool is_pinned = name.find('@') == std::string::npos && !docker["forcePullImage"].as_bool();
+  return name == app.image.name && is_pinned == app.image.is_pinned ? app.image
+                                                                    : core::Image{name, is_pinned};
 }
 
 core::Keeps kept_by(const std::string& text, bool keeps_anonymous) {

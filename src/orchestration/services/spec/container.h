@@ -23,6 +23,9 @@ namespace synod::services {
 // releases in their present places. `warnings`, if given, names the former.
 json::Value with_current_fields(json::Value app, std::vector<std::string>* warnings = nullptr);
 
+// What its container names. The digest that the app has stays while the tag does.
+core::Image image_of(const core::App& app);
+
 // The same in one form, or what of it cannot be given (invalid_argument).
 Result<std::string> container_from_json(const json::Value& json);
 

@@ -1,0 +1,268 @@
+#include "orchestration/services/image_puller.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "orchestration/services/core/images.h"
+#include "orchestration/services/placement/filters.h"
+#include "platform/http/members.h"
+#include "platform/json/value.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/scope.h"
+
+namespace synod::services {
+namespace {
+
+constexpr std::size_t pulling_agents_max = 16;   // at once, for one app
+constexpr std::size_t resolving_agents_max = 3;  // that may fail before the pull has
+constexpr int unanswered_pulls_max = 3;          // attempts, before an agent is passed over
+constexpr Duration pull_start_gap = Duration::millis(10);
+constexpr Duration pull_poll_min = Duration::millis(20);
+constexpr Duration pull_poll_max = Duration::seconds(1);
+constexpr Duration pull_backoff_max = Duration::seconds(300);
+
+struct PullingAgent {
+  std::string id;
+  std::string name;
+  bool runs_app = false;  // else it is asked only to resolve the tag
+};
+
+bool is_active_node(const placement::Node& node) {
+  return node.availability == placement::Availability::active;
+}
+
+// Those that run the app; if there are none, a few that could.
+std::deque<PullingAgent> agents_to_pull(const core::Core& core, const core::Core::Entry& entry,
+                                        const forecast::Snapshot& snapshot) {
+  std::deque<PullingAgent> running;
+  std::deque<PullingAgent> others;
+  for (const placement::Node& node : snapshot.nodes) {
+    if (!is_active_node(node) ||
+        !placement::meets(entry.app.constraints, *node.attributes, core.matches())) {
+      continue;
+    }
+    if (entry.tasks_on.contains(node.id)) {
+      running.push_back({node.id, node.name, true});
+    } else if (entry.status.awaits_image && others.size() < resolving_agents_max) {
+      others.push_back({node.id, node.name});
+    }
+  }
+  return running.empty() ? others : running;
+}
+
+// Another request tries again at once.
+std::string pull_key(const core::Core::Entry& entry) {
+  const auto& deployments = entry.status.deployments;
+  return fmt::format("{} {} {}", core::reference_of(entry.app.image), entry.status.awaits_image,
+                     deployments.empty() ? "" : deployments.back().id);
+}
+
+}  // namespace
+
+class ImagePuller::AppPull : public std::enable_shared_from_this<AppPull> {
+ public:
+  AppPull(ImagePuller& owner, const core::Core::Entry& entry, Duration delay)
+      : owner_(owner),
+        key_(pull_key(entry)),
+        app_(entry.app.name),
+        image_(entry.app.image),
+        is_awaited_(entry.status.awaits_image),
+        needs_all_(core::replaces_in_turn(entry.app)) {
+    begin_after(delay);
+  }
+
+  const std::string& key() const { return key_; }
+
+ private:
+  using State = core::ImageReport::State;
+  struct Attempt {
+    std::deque<PullingAgent> queued;
+    std::map<std::string, std::unique_ptr<http::Call>> asked;  // by agent
+    std::optional<std::string> digest;                         // set once an agent has the image
+    std::vector<std::string> errors;
+    bool lacks_needed_agent = false;
+  };
+
+  void begin_after(Duration delay) {
+    scope_.reset();
+    owner_.lane_.after(delay, scope_.wrap([this] {
+      attempt_ = {};
+      owner_.callbacks_.snapshots(
+          forecast::Freshness::current,
+          scope_.wrap([this](const forecast::SnapshotPtr& snapshot) { begin(snapshot); }));
+    }));
+  }
+
+  void begin(const forecast::SnapshotPtr& snapshot) {
+    const auto entry = owner_.core_.apps().find(app_);
+    if (entry == owner_.core_.apps().end()) {
+      return;
+    }
+    // A new master may not have heard from the app's agents yet.
+    if (snapshot == nullptr || !owner_.core_.knows_what_runs(owner_.lane_.now(), app_) ||
+        (core::insists_on_image(entry->second) &&
+         std::ranges::none_of(snapshot->nodes, is_active_node))) {
+      return begin_after(pull_poll_max);
+    }
+    attempt_.queued = agents_to_pull(owner_.core_, entry->second, *snapshot);
+    ask_next();
+  }
+
+  void ask_next() {
+    const bool is_resolved = attempt_.digest.has_value();
+    if (is_resolved ? !is_awaited_ : attempt_.errors.size() >= resolving_agents_max) {
+      attempt_.queued.clear();
+    }
+    while (!attempt_.queued.empty() &&
+           attempt_.asked.size() < (is_resolved ? pulling_agents_max : 1)) {
+      const PullingAgent agent = std::move(attempt_.queued.front());
+      attempt_.queued.pop_front();
+      if (agent.runs_app || !is_resolved) {
+        ask(agent, "", pull_poll_min);
+      }
+    }
+    if (attempt_.asked.empty()) {
+      finish();
+    }
+  }
+
+  std::string first_query() const {
+    core::Image image = image_;
+    if (image.is_pinned && image.digest.empty()) {
+      image.digest = attempt_.digest.value_or("");
+    }
+    return fmt::format("image={}&refresh={}", http::percent_encode(core::reference_of(image)),
+                       image.refreshes && image.digest.empty());
+  }
+
+  // `id`: of the agent's pull; empty: it is to begin one.
+  void ask(const PullingAgent& agent, const std::string& id, Duration pause) {
+    std::unique_ptr<http::Call>& call = attempt_.asked[agent.id];
+    const auto master = owner_.callbacks_.master();
+    if (!master) {
+      return begin_after(pull_poll_max);
+    }
+    http::Request request;
+    request.method = id.empty() ? "POST" : "GET";
+    request.target = fmt::format("/synod/v1/agents/{}/synod/v1/pulls?{}", agent.id,
+                                 id.empty() ? first_query() : "id=" + http::percent_encode(id));
+    http::sign(&request.headers, owner_.callbacks_.vouch, access::of_the_cluster());
+    call = owner_.client_.request(
+        *master, std::move(request), {.timeout = Duration::seconds(10)},
+        scope_.wrap(
+            [this, agent, is_first = id.empty(), pause](const Result<http::Response>& response) {
+              const int status = response.ok() ? response->status : 0;
+              const bool is_old_agent = is_first && status == 404;
+              if (status != 200 && !is_old_agent && ++unanswered_ <= unanswered_pulls_max) {
+                return begin_after(pull_poll_max);
+              }
+              hear(agent, status == 200 ? json::parse(response->body).value_or({}) : json::Value(),
+                   pause);
+            }));
+  }
+
+  // `answer`: null if the agent cannot be asked. It then pulls when its task starts.
+  void hear(const PullingAgent& agent, const json::Value& answer, Duration pause) {
+    const std::string_view state = answer["state"].as_string();
+    const std::string message =
+        fmt::format("{}: {:.400}", agent.name, answer["message"].as_string());
+    if (state == "pulling") {
+      owner_.lane_.after(
+          pause, scope_.wrap([this, agent, pause, id = std::string(answer["id"].as_string())] {
+            ask(agent, id, std::min(pause + pause / 4, pull_poll_max));
+          }));
+      if (pause == pull_poll_max && agent.id == attempt_.asked.begin()->first &&
+          !answer["message"].as_string().empty()) {
+        report(State::pulling, message);
+      }
+      return;
+    }
+    if (state == "ready" && !attempt_.digest) {
+      attempt_.digest = answer["digest"].as_string();
+    } else if (state == "failed") {
+      attempt_.errors.push_back(message);
+      attempt_.lacks_needed_agent |= needs_all_ && agent.runs_app;
+    }
+    const auto call = attempt_.asked.extract(agent.id);
+    ask_next();
+  }
+
+  void finish() {
+    if (!attempt_.digest && image_.refreshes) {
+      attempt_.errors.push_back("no agent could be asked to pull " + image_.name);
+    }
+    if (attempt_.errors.empty() || (attempt_.digest && !attempt_.lacks_needed_agent)) {
+      return report(State::pulled, attempt_.digest.value_or(""));
+    }
+    unanswered_ = 0;
+    backoff_ = std::min(backoff_ * 2, pull_backoff_max);
+    begin_after(backoff_);
+    report(State::failed, attempt_.errors.front());
+  }
+
+  void report(State state, const std::string& text) {
+    const auto self = shared_from_this();  // the core's effects may end this pull
+    owner_.callbacks_.submit(core::ImageReport{owner_.lane_.now(), app_, image_, state, text});
+  }
+
+  ImagePuller& owner_;
+  const std::string key_;
+  const std::string app_;
+  const core::Image image_;
+  const bool is_awaited_;
+  const bool needs_all_;  // an instance stops before its successor starts, likely on the same agent
+  Attempt attempt_;
+  int unanswered_ = 0;
+  Duration backoff_ = Duration::seconds(1);
+  ports::Scope scope_;
+};
+
+ImagePuller::ImagePuller(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
+                         const core::Core& core, Callbacks callbacks)
+    : lane_(lane),
+      client_(lane, network, {.tls = tls}),
+      core_(core),
+      callbacks_(std::move(callbacks)) {}
+
+ImagePuller::~ImagePuller() = default;
+
+void ImagePuller::lead() {
+  for (const auto& [name, entry] : core_.apps()) {
+    follow(name, false);
+  }
+}
+
+void ImagePuller::see(const core::Effect& effect) {
+  if (const auto* store = std::get_if<core::Store>(&effect)) {
+    follow(store->record.app.name, false);
+  } else if (const auto* erase = std::get_if<core::Erase>(&effect)) {
+    follow(erase->name, false);
+  } else if (const auto* note = std::get_if<core::Note>(&effect);
+             note != nullptr && (note->kind == "running" || note->kind == core::reconciled_note)) {
+    follow(note->app, true);
+  }
+}
+
+void ImagePuller::follow(const std::string& app, bool has_started) {
+  const auto found = core_.apps().find(app);
+  if (found == core_.apps().end() || !core::is_shown(found->second) ||
+      (!found->second.status.awaits_image && !core::lacks_digest(found->second.app))) {
+    pulls_.erase(app);
+    return;
+  }
+  const core::Core::Entry& entry = found->second;
+  if (const auto pull = pulls_.find(app);
+      pull != pulls_.end() && pull->second->key() == pull_key(entry)) {
+    return;
+  }
+  pulls_.erase(app);
+  if (entry.status.awaits_image || has_started) {
+    next_start_ = std::max(next_start_ + pull_start_gap, lane_.now());
+    pulls_[app] = std::make_shared<AppPull>(*this, entry, next_start_ - lane_.now());
+  }
+}
+
+}  // namespace synod::services
