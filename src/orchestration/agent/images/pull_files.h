@@ -1,7 +1,8 @@
 // The files of a pull, in its directory.
 //
 //   login/      credentials, closed to others
-//   layout/     an OCI layout; layers/, what mending has brought of its layers so far
+//   download/   what a registry has sent (download.h); layers/, the blobs that are being resumed
+//   layout/     an OCI layout that umoci can read
 //   new/        the layers that it has unpacked
 //   image/      what stays of the image itself
 //
@@ -35,6 +36,7 @@ std::uint64_t arrived_bytes(ports::Disk& disk, const std::string& directory);
 struct Described {
   std::string id;
   std::vector<std::string> layers;  // their names
+  std::string architecture;
 };
 
 // Writes image/config.json and image/layers, and prepares the layout for unpacking. `digests`: of
