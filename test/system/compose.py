@@ -267,7 +267,7 @@ class Story:
           volumes: {v: }
           secrets: {s: {file: compose.yaml}}'''})
         expect('advice for a missing permission', 'acl limit' in ann.refused('apply', site), False)
-        olga.run('acl', 'limit', '/team', 'ports=79')
+        olga.run('acl', 'limit', '/team', 'ports=79', 'userns=no')
         said = ann.run('apply', site, '--group=/team/site', code=2).stderr
         advice = said[said.rindex('acl limit'):].split()
         expect('the advice', advice, ['acl', 'limit', '/team', f'host_paths+={site}:ro', 'ports+=80'])
@@ -275,14 +275,14 @@ class Story:
         other = self.hub.write('other', {'compose.yaml': """
           services: {web: {image: box, ports: ['79:80'], user: '1000', cap_add: [CHOWN, SYS_TIME]}}"""})
         expect_in(ann.run('plan', other, '--group=/team/other', code=1).stderr,
-                  'as root on every agent: ', 'acl limit /team root=yes capabilities+=SYS_TIME\n')
+                  'asks for: ', 'acl limit /team userns=yes capabilities+=SYS_TIME\n')
         self.hub.write('other', {'compose.yaml': 'services: {web: {image: box, command: sh -c "mkdir /bin/x"}}'})
         expect('advice in a plan', 'root' in ann.run('plan', other, '--group=/team/other', code=2).stderr, False)
         said = ann.run('apply', other, '--group=/team/other', code=1).stderr
-        expect_in(said, 'acl limit /team root=yes\n')
+        expect_in(said, 'acl limit /team userns=yes\n')
         expect('a team may not pull', 'could be asked' in said, False)
         ann.run('down', '-f', other, '--group=/team/other')
-        olga.run('acl', 'limit', '/team', 'root=yes')
+        olga.run('acl', 'limit', '/team', 'userns=yes')
         os.makedirs(f'{self.c.directory}/a2/volumes/site_v/rows')  # as 0.5.0 left it
         self.hub.write(f'{self.c.directory}/a2/meta/volume_namespaces', {'site_v': '/team\n'})
         ann.run('apply', site, '--group=/team/site')

@@ -143,7 +143,7 @@ class Confinement(Company):
             self.tokens[team] = self.olga.run('token', 'new', team).stdout.strip()
         # A command of its own: tasks of /shop in other tests' clusters have the same user as those here.
         self.olga.run('run', '--name', 'pay/ledger', '--env', 'P=secret-of-pay', *SLEEP[:-1], 'exec sleep 1739')
-        self.olga.run('rights', 'limit', '/shop', f'host_paths={self.allowed},{self.image}:ro')
+        self.olga.run('rights', 'limit', '/shop', 'userns=no', f'host_paths={self.allowed},{self.image}:ro')
         self.olga.run('rights', 'limit', '/pay', f'host_paths={self.image}:ro')
 
     # ---- before the framework takes the offers

@@ -360,7 +360,7 @@ class Containers(Apps):
         image = os.path.join(self.folder, 'linked')
         Image({**self.config, 'Volumes': {'/data': {}, '/out': {}}},
               [{**self.files, '/out': 'link:' + foreign, '/conf': f'link:{foreign}/file'}]).write_layout(image)
-        self.olga.run('rights', 'limit', '/shop', f'host_paths={image}:ro')
+        self.olga.run('rights', 'limit', '/shop', 'userns=no', f'host_paths={image}:ro')
         self.olga.run('secret', 'set', '/pay/key', typed=PASSWORD)
         for source, text in (('pay/key', 'there is no secret'), ('common', 'directly below /')):
             app = self.file_of('shop/thief', cmd=STAY, secrets={'s': {'source': source}},

@@ -216,7 +216,7 @@ class Walls(Company):
         status, body = wish('ann', '/shop/img', 'true')
         demand(status == 422 and 'host_paths+=' in body, f'an image of the machine: {status} {body}')
         for team in ('/shop', '/pay'):
-            self.olga.run('rights', 'limit', team, f'host_paths={layout}:ro')
+            self.olga.run('rights', 'limit', team, 'userns=no', f'host_paths={layout}:ro')
         status, body = wish('ann', '/shop/img',
                             'id -u; echo hers >/data/x && cat /data/x >/own/y && cat /own/y; exec sleep 1000')
         demand(status == 201, f'an image: {status} {body}')

@@ -130,6 +130,7 @@ void OperatorApi::dispatch(const Call& call, const http::Request& request, Calle
   if (const auto beyond = held ? why_beyond(*held, call) : std::nullopt) {
     return caller.say(beyond->first, beyond->second);
   }
+  caller.is_held_to_task = held.has_value();
   const Fence fence = node_.fence(request.pass);
   if (const auto closed = fence.why_not(call)) {
     return caller.say(403, Call::Type_Name(call.type()) + " is denied: " + *closed);

@@ -64,9 +64,6 @@ std::optional<std::pair<int, std::string>> OperatorApi::why_beyond(const access:
     return std::pair(403, name + " is denied: this call is for one task, and to " +
                               std::string(to_string(at.right)) + " it");
   }
-  if (!call.launch_nested_container_session().command().user().empty()) {
-    return std::pair(403, name + " is denied: a command beside a task runs as the task's user");
-  }
   if (call.type() == Call::LIST_FILES || call.type() == Call::READ_FILE) {
     const std::string& path =
         call.type() == Call::LIST_FILES ? call.list_files().path() : call.read_file().path();

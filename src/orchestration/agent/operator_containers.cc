@@ -9,6 +9,7 @@
 #include "orchestration/containerizer/images/reference.h"
 #include "orchestration/containerizer/paths.h"
 #include "orchestration/containerizer/session.h"
+#include "orchestration/containerizer/userns/setup.h"
 
 namespace synod::agent {
 
@@ -131,13 +132,30 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
     Call call;
     Caller caller;
   };
+  // Only in a user namespace are all users the team's own.
+  const std::string needed_file =
+      caller.is_held_to_task && !launch.command().user().empty()
+          ? containerizer::bundle_directory(node_.options_.work_dir,
+                                            to_string(executor->container)) +
+                containerizer::userns_file
+          : "";
   auto kept = std::make_shared<Kept>(Kept{call, std::move(caller)});  // tasks are copyable
-  auto back = scope_.wrap([this, kept](const std::map<std::string, std::string>& environment) {
-    spawn_session(kept->call, std::move(kept->caller), environment);
-  });
-  node_.ports_.files_lane.post([lane = &node_.ports_.lane, disk = &node_.ports_.disk, pid, back] {
-    lane->post([back, environment = read_environment(*disk, pid)]() mutable { back(environment); });
-  });
+  auto back = scope_.wrap(
+      [this, kept](bool is_allowed, const std::map<std::string, std::string>& environment) {
+        if (!is_allowed) {
+          return kept->caller.say(403,
+                                  "LAUNCH_NESTED_CONTAINER_SESSION is denied: a command beside a "
+                                  "task runs as the task's user");
+        }
+        spawn_session(kept->call, std::move(kept->caller), environment);
+      });
+  node_.ports_.files_lane.post(
+      [lane = &node_.ports_.lane, disk = &node_.ports_.disk, pid, needed_file, back] {
+        const bool is_allowed = needed_file.empty() || disk->exists(needed_file).value_or(false);
+        lane->post([back, is_allowed, environment = read_environment(*disk, pid)]() mutable {
+          back(is_allowed, environment);
+        });
+      });
 }
 
 // LAUNCH_CONTAINER and its older form: the same without anybody who follows it.

@@ -13,6 +13,7 @@ struct OperatorApi::Caller {
   http::Responder responder;
   mesos::Encoding encoding = mesos::Encoding::json;  // of the answer, or of its records
   bool is_answered_at_once = false;                  // else it follows what it has started
+  bool is_held_to_task = false;                      // a master has allowed it one task only
 
   void answer(const Response& response) {
     http::Response whole;

@@ -256,7 +256,7 @@ constexpr Key rows[] = {
     {"services.*.ulimits.*.hard", integer},
     {"services.*.use_api_socket", opaque, rejected, "There is no Docker daemon"},
     {"services.*.user", text},
-    {"services.*.userns_mode", opaque, ignored, "There are no user namespaces, as with `host`."},
+    {"services.*.userns_mode", opaque, ignored, "The limit `userns` of the namespace decides."},
     {"services.*.uts", opaque, rejected, "Set hostname instead"},
     {"services.*.volumes", items, honored, "The [Docker socket](#the-docker-socket) is read-only."},
     {"services.*.volumes.*", section},

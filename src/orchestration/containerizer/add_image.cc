@@ -10,6 +10,7 @@
 #include "orchestration/containerizer/preparation.h"
 #include "orchestration/containerizer/shell_word.h"
 #include "orchestration/containerizer/task_files.h"
+#include "orchestration/containerizer/userns/setup.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/access/limits.h"
 #include "platform/base/text/base64.h"
@@ -224,6 +225,17 @@ Status choose_user(const Options& options, const Request& request, const HostFil
     container.volumes_namespace = access::top_of(walls.place);
   }
   const bool held = !request.walls.empty() && !walls.root;
+  if (container.id_map) {
+    container.volumes_owner = container.id_map->host_owner(0, 0);
+    container.forbids_device_files = true;
+    return {};
+  }
+  if (container.userns == Container::Userns::required) {
+    return Error{ErrorCode::unsupported,
+                 "its user or group needs a user namespace, which this agent cannot create: " +
+                     (host.why_no_userns.empty() ? "it cannot run tasks as " + walls.user
+                                                 : host.why_no_userns)};
+  }
   if ((!held && container.is_docker) || plan.sandbox_owner.empty()) {
     return {};
   }
@@ -242,6 +254,14 @@ Status choose_user(const Options& options, const Request& request, const HostFil
     around.usable_capabilities = usable_capabilities(walls, container);
   }
   return {};
+}
+
+// A line of its preparation.
+std::string fallback_warning(const HostFiles& host, const Plan& plan) {
+  const std::string warning =
+      "synod: warning: the image starts as the user " + plan.sandbox_owner +
+      " instead of root, because this agent cannot create a user namespace: " + host.why_no_userns;
+  return host.why_no_userns.empty() ? "" : "printf '%s\\n' " + quoted(warning) + " >&2\n";
 }
 
 // For connect_script. It travels as a label, which agents of release 0.5.0 accept too.
@@ -346,6 +366,7 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   if (!container.seccomp_profile.empty()) {
     around.seccomp_profile = options.seccomp_profiles.at(container.seccomp_profile);
   }
+  container.id_map = host.why_no_userns.empty() ? wanted_id_map(plan, image, host) : std::nullopt;
   SYNOD_TRY(choose_user(options, request, host, plan, around));
   const v1::CommandInfo& command =
       is_command ? request.tasks.front().command() : request.executor.command();
@@ -354,13 +375,12 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   SYNOD_TRY(add_setup(options, request, image, volumes, directory, plan));
   hide_cluster_directory(options.work_dir, &container);
   add_docker_socket(request, volumes, directory, plan);
-  SYNOD_TRY_ASSIGN(const Bundle bundle, make_bundle(container, command, image, around));
+  SYNOD_TRY_ASSIGN(Bundle bundle, make_bundle(container, command, image, around));
   add_service_files(options, image, bundle, volumes, directory, plan);
   SYNOD_TRY(own_container_files(image, bundle.user, container));
   container.owns_persistent = !around.user;
   if (bundle.user.uid != 0) {
-    container.persistent_owner =
-        std::to_string(bundle.user.uid) + ":" + std::to_string(bundle.user.gid);
+    container.persistent_owner = owner_on_host(container, bundle.user);
   }
   make_sources(container, directory, !volumes.app.empty(), plan);
   std::string images = image.id;
@@ -375,17 +395,22 @@ Status add_image(const Options& options, const Request& request, const ImageFile
   }
   plan.files.push_back(
       {directory + "/resolv.conf", resolv_text(container, host.resolv_conf, options.resolver)});
+  plan.process.env["SYNOD_RUNTIME"] = options.runtime;
+  std::string for_userns = fallback_warning(host, plan);
+  if (container.id_map) {
+    SYNOD_TRY_ASSIGN(
+        for_userns, add_user_namespace(options, *container.id_map, image, directory, bundle, plan));
+  }
   add_config(directory, bundle.config, plan);
   const PreparationPlace place{request.key.container_id, options.work_dir, plan.sandbox,
                                options.program, volumes};
-  if (const std::string text = preparation(container, place); !text.empty()) {
+  if (const std::string text = preparation(container, place) + for_userns; !text.empty()) {
     plan.files.push_back({directory + "/prepare", text});
   }
   part_groups(options, plan);
   add_network(options, request, directory, plan);
   plan.process.env["SYNOD_BUNDLE"] = directory;
   plan.process.env["SYNOD_IMAGE_ROOT"] = image_root_from_bundle(image.id, image.layers);
-  plan.process.env["SYNOD_RUNTIME"] = options.runtime;
   plan.process.env["SYNOD_STOP_SIGNAL"] = bundle.stop_signal;
   return {};
 }

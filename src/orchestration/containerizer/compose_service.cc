@@ -89,8 +89,10 @@ void add_service_files(const Options& options, const ImageFiles& image, const Bu
         container.volumes_namespace.substr(container.volumes_namespace.empty() ? 0 : 1);
     const std::string layer =
         provisioner_directory(options.work_dir) + "/kept/" + top + "@" + labels.instance;
-    plan.files.push_back({directory + "/layer", "layer=" + quoted(layer) +
-                                                    " key=" + quoted(key->second + "-" + image.id) +
+    // Its files have the host's IDs.
+    const std::string owner = container.id_map ? "-" + container.volumes_owner : "";
+    plan.files.push_back({directory + "/layer", "layer=" + quoted(layer) + " key=" +
+                                                    quoted(key->second + "-" + image.id + owner) +
                                                     kept_layer_script});
   }
 }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "orchestration/containerizer/images/reference.h"
+#include "orchestration/containerizer/userns/id_map.h"
 #include "platform/base/result.h"
 
 namespace mesos::v1 {
@@ -97,6 +98,8 @@ struct Container : ImageWish {
   // bridge: one of its own, with a way out (network.h).
   enum class Network { host, none, bridge };
   enum class Seccomp { unspecified, on, off };
+  // if_root: if its image starts as root. required: it names users or groups of the image.
+  enum class Userns { none, if_root, required };
 
   // Of type DOCKER: what the task does not say the image does, its user included.
   bool is_docker = false;
@@ -131,6 +134,8 @@ struct Container : ImageWish {
   // process ends by signals that it does not handle.
   bool has_init = false;
   bool no_new_privileges = false;
+  Userns userns = Userns::none;
+  std::optional<IdMap> id_map;  // set once it is known to get a user namespace
   // "70000:70000": volumes with names are this user's, or of no use to it; "": anybody's.
   std::string volumes_owner;
   std::string volumes_namespace;  // "/shop": whose new named volumes are; "": nobody's

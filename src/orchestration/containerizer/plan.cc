@@ -138,6 +138,12 @@ Result<std::string, Refusal> user_for(const Options& options, const Request& req
   if (container != nullptr && (options.hardening || !walls->root)) {
     confine_host_paths(*walls, container);
   }
+  if (container != nullptr) {
+    container->userns = userns_within(*walls, named, *container);
+    if (container->userns != Container::Userns::none && container->user.empty()) {
+      container->user = container->is_docker ? command.user() : named;
+    }
+  }
   return user_within(*walls, named, container);
 }
 

@@ -155,7 +155,8 @@ struct HostFiles {
   std::string group;
   std::string hosts;
   std::string resolv_conf;
-  std::string kernel;  // "6.1.0-18-amd64"
+  std::string kernel;              // "6.1.0-18-amd64"
+  std::string why_no_userns = {};  // for a container that wants one
 };
 
 // Precondition: plan.container.

@@ -12,16 +12,9 @@ namespace synod::containerizer {
 
 namespace {
 
-constexpr char refuse_script[] = R"sh(
-refuse() {
-  why=$(printf %s "$1" | tr -d '"\\' | tr '\n' ' ')
-  printf '{"level":"error","msg":"%s"}\n' "$why" >>runtime.log
-  exit 1
-}
-)sh";
-
 // $1 a named volume, $2 the record of its namespace, $3 ours, $4 whose it must be; empty: whoever
 // may be root uses any. A volume without a record is older than those, and belongs to its owner.
+// $5 is set in a user namespace.
 constexpr char claim_script[] = R"sh(
 claim() {
   name=${1##*/}
@@ -35,9 +28,11 @@ claim() {
   if [ -z "$4" ]; then :
   elif [ -n "$holder" ] && [ "$holder" != "$3" ]; then
     refuse "the volume $name belongs to another namespace on this agent: choose another name"
-  elif [ "$user" = "${4%:*}" ]; then :
+  elif is_mapped "$user" "${4%:*}"; then :
   elif [ -n "$holder" ] && [ -z "$(ls -A "$1")" ]; then
     chown -- "$4" "$1" && chmod 0750 -- "$1" || refuse "the volume $name cannot be handed to $4"
+  elif [ -n "$holder" ] && [ -n "$5" ]; then
+    adopt "$1" "${4%:*}" "${4#*:}" || refuse "the volume $name cannot be handed to $4"
   else
     refuse "the volume $name belongs to the user $user, not to ${4%:*}"
   fi
@@ -96,29 +91,27 @@ own() {
 }
 )sh";
 
-// A command that says why it failed.
-constexpr char must_script[] = R"sh(
-must() {
-  why=$("$@" 2>&1) || refuse "$why"
-}
-)sh";
-
 // $1 a volume, $2 the path in the image, $3 whose all of it becomes, if not as in the image. Only
 // what is empty is filled; whoever else comes waits. The folder stays the same one: others may have
-// it mounted.
+// it mounted. $4 is set in a user namespace, whose users keep their files. Nobody reaches the copy
+// while it has the image's devices and owners.
 constexpr char fill_script[] = R"sh(
+hand_over() {
+  find "$1" \( -type b -o -type c \) -delete && chmod o= -- "$1" &&
+    if [ -n "$3" ]; then shift_owners "$1" "${2%:*}" "${2#*:}" 0; else chown -Rh -- "$2" "$1"; fi
+}
 fill() {
   exec 8<"$1" && flock 8
   in_image "$2"
   if [ -n "$from" ] && [ -z "$(ls -A "$1")" ]; then
-    new=${1%/*}/.new-${1##*/}
-    rm -rf "$new"
-    why=$(cp -a -- "$from" "$new" 2>&1 &&
-      if [ -n "$3" ]; then chown -Rh -- "$3" "$new" 2>&1 && chmod o= -- "$new" 2>&1; fi &&
+    new=${1%/*}/.new-${1##*/}/files
+    rm -rf "${new%/*}"
+    why=$(mkdir -m 700 -- "${new%/*}" 2>&1 && cp -a -- "$from" "$new" 2>&1 &&
+      if [ -n "$3" ]; then hand_over "$new" "$3" "$4" 2>&1; fi &&
       find "$new" -mindepth 1 -maxdepth 1 -exec mv -t "$1" -- {} + 2>&1 &&
       chown --reference="$new" -- "$1" 2>&1 && chmod --reference="$new" -- "$1" 2>&1) ||
-      { rm -rf "$new"; refuse "the volume ${1##*/} cannot be filled from the image: $why"; }
-    rm -rf "$new"
+      { rm -rf "${new%/*}"; refuse "the volume ${1##*/} cannot be filled from the image: $why"; }
+    rm -rf "${new%/*}"
   fi
   exec 8<&-
 }
@@ -175,22 +168,23 @@ std::string owned_volumes(const Container& container, const PreparationPlace& pl
 std::string filled_volumes(const Container& container, const PreparationPlace& place) {
   std::string lines;
   const std::string owner = quoted(container.volumes_owner);
+  const std::string ending = owner + (container.id_map ? " userns\n" : "\n");
   for (const Mount& mount : container.mounts) {
     if (mount.is_named && !container.volumes_namespace.empty()) {
       const std::string name = mount.source.substr(mount.source.rfind('/') + 1);
       lines += "claim " + quoted(mount.source) + " " +
                quoted(volume_namespace_file(place.work_dir, name)) + " " +
-               quoted(container.volumes_namespace) + " " + owner + "\n";
+               quoted(container.volumes_namespace) + " " + ending;
     }
     if (mount.is_anonymous && !container.volumes_owner.empty()) {
       lines += "must chown " + owner + " " + quoted(mount.source) + "\n";
     }
     if ((mount.is_named || mount.is_anonymous) && mount.is_filled &&
         mount.target.starts_with('/')) {
-      lines += "fill " + quoted(mount.source) + " " + quoted(mount.target) + " " + owner + "\n";
+      lines += "fill " + quoted(mount.source) + " " + quoted(mount.target) + " " + ending;
     }
   }
-  return lines.empty() ? "" : std::string(claim_script) + fill_script + lines;
+  return lines.empty() ? "" : std::string(id_map_script) + claim_script + fill_script + lines;
 }
 
 std::string own_files(const Container& container) {
@@ -261,7 +255,7 @@ std::string preparation(const Container& container, const PreparationPlace& plac
   const std::string sources = confined_sources(container, place);
   text = (files.empty() && sources.empty() ? "" : must_script) + files + text + sources;
   text += devices.empty() ? "" : device_script + devices;
-  text += container.has_init ? init_script : "";
+  text += container.has_init && !container.id_map ? init_script : "";
   return text.empty() ? "" : refuse_script + text;
 }
 

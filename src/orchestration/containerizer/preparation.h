@@ -20,6 +20,22 @@ struct PreparationPlace {
   mesos::VolumeLabels volumes = {};
 };
 
+// Fails the start with the message $1.
+inline constexpr char refuse_script[] = R"sh(
+refuse() {
+  why=$(printf %s "$1" | tr -d '"\\' | tr '\n' ' ')
+  printf '{"level":"error","msg":"%s"}\n' "$why" >>runtime.log
+  exit 1
+}
+)sh";
+
+// A command that says why it failed.
+inline constexpr char must_script[] = R"sh(
+must() {
+  why=$("$@" 2>&1) || refuse "$why"
+}
+)sh";
+
 // Empty: nothing is to be done.
 std::string preparation(const Container& container, const PreparationPlace& place);
 

@@ -128,6 +128,11 @@ Result<ports::ProcessSpec> plan_session(const Options& options, const Request& t
   spec.env[session_agent_variable] = task.key.agent_id;
   if (of_task->container) {
     SYNOD_TRY(enter_container(options, task, wish, spec));
+    const Container& container = *of_task->container;
+    if (container.userns != Container::Userns::none && !container.joined_network.empty()) {
+      // The runtime inherits it (userns/setup.cc).
+      spec.argv.insert(spec.argv.begin(), {"nsenter", "--net=" + container.joined_network});
+    }
     return spec;
   }
   for (const auto& variable : wish.command.environment().variables()) {

@@ -161,6 +161,14 @@ Status add_container_files(const Options& options, const Request& request,
   return {};
 }
 
+std::string owner_on_host(const Container& container, const User& user) {
+  if (!container.id_map) {
+    return std::to_string(user.uid) + ":" + std::to_string(user.gid);
+  }
+  const auto mapped = [](std::uint32_t id) { return id < IdMap::count ? id : 0; };
+  return container.id_map->host_owner(mapped(user.uid), mapped(user.gid));
+}
+
 Status own_container_files(const ImageFiles& image, const User& user, Container& container) {
   for (Mount& mount : container.mounts) {
     if (!mount.file) {
@@ -172,7 +180,7 @@ Status own_container_files(const ImageFiles& image, const User& user, Container&
     if (!owner.ok()) {
       return with_context("the owner of the file " + mount.target, owner.error());
     }
-    name = std::to_string(owner->uid) + ":" + std::to_string(owner->gid);
+    name = owner_on_host(container, *owner);
   }
   return {};
 }

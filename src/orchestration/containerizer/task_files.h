@@ -34,4 +34,7 @@ Status add_anonymous_volumes(const Options& options, const json::Value& config,
                              const mesos::VolumeLabels& labels, const std::string& bundle,
                              Plan& plan);
 
+// "1000:1000", for chown(1) outside of the container.
+std::string owner_on_host(const Container& container, const User& user);
+
 }  // namespace synod::containerizer

@@ -24,7 +24,8 @@ bool is_same_user(const Walls& walls, const std::string& user) {
   return !walls.user.empty() && (user == walls.user || user == walls.user + ":" + walls.user);
 }
 
-std::optional<std::string> user_beyond(const Walls& walls, const std::string& user) {
+std::optional<std::string> user_beyond(const Walls& walls, const std::string& user,
+                                       bool userns_helps) {
   if (user.empty() || walls.root || is_same_user(walls, user)) {
     return std::nullopt;
   }
@@ -33,7 +34,9 @@ std::optional<std::string> user_beyond(const Walls& walls, const std::string& us
   const bool needs_root = access::is_root(user) || user.find(':') != std::string::npos ||
                           user.find_first_not_of("0123456789") == std::string::npos;
   return beyond_walls(walls, "run as " + own + ", not as " + user,
-                      needs_root ? "root=yes" : "run_as=" + user);
+                      userns_helps ? "userns=yes"
+                      : needs_root ? "root=yes"
+                                   : "run_as=" + user);
 }
 
 std::optional<std::string> mount_beyond(const Walls& walls, const Mount& mount) {
@@ -104,12 +107,14 @@ std::optional<std::string> hardening_beyond(const Walls& walls, const Container&
 
 // Some images keep their files writable for the group 0. It opens nothing else to a container that
 // sees no files of the machine.
-std::optional<std::string> group_beyond(const Walls& walls, const Container& container) {
+std::optional<std::string> group_beyond(const Walls& walls, const Container& container,
+                                        bool userns_helps) {
   const bool sees_host = container.share_ipc || container.share_pid || !container.devices.empty() ||
                          std::any_of(container.mounts.begin(), container.mounts.end(), is_of_host);
   for (const std::string& group : container.groups) {
     if (!walls.root && (group != "0" || sees_host)) {
-      return beyond_walls(walls, "may not join the group " + group, "root=yes");
+      return beyond_walls(walls, "may not join the group " + group,
+                          userns_helps ? "userns=yes" : "root=yes");
     }
   }
   return std::nullopt;
@@ -123,18 +128,46 @@ std::optional<std::string> port_beyond(const Walls& walls, const PortMapping& po
                       "ports+=" + std::to_string(port.host));
 }
 
+// What it shares with the host belongs to the host's user namespace. Naming the team's own user
+// opts out.
+bool fits_userns(const Walls& walls, const std::string& user, const Container& container) {
+  return !walls.root && !container.privileged && container.devices.empty() &&
+         !container.share_pid && !container.share_ipc &&
+         std::ranges::none_of(container.mounts,
+                              [](const Mount& m) { return m.image.has_value(); }) &&
+         !is_same_user(walls, container.user.empty() ? user : container.user);
+}
+
+// Without a user namespace.
+std::optional<std::string> identity_beyond(const Walls& walls, const std::string& user,
+                                           const Container& container) {
+  const bool fits = fits_userns(walls, user, container);
+  auto why = user_beyond(walls, user, fits);
+  why = why ? why : user_beyond(walls, container.user, fits);
+  return why ? why : group_beyond(walls, container, fits);
+}
+
 }  // namespace
+
+Container::Userns userns_within(const Walls& walls, const std::string& user,
+                                const Container& container) {
+  if (!walls.userns || !fits_userns(walls, user, container)) {
+    return Container::Userns::none;
+  }
+  return identity_beyond(walls, user, container) ? Container::Userns::required
+                                                 : Container::Userns::if_root;
+}
 
 std::optional<std::string> why_beyond(const Walls& walls, const std::string& user,
                                       const Container* container, bool hardening) {
-  auto why = user_beyond(walls, user);
   if (container == nullptr) {
-    return why;
+    return user_beyond(walls, user, false);
   }
-  why = why ? why : user_beyond(walls, container->user);
+  auto why = userns_within(walls, user, *container) == Container::Userns::none
+                 ? identity_beyond(walls, user, *container)
+                 : std::nullopt;
   why = why ? why : privilege_beyond(walls, *container);
   why = why || !hardening ? why : hardening_beyond(walls, *container);
-  why = why ? why : group_beyond(walls, *container);
   why = why ? why : image_beyond(walls, container->image);
   for (const PortMapping& port : container->ports) {
     why = why ? why : port_beyond(walls, port);
@@ -153,6 +186,9 @@ std::optional<std::string> why_beyond(const Walls& walls, const std::string& use
 }
 
 std::string user_within(const Walls& walls, const std::string& user, const Container* container) {
+  if (container != nullptr && container->userns != Container::Userns::none) {
+    return walls.user;  // `user` is one of the image
+  }
   const bool image_says = walls.root && container != nullptr && container->is_docker;
   return !user.empty() || image_says ? user : walls.user;
 }

@@ -18,6 +18,10 @@ namespace synod::containerizer {
 std::optional<std::string> why_beyond(const access::Walls& walls, const std::string& user,
                                       const Container* container, bool hardening = true);
 
+// Whether it runs in a user namespace.
+Container::Userns userns_within(const access::Walls& walls, const std::string& user,
+                                const Container& container);
+
 // Whom it runs as: "" where its image may say it.
 std::string user_within(const access::Walls& walls, const std::string& user,
                         const Container* container);

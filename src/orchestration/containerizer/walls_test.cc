@@ -40,6 +40,27 @@ TEST(Walls, NobodyIsSomebodyElse) {
   EXPECT_EQ(user_within(shop(), "", nullptr), "70000");
 }
 
+TEST(Walls, OtherUsersNeedAUserNamespace) {
+  using Userns = Container::Userns;
+  access::Walls walls = shop();
+  Container container;
+  EXPECT_EQ(userns_within(walls, "", container), Userns::none);
+  walls.userns = walls.privileged = true;
+  EXPECT_EQ(userns_within(walls, "", container), Userns::if_root);
+  EXPECT_EQ(userns_within(walls, "root", container), Userns::required);
+  EXPECT_FALSE(why_beyond(walls, "root", &container));
+  EXPECT_TRUE(why_beyond(walls, "root", nullptr));
+  container.groups = {"disk"};
+  EXPECT_EQ(userns_within(walls, "", container), Userns::required);
+  EXPECT_TRUE(why_beyond(walls, "70000", &container));
+  container.groups = {};
+  container.user = "70000";
+  EXPECT_TRUE(why_beyond(walls, "root", &container));
+  container.user = "0";
+  container.privileged = true;
+  EXPECT_THAT(why_beyond(walls, "", &container), Optional(HasSubstr("root=yes")));
+}
+
 TEST(Walls, TakingHardeningBackNeedsALimit) {
   Container unconfined;
   unconfined.seccomp = Container::Seccomp::off;
@@ -79,9 +100,13 @@ TEST(Walls, ContainersHaveNoMoreThanTheirPlace) {
   const access::Walls none = shop();
   EXPECT_EQ(refused(none, [](Container&) {}), "");
   EXPECT_EQ(refused(none, [](Container& c) { c.mounts = {mount_of("data")}; }), "");
-  EXPECT_THAT(refused(none, [](Container& c) { c.user = "0"; }),
+  EXPECT_THAT(refused(none,
+                      [](Container& c) {
+                        c.user = "0";
+                        c.share_pid = true;
+                      }),
               HasSubstr("as root on every agent: synod acl limit /shop root=yes"));
-  EXPECT_THAT(refused(none, [](Container& c) { c.user = "1000"; }), HasSubstr("root=yes"));
+  EXPECT_THAT(refused(none, [](Container& c) { c.user = "1000"; }), HasSubstr("userns=yes"));
   EXPECT_THAT(refused(none, [](Container& c) { c.groups = Names{"disk"}; }),
               HasSubstr("group disk"));
   EXPECT_THAT(refused(none, [](Container& c) { c.image.file = "/srv/app.tar"; }),

@@ -13,6 +13,7 @@ namespace {
 
 // The paths are the agent's and plain. The variable lets newer mount(8)s take long options.
 constexpr char create_script[] =
+    "{ [ ! -e userns ] || . ./userns; } && "
     "{ [ ! -e layer ] || . ./layer; } && LIBMOUNT_FORCE_MOUNT2=always "
     "mount -t overlay overlay -o \"lowerdir=$0,upperdir=upper,workdir=work\" rootfs && "
     "{ [ ! -e prepare ] || . ./prepare; } && exec \"$@\"";

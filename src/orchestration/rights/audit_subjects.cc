@@ -71,10 +71,10 @@ void describe_for_audit(http::Router& router, Doors& doors) {
                       return action;
                     });
   }
-  router.describe(
-      "POST", "/synod/v1/rights/limits",
-      at_its_place(by_members({"place"}, {"run_as", "root", "privileged", "capabilities",
-                                          "host_paths", "ports", "roles", "secrets_mib"})));
+  router.describe("POST", "/synod/v1/rights/limits",
+                  at_its_place(by_members(
+                      {"place"}, {"run_as", "root", "privileged", "capabilities", "host_paths",
+                                  "ports", "roles", "userns", "secrets_mib"})));
   router.describe("POST", "/synod/v1/rights/state", by_members({"state"}, {"admin", "local"}));
   router.describe("PUT", "/synod/v1/rights/provider", by_members({"issuer"}));
   router.describe("POST", "/synod/v1/names", by_members({"name"}, {"groups"}));

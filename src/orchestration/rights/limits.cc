@@ -32,6 +32,16 @@ Result<std::string> next_user(LimitsBook* book, const UserRange& range) {
   return std::to_string(next);
 }
 
+// A namespace without a user has run nothing, so it has no apps or data that user namespaces
+// could surprise.
+Status give_user(Limits* limits, bool is_new, LimitsBook* book, const UserRange& range) {
+  SYNOD_TRY_ASSIGN(limits->run_as, next_user(book, range));
+  if (is_new && !limits->userns) {
+    limits->userns = true;
+  }
+  return {};
+}
+
 Writes written(const LimitsBook& before, const LimitsBook& after) {
   return before == after ? Writes()
                          : Writes{{access::limits_node, Bytes(access::record_of(after))}};
@@ -79,6 +89,7 @@ Status check_within(const LimitsBook& book, const std::string& place, const Limi
   const auto walls = access::walls_of(book, place);
   const char* more = limits.root.value_or(false) && !walls->root               ? "root"
                      : limits.privileged.value_or(false) && !walls->privileged ? "privileged"
+                     : limits.userns.value_or(false) && !walls->userns && !walls->root ? "userns"
                      : limits.capabilities && *limits.capabilities != walls->capabilities
                          ? "capabilities"
                      : limits.host_paths && *limits.host_paths != walls->host_paths ? "host_paths"
@@ -99,6 +110,8 @@ Status change_limits(Limits* limits, const json::Value& wish) {
       limits->run_as = told.run_as;
     } else if (name == "root") {
       limits->root = told.root;
+    } else if (name == "userns") {
+      limits->userns = told.userns;
     } else if (name == "privileged") {
       limits->privileged = told.privileged;
     } else if (name == "capabilities") {
@@ -114,7 +127,7 @@ Status change_limits(Limits* limits, const json::Value& wish) {
     } else if (name != "place") {
       return impossible("\"" + name +
                         "\" is not a limit: valid ones are run_as, root, privileged, capabilities, "
-                        "host_paths, ports, roles and secrets_mib");
+                        "host_paths, ports, roles, userns and secrets_mib");
     }
   }
   return check_lists(*limits);
@@ -153,7 +166,7 @@ Plan to_users(std::set<std::string> folders, std::map<std::string, std::string> 
     for (const std::string& folder : folders) {
       Limits& limits = changed.places[folder];
       if (limits.run_as.empty()) {
-        SYNOD_TRY_ASSIGN(limits.run_as, next_user(&changed, range));
+        SYNOD_TRY(give_user(&limits, true, &changed, range));
       }
     }
     if (changed.places.size() > limits::rights_limits.value) {
@@ -186,6 +199,7 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
     }
     LimitsBook changed = book.limits;
     Limits& limits = changed.places[place];
+    const bool is_new = limits.run_as.empty();
     SYNOD_TRY(change_limits(&limits, wish));
     const std::string top = access::top_of(place);
     if (!limits.run_as.empty() && place != top) {
@@ -199,7 +213,7 @@ Plan to_limits(std::string place, json::Value wish, UserRange range, Asker asker
     }
     if (limits.run_as == own_user ||
         (place == top && place != "/" && limits.run_as.empty() && changed.has_former)) {
-      SYNOD_TRY_ASSIGN(limits.run_as, next_user(&changed, range));
+      SYNOD_TRY(give_user(&limits, is_new, &changed, range));
     }
     SYNOD_TRY(place == "/" ? Status() : check_within(changed, place, limits));
     if (limits == Limits()) {

@@ -62,6 +62,7 @@ bool covers_ports(const std::vector<std::string>& allowed, std::string_view want
 void narrow(Walls* walls, const Limits& limits) {
   walls->root = walls->root && limits.root.value_or(true);
   walls->privileged = walls->privileged && limits.privileged.value_or(true);
+  walls->userns = walls->userns && limits.userns.value_or(true);
   if (limits.capabilities) {
     std::erase_if(walls->capabilities, [&](const std::string& name) {
       return std::find(limits.capabilities->begin(), limits.capabilities->end(), name) ==
@@ -128,11 +129,14 @@ std::optional<Walls> walls_of(const LimitsBook& book, const std::string& place) 
   }
   Walls walls;
   walls.place = place;
+  walls.userns = true;  // a new namespace gets it with its user
   const std::string top = top_of(place);
   if (const auto own = book.places.find(top); own != book.places.end()) {
     const Limits& limits = own->second;
     walls.user = limits.run_as;
     walls.root = limits.root.value_or(is_root(walls.user));
+    // Root on the host and root in a user namespace would take shared volumes from each other.
+    walls.userns = limits.userns.value_or(walls.user.empty()) && !walls.root;
     walls.privileged = limits.privileged.value_or(false);
     walls.capabilities = limits.capabilities.value_or(std::vector<std::string>());
     walls.host_paths = limits.host_paths.value_or(std::vector<std::string>());
@@ -181,6 +185,7 @@ std::string to_text(const Walls& walls) {
       json::Value::object({{"place", walls.place},
                            {"user", walls.user},
                            {"root", walls.root},
+                           {"userns", walls.userns},
                            {"privileged", walls.privileged},
                            {"capabilities", to_json(walls.capabilities)},
                            {"host_paths", to_json(walls.host_paths)},
@@ -198,6 +203,7 @@ Result<Walls> walls_from(std::string_view text) {
   walls.place = json["place"].as_string();
   walls.user = json["user"].as_string();
   walls.root = json["root"].as_bool();
+  walls.userns = json["userns"].as_bool();
   walls.privileged = json["privileged"].as_bool();
   walls.capabilities = texts_in(json["capabilities"]);
   walls.host_paths = texts_in(json["host_paths"]);
@@ -230,6 +236,9 @@ json::Value to_json(const std::string& place, const Limits& limits) {
   if (limits.roles) {
     json.set("roles", to_json(*limits.roles));
   }
+  if (limits.userns) {
+    json.set("userns", *limits.userns);
+  }
   if (limits.secrets_mib) {
     json.set("secrets_mib", *limits.secrets_mib);
   }
@@ -240,6 +249,7 @@ Result<Limits> limits_from(const json::Value& json) {
   Limits limits;
   limits.run_as = json["run_as"].as_string();
   SYNOD_TRY_ASSIGN(limits.root, answer_in(json, "root"));
+  SYNOD_TRY_ASSIGN(limits.userns, answer_in(json, "userns"));
   SYNOD_TRY_ASSIGN(limits.privileged, answer_in(json, "privileged"));
   SYNOD_TRY_ASSIGN(limits.capabilities, list_in(json, "capabilities"));
   SYNOD_TRY_ASSIGN(limits.host_paths, list_in(json, "host_paths"));

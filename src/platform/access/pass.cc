@@ -89,7 +89,11 @@ std::optional<Walls> Pass::walls_at(const std::string& place) const {
 }
 
 std::optional<Walls> Pass::walls_once_on(const std::string& place) const {
-  return book_ ? walls_of(book_->limits, place) : std::nullopt;
+  auto walls = book_ ? walls_of(book_->limits, place) : std::nullopt;
+  if (walls && walls->user.empty()) {
+    walls->userns = false;  // what runs already keeps its user
+  }
+  return walls;
 }
 
 bool Pass::sees_within(std::string_view place) const {

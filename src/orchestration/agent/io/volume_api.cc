@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "orchestration/agent/io/volume_owners.h"
+#include "orchestration/containerizer/userns/id_map.h"
 #include "orchestration/containerizer/volume_seeds.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/value.h"
@@ -38,7 +39,7 @@ tar --create --file=- --numeric-owner --sparse --xattrs --acls --one-file-system
 // $1 where it is unpacked, $2 set if no other upload can be there, $3 the user who gets the files,
 // $4 set if that applies only to the files of the archive's own user. An agent that is not root
 // runs all tasks as itself. $5 set if a team has made the archive: it keeps nothing by which a task
-// could gain privileges.
+// could gain privileges. The users of a user namespace stay apart if the new owner has one too.
 constexpr char upload_script[] = R"sh(
 [ -z "$2" ] || rm -rf --one-file-system volumes/.upload-* persistent/*/.upload-*
 (umask 066 && mkdir -p -- "${1%/*}") && mkdir -m 700 -- "$1" &&
@@ -54,7 +55,17 @@ if [ -n "$3" ] && [ "$(id -u)" = 0 ]; then
     *) user=$3 group=$(id -g -- "$3" 2>/dev/null || echo "$3") ;;
   esac
   only=${4:+-uid $(stat -c %u -- "$1")}
-  find "$1" $only ! -uid "$user" -exec chown -h -- "+$user:+$group" {} + || exit
+  if ! is_mapped "$(stat -c %u -- "$1")" "$user"; then
+    # Drops the ACL, which names the users of the former team.
+    mkdir -- "$1.mode" && chmod --reference="$1" -- "$1.mode" &&
+      cp -rT --preserve=mode -- "$1.mode" "$1" && rmdir -- "$1.mode" || exit
+  fi
+  if [ -z "$4" ] && [ "$(readlink "meta/id_ranges/$base")" = "$user" ]; then
+    shift_owners "$1" "$user" "$group" 0
+  else
+    find "$1" $only ! -uid "$user" ! \( -uid "+$base" -uid "-$((base + 65536))" \) \
+      -exec chown -h -- "+$user:+$group" {} +
+  fi || exit
 fi
 sync -f -- "$1"
 )sh";
@@ -247,8 +258,9 @@ void VolumeApi::begin(const http::Request& request, http::Responder responder) {
   const bool is_alone = transfers_.empty() && scripts_.empty();
   const std::string owner = transfer.is_upload ? query_value(request, "owner") : "";
   const bool is_untrusted = query_value(request, "untrusted") == "true";
+  const std::string upload = std::string(containerizer::id_map_script) + upload_script;
   auto program = transfer.is_upload
-                     ? start(upload_script,
+                     ? start(upload.c_str(),
                              {upload_path(transfer.volume, id), is_alone ? "1" : "", owner,
                               query_value(request, "keep_other_users") == "true" ? "1" : "",
                               is_untrusted ? "1" : ""},

@@ -8,6 +8,7 @@
 #include "orchestration/agent/runner/limits.h"
 #include "orchestration/agent/runner/sandboxes.h"
 #include "orchestration/containerizer/task_files.h"
+#include "orchestration/containerizer/userns/setup.h"
 #include "orchestration/mesos/v1.h"
 #include "platform/ports/submit.h"
 
@@ -25,7 +26,9 @@ Status show_volumes(ports::Disk& disk, const containerizer::Plan& plan) {
       return Error{ErrorCode::not_found, "the persistent volume does not exist: " + volume};
     }
     hide_names_above(disk, volume, 2);  // of volumes, and of roles
-    if (!plan.sandbox_owner.empty() && containerizer::runs_as_sandbox_owner(plan)) {
+    const bool has_userns =
+        plan.container && plan.container->id_map;  // any of its users may own it
+    if (!has_userns && !plan.sandbox_owner.empty() && containerizer::runs_as_sandbox_owner(plan)) {
       SYNOD_TRY(disk.set_owner(volume, plan.sandbox_owner));
     }
   }
@@ -43,6 +46,17 @@ Status show_volumes(ports::Disk& disk, const containerizer::Plan& plan) {
     SYNOD_TRY(is_there && link.may_be_there ? Status() : made);
   }
   return {};
+}
+
+// Unpacked images have setuid programs of root and device files, chosen by whoever made them.
+void close_images(const LauncherPorts& ports, const std::string& work_dir) {
+  const std::string directory = containerizer::provisioner_directory(work_dir);
+  Status closed = ports.disk.make_passing_directories(directory);
+  closed = closed.ok() ? ports.disk.set_owner(directory, "") : closed;
+  if (!closed.ok()) {
+    ports.journal_lane.log().error("agent", "images are open to all users: {}",
+                                   closed.error().message);
+  }
 }
 
 // Others of the group may be there already. Memory is never taken away from them.
@@ -150,7 +164,14 @@ Launcher::Launcher(const LauncherPorts& ports, containerizer::Options options, s
       identities_(stores.identities),
       certificates_(stores.certificates),
       report_(std::move(report)),
-      line_(ports.lane, starts_at_once) {}
+      line_(ports.lane, starts_at_once),
+      userns_trials_(ports,
+                     containerizer::provisioner_directory(options_.work_dir) + "/trial/userns") {
+  if (options_.is_root && !options_.runtime.empty()) {
+    ports_.journal_lane.post(
+        [ports, work_dir = options_.work_dir] { close_images(ports, work_dir); });
+  }
+}
 
 Launcher::~Launcher() = default;
 
@@ -254,7 +275,15 @@ void Launcher::provided(const core::ContainerId& id, const std::shared_ptr<Launc
     return failed(id, core::Reason::container_launch_failed, image.error().message);
   }
   launch->image = *image;
-  provide_volumes(id, launch, 0);
+  const auto ids = containerizer::wanted_id_map(launch->plan, image->image, image->host);
+  if (!ids) {
+    return provide_volumes(id, launch, 0);
+  }
+  userns_trials_.ask(containerizer::userns_trial_script(options_, *ids),
+                     [this, id, launch](const std::string& why_not) {
+                       launch->image.host.why_no_userns = why_not;
+                       provide_volumes(id, launch, 0);
+                     });
 }
 
 // Volumes whose files are an image's, one after the other.

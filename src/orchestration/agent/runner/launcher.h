@@ -24,6 +24,7 @@
 #include "orchestration/agent/runner/networks.h"
 #include "orchestration/agent/runner/sandboxes.h"
 #include "orchestration/agent/runner/start_line.h"
+#include "orchestration/agent/runner/userns_trials.h"
 #include "orchestration/agent/secrets/task_certificates.h"
 #include "orchestration/agent/secrets/task_identities.h"
 #include "orchestration/agent/secrets/task_secrets.h"
@@ -115,6 +116,7 @@ class Launcher {
   Report report_;
   std::map<core::ContainerId, std::unique_ptr<Container>> containers_;
   StartLine line_;
+  UsernsTrials userns_trials_;
   ports::Scope scope_;
 };
 

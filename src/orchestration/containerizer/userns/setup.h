@@ -1,0 +1,31 @@
+// What changes in the plan of a container that runs in a user namespace.
+//
+// Source  docs/decisions/2820-user-namespaces.md.
+// Purity  Functions of their arguments.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "orchestration/containerizer/plan.h"
+#include "orchestration/containerizer/userns/id_map.h"
+
+namespace synod::containerizer {
+
+// In the directory of such a container, and of no other: read before its overlay is mounted.
+inline constexpr char userns_file[] = "/userns";
+
+// Of the user namespace that the container gets if its agent can make one.
+std::optional<IdMap> wanted_id_map(const Plan& plan, const ImageFiles& image,
+                                   const HostFiles& host);
+
+// Reserves the IDs on this agent and tries them, or says why it cannot. It runs in a directory and
+// a mount namespace of its own.
+std::string userns_trial_script(const Options& options, const IdMap& ids);
+
+// Changes the runtime's `bundle.config`, and returns what follows the container's preparation.
+Result<std::string> add_user_namespace(const Options& options, const IdMap& ids,
+                                       const ImageFiles& image, const std::string& directory,
+                                       Bundle& bundle, Plan& plan);
+
+}  // namespace synod::containerizer
