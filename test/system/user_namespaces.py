@@ -131,11 +131,13 @@ class Teams:
                    ['a', 'b', 'app' if team == 'rooted' else 'root'])
 
     def check_what_plain_tasks_reach(self):
-        self.app('/shop/open', named='open:/www')
-        volume, = self.on_agents('volumes/open')
-        for user, path in (70001, f'{volume}/index.html'), (70000, self.on_agents('provisioner/layers/*/bin/sh')[0]):
+        self.app('/shop/open', named='open:/www', volumes=[PERSISTENT[0], {**PERSISTENT[1], 'containerPath': '/tmp'}])
+        self.inside('shop/open', f'{AS_APP} sh -c "touch /tmp/f"')
+        path, = self.on_agents('persistent/*/shop_open*/f')
+        for user in 70000, 70001:
             found = subprocess.run(['test', '-e', path], user=user, group=user, extra_groups=[]).returncode == 0
-            expect(f'{user} reaches {path}', found, False)
+            expect(f'{user} reaches {path}', found, user == 70000)
+        volume, = self.on_agents('volumes/open')
         expect('owners', {os.stat(f'{volume}/{name}').st_uid for name in ('index.html', 'unmapped')}, {70000})
 
     def check_opting_out(self):

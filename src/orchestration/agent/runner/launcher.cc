@@ -48,17 +48,6 @@ Status show_volumes(ports::Disk& disk, const containerizer::Plan& plan) {
   return {};
 }
 
-// Unpacked images have setuid programs of root and device files, chosen by whoever made them.
-void close_images(const LauncherPorts& ports, const std::string& work_dir) {
-  const std::string directory = containerizer::provisioner_directory(work_dir);
-  Status closed = ports.disk.make_passing_directories(directory);
-  closed = closed.ok() ? ports.disk.set_owner(directory, "") : closed;
-  if (!closed.ok()) {
-    ports.journal_lane.log().error("agent", "images are open to all users: {}",
-                                   closed.error().message);
-  }
-}
-
 // Others of the group may be there already. Memory is never taken away from them.
 Status hold_group(ports::Disk& disk, const containerizer::Cgroups& cgroups,
                   const std::string& group, const containerizer::CgroupLimits& limits) {
@@ -166,12 +155,7 @@ Launcher::Launcher(const LauncherPorts& ports, containerizer::Options options, s
       report_(std::move(report)),
       line_(ports.lane, starts_at_once),
       userns_trials_(ports,
-                     containerizer::provisioner_directory(options_.work_dir) + "/trial/userns") {
-  if (options_.is_root && !options_.runtime.empty()) {
-    ports_.journal_lane.post(
-        [ports, work_dir = options_.work_dir] { close_images(ports, work_dir); });
-  }
-}
+                     containerizer::provisioner_directory(options_.work_dir) + "/trial/userns") {}
 
 Launcher::~Launcher() = default;
 

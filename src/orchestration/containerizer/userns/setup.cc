@@ -98,8 +98,15 @@ Json config_in_userns(const Json& before, const Container& container, const IdMa
     kernel.set("sysctl", Json::object());
   }
   Json mounts = Json::array();
-  for (const Json& one : before["mounts"].items()) {
-    mounts.push(mount_in_userns(one, container, directory));
+  const Json::Array& all = before["mounts"].items();
+  for (auto one = all.begin(); one != all.end(); ++one) {
+    // runc 1.1.15 must read what it mounts on, and the team's user may not read a hidden mount.
+    const auto hides = [&](const Json& later) {
+      return later["destination"] == (*one)["destination"];
+    };
+    if ((*one)["type"].as_string() != "bind" || std::none_of(one + 1, all.end(), hides)) {
+      mounts.push(mount_in_userns(*one, container, directory));
+    }
   }
   config.set("linux", kernel).set("mounts", mounts);
   config.set("root", Json(before["root"]).set("path", reachable_root));
