@@ -96,10 +96,11 @@ std::string as_amount(const std::string& name, double value) {
                        : number;
 }
 
-Result<http::Response> call_about_quotas(Session& session, const Target& target, const Json& call) {
+Result<http::Response> call_about_quotas(Session& session, const Target& target, const Json& call,
+                                         const std::string& query = "") {
   http::Request request;
   request.method = "POST";
-  request.target = "/api/v1";
+  request.target = "/api/v1" + query;
   request.headers.set("content-type", "application/json");
   request.headers.set("accept", "application/json");
   request.body = json::to_string(call);
@@ -200,9 +201,9 @@ void follow_memory_quota(const Json& limits, std::vector<Amount>* amounts) {
   }
 }
 
-// What the role has, with the amounts that were named changed.
+// What the role has, with the amounts that were named changed. Adds those that follow them.
 Result<Json> changed(Session& session, const Target& target, const std::string& role,
-                     std::vector<Amount> amounts) {
+                     std::vector<Amount>& amounts) {
   SYNOD_TRY_ASSIGN(const Json configs, quotas_of_roles(session, target));
   Json limits = Json::object();
   Json guarantees = Json::object();
@@ -241,7 +242,13 @@ std::string_view quota_error_code(const http::Response& answer, const std::strin
 
 // A limit below what is wanted is always set: nothing ends for it. Guarantees that the agents
 // cannot keep would stop all other folders.
-Status send_quota(Session& session, const Target& target, const Json& quota, bool must_fit) {
+Status send_quota(Session& session, const Target& target, const Json& quota,
+                  const std::vector<Amount>& amounts, bool must_fit) {
+  // Somebody else may have changed the other amounts. Masters up to 0.5.0 replace them all.
+  std::string only;
+  for (const Amount& amount : amounts) {
+    only += (amount.is_guaranteed ? "guarantees." : "limits.") + amount.name + ",";
+  }
   SYNOD_TRY_ASSIGN(
       const http::Response answer,
       call_about_quotas(
@@ -249,14 +256,15 @@ Status send_quota(Session& session, const Target& target, const Json& quota, boo
           Json::object(
               {{"type", "UPDATE_QUOTA"},
                {"update_quota", Json::object({{"force", !must_fit},
-                                              {"quota_configs", Json::array().push(quota)}})}})));
+                                              {"quota_configs", Json::array().push(quota)}})}}),
+          "?only=" + http::percent_encode(only)));
   if (answer.status / 100 == 2) {
     return {};
   }
   const std::string why = sentence_of(answer);
   const std::string_view code = quota_error_code(answer, why);
   if (code == "LimitBelowUsage") {
-    return send_quota(session, target, quota, false);
+    return send_quota(session, target, quota, amounts, false);
   }
   if (code == "GuaranteesExceedCapacity") {
     return Error{ErrorCode::invalid_argument,
@@ -295,7 +303,8 @@ int set_or_show_quota(Session& session, const QuotaFlags& flags, const Target& t
   const bool guarantees_more = std::any_of(amounts.begin(), amounts.end(), [](const Amount& one) {
     return one.is_guaranteed && one.value;
   });
-  if (const Status sent = send_quota(session, target, *quota, guarantees_more && !flags.force);
+  if (const Status sent =
+          send_quota(session, target, *quota, amounts, guarantees_more && !flags.force);
       !sent.ok()) {
     return fail("quota", sent.error());
   }

@@ -8,6 +8,7 @@
 #include "orchestration/master/views/visible.h"
 #include "orchestration/mesos/v1.h"
 #include "orchestration/mesos/v1/master.pb.h"
+#include "platform/base/text/strings.h"
 #include "platform/json/writer.h"
 
 namespace synod::master {
@@ -60,7 +61,14 @@ void ApiServer::obey_call(const mesos::v1::master::Call& call, const http::Reque
       responder.respond(http::text_response(403, *why));
       return;
     }
-    obey_if_clear(operator_event_of(call), request.pass, std::move(responder));
+    auto event = operator_event_of(call);
+    auto* quotas = event.ok() ? std::get_if<core::UpdateQuotas>(&*event) : nullptr;
+    if (quotas != nullptr && request.query.contains("only")) {
+      for (const std::string_view name : text::fields(request.query.at("only"), ",")) {
+        quotas->only.emplace(name);
+      }
+    }
+    obey_if_clear(std::move(event), request.pass, std::move(responder));
     return;
   }
   const auto encoding = mesos::acceptable_encoding(request.headers.get("Accept"));

@@ -199,6 +199,8 @@ struct UpdateQuotas {
   std::vector<QuotaRecord> quotas;
   bool force = false;  // whatever is used by now, and whatever there is
   How how = How::update;
+  // "limits.cpus", "guarantees.mem": all other amounts stay as they are. Empty: none stays.
+  std::set<std::string> only = {};
 };
 // The whole schedule; machines that it names no longer are not to be away any more.
 struct UpdateMaintenance {

@@ -13,6 +13,22 @@ using resources::Quota;
 
 std::string top(const std::string& role) { return std::string(resources::top_level_role(role)); }
 
+Quota quota_after(const UpdateQuotas& event, const QuotaRecord& record,
+                  const std::map<std::string, Quota>& before) {
+  if (event.only.empty()) {
+    return record.quota;
+  }
+  Quota quota = before.contains(record.role) ? before.at(record.role) : Quota();
+  const auto take = [&event](const char* prefix, const auto& from, auto& to) {
+    const auto is_named = [&](const auto& one) { return event.only.contains(prefix + one.first); };
+    std::erase_if(to, is_named);
+    std::ranges::copy_if(from, std::inserter(to, to.end()), is_named);
+  };
+  take("limits.", record.quota.limits, quota.limits);
+  take("guarantees.", record.quota.guarantees, quota.guarantees);
+  return quota;
+}
+
 void add_common(const Resources& resources, Quantities& sum) {
   for (const resources::Resource& item : resources) {
     if (item.is_scalar() && !item.is_reserved() && !item.revocable) {
@@ -84,7 +100,8 @@ std::optional<Core::OperatorError> Core::quota_refusal(const UpdateQuotas& event
     if (!options_.role_whitelist.empty() && !options_.role_whitelist.contains(record.role)) {
       return OperatorError{400, "role '" + record.role + "' is not among the master's roles"};
     }
-    if (Violation broken = quota_error(record.role, record.quota)) {
+    const Quota quota = quota_after(event, record, asked_quotas_);
+    if (Violation broken = quota_error(record.role, quota)) {
       return OperatorError{400, *broken};
     }
     const auto known = quotas_.find(record.role);
@@ -95,7 +112,7 @@ std::optional<Core::OperatorError> Core::quota_refusal(const UpdateQuotas& event
     if (event.how == UpdateQuotas::How::remove && !has_one) {
       return OperatorError{400, "role '" + record.role + "' has no quota"};
     }
-    wanted[record.role] = record.quota;
+    wanted[record.role] = quota;
   }
   if (event.force || event.how == UpdateQuotas::How::remove) {
     return std::nullopt;
@@ -134,7 +151,8 @@ void Core::on(const UpdateQuotas& event) {
   Pending pending;
   pending.kind = Pending::Kind::quotas;
   pending.quotas = event.quotas;
-  for (const QuotaRecord& record : event.quotas) {
+  for (QuotaRecord& record : pending.quotas) {
+    record.quota = quota_after(event, record, asked_quotas_);
     asked_quotas_[record.role] = record.quota;
   }
   PutQuotas all;
