@@ -38,6 +38,16 @@ void print_warnings(const http::Response& response) {
   }
 }
 
+// Each such request starts another run, so it is sent again only if it surely did nothing.
+bool may_have_started_run(const http::Request& request, const Result<http::Response>& response) {
+  if (request.method != "POST" || !request.target.ends_with("/runs")) {
+    return false;
+  }
+  return response.ok() ? response->headers.get("synod-error-code") == "NotStoredYet"
+                       : response.error().code != ErrorCode::refused &&
+                             response.error().code != ErrorCode::unreachable;
+}
+
 }  // namespace
 
 Result<http::Response> call_services(Session& session, const Target& target, http::Request request,
@@ -71,7 +81,8 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
         auto denial = denial_of(*response, session.proof());
         return denial ? Result<http::Response>(std::move(*denial)) : response;
       }
-      if (!response.ok() && response.error().code == ErrorCode::permission_denied) {
+      if (!response.ok() &&
+          (response.error().code == ErrorCode::permission_denied || session.interrupted())) {
         return response;
       }
       last = response.ok() ? Error{ErrorCode::unreachable,
@@ -81,6 +92,10 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
       if (!response.ok() && response.error().code == ErrorCode::timed_out &&
           request.method != "GET") {
         return response;  // it may have acted: the caller must look before it asks again
+      }
+      if (may_have_started_run(request, response)) {
+        last.message += "; the run may have started: synod job ls";
+        return last;
       }
     }
     target.found->services.clear();  // another one may lead now

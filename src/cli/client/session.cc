@@ -419,7 +419,10 @@ Result<http::Response> ask_each(Session& session, const Target& target,
     const bool is_unknown = !response.ok() && (response.error().code == ErrorCode::timed_out ||
                                                response.error().code == ErrorCode::closed);
     *is_there = *is_there || response.ok() || is_unknown;
-    if (is_unknown && request.method != "GET") {
+    // A secret's rollback may be stored despite a 503, and a second one would undo it.
+    const bool may_have_swapped = response.ok() && request.method == "POST" &&
+                                  request.target.starts_with("/synod/v1/secrets/");
+    if ((is_unknown && request.method != "GET") || may_have_swapped) {
       last.code = ErrorCode::timed_out;
       last.message += "; the request may still have taken effect";
       return last;

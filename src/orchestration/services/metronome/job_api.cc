@@ -125,7 +125,9 @@ void JobApi::on_store(const std::string& trouble) {
     return;
   }
   for (auto& request : std::exchange(waiting_, {})) {
-    request.second.responder.respond(refused(503, "Not stored yet, retrying: " + trouble));
+    http::Response later = refused(503, "Not stored yet, retrying: " + trouble);
+    later.headers.set("Synod-Error-Code", "NotStoredYet");
+    request.second.responder.respond(std::move(later));
   }
 }
 
