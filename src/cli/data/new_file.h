@@ -1,5 +1,5 @@
 // A file that gets its name only once it is complete and flushed. Until then an older file of that
-// name stays as it is.
+// name stays as it is. Of several processes that write it at once, the last to commit wins.
 //
 // Threads  Confined.
 #pragma once
@@ -21,7 +21,7 @@ class NewFile {
   // Removes it, unless it was committed.
   ~NewFile();
 
-  std::string temporary_path() const { return path_ + ".part"; }
+  std::string temporary_path() const { return temporary_path_; }
   std::uint64_t size() const { return size_; }
   Status append(ByteView bytes);
   Status overwrite(std::uint64_t offset, ByteView bytes) { return file_->write_at(offset, bytes); }
@@ -32,6 +32,7 @@ class NewFile {
 
   ports::Disk* disk_;
   std::string path_;
+  std::string temporary_path_;
   std::unique_ptr<ports::File> file_;  // nullptr once it is committed
   std::uint64_t size_ = 0;
 };
