@@ -60,6 +60,21 @@ def a_team_manages_its_own(cluster, backup, image):
     expect('the audit log', cluster.run('audit', '/shop').stdout, 'sam.*volume backup')
 
 
+def a_denied_down_deletes_nothing(cluster, image):
+    file = pathlib.Path(cluster.directory, 'compose.yaml')
+    service = {'image': image, 'command': ['sleep', '600'], 'network_mode': 'host', 'stop_signal': 'SIGKILL',
+               'volumes': ['v:/v']}
+    file.write_text(json.dumps({'name': 'site', 'services': {'a': service}, 'volumes': {'v': {}}}))
+    cluster.run('acl', 'limit', '/site', f'host_paths={image}:ro')
+    cluster.run('acl', 'grant', 'tom', 'read', '/site')
+    cluster.run('acl', 'grant', 'tom', 'change', '/site/a')
+    token = cluster.run('token', 'new', 'tom').stdout.strip()
+    cluster.run('apply', str(file))
+    os.environ['SYNOD_TOKEN'] = token
+    expect('down -v', cluster.run('compose', '-f', str(file), 'down', '-v', check=False).stderr, 'not change it')
+    cluster.run('inspect', 'site/a')
+
+
 def main() -> int:
     parser = argparse.ArgumentParser()
     parser.add_argument('--synod', required=True)
@@ -94,6 +109,8 @@ def main() -> int:
                 apply(cluster, f'/{team}/files', {'docker': {'image': image, 'parameters': [volume]}})
             is_usable_after_a_restore(cluster, 'shop/files', 'pay/files', '/data')
         a_team_manages_its_own(cluster, backup, image)
+        if image:
+            a_denied_down_deletes_nothing(cluster, image)
     return 0
 
 

@@ -33,6 +33,12 @@ std::vector<std::string> apps_that_mount(const json::Value::Array& apps, const s
   return ids;
 }
 
+bool is_anonymous_volume(const compose::HeldVolume& volume, const std::string& group,
+                         const std::set<std::string>& services) {
+  return volume.owner.starts_with(group + ":") &&
+         services.contains(volume.owner.substr(group.size() + 1));
+}
+
 // The agent decides whether it is the group's.
 Status remove_held(Session& session, const Target& target, const compose::HeldVolume& volume,
                    const std::string& agent, const std::string& group) {
@@ -103,6 +109,25 @@ std::set<std::string> untied_services_with_data(Session& session, const Target& 
   return found;
 }
 
+Status check_volume_removal(Session& session, const Target& target, OpenProject open,
+                            const json::Value::Array& deployed, const json::Value::Array& apps,
+                            const std::set<std::string>& services) {
+  const compose::VolumeFacts facts{deployed, list_held_volumes(session, target).held};
+  compose::name_volumes(&open.project, open.group, facts, compose::Unowned::leave);
+  const std::set<std::string> names = declared_volumes(open.project);
+  for (const compose::HeldVolume& volume : facts.held) {
+    if ((names.contains(volume.name) || is_anonymous_volume(volume, open.group, services)) &&
+        apps_that_mount(deployed, volume.name) == apps_that_mount(apps, volume.name)) {
+      const auto answer = remove_stored_volume(session, target, volume.agent_id,
+                                               "volumes/" + volume.name, open.group, true);
+      if (!answer.ok() && answer.error().code == ErrorCode::permission_denied) {
+        return with_context("nothing was deleted: volume " + volume.name, answer.error());
+      }
+    }
+  }
+  return session.interrupted() ? Error{ErrorCode::closed, "interrupted"} : Status();
+}
+
 Status remove_volumes(Session& session, const Target& target, OpenProject open,
                       json::Value::Array deployed, const std::set<std::string>& services) {
   HeldVolumes volumes = list_held_volumes(session, target);
@@ -113,9 +138,7 @@ Status remove_volumes(Session& session, const Target& target, OpenProject open,
   const std::set<std::string> names = declared_volumes(open.project);
   SYNOD_TRY_ASSIGN(const json::Value::Array remaining, list_apps(session, target));
   for (const compose::HeldVolume& volume : facts.held) {
-    const bool is_anonymous = volume.owner.starts_with(open.group + ":") &&
-                              services.contains(volume.owner.substr(open.group.size() + 1));
-    if (!is_anonymous && !names.contains(volume.name)) {
+    if (!is_anonymous_volume(volume, open.group, services) && !names.contains(volume.name)) {
       if (plain_names.contains(volume.name) && volume.owner.empty()) {
         fmt::print(" the volume {} on {} may be another project's and is kept\n", volume.name,
                    volumes.agent_names[volume.agent_id]);

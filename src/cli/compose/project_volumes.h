@@ -27,6 +27,11 @@ std::set<std::string> untied_services_with_data(Session& session, const Target& 
                                                 const OpenProject& open,
                                                 const compose::Placement& placement);
 
+// Fails if the caller may not remove a volume that would go with `apps`.
+Status check_volume_removal(Session& session, const Target& target, OpenProject open,
+                            const json::Value::Array& deployed, const json::Value::Array& apps,
+                            const std::set<std::string>& services);
+
 // `deployed` are the cluster's apps from before the project's were deleted, and `services` the
 // last parts of the IDs whose anonymous volumes go too.
 Status remove_volumes(Session& session, const Target& target, OpenProject open,

@@ -142,6 +142,9 @@ Status remove_project(Session& session, const Target& target, OpenProject open, 
   for (const json::Value& app : apps) {
     services.emplace(app["id"].as_string().substr(open.group.size() + 1));
   }
+  if (removes_volumes) {
+    SYNOD_TRY(check_volume_removal(session, target, open, deployed, apps, services));
+  }
   SYNOD_TRY(delete_apps(session, target, std::move(apps), limit, false));
   if (!keeps_some) {  // else they may need these
     SYNOD_TRY(remove_secrets(session, target, open));

@@ -67,12 +67,12 @@ Result<json::Value> list_stored_volumes(Session& session, const Target& target,
 
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,
                                          const std::string& agent_id, const std::string& path,
-                                         const std::string& group) {
+                                         const std::string& group, bool is_dry) {
   return as_json(
       call_volumes(session, target, "DELETE",
-                   fmt::format("{}?agent_id={}&volume={}&group={}", stored_volumes_route,
+                   fmt::format("{}?agent_id={}&volume={}&group={}&dryRun={}", stored_volumes_route,
                                http::percent_encode(agent_id), http::percent_encode(path),
-                               http::percent_encode(group))));
+                               http::percent_encode(group), is_dry)));
 }
 
 std::string VolumeOperation::route() const {

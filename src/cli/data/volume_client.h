@@ -16,7 +16,7 @@ Result<json::Value> list_stored_volumes(Session& session, const Target& target,
 // With a group, the answer's `kept_for` names another project that owns it.
 Result<json::Value> remove_stored_volume(Session& session, const Target& target,
                                          const std::string& agent_id, const std::string& path,
-                                         const std::string& group = "");
+                                         const std::string& group = "", bool is_dry = false);
 
 // An operation that the scheduler carries out.
 class VolumeOperation {

@@ -105,7 +105,9 @@ void VolumeApi::serve(http::Router& router) {
   router.describe("POST", operations, operation_action);
   router.describe("POST", operations + "/{id}", http::read_only);
   router.describe("DELETE", volumes, [](const http::Request& request) {
-    return http::Action{.call = "volume remove", .subject = query_of(request, "volume")};
+    return http::Action{.changes = query_of(request, "dryRun") != "true",
+                        .call = "volume remove",
+                        .subject = query_of(request, "volume")};
   });
 }
 
@@ -133,10 +135,12 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
 }
 
 // One that no instance has. With `group`, the agent keeps it if it is another project's.
+// `dryRun` only checks the permission that it will need once its app is deleted.
 void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
   const std::string agent = query_of(request, "agent_id");
   const std::string path = query_of(request, "volume");
   const std::string group = query_of(request, "group");
+  const bool is_dry = query_of(request, "dryRun") == "true";
   const auto remove = [=, this, pass = request.pass](const Facts& facts) {
     const json::Value listed =
         volumes_document(stateful_apps(core_), facts, {}, access::Pass::to_all(), "");
@@ -151,7 +155,13 @@ void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
     }
     const std::string instance((*row)["instance"].as_string());
     // Data without an owner may be anybody's.
-    const auto no = pass.judge(owner == "/" ? access::Right::own : access::Right::change, owner);
+    const bool will_have_none =
+        is_dry && (*row)["project"].as_string().empty() && (*row)["namespace"].as_string().empty();
+    const auto no = owner == "/" || will_have_none ? pass.judge(access::Right::own, "/")
+                                                   : pass.judge(access::Right::change, owner);
+    if (is_dry && !no) {
+      return to->respond(answer(200, json::Value::object()));
+    }
     if (no || !instance.empty()) {
       return to->respond(
           failure_response(no ? Error{ErrorCode::permission_denied, no->text}
