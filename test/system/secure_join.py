@@ -194,10 +194,27 @@ def recover(nodes, control):
     with ThreadPoolExecutor() as at_once:
         list(at_once.map(lambda n: nodes.join(n, nodes.switch.address(4), '--token', control), (2, 5)))
     nodes.await_control_plane(4, [2, 4, 5])
-    for number in (1, 3):
-        nodes.admin(4, 'node', 'remove', nodes.switch.address(number))
+    with ThreadPoolExecutor() as at_once:  # each twice
+        outs = list(at_once.map(lambda n: nodes.ask(4, 'node', 'remove', nodes.switch.address(n)), (1, 1, 3, 3)))
+    if any(all(out.returncode != 0 for out in pair) for pair in (outs[:2], outs[2:])):
+        raise Failed(f'a node was not removed: {outs}')
     wait_for('Healthy', lambda: nodes.document(4, 'status').get('health', {}).get('ok'), 90, 0.5)
     print('one command has recovered a lost quorum', flush=True)
+
+
+def old_majority_stays_down(nodes):
+    def start(number):
+        config = nodes.folder(number) + '/c1/zoo.cfg'
+        command = [*nodes.switch.on(number), 'timeout', '20', nodes.synod, 'coordinator', config]
+        out = subprocess.run(command, capture_output=True, text=True, check=False)
+        expect('its end', f'{out.returncode} {out.stderr}', rf'\A1 .*on {nodes.switch.address(4)} has replaced')
+
+    for number in (1, 3):
+        start(number)
+        nodes.switch.unplug(number)
+        start(number)
+        nodes.switch.plug(number)
+    print('the lost nodes form no second cluster', flush=True)
 
 
 def restore(nodes):
@@ -242,6 +259,7 @@ def main():
         replace_lost_node(nodes)
         remove_nodes(nodes)
         recover(nodes, control)
+        old_majority_stays_down(nodes)
         restore(nodes)
     finally:
         nodes.end()

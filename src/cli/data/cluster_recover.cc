@@ -106,8 +106,8 @@ Result<int> recover_here(Session& session, const ClusterFlags& flags) {
                    : " this node serves alone. Add others, with empty data: synod join " +
                          line->peer.host + " --coordinator")
           .c_str());
-  std::puts(as_typed(" keep the lost nodes off until they are wiped: together they would form a "
-                     "second cluster.\n"
+  std::puts(as_typed(" keep the lost nodes off until they are wiped: if they start without "
+                     "reaching this one, they can form a second cluster.\n"
                      " Remove each, where you are logged in: synod node remove NAME")
                 .c_str());
   return exit_success;

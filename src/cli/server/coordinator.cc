@@ -15,6 +15,7 @@
 #include "cli/config/flags.h"
 #include "cli/config/zoo_config_file.h"
 #include "cli/server/process_facts.h"
+#include "cli/server/recovery_fence.h"
 #include "coordination/coordinator/admin/admin_access.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/node.h"
@@ -285,6 +286,10 @@ int coordinator_main(const std::vector<std::string>& arguments) {
     return exit_usage;
   }
   path = files.empty() ? path : files.front();
+  if (const Status own = check_not_replaced(path); !own.ok()) {
+    return own.error().code == ErrorCode::closed ? exit_success
+                                                 : end_at_start(own.error().message, exit_failed);
+  }
   return run_coordinator({path, log});
 }
 

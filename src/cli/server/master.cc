@@ -24,6 +24,7 @@
 #include "cli/server/domain.h"
 #include "cli/server/guest_flags.h"
 #include "cli/server/page.h"
+#include "cli/server/recovery_fence.h"
 #include "orchestration/master/node.h"
 #include "orchestration/mesos/internal.h"
 #include "orchestration/resources/quantities.h"
@@ -442,6 +443,7 @@ int master_main(const std::vector<std::string>& arguments) {
   parsed.options.host = &machine.host();
   add_node_controller(machine.network(), &parsed.options);
   add_backup_route(machine.processes(), parsed.secrets_key, &parsed.options);
+  add_recovery_route(machine.disk(), parsed.work_dir, &parsed.options);
   return serve(machine, std::move(parsed.options));
 }
 
