@@ -159,7 +159,7 @@ class Trial:
             self.succeed(f'mkdir -p similar; cd similar; {self.row.setup}', N=similar)
             self.succeed(f'cd similar; {self.row.command}', N=similar)
             self.run(f'cd similar; {self.row.cleanup}', N=similar)
-        if self.succeed(self.row.probe) != before:
+        if self.succeed(self.row.probe).split() != before.split():  # other rows widen its columns
             raise Failed(f'it was {before}')
 
 
