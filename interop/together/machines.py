@@ -11,12 +11,13 @@ from cluster import Failed
 from debian_machine import alone, make_root, told
 from image_registry import Registry
 from namespaces import Switch, Unavailable, enter
-from one_year import OLD_RELEASE, Host, old_package
+from one_year import Host, old_package
 from roots import with_workload_packages
 from stand_ins import StandIns
 from three_machines import MAKE_PACKAGE, SKIPPED
 from upgrade import ROOT, released_program
 
+OLD_RELEASE = ('0.5.0', 'a7eb6db7')
 KEPT = os.environ['SYNOD_TOGETHER']
 PROGRAMS = {'spark': os.environ['SYNOD_SPARK_ON_MESOS'], 'kubernetes': os.environ['SYNOD_KUBERNETES'],
             'prometheus': os.environ['SYNOD_PROMETHEUS'], 'classes': f'{KEPT}/classes', 'examples': f'{ROOT}/examples'}
@@ -35,6 +36,8 @@ class Node(Host):
         told('mount', '--bind', f'{self.bundle}/state', f'{self.root}/var/lib/synod')
         with open(f'{self.bundle}/config.json', 'w') as f:
             json.dump(config, f)
+        # A network namespace inherits this from the host, and the machine's /proc/sys is read-only.
+        told(*self.switch.on(self.number), 'sh', '-c', 'echo 1 >/proc/sys/net/ipv4/ip_forward')
         self.write('/etc/hosts', '127.0.0.1 localhost\n' + ''.join(f'10.0.0.{n} h{n}\n' for n in range(1, 6)))
         self.write('/etc/resolv.conf', 'nameserver 127.0.0.1\n')
 
@@ -99,7 +102,7 @@ def main(kind: Any) -> int:
             base = with_workload_packages(make_root('bookworm', new, os.path.abspath(options.roots)), KEPT)
             if kind.size > 1:
                 old = old_package(options.old or released_program(OLD_RELEASE[1]),
-                                  os.path.join(os.path.dirname(program), 'libmesos.so'), directory)
+                                  os.path.join(os.path.dirname(program), 'libmesos.so'), directory, OLD_RELEASE)
             return alone(*sys.argv[1:], '--base', base, '--packages', old, new)
     except Unavailable as error:
         print(f'skipped: {error}')

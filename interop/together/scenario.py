@@ -3,23 +3,25 @@ project with PostgreSQL behind the ingress, Curator on a team's managed ensemble
 cron job and Prometheus. Under steady load it gets bad versions, renews its certificates, loses a machine, and is
 restored from backups. After each step every workload is checked.
 
-Release 0.4.0 has no Compose, managed ensembles or etcd API. So the upgrade comes first, under the load that 0.4.0 can
-carry: a web app behind the ingress, a cron job, an app with a volume and a secret, and a ZooKeeper client.
+It begins with release 0.5.0, and is upgraded while its containers, its ensemble and its ZooKeeper client work. Then it
+uses the features of 0.6 (features.py), and its operators make the mistakes of test/system/mistakes.py.
 
 h1, h2 and h3 begin the cluster, h4 replaces one of them, and h5 is the operator's. The images are those of
 interop/company. Ends with 77 where it cannot run.
 """
 import concurrent.futures
+import functools
 import json
 import shutil
 import sys
 from typing import Any, Callable
 
 from cluster import Failed
+from features import COMPOSE, FEATURES, Published, operators_make_mistakes
 from machines import Node, main
 from monitoring import Prometheus
 from one_year import Host, Year
-from three_machines import shows, synod
+from three_machines import synod
 from three_machines_clients import demand
 from teams import Company, Cron, Kubernetes, Ledger, Load, Site, Spark, Web, Workload, eventually
 
@@ -60,6 +62,7 @@ class Together(Year):
         self.site = site = Site(self.desk, self.nodes)
         self.web, self.company, self.ledger, self.spark = Web(site), Company(site), Ledger(site), Spark(site)
         self.kubernetes, self.prometheus = SecuredKubernetes(site), Prometheus(site)
+        self.published = Published(site)
         self.running: list[Workload] = []
         self.loads: list[Load] = []
 
@@ -80,11 +83,11 @@ class Together(Year):
             self.check(f'the load on {load.host}', load.report, requests_may_fail)
 
     def configure(self, node: Host) -> None:
-        """What the new release's features need."""
+        """For Kubernetes, Prometheus and the ingress."""
         shutil.copytree(f'{self.desk.root}/root/etcd', f'{node.root}/etc/synod/etcd')
         node.write('/etc/synod/joined.cfg', node.read('/etc/synod/joined.cfg') + COORDINATOR_SETTINGS)
         node.shell('chown -R synod /etc/synod/etcd; systemctl restart synod-coordinator; '
-                   'systemctl stop old-ingress || true; systemctl enable --now synod-ingress')
+                   'systemctl enable --now synod-ingress')
 
     @staticmethod
     def prepare_agent(node: Host, flags: str = '') -> None:
@@ -97,26 +100,58 @@ class Together(Year):
     def runs_the_old_release(self) -> None:
         self.begins_with_the_old_release()
         self.site.tokens['olga'] = Host.token
-        for node in self.nodes:  # 0.4.0 has no unit for it
-            node.shell('systemd-run --unit old-ingress -p EnvironmentFile=/etc/synod/joined.conf '
-                       "synod ingress --port 80 --zk '${SYNOD_ZK}'")
-        self.site.add_teams()
-        self.begin(self.web, Cron(self.site))
-        self.web.check()
-        self.loads.append(Load(self.site, 'www.example.com', '/'))
-
-    def gets_all_workloads(self) -> None:
+        self.story.machines = [*self.nodes]
         self.desk.shell(ETCD_CERTIFICATES)
         for node in self.nodes:
             self.prepare_agent(node)
             self.configure(node)
             self.story.whole(node)
         self.at_desk('tls', 'auto', '--dir', '/root/tls')
+        self.site.add_teams()
         self.site.shell('olga', 'synod acl limit /pay run_as=pay')
-        self.begin(self.company, self.ledger, self.prometheus)
+        self.begin(self.web, Cron(self.site), self.company, self.ledger, self.published)
+        self.check_all(requests_may_fail=False)
+        self.loads += [Load(self.site, 'www.example.com', '/'),
+                       Load(self.site, 'shop.example.com', '/cgi-bin/order?item=load'),
+                       Load(self.site, 'published', '/', Published.PORT)]
+
+    def app_tasks(self) -> set[str]:
+        tasks = json.loads(eventually(lambda: self.site.shell('olga', 'synod status --output=json')))['tasks']
+        return {task['id'] for task in tasks
+                if task['id'].startswith(('shop_', 'edge_')) and task['state'] == 'TASK_RUNNING'}
+
+    def keeping_tasks(self, act: Callable[[], None]) -> None:
+        before = self.app_tasks()
+        act()
+        demand(before and before == self.app_tasks(), f'tasks were replaced: {before ^ self.app_tasks()}')
+
+    def is_upgraded(self) -> None:
+        def upgrade() -> None:
+            for host in (self.desk, *self.nodes):
+                self.site.upgrading = host
+                host.install(self.new)
+                self.all_is_well()
+                self.web.check()
+            self.site.upgrading = None
+        self.keeping_tasks(upgrade)
+
+    def uses_the_new_features(self) -> None:
+        self.at_once({one.__name__.replace('_', ' '): functools.partial(one, self.site) for one in FEATURES})
+
+    def restarts_what_the_old_release_started(self) -> None:
+        self.at_once({'a published port sees its clients': self.published.restart,
+                      'the ensemble gets the new release':
+                          lambda: self.site.shell('pia', 'synod ensemble restart pay/zk'),
+                      'the project keeps its volumes': lambda: self.site.shell(
+                          'ann', f'cd company; {COMPOSE} down; {COMPOSE} up -d')})
+
+    def suffers_mistakes(self) -> None:
+        self.keeping_tasks(lambda: operators_make_mistakes(self.site, self.auth))
+
+    def gets_all_workloads(self) -> None:
+        self.begin(self.prometheus)
         self.kubernetes.node = next(node for node in self.nodes if node != self.node_of('shop_company_db'))
         self.begin(self.kubernetes, self.spark)
-        self.loads.append(Load(self.site, 'shop.example.com', '/cgi-bin/order?item=load'))
 
     def node_of(self, app: str) -> Host:
         tasks = json.loads(self.site.shell('olga', 'synod status --output=json'))['tasks']
@@ -149,10 +184,7 @@ class Together(Year):
         self.at_once({f'{type(one).__name__} works on two machines': one.check
                       for one in self.running if one not in (self.company, self.prometheus)})
         self.check('SynodServerDown fires', self.prometheus.fires, 'SynodServerDown')
-        here = self.nodes[0]
-        synod(here, 'drain', '--gone', str(lost), within=60)
-        number = shows(here, rf'server\.(\d+)={lost.address}:', 'zk', 'config', within=30)[1]
-        synod(here, 'zk', 'reconfig', '--remove', number, '--auth', self.auth, within=60)
+        synod(self.nodes[0], 'node', 'remove', str(lost), '--lose-data', '--auth', self.auth, within=120)
         self.at_desk('tls', 'revoke', str(lost))
         self.spare.install(self.new)
         self.prepare_agent(self.spare)
@@ -210,7 +242,10 @@ class Together(Year):
     def passes(self) -> None:
         self.step(self.runs_the_old_release)
         self.step(self.is_upgraded)
-        self.step(self.gets_all_workloads, requests_may_fail=True)  # each ingress is replaced
+        self.step(self.uses_the_new_features)
+        self.step(self.restarts_what_the_old_release_started, requests_may_fail=True)
+        self.step(self.suffers_mistakes, requests_may_fail=True)  # in the partition
+        self.step(self.gets_all_workloads)
         self.step(self.gets_bad_versions)
         self.step(self.renews_certificates)
         self.step(self.loses_a_machine, requests_may_fail=True)

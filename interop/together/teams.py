@@ -40,6 +40,7 @@ class Site:
     home = '/root'
     tls = '/root/tls'
     ingress_port = 80
+    upgrading: Host | None = None  # the package restarts its ingress, so a load balancer would leave it out
 
     def __init__(self, desk: Host, nodes: list[Host]) -> None:
         self.desk, self.nodes = desk, nodes
@@ -76,9 +77,9 @@ class Site:
     def new_token(self, user: str) -> str:
         return re.findall(r'synod_\S+', self.shell('olga', f'synod token new {user} --for 30d'))[0]
 
-    def get(self, node: Host, host: str, path: str) -> str:
-        """Through that node's ingress."""
-        connection = http.client.HTTPConnection(node.address, self.ingress_port, timeout=10)
+    def get(self, node: Host, host: str, path: str, port: int = 0) -> str:
+        """Through that node's ingress, or at a published port."""
+        connection = http.client.HTTPConnection(node.address, port or self.ingress_port, timeout=10)
         try:
             connection.request('GET', path, headers={'Host': host})
             response = connection.getresponse()
@@ -108,11 +109,11 @@ class Site:
 
 
 class Load(threading.Thread):
-    """Four requests a second, through each ingress in turn."""
+    """Four requests a second, through each node in turn."""
 
-    def __init__(self, site: Site, host: str, path: str) -> None:
+    def __init__(self, site: Site, host: str, path: str, port: int = 0) -> None:
         super().__init__(daemon=True)
-        self.site, self.host, self.path = site, host, path
+        self.site, self.host, self.path, self.port = site, host, path, port
         self.sent = 0
         self.errors: list[str] = []
         self.start()
@@ -121,9 +122,9 @@ class Load(threading.Thread):
         while True:
             time.sleep(0.25)
             self.sent += 1
-            nodes = [*self.site.nodes]
+            nodes = [node for node in self.site.nodes if self.port or node != self.site.upgrading]
             try:
-                self.site.get(nodes[self.sent % len(nodes)], self.host, self.path)
+                self.site.get(nodes[self.sent % len(nodes)], self.host, self.path, self.port)
             except (Failed, OSError, http.client.HTTPException) as error:
                 self.errors.append(str(error))
 

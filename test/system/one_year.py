@@ -222,9 +222,9 @@ def play(options: argparse.Namespace) -> int:
     return 0
 
 
-def old_package(program: str, library: str, directory: str) -> str:
+def old_package(program: str, library: str, directory: str, release: tuple[str, str] = OLD_RELEASE) -> str:
     """With the units and scripts of its release. No test here loads the library."""
-    version, commit = OLD_RELEASE
+    version, commit = release
     source = os.path.join(directory, 'old')
     os.mkdir(source)
     told('sh', '-c', 'git -C "$0" archive "$1" | tar -x -C "$2"', ROOT, commit, source)
