@@ -163,7 +163,7 @@ class Trial:
             raise Failed(f'it was {before}')
 
 
-def make_mistakes(trials, partition, only=''):
+def make_mistakes(trials, partition, only='', width=20):
     """Prints each failure, and returns their number. `partition` is a context manager."""
     failures = []
 
@@ -176,7 +176,7 @@ def make_mistakes(trials, partition, only=''):
                 said = ''.join(trial.said[:4] + trial.said[4:][-3:])
                 print(f'FAILED {trial.row.command} {name}: {error}\n{said}', flush=True)
         begin = time.monotonic()
-        with ThreadPoolExecutor(20) as pool:
+        with ThreadPoolExecutor(width) as pool:
             list(pool.map(attempt, trials))
         print(f'{len(trials)} commands {name}: {time.monotonic() - begin:.0f} s', flush=True)
 
@@ -214,6 +214,13 @@ def without_coordinator(cluster):
         os.kill(pid, signal.SIGCONT)
 
 
+def redirects_are_waited_out(cluster):
+    """In an election, the supposed leader may name yet another one."""
+    for command in 'job', 'user':
+        with relayed(cluster, redirects=2) as environment:
+            cluster.run(command, 'ls', '--dir', environment['SYNOD_DIR'])
+
+
 def local_trials(cluster, rows, path, directory):
     environment = {'PATH': path, 'SYNOD_DIR': cluster.directory, 'AGENTS': 'a1 a2', 'IMAGE': 'sleeper',
                    'AUTH': f'--dir {cluster.directory}'}
@@ -238,6 +245,7 @@ def main():
         for group in ROWS, [DRAIN], [REBALANCE]:
             if rows := [row for row in group if re.search(options.only, row.command)]:
                 cluster = stack.enter_context(Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1))
+                redirects_are_waited_out(cluster)
                 runs.append(pool.submit(make_mistakes, local_trials(cluster, rows, path, hub.directory),
                                         functools.partial(without_coordinator, cluster), options.mistake))
         failures = sum(run.result() for run in runs)

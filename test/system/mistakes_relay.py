@@ -15,6 +15,11 @@ ONLY_READS = re.compile(rb'^GET |^POST \S*/(plan|secrets-compare|[a-z-]*pulls)|"
 class Handler(http.server.BaseHTTPRequestHandler):
     def relay(self):
         body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
+        if self.server.redirects:
+            self.server.redirects -= 1
+            self.wfile.write(f'HTTP/1.1 307 Elsewhere\r\nLocation: http://{self.headers["Host"]}{self.path}\r\n'
+                             'Content-Length: 0\r\nConnection: close\r\n\r\n'.encode())
+            return
         is_first = not ONLY_READS.search(self.raw_requestline + body) and self.server.first.acquire(blocking=False)
         if is_first:
             self.server.before()
@@ -43,16 +48,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def relayed(cluster, before=lambda: None, after=lambda: True, status=0):
+def relayed(cluster, before=lambda: None, after=lambda: True, status=0, redirects=0):
     """The command's environment. `before` and `after` surround its first change; unless after(), the reply is lost,
-    or replaced by `status`."""
+    or replaced by `status`. Each server first answers with so many `redirects`."""
     file, first = cluster.file(), threading.Lock()
     with contextlib.ExitStack() as stack:
         for process in file['processes']:
             if process['role'] in ('master', 'services'):
                 server = stack.enter_context(http.server.ThreadingHTTPServer(('127.0.0.1', 0), Handler))
                 server.target, server.first, server.before, server.after = process['address'], first, before, after
-                server.status = status
+                server.status, server.redirects = status, redirects
                 process['address'] = f'127.0.0.1:{server.server_port}'
                 threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
                 stack.callback(server.shutdown)

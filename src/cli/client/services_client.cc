@@ -76,7 +76,7 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
           response = session.call(ports::to_string(url->endpoint), request, timeout);
         }
       }
-      if (response.ok() && response->status != 503) {
+      if (response.ok() && response->status != 503 && response->status != 307) {
         print_warnings(*response);
         auto denial = denial_of(*response, session.proof());
         return denial ? Result<http::Response>(std::move(*denial)) : response;

@@ -373,8 +373,10 @@ Result<Target> look_for_target(Session& session, const TargetOptions& options) {
   return target;
 }
 
-// Worth another try, perhaps elsewhere: a change of leader.
-bool is_passing(const http::Response& response) { return response.status > 500; }
+// Worth another try, perhaps elsewhere: a change of leader, in which redirects may form a chain.
+bool is_passing(const http::Response& response) {
+  return response.status > 500 || response.status == 307;
+}
 
 // One round over the masters, one redirect followed each. `is_there`: one of them was reached, and
 // may answer yet, or know the next leader.
@@ -420,7 +422,8 @@ Result<http::Response> ask_each(Session& session, const Target& target,
                                                response.error().code == ErrorCode::closed);
     *is_there = *is_there || response.ok() || is_unknown;
     // A secret's rollback may be stored despite a 503, and a second one would undo it.
-    const bool may_have_swapped = response.ok() && request.method == "POST" &&
+    const bool may_have_swapped = response.ok() && response->status != 307 &&
+                                  request.method == "POST" &&
                                   request.target.starts_with("/synod/v1/secrets/");
     if ((is_unknown && request.method != "GET") || may_have_swapped) {
       last.code = ErrorCode::timed_out;
