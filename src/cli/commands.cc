@@ -10,6 +10,7 @@ int attach_main(const std::vector<std::string>& arguments);
 int audit_main(const std::vector<std::string>& arguments);
 int backup_main(const std::vector<std::string>& arguments);
 int bind_main(const std::vector<std::string>& arguments);
+int userns_main(const std::vector<std::string>& arguments);
 int cluster_main(const std::vector<std::string>& arguments);
 int complete_main(const std::vector<std::string>& arguments);
 int completion_main(const std::vector<std::string>& arguments);
@@ -143,6 +144,7 @@ constexpr Command all_commands[] = {
     {"top", top_main},
     {"up", up_main},
     {"user", user_main},
+    {"userns", userns_main},
     {"validate", validate_main},
     {"version", version_main},
     {"volume", volume_main},

@@ -119,7 +119,7 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
       wish.set(key, value == "none" ? Json() : json::parse(value).value_or(Json(value)));
       continue;
     }
-    const bool is_answer = name == "root" || name == "privileged";
+    const bool is_answer = name == "root" || name == "privileged" || name == "userns";
     const bool is_list =
         name == "capabilities" || name == "host_paths" || name == "ports" || name == "roles";
     if (equals == std::string::npos || (!is_answer && !is_list && name != "run_as")) {
@@ -127,7 +127,7 @@ Result<Json> limits_of_words(const std::vector<std::string>& words) {
                    "\"" + words[i] +
                        "\" is not a limit: use run_as=USER, root=yes|no, privileged=yes|no, "
                        "capabilities=NAME,..., host_paths=PATH[:ro],..., ports=PORT[-PORT],..., "
-                       "roles=ROLE,... and secrets_mib=N"};
+                       "roles=ROLE,..., userns=yes|no and secrets_mib=N"};
     }
     if (adds && !is_list) {
       return Error{ErrorCode::invalid_argument, name + " is not a list: use =, not +="};

@@ -57,9 +57,12 @@ std::string limits_advice(Session& session, const Target& target, const std::str
   if (!limits) {
     return "";
   }
-  std::string settings = !limits->root && needs_root(*limits, needed) ? " root=yes" : "";
+  const bool names_users = !limits->root && needs_root(*limits, needed);
+  // Privileged containers have no user namespace.
+  std::string settings = names_users && needed.is_privileged ? " root=yes" : "";
   settings += !limits->privileged && needed.is_privileged ? " privileged=yes" : "";
   const bool gives_root = !settings.empty();
+  settings += names_users && !needed.is_privileged && !limits->userns ? " userns=yes" : "";
   settings += list_addition("host_paths", needed.host_paths, [&](std::string_view path) {
     const bool only_reads = path.ends_with(":ro");
     path.remove_suffix(only_reads ? 3 : 0);
@@ -80,11 +83,11 @@ std::string limits_advice(Session& session, const Target& target, const std::str
 
 std::string root_advice(Session& session, const Target& target, const std::string& group) {
   const auto limits = namespace_limits(session, target, group);
-  return !limits || limits->root
+  return !limits || limits->root || limits->userns
              ? ""
-             : "with access control, images do not start as root. If the logs show that one must, "
+             : "in this namespace, images do not start as root. If the logs show that one must, "
                "an administrator can allow it" +
-                   command_to_allow(*limits, " root=yes", true);
+                   command_to_allow(*limits, " userns=yes", false);
 }
 
 }  // namespace synod::cli
