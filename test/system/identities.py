@@ -134,7 +134,8 @@ class Tasks(Company):
         layout = os.path.join(self.folder, 'image')
         Image({'Env': ['PATH=/bin:/usr/bin']}, [shell_files('cat', 'sleep')]).write_layout(layout)
         self.olga.run('rights', 'limit', '/shop', f'host_paths={layout}:ro')
-        app = {'id': '/shop/boxed', 'cmd': 'cat $SYNOD_IDENTITY_FILE; exec sleep 1000', 'cpus': 0.1, 'mem': 32,
+        script = 'until [ -s $SYNOD_IDENTITY/cert.pem ]; do sleep 0.1; done; cat $SYNOD_IDENTITY_FILE; exec sleep 1000'
+        app = {'id': '/shop/boxed', 'cmd': script, 'cpus': 0.1, 'mem': 32,
                'container': {'type': 'DOCKER', 'docker': {'image': layout}}}
         status, body, _ = self.ask('services', 'POST', '/v2/apps', self.as_bearer('ann'), app)
         demand(status == 201, f'{status} {body}')

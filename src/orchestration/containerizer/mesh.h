@@ -29,7 +29,7 @@ inline constexpr char certificate_file[] = "cert.pem";
 inline constexpr char key_file[] = "key.pem";
 inline constexpr char authority_file[] = "ca.pem";
 // That folder, in a container with an image.
-inline constexpr char identity_in_image[] = "/run/synod-identity";
+inline constexpr char identity_in_image[] = "/run/synod-certificates";
 
 // The same as the agent sees it: below one of the container's own, which the others cannot enter.
 std::string identity_folder(const Mesh& mesh, const std::string& container_id);
