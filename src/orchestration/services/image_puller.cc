@@ -6,7 +6,7 @@
 #include <deque>
 #include <utility>
 
-#include "orchestration/services/core/images.h"
+#include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/placement/filters.h"
 #include "platform/http/members.h"
 #include "platform/json/value.h"

@@ -1,5 +1,6 @@
-// Has agents pull the images that changes wait for, and learns their digests (core/images.h). One
-// agent resolves the tag; the app's other agents then pull that digest. A new leader begins anew.
+// Has agents pull the images that changes wait for, and learns their digests
+// (core/images/digests.h). One agent resolves the tag; the app's other agents then pull that
+// digest. A new leader begins anew.
 //
 // Threads  Confined to its Lane.
 // Memory   An entry for each app that awaits its image or lacks a digest.

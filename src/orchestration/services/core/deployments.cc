@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/core/images.h"
+#include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/words.h"
 

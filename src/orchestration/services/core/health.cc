@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "orchestration/services/core/images.h"
+#include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
 

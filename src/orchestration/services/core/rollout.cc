@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/core/images.h"
+#include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 
 namespace synod::services::core {

@@ -7,7 +7,7 @@
 
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/health.h"
-#include "orchestration/services/core/images.h"
+#include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/words.h"

@@ -1,4 +1,4 @@
-#include "orchestration/services/core/images.h"
+#include "orchestration/services/core/images/digests.h"
 
 namespace synod::services::core {
 namespace {
