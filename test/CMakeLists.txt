@@ -280,6 +280,11 @@ synod_system_test(system_volume_safety 300 ${system}
 synod_system_test(system_volume_owners 180 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_owners.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_volume_owners PROPERTIES SKIP_RETURN_CODE 77)
+foreach(name user_namespaces app_images image_downloads mistakes)
+  synod_system_test(system_${name} 600 ${system}
+    "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
+  set_tests_properties(system_${name} PROPERTIES SKIP_RETURN_CODE 77)
+endforeach()
 synod_system_test(system_operations_resumed 400 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/operations_resumed.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_team_tokens 120 ${system}
