@@ -92,6 +92,7 @@ schemas:
     run_as: string A Unix user, or `own` for a new user ID.
     root: boolean
     privileged: boolean
+    userns: boolean
     capabilities: [string]
     host_paths: [string A path of the agents; `:ro` at its end allows only reading.]
     ports: [string A host port or range that apps may publish.]
@@ -145,6 +146,7 @@ groups:
       label: string A label selector, such as `tier==web,zone in (a,b)`.
       embed: ['string `apps.tasks`, `apps.lastTaskFailure`, `apps.taskStats` or `apps.readiness`.']
       force: boolean `true` overrides a deployment in progress. Without it, such a change gets status 409.
+      pull: boolean `true` resolves the tags of the images again.
       partialUpdate: boolean `false` resets the fields that the body leaves out to their defaults.
       keepScaling: boolean With `true` a rollback keeps a count that scaling has set, and never stops a running app.
       status: ['string `running` or `staging`.']
@@ -239,7 +241,7 @@ groups:
         at: {scheduler: change}
         does: Apply files of apps and pods as one deployment
         note: Fields that the last applied file set, and this one omits, return to their defaults.
-        query: [force]
+        query: [force, pull]
         body: [object]
         gives: {200: DeploymentStarted}
       POST /synod/v1/prune/apps:
