@@ -235,9 +235,30 @@ void Api::set_limits(const http::Request& request, http::Responder responder) {
         "host_paths, ports or roles"));
     return;
   }
-  obey(to_limits(access::place_of_app((*body)["place"].as_string()), *body, users_,
-                 asker_of(request)),
-       std::move(responder), "{}");
+  // With ?add=ports,roles these lists keep their entries, also those added since the caller's read.
+  const std::string adds = request.query.contains("add") ? request.query.at("add") : "";
+  const auto plan = [adds, sent = *body, range = users_,
+                     asker = asker_of(request)](const access::Book& book) {
+    const std::string place = access::place_of_app(sent["place"].as_string());
+    const Limits now = book.limits.places.contains(place) ? book.limits.places.at(place) : Limits();
+    json::Value wish = sent;
+    for (const auto& [name, stored] : {std::pair("capabilities", now.capabilities),
+                                       {"host_paths", now.host_paths},
+                                       {"ports", now.ports},
+                                       {"roles", now.roles}}) {
+      if (stored && sent[name].is_array() && adds.find(name) != std::string::npos) {
+        json::Value list = sent[name];
+        for (const std::string& item : *stored) {
+          if (std::ranges::count(list.items(), json::Value(item)) == 0) {
+            list.push(item);
+          }
+        }
+        wish.set(name, std::move(list));
+      }
+    }
+    return to_limits(place, wish, range, asker)(book);
+  };
+  obey(plan, std::move(responder), "{}");
 }
 
 }  // namespace synod::rights

@@ -148,6 +148,8 @@ Plan to_set_secret(std::string place, Bytes value, access::SecretKeys keys, acce
 }
 
 Plan to_former_secret(std::string place, Asker asker) {
+  // A plan is made again after a lost reply, and must not undo itself.
+  const auto wanted = std::make_shared<std::int64_t>(0);
   return [=](const Book& book) -> Result<Writes> {
     if (const auto error = missing_for_secret(asker, book, place)) {
       return *error;
@@ -157,6 +159,10 @@ Plan to_former_secret(std::string place, Asker asker) {
       return Error{ErrorCode::not_found, "There is no previous version of " + place};
     }
     Secret secret = there->second;
+    if (secret.versions[0].number == *wanted) {
+      return Writes();
+    }
+    *wanted = secret.versions[1].number;
     std::swap(secret.versions[0], secret.versions[1]);
     return Writes{{node_of(place), access::record_of(secret)}};
   };
