@@ -206,7 +206,7 @@ class Test:
         self.on_machine('iptables', '-A', 'INPUT', '-s', CLIENT_ADDRESS, '-p', 'tcp', '--dport', '83', '-j', 'DROP')
         for name in 'web', 'relayed', 'direct':
             self.synod('kill', name)
-        marks = list(pathlib.Path(self.machines.folder(1)).glob('**/meta/firewall_bypass'))
+        marks = list(pathlib.Path(self.machines.folder(1)).glob('*/meta/firewall_bypass'))
         for mark in marks:
             mark.unlink()
         self.synod('apply', self.app('old', 83))
