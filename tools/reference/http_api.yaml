@@ -409,6 +409,7 @@ groups:
       agent_id: string The volume's agent.
       volume: string The volume's `path`.
       group: string Keep the volume if it belongs to another Compose project than this.
+      dryRun: boolean `true` only checks the permission.
       piece: integer The number of this piece, from 0.
       restart: boolean `true` restarts the members.
       adopt: boolean `true` moves the cluster's state onto the ensemble, and creates that if need be.
@@ -433,7 +434,7 @@ groups:
       DELETE /synod/v1/ensembles/{id}: {at: {scheduler: change}, does: Delete an ensemble, query: [wipe, force]}
       GET /synod/v1/stored-volumes: {at: {scheduler: read}, does: List volumes with their owners, query: [app]}
       DELETE /synod/v1/stored-volumes:
-        {at: {scheduler: change}, does: Delete a volume that no instance has, query: [agent_id, volume, group]}
+        {at: {scheduler: change}, does: Delete a volume that no instance has, query: [agent_id, volume, group, dryRun]}
       GET /synod/v1/volume-operations: {at: {scheduler: see}, does: List running and recent volume operations}
       POST /synod/v1/volume-operations:
         at: {scheduler: change}
@@ -725,6 +726,7 @@ groups:
       who: string A user, `@group` or the path of an app.
       right: see|read|change|enter|own A permission.
       place: string A path, such as `/shop`.
+      add: string The lists that keep their entries, separated by commas.
     routes:
       GET /synod/v1/rights:
         {at: {master: see}, does: 'Get the mode, grants, limits and users', gives: {200: AccessControl}}
@@ -747,6 +749,7 @@ groups:
         at: {master: see}
         does: Set the limits of the tasks below a path
         note: It needs `own` on the parent path.
+        query: [add]
         body: Limits
         gives: {200: Empty}
       GET /synod/v1/rights/who:
@@ -813,6 +816,7 @@ groups:
       [compatibility-mesos.md](compatibility-mesos.md) lists the supported calls. The three `/api/v1` routes take JSON
       or protobuf.
     parameters:
+      only: string For `UPDATE_QUOTA`, the resources to change, separated by commas.
       role: string A role.
       slave_id: string Only this agent.
       framework_id: string Only this framework.
@@ -826,6 +830,7 @@ groups:
         at: {master: see, agent: read /}
         does: Call the operator API
         note: On a master, calls that change something need `own` on `/`.
+        query: [only]
         body: json
       POST /api/v1/scheduler:
         {at: {master: member}, does: Call the scheduler API, body: json, gives: {200: json, 202: null}}
