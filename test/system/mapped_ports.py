@@ -153,6 +153,7 @@ class Test:
             socket.create_connection((MACHINE, 7001), 2).close()
         rules = self.on_machine('nft', 'list', 'chain', 'ip', *self.tables(), 'incoming').count('dnat')
         demand(rules == 2, f'{rules} rules for TCP and UDP')
+        demand(' 6000-7000 ' in self.synod('ps'), 'ps lists each port')
         self.synod('kill', 'range')
 
     def slow_clients_of_the_relay_cost_little(self):

@@ -11,6 +11,7 @@
 #include "cli/cluster/ps.h"
 #include "cli/config/commands.h"
 #include "cli/config/flags.h"
+#include "cli/config/port_ranges.h"
 #include "cli/config/typed.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/printable.h"
@@ -33,8 +34,10 @@ std::string percent(double part, double whole) {
 
 std::string ports_of(const Json& task) {
   std::string text;
-  for (const Json& port : task["ports"].items()) {
-    text += (text.empty() ? "" : ",") + std::to_string(port.as_int());
+  const Json::Array& all = task["ports"].items();
+  const auto follows = [](const Json& a, const Json& b) { return a.as_int() + 1 == b.as_int(); };
+  for (const PortRun& run : port_runs(all, follows)) {
+    text += (text.empty() ? "" : ",") + run.from(all[run.first].as_int());
   }
   return text.empty() ? "-" : text;
 }

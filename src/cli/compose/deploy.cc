@@ -16,6 +16,7 @@
 #include "cli/compose/project_volumes.h"
 #include "cli/compose/remove.h"
 #include "cli/compose/reruns.h"
+#include "cli/config/port_ranges.h"
 #include "cli/config/typed.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
@@ -231,9 +232,14 @@ class Deployer {
             as_typed("synod start " + open_.group.substr(1) + "/" + compose::id_of(service)));
       }
     }
-    for (const compose::PublishedPort& port : translation_.ports) {
+    const auto follows = [](const compose::PublishedPort& a, const compose::PublishedPort& b) {
+      return a.service == b.service && a.address == b.address && a.protocol == b.protocol &&
+             a.is_on_all_nodes == b.is_on_all_nodes && a.port + 1 == b.port;
+    };
+    for (const PortRun& run : port_runs(translation_.ports, follows)) {
+      const compose::PublishedPort& port = translation_.ports[run.first];
       say(fmt::format(
-          "{} is published at {}:{}{}{}", port.service, address_of(port), port.port,
+          "{} is published at {}:{}{}{}", port.service, address_of(port), run.from(port.port),
           port.protocol == "udp" ? "/udp" : "",
           port.is_on_all_nodes && site_.placement.spans ? ", and on every other node" : ""));
     }

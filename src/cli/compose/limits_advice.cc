@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/client/rights_client.h"
+#include "cli/config/port_ranges.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/containerizer/bundle.h"
 #include "platform/access/limits.h"
@@ -41,6 +42,22 @@ std::string list_addition(const char* name, std::set<std::string> values, IsAllo
   return values.empty() ? "" : fmt::format(" {}+={}", name, fmt::join(values, ","));
 }
 
+std::string ports_addition(const access::Walls& limits, const std::set<std::string>& needed) {
+  std::vector<std::uint32_t> missing;
+  for (const std::string& port : needed) {
+    const auto number = static_cast<std::uint32_t>(compose::read_integer(port).value_or(0));
+    if (!access::may_publish(limits, number)) {
+      missing.push_back(number);
+    }
+  }
+  std::ranges::sort(missing);
+  std::string setting;
+  for (const PortRun& run : port_runs(missing, [](auto a, auto b) { return a + 1 == b; })) {
+    setting += (setting.empty() ? " ports+=" : ",") + run.from(missing[run.first]);
+  }
+  return setting;
+}
+
 bool needs_root(const access::Walls& limits, const compose::Privileges& needed) {
   const auto is_other_user = [&limits](const std::string& user) {
     return user != limits.user && user != limits.user + ":" + limits.user;
@@ -68,10 +85,7 @@ std::string limits_advice(Session& session, const Target& target, const std::str
     path.remove_suffix(only_reads ? 3 : 0);
     return access::covers(limits->host_paths, path, only_reads);
   });
-  settings += list_addition("ports", needed.ports, [&](const std::string& port) {
-    return access::may_publish(*limits,
-                               static_cast<std::uint32_t>(compose::read_integer(port).value_or(0)));
-  });
+  settings += ports_addition(*limits, needed.ports);
   settings += list_addition("capabilities", needed.capabilities, [&](const std::string& name) {
     return limits->privileged || needed.is_privileged || containerizer::is_usual_capability(name) ||
            std::ranges::count(limits->capabilities, name) != 0;

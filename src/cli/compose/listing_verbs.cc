@@ -9,6 +9,7 @@
 #include "cli/client/services_client.h"
 #include "cli/compose/survey.h"
 #include "cli/compose/verb.h"
+#include "cli/config/port_ranges.h"
 #include "orchestration/compose/scalars.h"
 #include "platform/base/text/strings.h"
 
@@ -56,10 +57,16 @@ Json publishers_of(const Json& definition, const Json& instance) {
 
 std::string publishers_in_words(const Json& publishers) {
   std::vector<std::string> words;
-  for (const Json& one : publishers.items()) {
+  const auto follows = [](const Json& a, const Json& b) {
+    return a["URL"] == b["URL"] && a["Protocol"] == b["Protocol"] &&
+           a["PublishedPort"].as_int() + 1 == b["PublishedPort"].as_int() &&
+           a["TargetPort"].as_int() + 1 == b["TargetPort"].as_int();
+  };
+  for (const PortRun& run : port_runs(publishers.items(), follows)) {
+    const Json& one = publishers.items()[run.first];
     words.push_back(fmt::format("{}:{}->{}/{}", one["URL"].as_string(),
-                                one["PublishedPort"].as_int(), one["TargetPort"].as_int(),
-                                one["Protocol"].as_string()));
+                                run.from(one["PublishedPort"].as_int()),
+                                run.from(one["TargetPort"].as_int()), one["Protocol"].as_string()));
   }
   return fmt::format("{}", fmt::join(words, ", "));
 }
