@@ -117,9 +117,9 @@ Result<std::string> version_of(const Json& app, const std::string& typed) {
         return std::string(version["version"].as_string());
       }
     }
-    return Error{
-        ErrorCode::not_found,
-        name + " has no earlier stable version; give a version number to deploy one anyway"};
+    return Error{ErrorCode::not_found, name +
+                                           " has no earlier stable version that differs; give a "
+                                           "version number to deploy one anyway"};
   }
   if (typed.empty()) {
     return versions.size() < 2
