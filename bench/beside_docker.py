@@ -65,7 +65,11 @@ def answers(port: int) -> bool:
 
 def seconds_until_served(command: list[str], ports: Iterable[int]) -> float:
     began = time.monotonic()
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as started:
+        # Docker's rule is there before its container, so an early probe costs it a second of ARP's retransmission.
+        # Its commands return when the containers have started.
+        if os.path.basename(command[0]).startswith('docker'):
+            started.wait(300)
         for port in ports:
             wait_for(f'port {port} after {command}', lambda port=port: answers(port), 300, 0.005)
         return time.monotonic() - began
