@@ -178,7 +178,7 @@ def commands(engine: Engine) -> None:
     seen['errors'] = ' '.join(
         shop(line) for line in ('logs nothing', 'exec migrate true', 'cp web:/nothing .', 'kill -s NO db')
     )
-    seen['a missing command'] = ' '.join(
+    seen['`exec` of a missing command'] = ' '.join(
         shop(f'{command} web nothing').rpartition('(')[2] for command in ('exec -T', 'run --rm -T --no-deps')
     )
     shop.do('kill -s HUP db')

@@ -52,7 +52,7 @@ def published_ports(engine: Engine) -> None:
         "A container at another's published port": site.inside('other', 'wget -qO- 192.0.2.1:8092'),
     }.items():
         seen[name] = names.get(address, address)
-    seen['a datagram'] = site.inside('web', 'resolve 192.0.2.1 7777')
+    seen['A datagram from a container to a published port'] = site.inside('web', 'resolve 192.0.2.1 7777')
     site.do('down')
 
 
@@ -69,7 +69,7 @@ def reboot(engine: Engine) -> None:
     seen['files after a reboot'] = site.inside('always', 'ls /data/f /scratch/f /tmp/f; cat /data/runs')
     seen['services after a reboot'] = ' '.join(states[name] for name in ('always', 'unless', 'stopped', 'once'))
     seen['A stopped service with `restart: always` after a reboot'] = states['revived']
-    seen['A running service without `restart` after a reboot'] = states['plain']
+    seen['a running service without `restart` after a reboot'] = states['plain']
     site.do('down -v')
 
 
