@@ -280,7 +280,7 @@ synod_system_test(system_volume_safety 300 ${system}
 synod_system_test(system_volume_owners 180 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/volume_owners.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_volume_owners PROPERTIES SKIP_RETURN_CODE 77)
-foreach(name user_namespaces app_images image_downloads mistakes)
+foreach(name user_namespaces app_images image_downloads mistakes restore_during_removal)
   synod_system_test(system_${name} 600 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
   set_tests_properties(system_${name} PROPERTIES SKIP_RETURN_CODE 77)

@@ -50,15 +50,38 @@ StoredCluster stored_cluster(const znode::State& state, const std::string& path)
   return stored;
 }
 
-Status forget_agents(znode::State& state, const std::string& path, WallTime now) {
+namespace {
+
+// The super user's, in a new session.
+znode::Command command_of_super(znode::State& state, const znode::BatchHeader& header) {
   constexpr std::uint32_t minter = UINT32_MAX;  // no server's
   constexpr std::size_t password_size = 16;
-  const znode::BatchHeader header{now, znode::rules_version_max, {}};
   znode::Command command;
   command.session = SessionId(state.highest_session_of(minter) + 1);
   command.request = znode::CreateSession{minter, 1000, Bytes(password_size, '\0'), 1};
   command.generation = state.apply(header, command).outcome.generation;
   command.identities = {{"super", ""}};
+  return command;
+}
+
+}  // namespace
+
+Status replace_data(znode::State& state, const std::string& node, const Bytes& data, WallTime now) {
+  const znode::BatchHeader header{now, znode::rules_version_max, {}};
+  znode::Command command = command_of_super(state, header);
+  command.sequence = Sequence(command.sequence.value() + 1);
+  command.request =
+      znode::ClientWrite{zkwire::OpCode::set_data, zkwire::SetDataRequest{node, data, -1}};
+  state.apply(header, command);
+  const znode::Node* written = state.tree().find(node);
+  return written != nullptr && written->data() == data
+             ? Status()
+             : Error{ErrorCode::internal, node + " cannot be changed in the state"};
+}
+
+Status forget_agents(znode::State& state, const std::string& path, WallTime now) {
+  const znode::BatchHeader header{now, znode::rules_version_max, {}};
+  znode::Command command = command_of_super(state, header);
   const std::string agents = path + ".synod/agents/";
   for (const std::string& bucket : child_names(state, path + ".synod/agents")) {
     command.sequence = Sequence(command.sequence.value() + 1);

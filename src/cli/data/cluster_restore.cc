@@ -189,9 +189,9 @@ class ClusterRestore {
 
   Result<RestoredStart> restore_joined() {
     const std::string tls = own_tls(disk_);
-    const znode::Node* records =
-        backup_.state.tree().find(masters_path() + rights::records_path + "/" + nodes_node);
-    const StoredNodes nodes =
+    const std::string nodes_path = masters_path() + rights::records_path + "/" + nodes_node;
+    const znode::Node* records = backup_.state.tree().find(nodes_path);
+    StoredNodes nodes =
         decode_nodes(records == nullptr ? "" : std::string(records->data())).value_or({});
     if (backup_.manifest["tls"].as_bool() && tls.empty() && !nodes.records.is_managed) {
       return Error{ErrorCode::invalid_argument,
@@ -199,6 +199,12 @@ class ClusterRestore {
                    "create one, in the CA's directory: synod tls init HOST,ADDRESS"};
     }
     SYNOD_TRY_ASSIGN(const std::string address, own_address(tls));
+    // The removal of an earlier node at this address would take the restored one.
+    if (std::erase_if(nodes.records.operations,
+                      [&address](const auto& one) { return one.second.host == address; }) != 0) {
+      SYNOD_TRY(
+          replace_data(backup_.state, nodes_path, encode_nodes(nodes), session_.lane().wall()));
+    }
     const std::string data = units_ ? installed_data_dir : directory_ + "/c1";
     SYNOD_TRY(write_data({data}));
     SYNOD_TRY(write_secret(units_ ? joined_super_path : directory_ + "/super", credentials_));
