@@ -206,7 +206,7 @@ def compare(engines: list[Engine], steps: list[Callable[[Engine, int], Rows]], r
     print('| Median (lowest-highest) | Synod | Docker | Ratio |\n| --- | --- | --- | --- |')
     for row, columns in table.items():
         cells = [f'{statistics.median(one):.5g} ({min(one):.5g}-{max(one):.5g})' for one in columns.values()]
-        ours, theirs = map(statistics.median, columns.values())
+        ours, theirs = statistics.median(columns['Synod']), statistics.median(columns['Docker'])
         print(f'| {row} | {" | ".join(cells)} | {ours / theirs:.2f} |')
 
 
@@ -214,10 +214,11 @@ def main() -> None:
     steps: dict[str, Callable[[Engine, int], Rows]] = {'starts': starts, 'port': published_port, 'tag': new_tag}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument('--synod', required=True)
-    parser.add_argument('--docker', required=True, type=os.path.abspath, help='filled by `interop/docker/run download`')
+    parser.add_argument('--docker', required=True, help='filled by `interop/docker/run download`')
     parser.add_argument('--rounds', type=int, default=5)
     parser.add_argument('--only', nargs='+', choices=steps, default=list(steps))
     options = parser.parse_args()
+    options.docker = os.path.abspath(options.docker)
     enter_machine(options.docker)
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))

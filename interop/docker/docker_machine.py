@@ -4,6 +4,7 @@ import contextlib
 import glob
 import os
 import subprocess
+from typing import Self
 
 from cluster import wait_for
 from compose_rig import busybox_files
@@ -69,7 +70,7 @@ class Dockerd:
     def __init__(self, directory: str) -> None:
         self.root, self.log = f'{directory}/docker', f'{directory}/dockerd.log'
 
-    def __enter__(self) -> 'Dockerd':
+    def __enter__(self) -> Self:
         flags = [f'--data-root={self.root}', f'--cgroup-parent=/{CGROUP}', '--exec-opt=native.cgroupdriver=cgroupfs']
         with open(self.log, 'ab') as log:
             self.daemon = subprocess.Popen(['/usr/sbin/dockerd', *flags], stdout=log, stderr=log)

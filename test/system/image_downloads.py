@@ -116,7 +116,7 @@ def a_mirror_serves_after_a_lost_connection(d):
         d.push(name, image)
         large = max(image.blobs, key=lambda blob: len(image.blobs[blob]))
 
-        def cut_once(path, authorization):
+        def cut_once(path, authorization, large=large, image=image):
             if path.endswith(large):
                 d.registry.cut_after = 3_000_000 if d.registry.pulls_of(image)[1] == 1 else None
             return answer(path, authorization)

@@ -73,7 +73,7 @@ class Trial:
         return self.until(f'{script} keeps failing', attempt)[0]
 
     def shows(self, pattern):
-        return re.search(pattern, self.succeed(self.row.probe), re.M | re.S)
+        return re.search(pattern, self.succeed(self.row.probe), re.MULTILINE | re.DOTALL)
 
     def prepare(self):
         self.said.clear()

@@ -13,10 +13,9 @@ import shutil
 import subprocess
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from cluster import Cluster, Failed, wait_for  # noqa: E402
-from compose_rig import Hub, expect, expect_in, fetch, image_of  # noqa: E402
-from image_registry import shell_files  # noqa: E402
+from cluster import Cluster, Failed, wait_for
+from compose_rig import Hub, expect, expect_in, fetch, image_of
+from image_registry import shell_files
 
 AS_APP = '/usr/bin/setpriv --reuid=1234 --regid=1235 --clear-groups'
 STAY = 'exec sleep 600'
@@ -58,7 +57,7 @@ class Teams:
         self.sam = self.run('token', 'new', 'sam').stdout.strip()
 
     def as_sam(self, *words):
-        out = subprocess.run([self.c.synod, *words], capture_output=True, text=True, timeout=60, input='',
+        out = subprocess.run([self.c.synod, *words], capture_output=True, text=True, timeout=60, input='', check=False,
                              env={**os.environ, 'SYNOD_DIR': self.c.directory, 'SYNOD_TOKEN': self.sam})
         return out.stdout + out.stderr
 
@@ -135,7 +134,8 @@ class Teams:
         self.inside('shop/open', f'{AS_APP} sh -c "touch /tmp/f"')
         path, = self.on_agents('persistent/*/shop_open*/f')
         for user in 70000, 70001:
-            found = subprocess.run(['test', '-e', path], user=user, group=user, extra_groups=[]).returncode == 0
+            found = subprocess.run(['test', '-e', path], user=user, group=user, extra_groups=[],
+                                   check=False).returncode == 0
             expect(f'{user} reaches {path}', found, user == 70000)
         volume, = self.on_agents('volumes/open')
         expect('owners', {os.stat(f'{volume}/{name}').st_uid for name in ('index.html', 'unmapped')}, {70000})
