@@ -68,7 +68,7 @@ LogOptions options() {
 }
 
 // Everything that is shown must be there.
-void read_all(Log& log) {
+void read_all(storage::Log& log) {
   Slot next = log.first_slot();
   while (next <= log.state().last) {
     const auto slots = log.read(next, Slot(UINT64_MAX), 4000);
@@ -90,11 +90,11 @@ void one(ByteView input) {
         ports::write_file_atomically(disk, "log/" + segment_name(i + 1), built.segments[i]).ok());
   }
   SYNOD_CHECK(describe_log(disk, "log", true).ok());
-  auto opened = Log::open(disk, "log", options(), 8);
+  auto opened = storage::Log::open(disk, "log", options(), 8);
   SYNOD_CHECK(opened.ok());
   if (opened->damage.has_value()) {
-    SYNOD_CHECK(Log::set_aside(disk, "log").ok());
-    SYNOD_CHECK(Log::open(disk, "log", options(), 9)->fresh);
+    SYNOD_CHECK(storage::Log::set_aside(disk, "log").ok());
+    SYNOD_CHECK(storage::Log::open(disk, "log", options(), 9)->fresh);
     return;
   }
   const Slot last = opened->state.last;
@@ -106,7 +106,7 @@ void one(ByteView input) {
   SYNOD_CHECK(opened->log->flush().ok());
   opened->log.reset();
   disk.power_cut();
-  opened = Log::open(disk, "log", options(), 10);
+  opened = storage::Log::open(disk, "log", options(), 10);
   SYNOD_CHECK(opened.ok() && !opened->damage.has_value());
   SYNOD_CHECK(opened->state.last == last.next() && opened->tail == Tail::clean);
   read_all(*opened->log);
