@@ -3,7 +3,7 @@
 
 Fixed conversations first (fixed.py), then random ones from seeds. What cannot be equal is made comparable: zxids count
 from the first one of the conversation, times become "zero or not", session ids become names, children are sorted.
-What differs on purpose stands in `expected_difference` and in docs/compatibility.md, nowhere else.
+What differs on purpose stands in `expected_difference`, docs/compatibility.md and docs/internals/compatibility.md.
 """
 import argparse
 import os
@@ -235,7 +235,7 @@ class Random:
 
     def part(self):
         name, body = self.any_part()
-        # A null path makes genuine ZooKeeper fail in a way of its own, since 3.9 null ACLs do (docs/compatibility.md).
+        # A null path makes genuine ZooKeeper fail oddly, since 3.9 null ACLs do (docs/internals/compatibility.md).
         while body[:4] == integer(-1):
             name, body = self.any_part()
         return name, body

@@ -20,7 +20,7 @@ def without_create2(value):
 
 
 def expected_difference(step, theirs, ours):
-    """True where ours differs on purpose: docs/compatibility.md says why. Each follows 3.9.5, where Debian has 3.8.0."""
+    """True where ours differs on purpose (docs/internals/compatibility.md). Each follows 3.9.5; Debian has 3.8.0."""
     if not isinstance(theirs, dict) or not isinstance(ours, dict):
         return False
     words = step.split()
