@@ -1,5 +1,6 @@
 """The field tables of app-spec.md and job-spec.md, from the JSON Schemas in docs/schema/."""
 import json
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -8,6 +9,7 @@ from markup import code_list, table
 
 Schema = dict[str, Any]
 EACH = '[]'  # in a path: every item of a list
+LONG_DESCRIPTION = 60  # characters
 
 # The sections of each schema's page. A field belongs to the one with the longest prefix of its name.
 SECTIONS = {
@@ -92,13 +94,14 @@ def default_of(field: Field) -> str:
 
 
 def example_of(field: Field, examples: list[Any]) -> str:
-    """Empty if the type lists all values, or the field has fields of its own."""
+    """Empty if the type lists all values, the default is a number, or the field has fields of its own."""
     schema = field.schema
     values = [value for example in examples for value in values_of(example, field.path)]
     if not values:
         raise ValueError(f'no example of the schema has the field {field.name}')
     is_listed = schema.get('type') == 'boolean' or 'enum' in schema or 'const' in schema
-    return '' if is_listed or any(fields_of(schema)) else code(values[0])
+    is_number = schema.get('type') in ('integer', 'number') and 'default' in schema
+    return '' if is_listed or is_number or any(fields_of(schema)) else code(values[0])
 
 
 def members_of(schema: Schema) -> dict[str, list[tuple[str, ...]]]:
@@ -119,7 +122,22 @@ def repeated_members(field: Field, app: Schema) -> tuple[list[str], str]:
     place = max(same, key=lambda one: len(same[one]))
     if len(same[place]) < 2:
         return [], ''
-    return same[place], f" Its fields {code_list(same[place])} are as in [an app's](app-spec.md#app-fields) `{place}`."
+    which = 'Its fields' if len(same[place]) == len(ours) else f'Its fields {code_list(same[place])}'
+    return same[place], f" {which} are as in [an app's](app-spec.md#app-fields) `{place}`."
+
+
+def only_names_its_fields(field: Field, description: str) -> bool:
+    """An optional object of which a few words say no more than the rows of its fields do."""
+    is_title = re.fullmatch(r'(?:[\w,]+ ){0,5}\w+\.', description) is not None
+    is_optional_object = type_of(field.schema) == 'object' and default_of(field) == 'none'
+    return is_title and is_optional_object and any(fields_of(field.schema))
+
+
+def description_of(field: Field, app: Schema) -> str:
+    """For a pod or a job: a long description that an app's field has too is not repeated."""
+    text: str = field.schema['description']
+    same = [one.name for one in fields_of(app) if one.schema['description'] == text]
+    return f"As [an app's](app-spec.md#app-fields) `{same[0]}`." if same and len(text) > LONG_DESCRIPTION else text
 
 
 def sections(kind: str, schema: Schema, app: Schema) -> dict[str, str]:
@@ -132,8 +150,11 @@ def sections(kind: str, schema: Schema, app: Schema) -> dict[str, str]:
             continue
         repeated, reference = ([], '') if kind == 'app' else repeated_members(field, app)
         omitted += [f'{stem}{name}.' for name in repeated]
+        is_whole = kind == 'app' or reference
+        description = field.schema['description'] + reference if is_whole else description_of(field, app)
+        if only_names_its_fields(field, description):
+            continue
         _, section = max((len(prefix), section) for section, prefixes in SECTIONS[kind].items()
                          for prefix in prefixes if field.name.startswith(prefix))
-        rows[section].append([f'`{field.name}`', type_of(field.schema), default_of(field), example,
-                              field.schema['description'] + reference])
+        rows[section].append([f'`{field.name}`', type_of(field.schema), default_of(field), example, description])
     return {section: table(['Field', 'Type', 'Default', 'Example', 'Description'], rows[section]) for section in rows}
