@@ -16,6 +16,13 @@ GUIDE_NAMES = {'kill': 'delete (kill)', 'rights': 'acl (rights)'}  # the guides 
 NEVER_SHARED = {'--work_dir'}  # "holds no required state" would be dangerous if taken for the agent's
 # Defaults that the help takes from the machine or the caller.
 VARYING = {('services', '--user'): 'the user that runs the scheduler'}
+MAX_EXAMPLES = 3  # of a command; its help has all
+# Commands that take another program's flags. These are only named, except those of which there is more to say.
+BORROWED = {
+    'compose': ('`docker compose`', {'up --detach', 'up --wait', 'logs --tail', 'run --detach'}),
+    'etcd': ('etcd', {'--config-file', '--listen-client-urls', '--peer-client-cert-auth', '--quota-backend-bytes',
+                      '--auth-token-ttl', '--auto-compaction-retention'}),
+}
 
 
 class Row(NamedTuple):
@@ -76,26 +83,48 @@ def examples_of(entry: Json) -> list[str]:
     return [line for line in entry['example'].splitlines() if re.search(r' -|[=<>|,@:]', line)]
 
 
+def is_borrowed(command: Json, flag: str) -> bool:
+    """`flag` is a name such as `--name`, or for the flag of a verb `up --detach`."""
+    return command['names'][0] in BORROWED and flag not in BORROWED[command['names'][0]][1]
+
+
+def brief(flag: Json) -> str:
+    """With its values if it takes only some, since the other program may take more."""
+    values = f' {flag["type"]}' if re.fullmatch(r'[a-z|]+', flag['type']) else ''
+    return f'`{flag["name"]}{values}`' + (f' (`{flag["short"]}`)' if flag['short'] else '')
+
+
 def verb_tables(command: Json) -> list[str]:
     verbs: list[list[str]] = []
     flags: dict[Row, list[str]] = {}
     for verb in command['verbs']:
-        verbs.append([f'`{usage_of(verb).split(maxsplit=2)[2]}`', summary_of(verb)])
-        for flag in verb['flags']:
-            if flag['verbs']:
-                flags.setdefault(row_of(command, flag), []).append(verb['names'][0])
+        name, borrowed = verb['names'][0], []
+        for flag in filter(lambda one: one['verbs'], verb['flags']):
+            if is_borrowed(command, f'{name} {flag["name"]}'):
+                borrowed.append(brief(flag))
+            else:
+                flags.setdefault(row_of(command, flag), []).append(name)
+        verbs.append([f'`{usage_of(verb).split(maxsplit=2)[2]}`', summary_of(verb), ', '.join(borrowed)])
+    if any(borrowed for _, _, borrowed in verbs):
+        listed = table(['Verb', 'Description', f'Flags as in {BORROWED[command["names"][0]][0]}'], verbs)
+    else:
+        listed = table(['Verb', 'Description'], [row[:2] for row in verbs])
     rows = [[code_list(names), *row] for row, names in flags.items()]
-    return [table(['Verb', 'Description'], verbs), *([table(['Verbs', *HEADINGS], rows)] if rows else [])]
+    return [listed, *([table(['Verbs', *HEADINGS], rows)] if rows else [])]
 
 
 def describe(command: Json, shared: list[Row]) -> str:
-    examples = dict.fromkeys(line for entry in (command, *command['verbs']) for line in examples_of(entry))
+    lines = (line for entry in (command, *command['verbs']) for line in examples_of(entry))
+    examples = list(dict.fromkeys(lines))[:MAX_EXAMPLES]
     synopsis = f'Usage:   {usage_of(command)}' + ('\nExample: ' + '\n         '.join(examples) if examples else '')
     parts = [paragraph(summary_of(command)), f'```text\n{synopsis}\n```']
     parts += [paragraph(f'`{one["name"]}`: {literal(one["help"])}.') for one in command['arguments']]
     rows = own_rows(command)
-    if own := [row for row in rows.values() if row not in shared]:
+    borrowed = [] if command['verbs'] else [name for name in rows if is_borrowed(command, name)]
+    if own := [row for name, row in rows.items() if row not in shared and name not in borrowed]:
         parts.append(table(HEADINGS, own))
+    if borrowed:
+        parts.append(paragraph(f'These work as in {BORROWED[command["names"][0]][0]}: {code_list(borrowed)}.'))
     if names := [name for name, row in rows.items() if row in shared]:
         parts.append(paragraph(f'[Shared flags](#shared-flags): {code_list(names)}.'))
     if ignored := [flag for flag in command['flags'] if flag['ignored']]:
