@@ -34,13 +34,10 @@ bool has_task(Phase phase) {
          phase == Phase::leaving || phase == Phase::stopping;
 }
 
-// An instance that is stopped returns to its named volumes. Only one that is stopped while it waits
-// for their agent gives them up.
+// An instance that is stopped returns to its named volumes, also if their agent is away meanwhile.
 bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
-  const bool waits = instance.phase == Phase::waiting ||
-                     (!instance.lost_task.empty() && instance.phase != Phase::resting);
   return entry.app.keeps == Keeps::volumes && !entry.removed && !instance.home.empty() &&
-         !is_next(instance.index) && (!waits || entry.app.global);
+         !is_next(instance.index);
 }
 
 // Whether the end was ours. A run that has completed before its preemption took effect is done.

@@ -448,27 +448,40 @@ TEST_F(Workloads, a_named_volume_that_was_given_up_gets_no_second_writer) {
   agents_.erase("a3");
   App db = app("db");
   db.keeps = Keeps::volumes;
-  App stopped = db;
-  stopped.instances = 0;
-  const std::vector<std::function<void()>> ways = {
-      [&] {
-        step(Wipe{now_, 1, "db", {1}, 1, std::pair<std::string, std::string>()});
-      },
-      [&] {
-        deploy({stopped});
-        deploy({db});
-      }};
   deploy({db});
   pass(1);
-  for (const auto& give_up : ways) {
-    const std::size_t launches = launches_["db"].size();
-    lose("a1");
-    give_up();
-    come_back("a1");
-    pass(10);
-    EXPECT_EQ(launches_["db"].size(), launches + 1);
-    EXPECT_EQ(most_["db"], 1U);
-  }
+  lose("a1");
+  step(Wipe{now_, 1, "db", {1}, 1, std::pair<std::string, std::string>()});
+  come_back("a1");
+  pass(10);
+  EXPECT_EQ(launches_["db"].size(), 2U);
+  EXPECT_EQ(most_["db"], 1U);
+}
+
+TEST_F(Workloads, a_stop_while_its_agent_is_lost_does_not_give_up_a_named_volume) {
+  App db = app("db");
+  db.keeps = Keeps::volumes;
+  App stopped = db;
+  stopped.instances = 0;
+  deploy({db});
+  pass(1);
+  ASSERT_EQ(where("db"), "1@a1");
+  lose("a1");
+  deploy({stopped});
+  deploy({db});
+  pass(10);
+  EXPECT_EQ(launches_["db"].size(), 1U);
+
+  deploy({stopped});
+  come_back("a1");
+  // The master reports the tasks of an agent that returns.
+  step(Update{now_, launches_["db"].at(0).task_id, "a1", TaskState::running, "", "", "", 1});
+  pass(10);
+  EXPECT_EQ(where("db"), "");
+  deploy({db});
+  pass(10);
+  EXPECT_EQ(where("db"), "1@a1");
+  EXPECT_EQ(most_["db"], 1U);
 }
 
 TEST_F(Workloads, reserved_resources_go_to_their_role_alone) {

@@ -236,12 +236,6 @@ void Keeper::stop(Operation& operation, Run& run) {
   if (std::ranges::any_of(now.homes, [](const auto& home) { return home.second.has_task; })) {
     return;
   }
-  // An instance with named volumes that is stopped while it waits forgets their agent.
-  for (const Site& site : operation.before) {
-    if (!now.homes.contains(site.instance)) {
-      return place(operation, run, site, true, [] {});
-    }
-  }
   operation.stopped_ms = entry->app.changed_ms;
   advance(operation, run);
 }

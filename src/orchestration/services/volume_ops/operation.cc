@@ -76,7 +76,7 @@ json::Value encode_operation(const Operation& operation) {
     parts.push(encode_part(part));
   }
   json::Value json = operation_document(operation);
-  json.set("parts", std::move(parts)).set("before", encode_sites(operation.before));
+  json.set("parts", std::move(parts));
   json.set("restricted", operation.is_restricted).set("stopped_ms", operation.stopped_ms);
   return json;
 }
@@ -103,7 +103,6 @@ Result<Operation> decode_operation(const json::Value& json) {
   for (const json::Value& part : json["parts"].items()) {
     operation.parts.push_back(decode_part(part));
   }
-  operation.before = decode_sites(json["before"]);
   operation.after = decode_sites(json["after"]);
   for (const json::Value& note : json["notes"].items()) {
     operation.notes.emplace_back(note.as_string());

@@ -73,7 +73,6 @@ struct Operation {
   std::uint32_t instances = 0;  // to start again
   std::int64_t stopped_ms = 0;  // names the app's stopped version
   std::vector<Part> parts;
-  std::vector<Site> before;
   std::vector<Site> after;
   std::vector<std::string> notes;  // for its caller, once it has succeeded
   std::optional<Error> failure;

@@ -79,11 +79,6 @@ class Planner {
     operation_.is_live = request_.is_live;
     operation_.is_restricted = request_.is_restricted;
     operation_.after = kind == Kind::backup ? std::vector<Site>() : sites_;
-    for (const auto& [instance, home] : app_.homes) {
-      if (!home.agent_id.empty()) {
-        operation_.before.push_back({instance, home.agent_id, home.agent_name});
-      }
-    }
     SYNOD_TRY(request_.is_live ? Status() : check_unshared());
     for (const Site& site : sites_) {
       for (const AppVolume& volume : app_.volumes) {
