@@ -101,6 +101,26 @@ class Story:
             said = self.synod('down', '-f', laptop, *(['-v'] if len(runs) == 2 else []))
         expect_in(said, 'the volume laptop_data was removed')
 
+    def a_database_that_was_taken_down_can_still_move(self) -> None:
+        project = self.write('moved', 'services: {db: {image: $IMAGE, volumes: [data:/data]}}\nvolumes: {data: }')
+
+        def has_its_rows_on(machine: int) -> None:
+            wait_for(f'the database on machine {machine}', lambda: self.machines_of('moved_db') == [machine])
+            expect('its files', self.synod('exec', 'moved/db', '--', 'sh', '-c', 'ls /data').split(), ['rows'])
+
+        self.synod('apply', project)
+        self.synod('exec', 'moved/db', '--', 'sh', '-c', 'touch /data/rows')
+        home, = self.machines_of('moved_db')
+        for _ in range(2):
+            self.synod('down', '-f', project)
+            self.synod('apply', project)
+            has_its_rows_on(home)
+            home = home % 3 + 1
+            self.synod('volume', 'move', 'moved/db', self.machines.switch.address(home))
+            has_its_rows_on(home)
+            self.synod('plan', project)  # exits with 0 if nothing would change
+        self.synod('down', '-f', project, '-v')
+
     def an_anonymous_volume_ties_its_service_to_a_machine(self) -> None:
         kept = self.write('kept', 'services: {db: {image: $IMAGE-db, volumes: [/data]}, loose: {image: $IMAGE-db}}')
         said = self.synod('apply', kept)
@@ -164,6 +184,7 @@ def main() -> int:
         story = Story(machines)
         story.a_bind_mount_keeps_a_project_here()
         story.a_project_without_local_files_spans_machines_and_finds_its_volume_again()
+        story.a_database_that_was_taken_down_can_still_move()
         story.an_anonymous_volume_ties_its_service_to_a_machine()
         stack = story.a_stack_spans_machines()
         story.it_survives_the_loss_of_a_machine()

@@ -88,6 +88,9 @@ class Deployer {
     site_.former_volumes = compose::name_volumes(&open_.project, open_.group, survey_.volumes,
                                                  compose::Unowned::adopt);
     SYNOD_TRY_ASSIGN(site_.placement, compose::place(open_.project, site_.is_stack, survey_.facts));
+    for (const auto& [service, agent] : site_.placement.first_homes) {
+      site_.first_homes[service] = agent.id_and_name;
+    }
     recall_deployed();
     const std::string directory = image_directory(target_, open_);
     for (const compose::Node* service : built_services()) {
@@ -273,6 +276,9 @@ class Deployer {
       if (!labels[compose::created_label].is_null()) {
         site_.created[service] = labels[compose::created_label].as_string();
       }
+      if (!labels[compose::first_home_label].is_null()) {
+        site_.first_homes[service] = labels[compose::first_home_label].as_string();
+      }
       site_.isolates_networks =
           site_.isolates_networks || !labels[compose::isolated_label].is_null();
     }
@@ -401,10 +407,9 @@ class Deployer {
   }
 
   std::string address_of(const compose::PublishedPort& port) const {
-    const auto pin = site_.placement.pins.find(port.service);
+    const auto pin = site_.placement.agent_of(port.service);
     for (const compose::Agent& agent : survey_.facts.agents) {
-      if (port.is_on_all_nodes ? agent.is_active
-                               : pin != site_.placement.pins.end() && pin->second == agent.pin) {
+      if (port.is_on_all_nodes ? agent.is_active : pin == agent.pin) {
         return port.address.empty() ? agent.machine : port.address;
       }
     }

@@ -47,7 +47,7 @@ struct ServiceImage {
 // Those that it is tied to or runs on; else any one, which resolves the tag for all.
 void choose_agents(const ClusterView& view, const compose::Site& site, const json::Value& running,
                    const compose::Node& service, ServiceImage* one) {
-  const auto pin = site.placement.pins.find(service.key);
+  const auto pin = site.placement.agent_of(service.key);
   std::string first;
   for (const json::Value& agent : view.json["agents"].items()) {
     if (agent["state"].as_string() != "active") {
@@ -55,8 +55,7 @@ void choose_agents(const ClusterView& view, const compose::Site& site, const jso
     }
     const std::string id(agent["id"].as_string());
     first = first.empty() ? id : first;
-    if (pin != site.placement.pins.end()
-            ? pin_of(agent) == pin->second
+    if (pin ? pin_of(agent) == *pin
             : std::ranges::any_of(running["tasks"].items(), [&id](const json::Value& task) {
                 return task["agent_id"].as_string() == id;
               })) {

@@ -49,10 +49,9 @@ std::string holder_of(Session& session, const OpenProject& open, const Survey& s
       }
     }
   }
-  const auto pin = site.placement.pins.find(port.service);
+  const auto pin = site.placement.agent_of(port.service);
   for (const compose::Agent& agent : survey.facts.agents) {
-    const bool runs_there =
-        port.is_on_all_nodes || (pin != site.placement.pins.end() && pin->second == agent.pin);
+    const bool runs_there = port.is_on_all_nodes || pin == agent.pin;
     for (const std::string& host : port.address.empty()
                                        ? std::vector<std::string>{"127.0.0.1", agent.machine}
                                        : std::vector{port.address}) {

@@ -1,5 +1,7 @@
 #include "cli/compose/survey.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -16,6 +18,7 @@ using Json = json::Value;
 compose::Agent agent_of(const Json& view, Session& session) {
   compose::Agent agent;
   agent.pin = pin_of(view);
+  agent.id_and_name = fmt::format("{} {}", view["id"].as_string(), view["name"].as_string());
   agent.machine =
       ports::parse_host_port(std::string(view["address"].as_string()), 0).value_or({}).host;
   agent.is_active = view["state"].as_string() == "active";

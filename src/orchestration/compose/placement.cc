@@ -26,6 +26,9 @@ class Placer {
           local_.emplace(service.key, "a bind mount");
         } else if (mount["type"].text == "volume" && !source.empty()) {
           users_[source].insert(service.key);
+          if (!is_true(mount["read_only"])) {
+            writers_.insert(service.key);
+          }
         }
       }
     }
@@ -138,6 +141,15 @@ class Placer {
     });
   }
 
+  // The scheduler keeps track only of volumes that an instance writes to.
+  bool follows_its_volumes(const Node& service) const {
+    return writers_.contains(service.key) && !shares_a_volume(service) && replicas_of(service) <= 1;
+  }
+
+  bool is_removed(const Pin& pin) const {
+    return std::ranges::count(facts_.agents, pin, &Agent::pin) == 0;
+  }
+
   Result<Placement> spread() const {
     Placement placement{.spans = true};
     std::vector<std::string> tied;
@@ -146,15 +158,18 @@ class Placer {
       const bool has_volumes = std::ranges::any_of(
           users_, [&name](const auto& volume) { return volume.second.contains(name); });
       const auto deployed = facts_.deployed.find(name);
+      const bool is_new = deployed == facts_.deployed.end();
       const std::vector<const Agent*> holding = holders(name);
       if (local_.contains(name)) {
         SYNOD_TRY_ASSIGN(placement.pins[name], choose(name, true));
       } else if (!has_volumes || is_global(service)) {
         continue;
-      } else if (holding.size() == 1 && (deployed == facts_.deployed.end() || deployed->second)) {
+      } else if (holding.size() == 1 && is_new && follows_its_volumes(service)) {
         // An app remembers the agent of its volumes, but a new one must be told.
+        placement.first_homes[name] = *holding[0];
+      } else if (holding.size() == 1 && (is_new || deployed->second)) {
         placement.pins[name] = holding[0]->pin;
-      } else if (deployed != facts_.deployed.end() && deployed->second) {
+      } else if (!is_new && deployed->second && !is_removed(*deployed->second)) {
         placement.pins[name] = *deployed->second;
       } else if (shares_a_volume(service)) {
         placement.colocated.insert(name);
@@ -173,10 +188,19 @@ class Placer {
   const ClusterFacts& facts_;
   std::map<std::string, std::string> local_;            // services that need this machine, and why
   std::map<std::string, std::set<std::string>> users_;  // services, by named volume
+  std::set<std::string> writers_;                       // services that write to one
   std::size_t machines_ = 0;
 };
 
 }  // namespace
+
+std::optional<Pin> Placement::agent_of(const std::string& service) const {
+  if (const auto pin = pins.find(service); pin != pins.end()) {
+    return pin->second;
+  }
+  const auto home = first_homes.find(service);
+  return home == first_homes.end() ? std::nullopt : std::optional(home->second.pin);
+}
 
 Result<Placement> place(const Project& project, bool is_stack, const ClusterFacts& facts) {
   return Placer(project, is_stack, facts).place();

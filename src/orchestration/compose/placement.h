@@ -29,6 +29,7 @@ struct Agent {
   bool is_local = false;
   bool has_overlay = false;
   std::set<std::string> volumes = {};  // the named ones that it holds
+  std::string id_and_name = {};        // as `first_home_label` takes them
 };
 
 struct ClusterFacts {
@@ -41,7 +42,12 @@ struct Placement {
   bool spans = false;
   std::map<std::string, Pin> pins = {};  // by service
   std::set<std::string> colocated = {};  // services that share an agent of the scheduler's choice
-  std::string explanation = {};          // follows the project's name
+  // New services that start where their volumes are, and may move with them later.
+  std::map<std::string, Agent> first_homes = {};
+  std::string explanation = {};  // follows the project's name
+
+  // nullopt: the scheduler decides where the service starts.
+  std::optional<Pin> agent_of(const std::string& service) const;
 };
 
 Result<Placement> place(const Project& project, bool is_stack, const ClusterFacts& facts);

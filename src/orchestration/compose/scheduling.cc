@@ -117,6 +117,10 @@ void add_scheduling(Draft* draft) {
   } else if (chosen.colocated.contains(service.key)) {
     draft->app.set("colocate", true);
   }
+  if (const auto home = draft->site.first_homes.find(service.key);
+      home != draft->site.first_homes.end()) {
+    draft->labels.set(first_home_label, home->second);
+  }
   draft->app.set("constraints", constraints);
 }
 

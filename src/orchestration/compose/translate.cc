@@ -32,7 +32,7 @@ Json finished_app(Draft* draft) {
   draft->app.set("id", draft->site.group + "/" + id_of(service.key));
   for (const Node* labels : {&service["labels"], &service["deploy"]["labels"]}) {
     for (const Node& label : labels->children) {
-      if (label.key != pin_label) {
+      if (label.key != pin_label && label.key != first_home_label) {
         draft->labels.set(label.key, label.text);
       }
     }

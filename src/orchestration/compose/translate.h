@@ -18,6 +18,8 @@ namespace synod::compose {
 inline constexpr char project_label[] = "compose.project";
 inline constexpr char service_label[] = "compose.service";
 inline constexpr char pin_label[] = "compose.agent";  // "FIELD=VALUE", if the app is pinned
+// "ID NAME" of the agent that had its volumes when the app was created. The scheduler reads it.
+inline constexpr char first_home_label[] = "compose.volumes_on";
 // "NAME=REVISION,...", so that a new value of a secret is a new version of the app.
 inline constexpr char secrets_label[] = "compose.secrets";
 // Counts up to make a new version of an app whose service is unchanged, but is to run again.
@@ -41,6 +43,7 @@ struct Site {
   std::map<std::string, std::int64_t> reruns = {};           // by service
   std::map<std::string, std::string> digests = {};           // by service, of its image's tag
   std::map<std::string, std::string> created = {};           // by service
+  std::map<std::string, std::string> first_homes = {};       // by service, as its label has it
   bool isolates_networks = false;
 };
 

@@ -120,6 +120,10 @@ class ComposePlacement : public testing::Test {
          placement.ok() ? placement->pins : std::map<std::string, Pin>()) {
       text += " " + service + "@" + pin.value;
     }
+    for (const auto& [service, agent] :
+         placement.ok() ? placement->first_homes : std::map<std::string, Agent>()) {
+      text += " " + service + " starts on " + agent.pin.value;
+    }
     return text;
   }
 
@@ -140,9 +144,19 @@ TEST_F(ComposePlacement, local_files_keep_a_project_here_and_of_a_stack_one_serv
 
 TEST_F(ComposePlacement, volumes_are_found_again_and_a_deployed_app_is_left_as_it_is) {
   facts.agents[2].volumes = {"p_v"};
-  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume) a@h3"));
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume) a starts on h3"));
+  EXPECT_THAT(placed("volumes: ['v:/v:ro']"), testing::EndsWith("a (a volume) a@h3"));
+  EXPECT_THAT(placed("volumes: ['v:/v'], scale: 2"), testing::EndsWith("a (a volume) a@h3"));
   EXPECT_THAT(placed("volumes: ['v:/v', '.:/x']"), testing::HasSubstr("but h3 has some"));
   facts.deployed["a"] = std::nullopt;
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume)"));
+}
+
+TEST_F(ComposePlacement, a_pin_ends_with_the_removal_of_its_agent) {
+  facts.deployed["a"] = facts.agents[2].pin;
+  facts.agents[2].is_active = false;
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume) a@h3"));
+  facts.agents.pop_back();
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume)"));
 }
 

@@ -285,6 +285,9 @@ class CoreScript : public script::Handler {
       app.volumes = {{"data", c.number("volume", 0) * 1000}};
       app.keeps = Keeps::volumes;
     }
+    if (c.has("volumes_on")) {
+      app.labels["compose.volumes_on"] = c.text("volumes_on") + " its-name";
+    }
     app.lingers = Duration::millis(c.number("lingers", 0));
     app.replaced_after = Duration::seconds(c.number("replaced_after", 0));
     for (const std::string& share : words_of(c.text("canary"))) {  // canary=20,50

@@ -60,6 +60,27 @@ std::string why_hopeless(const Core::Entry& other, std::optional<Condition> cond
   return other.status.is_stalled ? start + " exceeded its progress deadline" : "";
 }
 
+// "ID NAME" of the agent that has a new app's named volumes already. Unlike a constraint it holds
+// only at the creation, so the volumes can be moved or restored elsewhere afterwards.
+constexpr char first_home_label[] = "compose.volumes_on";
+
+// As if its first instance had run there and was stopped, which the app's first record says.
+void give_first_home(bool is_new, Core::Entry* entry) {
+  const App& app = entry->app;
+  const auto label = app.labels.find(first_home_label);
+  if (!is_new || label == app.labels.end() || app.keeps != Keeps::volumes || !app.volumes.empty() ||
+      app.global || entry->instances.contains(1)) {
+    return;
+  }
+  const std::string& agent = label->second;
+  const std::size_t space = agent.find(' ');
+  Instance& instance = entry->instances[1];
+  instance.index = 1;
+  instance.phase = Phase::resting;
+  instance.home = instance.agent_id = agent.substr(0, space);
+  instance.home_name = instance.agent_name = agent.substr(space + 1);
+}
+
 }  // namespace
 
 std::pair<const Core::Entry*, const Instance*> Core::look_up(const std::string& task_id) const {
@@ -185,6 +206,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   entry.removed = false;
   await_image(is_new ? nullptr : &before, &entry);
   entry.home = event.home;
+  give_first_home(is_new, &entry);
   entry.failed_dependency.clear();
   has_reserved_roles_ = has_reserved_roles_ || !reserved_role(app).empty();
   if (app.global && entry.app.version != before.version) {
