@@ -40,7 +40,7 @@ class Site:
     home = '/root'
     tls = '/root/tls'
     ingress_port = 80
-    upgrading: Host | None = None  # the package restarts its ingress, so a load balancer would leave it out
+    upgrading: Host | None = None  # the package restarts its ingress
 
     def __init__(self, desk: Host, nodes: list[Host]) -> None:
         self.desk, self.nodes = desk, nodes
@@ -114,7 +114,7 @@ class Load(threading.Thread):
     def __init__(self, site: Site, host: str, path: str, port: int = 0) -> None:
         super().__init__(daemon=True)
         self.site, self.host, self.path, self.port = site, host, path, port
-        self.sent = 0
+        self.sent = self.refused = 0
         self.errors: list[str] = []
         self.start()
 
@@ -122,15 +122,27 @@ class Load(threading.Thread):
         while True:
             time.sleep(0.25)
             self.sent += 1
-            nodes = [node for node in self.site.nodes if self.port or node != self.site.upgrading]
             try:
-                self.site.get(nodes[self.sent % len(nodes)], self.host, self.path, self.port)
+                self.send()
             except (Failed, OSError, http.client.HTTPException) as error:
                 self.errors.append(str(error))
 
+    def send(self) -> None:
+        """An ingress that restarts may refuse connections, which any load balancer retries. It may do nothing worse."""
+        nodes, upgrading = [*self.site.nodes], self.site.upgrading
+        node = nodes[self.sent % len(nodes)]
+        try:
+            self.site.get(node, self.host, self.path, self.port)
+        except ConnectionRefusedError:
+            if self.port or node != upgrading:
+                raise
+            self.refused += 1
+            self.site.get(nodes[(self.sent + 1) % len(nodes)], self.host, self.path)
+
     def report(self, may_fail: bool) -> str:
         sent, errors, self.sent, self.errors = self.sent, self.errors, 0, []
-        text = f'{len(errors)} of {sent} requests failed'
+        refused, self.refused = self.refused, 0
+        text = f'{len(errors)} of {sent} requests failed' + (f', and {refused} went to another node' if refused else '')
         demand(may_fail or not errors, f'{text}: {sorted(set(errors))}')
         return text
 
