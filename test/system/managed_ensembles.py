@@ -250,13 +250,18 @@ class Ensembles:
             os.kill(pid, signal.SIGKILL)
         self.healthy('its vote', lambda now: self.pid(member) != pid and serves(member))
 
-    def a_gone_machine_is_replaced_at_once(self):
+    def a_gone_machine_is_replaced_at_once(self, is_unreachable=False):
         old = self.healthy()[0]
         self.gone_agent = old['agent']
         with frozen(self.pid(old), self.servers('agent')[old['agent']]):
+            wait_for('the master to miss it', lambda: not is_unreachable or any(
+                agent['state'] == 'unreachable' for agent in self.c.status()['agents']), timeout=60, interval=0.5)
             self.c.run('drain', '--gone', old['agent'], timeout=120)
             self.healthy('its replacement', lambda now: old['id'] not in [one['id'] for one in now])
             self.writer.progresses()
+
+    def a_removed_dead_machine_is_replaced_at_once(self):
+        self.a_gone_machine_is_replaced_at_once(is_unreachable=True)
 
     def a_taken_port_is_reported_and_left(self):
         member = self.healthy()[2]
@@ -333,7 +338,9 @@ def main():
                  all_of.a_lost_disk_is_refilled, all_of.a_damaged_disk_is_repaired,
                  all_of.a_taken_port_is_reported_and_left, all_of.a_silent_machine_is_replaced,
                  all_of.members_return_without_a_master, *[all_of.a_hanging_member_is_killed] * options.slow,
-                 all_of.it_survives_down_and_up, *[all_of.a_gone_machine_is_replaced_at_once] * options.slow]
+                 all_of.it_survives_down_and_up,
+                 all_of.a_gone_machine_is_replaced_at_once if options.slow
+                 else all_of.a_removed_dead_machine_is_replaced_at_once]
         steps = [step for step in steps if not options.only or step.__name__ in options.only.split(',')]
         for step in (all_of.wrong_sizes_are_rejected, all_of.it_is_created_and_has_a_name, *steps,
                      all_of.it_is_deleted_only_with_wipe):

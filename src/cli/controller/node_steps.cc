@@ -10,6 +10,11 @@ namespace synod::cli {
 namespace {
 
 constexpr Duration step_retry = Duration::seconds(1);
+constexpr char leave_route[] = "/synod/v1/leave";
+
+Bytes leave_body(const nodes::Operation& operation) {
+  return json::to_string(json::Value::object({{"agent_id", operation.agent}}));
+}
 
 // Paths of the apps that have a task on the agent.
 std::set<std::string> apps_on(const master::core::View& view, const std::string& id) {
@@ -67,8 +72,13 @@ void NodeSteps::carry_out(const std::string& key, const nodes::Operation& operat
   const master::core::AgentId agent{operation.agent};
   if (operation.step == Step::move_apps) {
     move_apps(key, picture);
-  } else if (operation.step == Step::forget) {
+  } else if (operation.step == Step::forget && operation.agent.empty()) {
     forget(key);
+  } else if (operation.step == Step::forget) {
+    // A dead node has skipped move_apps, so its ensemble members still count as only silent. If the
+    // app scheduler does not hear this, it replaces them after their timeout.
+    host_.post_to_apps(leave_route, leave_body(operation),
+                       attempt.scope->wrap([this, key](const Result<Bytes>&) { forget(key); }));
   } else {
     const bool stops = operation.step == Step::stop_tasks;
     master::core::DrainAgent order{agent, {}};
@@ -108,8 +118,7 @@ void NodeSteps::move_apps(const std::string& key, const master::Picture& picture
                     left.size() == 1 ? "" : fmt::format(" and {} more", left.size() - 1));
     return;
   }
-  const json::Value body = json::Value::object({{"agent_id", attempt.operation.agent}});
-  host_.post_to_apps("/synod/v1/leave", json::to_string(body),
+  host_.post_to_apps(leave_route, leave_body(attempt.operation),
                      attempt.scope->wrap([this, key, &attempt](const Result<Bytes>& answer) {
                        if (!answer.ok() && answer.error().code != ErrorCode::not_found) {
                          return end(key, with_context("the app scheduler", answer.error()));
