@@ -224,7 +224,7 @@ class Together(Year):
 
     def recover_ensemble(self) -> None:
         self.desk.shell('cd /root; synod restore --from zk --to /root/D; '
-                        'printf "dataDir=/root/D\\nclientPort=2281\\nclientPortAddress=127.0.0.1\\nmyid=1\\n" >D.cfg; '
+                        'printf "dataDir=/root/D\\nclientPort=2281\\nclientPortAddress=127.0.0.1\\n" >D.cfg; '
                         'systemd-run --unit recovered synod coordinator /root/D.cfg')
         self.site.shell('pia', 'synod ensemble delete --wipe --force pay/zk; synod ensemble create pay/zk --members 1')
         connect = json.loads(self.site.shell('pia', 'synod ensemble show pay/zk -o json'))['connect']

@@ -28,7 +28,8 @@ def serving(cluster, data, number):
     """A coordinator of its own on that data; its address."""
     port, config = free_base_port(), data + '.cfg'
     with open(config, 'w') as file:
-        file.write(f'dataDir={data}\nmyid={number}\nclientPort={port}\nclientPortAddress=127.0.0.1\n')
+        file.write(f'dataDir={data}\nclientPort={port}\nclientPortAddress=127.0.0.1\n')
+        file.write(f'myid={number}\n' if number else '')
     with subprocess.Popen([cluster.synod, 'coordinator', config, f'--log={data}.log']) as process:
         try:
             wait_for('the recovered data', lambda: 'Mode:' in four_letter_word(f'127.0.0.1:{port}', 'srvr'))
@@ -88,7 +89,7 @@ def a_majority_is_lost(cluster):
 
 
 def the_cluster_is_restored(old, acknowledged):
-    config = Ensembles(old).directory(Ensembles(old).healthy()[0]) + '/zoo.cfg'
+    config = Ensembles(old).directory(Ensembles(old).healthy()[-1]) + '/zoo.cfg'
     old.run('backup', '--config', config, '--to', old.directory + '/znodes')
     old.run('cluster', 'backup', old.directory + '/backup')
     old.run('down')
@@ -98,7 +99,7 @@ def the_cluster_is_restored(old, acknowledged):
                 f'--base-port={new.base_port}')
         wait_for('the advice', lambda: f'delete --wipe --force {NAME}' in new.run('status').stdout, interval=0.3)
         new.run('restore', '--from', old.directory + '/znodes', '--to', new.directory + '/rescued')
-        replace(new, new.directory + '/rescued', 1, acknowledged, 1)
+        replace(new, new.directory + '/rescued', None, acknowledged, 1)
         wait_for('a healthy cluster', lambda: new.status()['health']['ok'], interval=0.3)
         expect('members', len(glob.glob(new.directory + '/a?/members/*')), 1)
     finally:
