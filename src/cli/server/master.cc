@@ -133,7 +133,7 @@ void declare(Flags& flags, MasterFlags& out) {
   flags.text("secrets_key=FILE", &out.secrets_key,
              "file with the encryption key for secrets; the same on every master");
   flags.text("join_token_file=FILE", &out.join_token_file,
-             "file with the token that agents need to join");
+             "obsolete, since no agent can present this token; use --authenticate_agents");
   flags.toggle(
       "no_sentinel", &out.no_sentinel,
       "do not start the sentinel; failover after a crash then waits for the session timeout");
