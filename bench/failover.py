@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`./dev bench failover`: how long clients wait when a coordinator is killed, stopped, told to end, or loaded; what a
+"""`./dev bench failover`: how long clients wait when a coordinator is killed, stopped, powered off, told to end, or loaded; what a
 million znodes cost a restart, a snapshot and a new member.
 
     failover.py --synod build/synod --driver build/bench/coordination_bench [--only NAME,...] [--trials N] [--minutes N]
@@ -10,6 +10,7 @@ acknowledgements of one client around the event; "to next write" runs from the e
 begun after it. Beside each stands how long the machine's disk and processors kept everybody waiting meanwhile.
 """
 import argparse
+import contextlib
 import json
 import os
 import shutil
@@ -26,6 +27,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.insert(0, os.path.join(ROOT, 'test', 'system'))
 sys.path.insert(0, os.path.join(ROOT, 'bench'))
 from cluster import Failed, free_base_port, wait_for  # noqa: E402
+from namespaces import Unavailable, enter, run  # noqa: E402
+from power_cut import powered_off  # noqa: E402
 from pulse import Pulse  # noqa: E402
 from servers import Server, demand, print_logs, wait_until_served  # noqa: E402
 
@@ -273,6 +276,28 @@ def leader_paused(options):
         trials(e, max(1, options.trials // 10), e.leader, strike, 'leader paused')
 
 
+def leader_powered_off(options):
+    """Moves this process into a network namespace of its own."""
+    try:
+        enter()
+    except Unavailable as error:
+        print(f' leader powered off: skipped: {error}')
+        return
+    run('ip', 'link', 'set', 'lo', 'up')
+    with Ensemble(options) as e, contextlib.ExitStack() as outage:
+        e.start_writers()
+
+        def strike(server):
+            outage.enter_context(powered_off([server.process.pid]))
+
+            def afterwards():
+                outage.close()
+                server.kill()
+                server.start()
+            return afterwards
+        trials(e, max(1, options.trials // 10), e.leader, strike, 'leader powered off')
+
+
 def follower_lost(options):
     with Ensemble(options) as e:
         e.start_writers()
@@ -422,7 +447,7 @@ def new_member(e):
     print(f'  {pulse.text()}', flush=True)
 
 
-MEASUREMENTS = [leader_killed, leader_paused, follower_lost, hand_over, full_load, million]
+MEASUREMENTS = [leader_killed, leader_paused, follower_lost, hand_over, full_load, million, leader_powered_off]
 
 
 def main():

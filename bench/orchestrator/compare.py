@@ -23,8 +23,10 @@ from typing import Callable
 from systems import Nomad, Synod, System, processes, send
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../test/system'))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), '..'))
 from cluster import wait_for  # noqa: E402
 from namespaces import enter, run  # noqa: E402
+from power_cut import powered_off  # noqa: E402
 
 Rows = dict[str, float]
 # The floor: the same command into a cgroup of its own, and nothing else.
@@ -166,7 +168,7 @@ class Bench:
             return seconds_of(lambda: self.await_started(app, 1))
 
     def failovers(self) -> None:
-        for what, number in ('is killed', signal.SIGKILL), ('freezes', signal.SIGSTOP):
+        for what in 'is killed', 'loses power':
             slowest = {}
             for role in self.settled_leaders():
                 took = []
@@ -175,9 +177,11 @@ class Bench:
                     time.sleep(1.5)
                     pid = self.settled_leaders()[role]
                     self.system.restarts(False)
-                    os.kill(pid, number)
-                    took.append(self.next_app())
-                    send([pid], signal.SIGKILL)
+                    began = time.monotonic()
+                    with powered_off([pid]) if what == 'loses power' else contextlib.nullcontext():
+                        send([pid], signal.SIGKILL)
+                        self.next_app()
+                        took.append(time.monotonic() - began)
                     time.sleep(0.2)
                 slowest[role] = statistics.median(took)
                 print(
@@ -186,7 +190,7 @@ class Bench:
                 )
             self.rows[f'a leader {what}: until a new app runs, s'] = max(slowest.values())
 
-    def lose_agent(self, app: str, restarts: bool) -> float:
+    def lose_agent(self, app: str, restarts: bool, loses_power: bool) -> float:
         self.settled_leaders()
         self.run(app, 1)
         # Anywhere between two heartbeats. Synod's supervisor backs off from an agent that ran for less than 10 s.
@@ -195,20 +199,23 @@ class Bench:
         self.system.restarts(False)
         below = [pid for pid in processes() if agent in ancestors(pid)]
         # The data plane is a service of the node, which outlives its agent.
-        send([agent, *(pid for pid in below if '\0dataplane\0' not in read(f'/proc/{pid}/cmdline'))], signal.SIGKILL)
+        killed = [agent, *(pid for pid in below if '\0dataplane\0' not in read(f'/proc/{pid}/cmdline'))]
         began = time.monotonic()
-        time.sleep(0.05)
-        self.system.restarts(restarts)
-        self.await_started(app, 2)
-        took = time.monotonic() - began
+        with powered_off([agent, *below]) if loses_power else contextlib.nullcontext():
+            send(killed, signal.SIGKILL)
+            time.sleep(0.05)
+            self.system.restarts(restarts)
+            self.await_started(app, 2)
+            took = time.monotonic() - began
         self.remove(app)  # or it counts as degraded for a minute
         return took
 
     def lost_agent(self) -> None:
-        for app, what in ('kept', 'is started again'), ('moved', 'stays down'):
-            took = [self.lose_agent(f'{app}{i}', app == 'kept') for i in range(self.options.rounds)]
+        for app, what in (('kept', 'is killed with its task and is started again'),
+                          ('moved', 'is killed with its task and stays down'), ('off', 'loses power')):
+            took = [self.lose_agent(f'{app}{i}', app == 'kept', app == 'off') for i in range(self.options.rounds)]
             print(f' {self.system.name}: an agent {what}: {[round(one, 2) for one in took]}', flush=True)
-            self.rows[f'an agent is killed with its task and {what}: until that runs, s'] = statistics.median(took)
+            self.rows[f'an agent {what}: until the task runs, s'] = statistics.median(took)
 
     def overload(self) -> None:
         def elections() -> int:
