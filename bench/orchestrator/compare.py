@@ -83,6 +83,10 @@ def ancestors(pid: int) -> list[int]:
     return [parent, *ancestors(parent)] if parent > 1 else []
 
 
+def with_descendants(root: int) -> list[int]:
+    return [root, *(pid for pid in processes() if root in ancestors(pid))]
+
+
 class Bench:
     def __init__(self, system: System, directory: str, options: argparse.Namespace) -> None:
         self.system, self.directory, self.options = system, directory, options
@@ -177,8 +181,9 @@ class Bench:
                     time.sleep(1.5)
                     pid = self.settled_leaders()[role]
                     self.system.restarts(False)
+                    machine = with_descendants(pid)  # a master's sentinel would end its session at once
                     began = time.monotonic()
-                    with powered_off([pid]) if what == 'loses power' else contextlib.nullcontext():
+                    with powered_off(machine) if what == 'loses power' else contextlib.nullcontext():
                         send([pid], signal.SIGKILL)
                         self.next_app()
                         took.append(time.monotonic() - began)
@@ -197,11 +202,11 @@ class Bench:
         time.sleep((10 if restarts else 3) + random.uniform(0, 5))
         (agent,) = set(ancestors(self.started(app)[0])) & set(self.system.agents())
         self.system.restarts(False)
-        below = [pid for pid in processes() if agent in ancestors(pid)]
+        machine = with_descendants(agent)
         # The data plane is a service of the node, which outlives its agent.
-        killed = [agent, *(pid for pid in below if '\0dataplane\0' not in read(f'/proc/{pid}/cmdline'))]
+        killed = [pid for pid in machine if '\0dataplane\0' not in read(f'/proc/{pid}/cmdline')]
         began = time.monotonic()
-        with powered_off([agent, *below]) if loses_power else contextlib.nullcontext():
+        with powered_off(machine) if loses_power else contextlib.nullcontext():
             send(killed, signal.SIGKILL)
             time.sleep(0.05)
             self.system.restarts(restarts)
