@@ -62,7 +62,7 @@ def change(address, version, answers):
 
 
 def play(cluster, version, delay):
-    leader = wait_for('a leader', lambda: leading(cluster))
+    leader = wait_for('a leader and a standby', lambda: leader_with_standby(cluster))
     pid = next(p['pid'] for p in cluster.of_role('services') if p['address'] == leader)
     answers = []
     asking = threading.Thread(target=change, args=(leader, version, answers))
@@ -86,6 +86,15 @@ def leading(cluster):
         except (OSError, http.client.HTTPException):
             continue
     return None
+
+
+def leader_with_standby(cluster):
+    """Without a standby, the killed leader may be restarted and elected again."""
+    try:
+        leaders = {ask(address, 'GET', '/v2/leader')['leader'] for address in cluster.addresses('services')}
+    except (OSError, http.client.HTTPException):
+        return None
+    return leaders.pop() if len(leaders) == 1 else None
 
 
 def long_lists_are_handed_on(cluster):
