@@ -123,7 +123,9 @@ class Together(Year):
     def keeping_tasks(self, act: Callable[[], None]) -> None:
         before = self.app_tasks()
         act()
-        demand(before and before == self.app_tasks(), f'tasks were replaced: {before ^ self.app_tasks()}')
+        demand(before, 'no task ran')
+        # A new master lists a task once its agent is back. One that was replaced never returns.
+        eventually(lambda: demand(not (changed := before ^ self.app_tasks()), f'tasks were replaced: {changed}'))
 
     def is_upgraded(self) -> None:
         def upgrade() -> None:
