@@ -177,6 +177,10 @@ class Pair:
             # Of what happened meanwhile 3.8 also tells who may not read the node; 3.10 and we do not.
             theirs = {name: heard if heard == 'closed' else [e for e in heard if not self.is_hidden(name, e[2])]
                       for name, heard in theirs.items()}
+        if 'closeSession' in step:
+            # ZooKeeper deletes a session's ephemeral znodes in the order of a hash set.
+            theirs, ours = [{name: heard if heard == 'closed' else sorted(heard) for name, heard in side.items()}
+                            for side in (theirs, ours)]
         same(step, theirs, ours)
 
     def is_hidden(self, name, path):
