@@ -268,6 +268,7 @@ def a_session_that_is_killed_expires(zk):
 def access_is_checked(zk):
     ann = client(auth_data=[('digest', 'ann:secret')])
     ann.create('/private', b'x', acl=[make_digest_acl('ann', 'secret', all=True)])
+    zk.sync('/private')  # its server may be another one, and a moment behind
     raises(NoAuthError, zk.get, '/private')
     raises(NoAuthError, zk.set, '/private', b'')
     assert ann.get('/private')[0] == b'x'
