@@ -177,14 +177,13 @@ def a_global_service_is_rolled_back(p: Projects) -> None:
     p.down('everywhere')
 
 
-def a_missing_image_is_rolled_back(p: Projects) -> None:
+def a_missing_image_stops_no_replica(p: Projects) -> None:
     # https://github.com/moby/moby/issues/32158
     text = 'services: {a: {image: %s, deploy: {replicas: 2, update_config: {failure_action: rollback}}}}'
     p.apply('typo', text % 'box')
     before = p.tasks('typo_')
-    expect_in(p.apply('typo', text % 'box:missing', code=1), 'rolled back')
-    wait_for('both replicas', lambda: len(p.tasks('typo_')) == 2)
-    expect('replicas that were never stopped', bool(p.tasks('typo_') & before), True)
+    expect_in(p.apply('typo', text % 'box:missing', code=1), 'nothing was changed')
+    expect('the replicas', (len(before), p.tasks('typo_')), (2, before))
     p.down('typo')
 
 
@@ -208,7 +207,7 @@ COMPOSE = (anonymous_volumes_last_until_down_removes_them, a_changed_mount_takes
            projects_with_one_name_have_their_own_volumes, a_volume_without_an_owner_stays_with_its_project,
            the_cluster_stops_and_a_container_finishes_its_writes)  # last: it ends the cluster
 SWARM = (start_first_ends_at_a_limit_per_node, start_first_ends_at_a_host_port, a_global_service_is_rolled_back,
-         a_missing_image_is_rolled_back, a_stack_is_scaled_and_reconfigured)
+         a_missing_image_stops_no_replica, a_stack_is_scaled_and_reconfigured)
 
 
 def main() -> int:
