@@ -141,12 +141,11 @@ class Trial:
         self.judge(code)
 
     def without_its_reply(self):
-        if self.cluster:
-            self.prepare()
-            # A master answers 503 if it has lost its coordinator's reply.
-            with self.relay(after=lambda: False, status=503 if self.row.swaps else 0) as environment:
-                code = self.run(self.row.command, **environment)[0]
-            self.judge(code)
+        self.prepare()
+        # A master answers 503 if it has lost its coordinator's reply.
+        with self.relay(after=lambda: False, status=503 if self.row.swaps else 0) as environment:
+            code = self.run(self.row.command, **environment)[0]
+        self.judge(code)
 
     def on_a_similar_name(self):
         """The beginning of its name: first there is no such thing, then there is."""
@@ -181,7 +180,9 @@ def make_mistakes(trials, partition, only='', width=20):
         print(f'{len(trials)} commands {name}: {time.monotonic() - begin:.0f} s', flush=True)
 
     for mistake in Trial.twice_at_once, Trial.interrupted, Trial.without_its_reply, Trial.on_a_similar_name:
-        if re.search(only, mistake.__name__):
+        if mistake is Trial.without_its_reply and not trials[0].cluster:
+            print('skipped lost replies: they need a relay, which only a local cluster has', flush=True)
+        elif re.search(only, mistake.__name__):
             for_each(mistake.__name__.replace('_', ' '), mistake)
     if re.search(only, 'partition'):
         for_each('before the partition', Trial.prepare)
