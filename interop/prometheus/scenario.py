@@ -3,6 +3,7 @@ dashboard returns data, and then every alert is made to fire by the fault that i
 
 The rules are the shipped ones without their `for`, which the unit tests of promtool cover.
 """
+import base64
 import contextlib
 import json
 import logging
@@ -33,6 +34,7 @@ MONITORING = os.path.join(HERE, '../../package/monitoring')
 SYNOD = os.environ['SYNOD']
 PATIENCE_SECONDS = 90
 STATE_LIMIT = 4 << 20
+ETCD_QUOTA = 1 << 20
 OWN_MOUNTS = ['unshare', '--mount', *([] if os.getuid() == 0 else ['--map-root-user'])]
 # Holds as many bytes as a file says.
 BALLOON = '''exec /usr/bin/python3 -c "
@@ -112,7 +114,9 @@ class Scenario:
         base = free_base_port()
         self.coordinators = [
             Server(SYNOD, directory, base, n, 3, snapshots=100_000,
-                   more=f'admin.serverPort={base + 30 + n}\nsynod.stateLimit={STATE_LIMIT}\n') for n in (1, 2, 3)]
+                   more=f'admin.serverPort={base + 30 + n}\nsynod.stateLimit={STATE_LIMIT}\n'
+                        f'synod.etcd.port={base + 43 + n}\nsynod.etcd.quota={ETCD_QUOTA}\n') for n in (1, 2, 3)]
+        self.etcd = f'127.0.0.1:{base + 44}'
         self.small = self.coordinators[2]
         self.small.front = [*OWN_MOUNTS, 'sh', '-c', 'mount -t tmpfs -o size=48m tmpfs "$0" && exec "$@"',
                             self.small.directory]
@@ -145,6 +149,10 @@ class Scenario:
         self.send('POST', '/v1/jobs', {'id': name, 'run': {'cmd': cmd, 'cpus': 0.01, 'mem': 32, 'disk': 0}})
         self.send('POST', f'/v1/jobs/{name}/runs')
 
+    def put_key(self, size: int) -> int:
+        body = {'key': base64.b64encode(b'k').decode(), 'value': base64.b64encode(bytes(size)).decode()}
+        return call(self.etcd, '/v3/kv/put', 'POST', body)[0]
+
     @contextlib.contextmanager
     def client(self) -> Iterator[Any]:
         client = KazooClient(hosts=self.hosts)
@@ -170,6 +178,7 @@ class Scenario:
             dashboard = json.load(f)
         queries = [target['expr'] for panel in dashboard['panels'] for target in panel.get('targets', [])]
         demand(queries, 'the dashboard has no queries')
+        demand(self.put_key(1) == 200, 'the first put through the etcd API has failed')
         with self.client() as client:
             def traffic() -> None:
                 call(self.ingress, '/', headers={'Host': 'web.example.com'})
@@ -247,6 +256,11 @@ class Scenario:
                 self.prometheus.wait(f'synod_elections{{instance="{instance}"}} == 0')
         self.prometheus.fires('SynodFrequentElections', restart_leader)
 
+    def full_keyspace(self) -> None:
+        """Each revision counts against the quota."""
+        self.prometheus.fires('SynodEtcdNearQuota', lambda: self.put_key(ETCD_QUOTA // 20))
+        self.prometheus.fires('SynodEtcdNoSpace', lambda: self.put_key(ETCD_QUOTA // 20))
+
     def full_coordinators(self) -> None:
         with self.client() as client:
             with open(f'/proc/{self.small.process.pid}/root{self.small.directory}/filler', 'wb', buffering=0) as f, \
@@ -295,8 +309,8 @@ class Scenario:
 
     def run(self) -> None:
         for step in (self.healthy, self.dashboard, self.failing_workloads, self.scarce_resources, self.failing_agent,
-                     self.single_points_of_failure, self.elections, self.full_coordinators, self.no_quorum,
-                     self.upkeep):
+                     self.single_points_of_failure, self.elections, self.full_keyspace, self.full_coordinators,
+                     self.no_quorum, self.upkeep):
             step()
         silent = self.prometheus.alerts - self.prometheus.fired
         demand(not silent, f'no step makes these fire: {sorted(silent)}')
