@@ -121,6 +121,22 @@ class Story:
             self.synod('plan', project)  # exits with 0 if nothing would change
         self.synod('down', '-f', project, '-v')
 
+    def a_restored_database_is_not_confused_with_its_former_copy(self) -> None:
+        project = self.write('restored', 'services: {db: {image: $IMAGE, volumes: [data:/data]}}\nvolumes: {data: }')
+        backup = os.path.join(project, 'db.tar')
+        self.synod('apply', project)
+        self.synod('volume', 'backup', 'restored/db', backup, '--live')
+        home, = self.machines_of('restored_db')
+        for _ in range(2):
+            former, home = self.machines.switch.address(home), home % 3 + 1
+            self.synod('volume', 'restore', 'restored/db', backup, '--yes',
+                       '--agent', self.machines.switch.address(home))
+            self.synod('down', '-f', project)
+            said = self.synod('apply', project)
+            expect('the machine of the database', self.machines_of('restored_db'), [home])
+            expect_in(said, 'with an older copy on', former)
+        self.synod('down', '-f', project, '-v')
+
     def an_anonymous_volume_ties_its_service_to_a_machine(self) -> None:
         kept = self.write('kept', 'services: {db: {image: $IMAGE-db, volumes: [/data]}, loose: {image: $IMAGE-db}}')
         said = self.synod('apply', kept)
@@ -185,6 +201,7 @@ def main() -> int:
         story.a_bind_mount_keeps_a_project_here()
         story.a_project_without_local_files_spans_machines_and_finds_its_volume_again()
         story.a_database_that_was_taken_down_can_still_move()
+        story.a_restored_database_is_not_confused_with_its_former_copy()
         story.an_anonymous_volume_ties_its_service_to_a_machine()
         stack = story.a_stack_spans_machines()
         story.it_survives_the_loss_of_a_machine()

@@ -76,7 +76,8 @@ HeldVolumes list_held_volumes(Session& session, const Target& target) {
     const auto text = [&row](const char* name) { return std::string(row[name].as_string()); };
     if (text("path").starts_with("volumes/") &&
         seen.emplace(text("agent_id"), text("name")).second) {
-      found.held.push_back({text("agent_id"), text("name"), text("project"), text("namespace")});
+      found.held.push_back({text("agent_id"), text("name"), text("project"), text("namespace"),
+                            row["changed_at_ms"].as_int()});
       found.agent_names[text("agent_id")] = text("agent");
     }
   }

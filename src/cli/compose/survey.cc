@@ -62,7 +62,7 @@ void ask_agents(Session& session, const Target& target, const OpenProject& open,
     }
     for (const compose::HeldVolume& volume : volumes.held) {
       if (volume.agent_id == id) {
-        agent.volumes.insert(volume.name);
+        agent.volumes[volume.name] = volume.changed_at_ms;
       }
     }
   }

@@ -146,6 +146,47 @@ class Placer {
     return writers_.contains(service.key) && !shares_a_volume(service) && replicas_of(service) <= 1;
   }
 
+  // False where copies on several agents are intended, or the file chooses among them.
+  bool needs_one_copy(const std::string& service) const {
+    const auto names_nodes = [](const Node& rule) {
+      return rule.text.find("node.hostname") != std::string::npos ||
+             rule.text.find(".labels.") != std::string::npos;
+    };
+    bool is_written = false;
+    for (const Node& other : services_) {
+      if (std::ranges::none_of(users_, [&](const auto& volume) {
+            return volume.second.contains(service) && volume.second.contains(other.key);
+          })) {
+        continue;
+      }
+      if (is_global(other) || (is_stack_ && replicas_of(other) > 1) ||
+          std::ranges::any_of(other["deploy"]["placement"]["constraints"].children, names_nodes)) {
+        return false;
+      }
+      is_written = is_written || writers_.contains(other.key);
+    }
+    return is_written;
+  }
+
+  // A restore leaves the former copy on its agent. Returns the names of the agents it drops.
+  std::vector<std::string> keep_newest(const std::string& service,
+                                       std::vector<const Agent*>* holding) const {
+    const auto changed_at = [&](const Agent* agent) {
+      std::int64_t last = 0;
+      for (const auto& [volume, at] : agent->volumes) {
+        const auto users = users_.find(volume);
+        last = users != users_.end() && users->second.contains(service) ? std::max(last, at) : last;
+      }
+      return last;
+    };
+    std::ranges::stable_sort(*holding, std::greater(), changed_at);
+    std::vector<std::string> older;
+    for (; holding->size() > 1; holding->pop_back()) {
+      older.insert(older.begin(), holding->back()->pin.value);
+    }
+    return older;
+  }
+
   bool is_removed(const Pin& pin) const {
     return std::ranges::count(facts_.agents, pin, &Agent::pin) == 0;
   }
@@ -159,7 +200,12 @@ class Placer {
           users_, [&name](const auto& volume) { return volume.second.contains(name); });
       const auto deployed = facts_.deployed.find(name);
       const bool is_new = deployed == facts_.deployed.end();
-      const std::vector<const Agent*> holding = holders(name);
+      std::vector<const Agent*> holding = holders(name);
+      std::string reason = "a volume";
+      if (holding.size() > 1 && is_new && needs_one_copy(name)) {
+        reason += fmt::format(", with an older copy on {}",
+                              fmt::join(keep_newest(name, &holding), " and "));
+      }
       if (local_.contains(name)) {
         SYNOD_TRY_ASSIGN(placement.pins[name], choose(name, true));
       } else if (!has_volumes || is_global(service)) {
@@ -174,7 +220,7 @@ class Placer {
       } else if (shares_a_volume(service)) {
         placement.colocated.insert(name);
       }
-      tied.push_back(name + (local_.contains(name) ? " (" + local_.at(name) + ")" : " (a volume)"));
+      tied.push_back(name + " (" + (local_.contains(name) ? local_.at(name) : reason) + ")");
     }
     placement.explanation = fmt::format("spans {} machines", machines_);
     if (!tied.empty()) {

@@ -4,6 +4,7 @@
 // belong to an agent. Containers on different machines reach each other only over the overlay.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,8 +29,9 @@ struct Agent {
   bool is_active = true;
   bool is_local = false;
   bool has_overlay = false;
-  std::set<std::string> volumes = {};  // the named ones that it holds
-  std::string id_and_name = {};        // as `first_home_label` takes them
+  // The named ones that it holds, with the time of their last change in ms.
+  std::map<std::string, std::int64_t> volumes = {};
+  std::string id_and_name = {};  // as `first_home_label` takes them
 };
 
 struct ClusterFacts {

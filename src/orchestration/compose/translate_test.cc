@@ -143,13 +143,25 @@ TEST_F(ComposePlacement, local_files_keep_a_project_here_and_of_a_stack_one_serv
 }
 
 TEST_F(ComposePlacement, volumes_are_found_again_and_a_deployed_app_is_left_as_it_is) {
-  facts.agents[2].volumes = {"p_v"};
+  facts.agents[2].volumes = {{"p_v", 1}};
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume) a starts on h3"));
   EXPECT_THAT(placed("volumes: ['v:/v:ro']"), testing::EndsWith("a (a volume) a@h3"));
   EXPECT_THAT(placed("volumes: ['v:/v'], scale: 2"), testing::EndsWith("a (a volume) a@h3"));
   EXPECT_THAT(placed("volumes: ['v:/v', '.:/x']"), testing::HasSubstr("but h3 has some"));
   facts.deployed["a"] = std::nullopt;
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("a (a volume)"));
+}
+
+TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
+  facts.agents[0].volumes = {{"p_v", 1}, {"other", 9}};
+  facts.agents[2].volumes = {{"p_v", 2}};
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith("older copy on h1) a starts on h3"));
+  EXPECT_THAT(placed("volumes: ['v:/v'], scale: 2"), testing::EndsWith("older copy on h1) a@h3"));
+  for (const char* intended :
+       {"volumes: ['v:/v:ro']", "volumes: ['v:/v'], deploy: {replicas: 2, endpoint_mode: vip}",
+        "volumes: ['v:/v'], deploy: {placement: {constraints: [node.hostname == h1]}}"}) {
+    EXPECT_THAT(placed(intended), testing::EndsWith("a (a volume)")) << intended;
+  }
 }
 
 TEST_F(ComposePlacement, a_pin_ends_with_the_removal_of_its_agent) {
@@ -171,7 +183,7 @@ TEST_F(ComposePlacement, without_an_overlay_a_project_stays_together) {
   facts.agents[0].has_overlay = false;
   EXPECT_EQ(placed(""),
             "stays on one machine: to span machines, all agents need --container_overlay");
-  facts.agents[2].volumes = {"p_v"};
+  facts.agents[2].volumes = {{"p_v", 1}};
   EXPECT_THAT(placed("volumes: ['v:/v']"), testing::EndsWith(" a@h3 b@h3"));
 }
 

@@ -7,6 +7,7 @@
 // Source  docs/decisions/1710-volumes-of-compose-projects.md.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -26,6 +27,7 @@ struct HeldVolume {
   std::string name;
   std::string owner;  // "/shop", "/shop:db" for an anonymous volume; "": not recorded
   std::string owner_namespace;
+  std::int64_t changed_at_ms = 0;
 };
 
 struct VolumeFacts {

@@ -23,7 +23,8 @@ constexpr Duration transfer_idle_max = Duration::seconds(std::int64_t{6} * 3600)
 constexpr char list_script[] = R"sh(
 for volume in volumes/* persistent/*/*; do
   [ -d "$volume" ] || continue
-  printf '%s\0%s\0%s\0%s\0' "$volume" "$(du -sxB1 -- "$volume" 2>/dev/null | cut -f1)" \
+  usage=$(du -sxB1 --time=ctime --time-style=+%s%3N -- "$volume" 2>/dev/null)
+  printf '%s\0%s\0%s\0%s\0' "$volume" "$(echo "$usage" | cut -f1,2)" \
     "$(cat "meta/volume_namespaces/${volume#volumes/}" 2>/dev/null)" \
     "$(stat -L -c %u:%g -- "$volume" 2>/dev/null)"
   printf '%s\0' "$(cat "meta/volume_owners/${volume#volumes/}" 2>/dev/null)"
@@ -111,10 +112,16 @@ std::string volumes_document(const Bytes& output) {
   json::Value volumes = json::Value::array();
   const auto fields = text::split(output, '\0');
   for (std::size_t i = 0; i + 4 < fields.size(); i += 5) {
-    std::int64_t size = 0;
-    std::from_chars(fields[i + 1].data(), fields[i + 1].data() + fields[i + 1].size(), size);
+    const auto number = [usage = text::split(fields[i + 1], '\t')](std::size_t at) {
+      std::int64_t value = 0;
+      if (at < usage.size()) {
+        std::from_chars(usage[at].data(), usage[at].data() + usage[at].size(), value);
+      }
+      return value;
+    };
     volumes.push(json::Value::object({{"volume", fields[i]},
-                                      {"size_bytes", size},
+                                      {"size_bytes", number(0)},
+                                      {"changed_at_ms", number(1)},
                                       {"namespace", fields[i + 2]},
                                       {"user", fields[i + 3]},
                                       {"owner", fields[i + 4]}}));

@@ -53,6 +53,9 @@ class Listing {
          {"state", state},
          {"path", stored == nullptr ? json::Value() : json::Value(stored->path)},
          {"size_bytes", stored == nullptr ? json::Value() : json::Value(stored->size_bytes)},
+         {"changed_at_ms", stored == nullptr || stored->changed_at_ms == 0
+                               ? json::Value()
+                               : json::Value(stored->changed_at_ms)},
          {"namespace", stored == nullptr ? "" : stored->name_space},
          {"project", stored == nullptr ? "" : stored->owner},
          {"last_backup_at_ms", json::Value()}});
