@@ -232,6 +232,7 @@ def a_session_is_attached_again(zk):
     first.add_listener(lambda state: lost.append(state))
     session = first.client_id  # kazoo forgets it while it is disconnected
     second = attached_to(session)
+    zk.sync('/attached')
     assert zk.exists('/attached').owner_session_id == session[0]
     eventually('the first connection is cut', lambda: KazooState.SUSPENDED in lost)
     first.stop()
@@ -254,6 +255,7 @@ def a_session_that_is_killed_expires(zk):
         killer = attached_to(session)
         killer.stop()
         killer.close()
+        zk.sync('/victim')
         if zk.exists('/victim') is None:
             break
     eventually('the session is lost', lambda: KazooState.LOST in states, timeout=30)
