@@ -56,14 +56,25 @@ std::string way_to_give_up(const core::App& app, const core::Instance& instance)
                    " FILE, or discard the data: synod volume rm " + name + " --yes";
 }
 
-// It writes to volumes, which lie on one agent, and goes nowhere else.
-Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::Instance& instance,
-                        Instant now) {
-  const std::string& name = instance.home_name.empty() ? instance.home : instance.home_name;
+const std::string& name_of_home(const core::Instance& instance) {
+  return instance.home_name.empty() ? instance.home : instance.home_name;
+}
+
+Why why_home_unavailable(const Entry& entry, const core::Instance& instance) {
+  const std::string& name = name_of_home(instance);
   Why why{"no_room", true, "its volumes are on " + name + ", which is not accepting tasks",
           "starts there once it does; if it never will, make sure that its old task no longer runs "
           "there (power the node off), then " +
               way_to_give_up(entry.app, instance)};
+  why.links.push_back({"agent", instance.home, name});
+  return why;
+}
+
+// It writes to volumes, which lie on one agent, and goes nowhere else.
+Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::Instance& instance,
+                        Instant now) {
+  const std::string& name = name_of_home(instance);
+  Why why = why_home_unavailable(entry, instance);
   const auto last = entry.tried.last().find(instance.home);
   if (last != entry.tried.last().end()) {
     why.text = "its volumes are on " + name + ", and " +
@@ -72,10 +83,10 @@ Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::In
     why.next = "starts there once there is capacity";
   } else if (now - instance.since < usual_offer_delay + app.kill_grace) {
     // The volumes are offered only a moment after the previous task has ended.
-    why = {"no_offer", false,
-           "its volumes are on " + name + "; waiting for the next resource offer", ""};
+    why = {
+        "no_offer", false, "its volumes are on " + name + "; waiting for the next resource offer",
+        "",         0,     why.links};
   }
-  why.links.push_back({"agent", instance.home, name});
   return why;
 }
 
@@ -95,14 +106,16 @@ Why why_ended(const char* kind, const Entry& entry, const core::Instance& instan
 std::optional<Why> why_home_rejected(const Entry& entry, const core::Instance& instance,
                                      const std::vector<placement::RejectedNode>& nodes) {
   const auto home = std::ranges::find(nodes, instance.home, &placement::RejectedNode::id);
-  if (home == nodes.end() ||
-      std::holds_alternative<placement::VolumesNotOffered>(home->rejection) ||
+  if (home == nodes.end()) {
+    return why_home_unavailable(entry, instance);
+  }
+  if (std::holds_alternative<placement::VolumesNotOffered>(home->rejection) ||
       std::holds_alternative<placement::LostTaskMayRun>(home->rejection)) {
     return std::nullopt;
   }
   const auto* state = std::get_if<placement::Unavailable>(&home->rejection);
   if (state != nullptr && state->availability != placement::Availability::drained) {
-    return std::nullopt;
+    return why_home_unavailable(entry, instance);
   }
   const std::string move = "synod volume move " + name_of(entry, instance) + " AGENT";
   Why why{"no_room", true, "its volumes are on " + home->name, ""};
