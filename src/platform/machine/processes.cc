@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "platform/machine/lane.h"
+#include "platform/machine/posix/environments.h"
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/posix/terminal.h"
 #include "platform/machine/spawn.h"
@@ -285,22 +286,12 @@ class KernelProcesses final : public ports::Processes {
 
   std::vector<ports::RunningProcess> find_by_environment(const std::string& name,
                                                          const std::string& value) override {
-    const std::string wanted = name + "=" + value;
     std::vector<ports::RunningProcess> found;
-    for (const std::int64_t pid : all_pids()) {
-      const std::string place = "/proc/" + std::to_string(pid);
-      const auto stat = stat_of(pid);
-      const auto environment = read_kernel_file(place + "/environ");
-      if (!runs(stat) || !environment.ok()) {
-        continue;
-      }
-      const auto assignments = split_zero_ended(*environment);
-      if (std::find(assignments.begin(), assignments.end(), wanted) == assignments.end()) {
-        continue;
-      }
+    for (const auto& [id, assignments] : processes_with(name + "=" + value)) {
+      const std::string place = "/proc/" + std::to_string(id.pid);
       auto command = read_kernel_file(place + "/cmdline");
       ports::RunningProcess& one = found.emplace_back();
-      one.id = {pid, stat->start_time};
+      one.id = id;
       one.argv = split_zero_ended(command.ok() ? *command : std::string());
       for (const std::string& assignment : assignments) {
         const std::size_t equals = std::min(assignment.find('='), assignment.size());

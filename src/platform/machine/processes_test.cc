@@ -443,10 +443,6 @@ TEST_F(ProcessesTest, the_environment_finds_its_processes) {
   const std::string mark = "test-" + std::to_string(::getpid());
   spec.env["SYNOD_CLUSTER"] = mark;
   ASSERT_TRUE(start(spec).ok());
-  // The start is reported during exec, before the kernel shows the new environment.
-  ASSERT_TRUE(real.eventually([&] {
-    return !real.machine().processes().find_by_environment("SYNOD_CLUSTER", mark).empty();
-  }));
   real.on_lane([&] {
     auto& processes = real.machine().processes();
     const auto found = processes.find_by_environment("SYNOD_CLUSTER", mark);
@@ -456,6 +452,23 @@ TEST_F(ProcessesTest, the_environment_finds_its_processes) {
     EXPECT_TRUE(processes.find_by_environment("SYNOD_CLUSTER", mark + "x").empty());
     EXPECT_TRUE(processes.signal(child->id(), SIGKILL).ok());
   });
+  finish();
+}
+
+TEST_F(ProcessesTest, the_environment_finds_a_process_that_is_in_exec) {
+  const std::string again = R"(exec sh -c "$AGAIN")";
+  const std::string mark = "exec-" + std::to_string(::getpid());
+  auto spec = shell(again);
+  spec.env["AGAIN"] = again;
+  spec.env["SYNOD_CLUSTER"] = mark;
+  ASSERT_TRUE(start(spec).ok());
+  auto& processes = real.machine().processes();
+  int missed = 0;
+  for (int i = 0; i < 100; ++i) {
+    missed += processes.find_by_environment("SYNOD_CLUSTER", mark).empty() ? 1 : 0;
+  }
+  EXPECT_EQ(missed, 0);
+  EXPECT_TRUE(processes.signal(child->id(), SIGKILL).ok());
   finish();
 }
 

@@ -42,8 +42,8 @@ std::optional<ProcessStat> parse_process_stat(const std::string& line) {
   if (close == std::string::npos || error != std::errc()) {
     return std::nullopt;
   }
-  // Fields 3 to 24, by their numbers in proc(5).
-  std::array<std::string_view, 25> fields;
+  // Fields 3 to 51, by their numbers in proc(5).
+  std::array<std::string_view, 52> fields;
   std::string_view rest = std::string_view(line).substr(std::min(close + 2, line.size()));
   for (std::size_t number = 3; number < fields.size(); ++number) {
     fields[number] = rest.substr(0, rest.find(' '));
@@ -59,6 +59,13 @@ std::optional<ProcessStat> parse_process_stat(const std::string& line) {
     return std::nullopt;
   }
   stat.state = fields[3].front();
+  // It has memory, but no code yet: exec sets that last.
+  stat.is_in_exec = fields[23] != "0" && fields[26] == "0";
+  std::uint64_t begin = 0;
+  std::uint64_t past = 0;
+  if (take(50, begin) && take(51, past) && past > begin) {
+    stat.environment_bytes = past - begin;
+  }
   return stat;
 }
 

@@ -26,6 +26,8 @@ struct ProcessStat {
   std::uint64_t system_ticks = 0;
   std::uint64_t start_time = 0;  // ticks since boot
   std::uint64_t resident_pages = 0;
+  bool is_in_exec = false;  // the kernel is loading its new program
+  std::uint64_t environment_bytes = 0;
 };
 
 // Reads a line of /proc/PID/stat; the command's name may hold anything, parentheses too.
