@@ -178,6 +178,12 @@ class Shells:
         # By a pipe, and by an end of the command that leaves others behind.
         self.exec('web.1', 'sh', '-c', 'sleep 34567 & echo started')
         expect('what it left', running('sleep 34567'), [])
+        # Also without the variable that marks the processes of a session.
+        person = Terminal(self.c, 'exec', 'web.1', '--', 'sh', '-c', 'exec env -i sleep $((34567 + 1))')
+        wait_for('the program', lambda: running('sleep 34568') and not running('env -i sleep 34568'))
+        person.process.kill()
+        person.end()
+        wait_for('a program without an environment to end', lambda: not running('sleep 34568'))
         self.task('web.1')  # runs on
 
     def ends_with_its_task(self):

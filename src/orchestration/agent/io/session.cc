@@ -74,8 +74,8 @@ struct Session::End final : ports::StreamHandler {
 Session::Session(const LauncherPorts& ports, std::string id) : ports_(ports), id_(std::move(id)) {}
 
 Session::~Session() {
-  if (child_ != nullptr && !over_) {
-    end_by_variable(ports_, containerizer::session_variable, id_, [] {});
+  if (first_ && !over_) {
+    kill_all([] {});
   }
 }
 
@@ -94,6 +94,7 @@ void Session::start(const ports::ProcessSpec& spec, std::function<void(const Sta
 
 void Session::started(std::unique_ptr<ports::Child> child) {
   child_ = std::move(child);
+  first_ = child_->id();
   watch_ = ports_.processes.watch(
       ports_.lane, child_->id(),
       scope_.wrap([this](const ports::ExitStatus& status) { on_exit(status); }));
@@ -175,7 +176,7 @@ std::size_t Session::input_waiting() const {
 
 void Session::signal(int number) {
   if (number == ports::signal_kill) {
-    end_by_variable(ports_, containerizer::session_variable, id_, [] {});
+    kill_all([] {});
   } else if (child_ != nullptr && !exited_) {
     (void)ports_.processes.signal_group(child_->id(), number).ok();  // or it has just ended
   }
@@ -198,8 +199,16 @@ void Session::on_exit(const ports::ExitStatus& status) {
   sweep();
 }
 
+// The group holds those that have cleared their environment, the variable those that have left it.
+void Session::kill_all(std::function<void()> done) {
+  if (first_ && !swept_) {
+    (void)ports_.processes.signal_group(*first_, ports::signal_kill).ok();  // or it is empty
+  }
+  end_by_variable(ports_, containerizer::session_variable, id_, std::move(done));
+}
+
 void Session::sweep() {
-  end_by_variable(ports_, containerizer::session_variable, id_, scope_.wrap([this] {
+  kill_all(scope_.wrap([this] {
     if (!exited_ || swept_) {
       return;  // on_exit follows, or was here before
     }

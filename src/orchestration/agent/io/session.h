@@ -61,6 +61,7 @@ class Session {
   void flow();
   void hang_up();
   void on_exit(const ports::ExitStatus& status);
+  void kill_all(std::function<void()> done);
   void sweep();
   void read_no_more_later();
   void finish_if_over();
@@ -69,6 +70,7 @@ class Session {
   const std::string id_;
   bool has_terminal_ = false;
   std::unique_ptr<ports::Child> child_;
+  std::optional<ports::ProcessId> first_;  // leads the process group
   std::unique_ptr<ports::ProcessWatch> watch_;
   std::vector<std::unique_ptr<End>> ends_;
   std::vector<std::unique_ptr<ProcessOutput>> outputs_;
