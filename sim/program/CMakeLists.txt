@@ -102,6 +102,8 @@ if(SYNOD_TESTS)
   endforeach()
   # A scheduler crashed; a member lost its zoo.cfg; one dialed its leader's former port.
   synod_sim_test(past_seeds.ensembles --kind ensembles --seed 164757597603 --seed 353658980060 --seed 231504873159)
+  # A new leader took the agent of a task that had ended for that of its colocated group.
+  synod_sim_test(past_seeds.placement --kind placement --seed 616549760804)
   # A read's answer grows while a write behind it is on its way. Each new leader sends 600 KB of log
   # over slow links.
   synod_sim_test(past_seeds.purges --kind coordination --aim purges --seed 919639068729 --seed 353730614616)

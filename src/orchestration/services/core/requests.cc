@@ -79,7 +79,13 @@ Node required_agent(const Apps& apps, const Core::Entry& entry, const Instance& 
 }
 
 Node agent_of_group(const Apps& apps, const std::string& group) {
-  Node found;
+  // A new leader's records may name tasks that ended before the group moved. The task that is
+  // known to run counts first, then the one that was launched last.
+  const auto rank = [](const Instance& one) {
+    return std::pair(one.phase == Phase::running, one.staged_ms);
+  };
+  const Instance* leading = nullptr;
+  Node nominated;
   for (auto it = begin_below(apps, group), last = end_below(apps, group); it != last; ++it) {
     const Core::Entry& other = it->second;
     if (!other.app.colocated || other.removed || group_of(it->first) != group) {
@@ -93,16 +99,16 @@ Node agent_of_group(const Apps& apps, const std::string& group) {
       const App& runs = Core::ran(other, one);
       const bool stays =
           !one.must_move && runs.colocated && runs.constraints == other.app.constraints;
-      if (found.agent_id.empty() && !one.task_id.empty() && stays) {
-        found = {one.agent_id, one.agent_name};
+      if (!one.task_id.empty() && stays && (leading == nullptr || rank(one) > rank(*leading))) {
+        leading = &one;
       }
       // Else a victim of the same group would start elsewhere, and take the group with it.
-      if (found.agent_id.empty() && one.task_id.empty() && one.nomination) {
-        found = {one.nomination->agent_id, one.nomination->agent_name};
+      if (nominated.agent_id.empty() && one.task_id.empty() && one.nomination) {
+        nominated = {one.nomination->agent_id, one.nomination->agent_name};
       }
     }
   }
-  return found;
+  return leading == nullptr ? nominated : Node{leading->agent_id, leading->agent_name};
 }
 
 placement::Peers peers_of(const Core::Entry& entry, const App& app, const Machines& machines) {

@@ -4,6 +4,8 @@
 
 #include <functional>
 
+#include "orchestration/services/core/requests.h"
+
 namespace synod::services::core {
 namespace {
 
@@ -441,6 +443,28 @@ TEST_F(Workloads, a_colocated_victim_does_not_take_its_group_away_from_the_preem
   join("a1");
   pass(1);
   EXPECT_EQ(where("pair/low") + ", " + where("pair/high"), "1@a1, 1@a1");
+}
+
+TEST_F(Workloads, a_task_that_ended_before_a_failover_does_not_split_its_group) {
+  App first = app("pair/a");
+  App second = app("pair/b");
+  first.colocated = second.colocated = true;
+  Apps recorded;
+  const auto record = [&](const App& one, const std::string& agent, std::int64_t staged_ms) {
+    recorded[one.name].app = one;
+    Instance& instance = recorded[one.name].instances[1];
+    instance.task_id = one.name;
+    instance.agent_id = agent;
+    instance.version = one.version;
+    instance.phase = Phase::launching;
+    instance.staged_ms = staged_ms;
+  };
+  record(first, "a1", 1000);
+  record(second, "a2", 2000);
+  EXPECT_EQ(agent_of_group(recorded, "pair").agent_id, "a2");
+  record(first, "a1", 3000);  // by a leader whose clock was ahead
+  recorded[second.name].instances[1].phase = Phase::running;
+  EXPECT_EQ(agent_of_group(recorded, "pair").agent_id, "a2");
 }
 
 TEST_F(Workloads, a_named_volume_that_was_given_up_gets_no_second_writer) {
