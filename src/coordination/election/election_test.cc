@@ -229,33 +229,28 @@ TEST_F(ElectionWithLongSessions, a_restart_of_the_coordinators_changes_nothing) 
 TEST_F(ElectionTest, while_rights_are_on_the_epoch_says_so_from_leader_to_leader) {
   Candidate& a = stand("a");
   ASSERT_TRUE(real.eventually([&] { return a.leadership.has_value(); }));
-  std::string seen_epoch;
-  const auto epoch_begins = [&](const std::string& text) {
-    return real.eventually([&] {
-      a.election->client().get_data("/mesos.synod/epoch", nullptr,
-                                    [&](const zkclient::Answer<zkclient::Data>& read) {
-                                      seen_epoch = read.ok() ? read->data : "";
-                                    });
-      return seen_epoch.starts_with(text);
+  const auto read_epoch = [&](const Candidate& by) {
+    auto answer = std::make_shared<std::optional<std::string>>();
+    real.on_lane([&] {
+      by.election->client().get_data("/mesos.synod/epoch", nullptr,
+                                     [answer](const zkclient::Answer<zkclient::Data>& read) {
+                                       *answer = read.ok() ? read->data : "";
+                                     });
     });
+    return real.eventually([&] { return answer->has_value(); }) ? answer->value_or("") : "";
   };
-  EXPECT_TRUE(epoch_begins("synod-epoch 1\n"));
+  EXPECT_TRUE(read_epoch(a).starts_with("synod-epoch 1\n"));
   real.on_lane([&] { a.election->need_rights(true); });
-  EXPECT_TRUE(epoch_begins("synod-epoch 2\n"));
+  std::string epoch;
+  for (int i = 0; i < 1000 && !epoch.starts_with("synod-epoch 2\n"); ++i) {
+    epoch = read_epoch(a);
+  }
+  ASSERT_TRUE(epoch.starts_with("synod-epoch 2\n"));
+  EXPECT_TRUE(decode_epoch_record(epoch).ok());
   Candidate& b = stand("b");
   end_session(a);
   ASSERT_TRUE(real.eventually([&] { return b.leadership.has_value(); }));
-  const auto record = decode_epoch_record(seen_epoch);
-  ASSERT_TRUE(record.ok());
-  real.on_lane([&] {
-    seen_epoch.clear();
-    b.election->client().get_data("/mesos.synod/epoch", nullptr,
-                                  [&](const zkclient::Answer<zkclient::Data>& read) {
-                                    seen_epoch = read.ok() ? read->data : "-";
-                                  });
-  });
-  ASSERT_TRUE(real.eventually([&] { return !seen_epoch.empty(); }));
-  EXPECT_TRUE(seen_epoch.starts_with("synod-epoch 2\n")) << "b does not know yet, and keeps it";
+  EXPECT_TRUE(read_epoch(b).starts_with("synod-epoch 2\n")) << "b does not know yet, and keeps it";
 }
 
 TEST_F(ElectionTest, nobody_leads_over_an_epoch_that_cannot_be_read) {
