@@ -260,7 +260,11 @@ TEST_F(AgentProcess, killed_while_it_launches_it_loses_and_doubles_nothing) {
 TEST_F(AgentProcess, an_older_master_is_refused_even_after_a_restart) {
   master_->set_epoch(5);
   start_agent();
-  ASSERT_TRUE(eventually([&] { return ask("/synod/v1/agent")["epoch"].as_int() == 5; }));
+  // It shows the epoch at once, but registers only when that is durable.
+  ASSERT_TRUE(eventually([&] {
+    const auto agent = ask("/synod/v1/agent");
+    return agent["epoch"].as_int() == 5 && agent["registered"].as_bool();
+  }));
   master_->set_epoch(4);
   const int before = master_->subscribes();
   master_->launch("t1", "true");
