@@ -142,6 +142,14 @@ class Shells:
         if self.agent()['isolation'].startswith('cgroups') and task['container_id'] not in groups:
             raise Failed(f'not in the groups of {task["container_id"]}: {groups}')
 
+    def has_the_environment_of_a_task_that_is_in_exec(self):
+        again = 'exec sh -c "$AGAIN"'
+        self.c.run('run', '--name', 'again', '--cpus', '1', '--env', f'AGAIN={again}', '--', again)
+        self.task('again.1')
+        for _ in range(30):
+            expect('its environment', self.exec('again.1', 'printenv', 'AGAIN').stdout.decode(), again + '\n')
+        self.c.run('kill', 'again')
+
     def finds_tasks_by_what_people_type(self):
         task = self.task('web.1')
         for name in (task['id'], task['id'][:-2], 'once'):
@@ -354,6 +362,7 @@ def main():
             cluster.run('run', '--name', 'web', '--instances', '2', '--env', 'COLOUR=red', '--', 'exec sleep 98765')
             cluster.run('run', '--name', 'once', '--', 'exec sleep 98765')
             for step in (shells.keeps_streams_apart_and_bytes_as_they_are, shells.is_where_the_task_is,
+                         shells.has_the_environment_of_a_task_that_is_in_exec,
                          shells.finds_tasks_by_what_people_type, shells.has_a_terminal, shells.shows_files,
                          shells.shows_what_is_used, shells.answers_the_operator_api,
                          shells.runs_sessions_for_other_clients, shells.attaches, shells.enters_containers,

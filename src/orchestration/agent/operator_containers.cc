@@ -68,6 +68,20 @@ std::map<std::string, std::string> read_environment(ports::Disk& disk, std::int6
   return environment;
 }
 
+// The kernel shows none while the process is in exec. The search is slower, but waits for that.
+std::map<std::string, std::string> environment_of(ports::Disk& disk, ports::Processes& processes,
+                                                  std::int64_t pid, const std::string& container) {
+  auto environment = read_environment(disk, pid);
+  if (environment.empty()) {
+    for (auto& one : processes.find_by_environment(containerizer::container_variable, container)) {
+      if (one.id.pid == pid) {
+        return std::move(one.env);
+      }
+    }
+  }
+  return environment;
+}
+
 // As wait(2) has it.
 std::optional<int> wait_number(std::optional<int> code, std::optional<int> signal) {
   return code ? std::optional<int>(*code << 8) : signal;
@@ -150,9 +164,11 @@ void OperatorApi::launch_session(const Call& call, Caller caller) {
         spawn_session(kept->call, std::move(kept->caller), environment);
       });
   node_.ports_.files_lane.post(
-      [lane = &node_.ports_.lane, disk = &node_.ports_.disk, pid, needed_file, back] {
+      [lane = &node_.ports_.lane, disk = &node_.ports_.disk, processes = &node_.ports_.processes,
+       container = to_string(executor->container), pid, needed_file, back] {
         const bool is_allowed = needed_file.empty() || disk->exists(needed_file).value_or(false);
-        lane->post([back, is_allowed, environment = read_environment(*disk, pid)]() mutable {
+        lane->post([back, is_allowed,
+                    environment = environment_of(*disk, *processes, pid, container)]() mutable {
           back(is_allowed, environment);
         });
       });
