@@ -168,9 +168,8 @@ class Placer {
     return is_written;
   }
 
-  // A restore leaves the former copy on its agent. Returns the names of the agents it drops.
-  std::vector<std::string> keep_newest(const std::string& service,
-                                       std::vector<const Agent*>* holding) const {
+  // A restore leaves the former copy on its agent. Returns what it drops, in words.
+  std::string keep_newest(const std::string& service, std::vector<const Agent*>* holding) const {
     const auto changed_at = [&](const Agent* agent) {
       std::int64_t last = 0;
       for (const auto& [volume, at] : agent->volumes) {
@@ -180,11 +179,13 @@ class Placer {
       return last;
     };
     std::ranges::stable_sort(*holding, std::greater(), changed_at);
+    const bool is_known = changed_at(holding->back()) != 0;  // an agent of 0.5.0 does not say
     std::vector<std::string> older;
     for (; holding->size() > 1; holding->pop_back()) {
       older.insert(older.begin(), holding->back()->pin.value);
     }
-    return older;
+    return fmt::format("{} on {}", is_known ? "an older copy" : "a copy of unknown age",
+                       fmt::join(older, " and "));
   }
 
   bool is_removed(const Pin& pin) const {
@@ -203,8 +204,7 @@ class Placer {
       std::vector<const Agent*> holding = holders(name);
       std::string reason = "a volume";
       if (holding.size() > 1 && is_new && needs_one_copy(name)) {
-        reason += fmt::format(", with an older copy on {}",
-                              fmt::join(keep_newest(name, &holding), " and "));
+        reason += ", with " + keep_newest(name, &holding);
       }
       if (local_.contains(name)) {
         SYNOD_TRY_ASSIGN(placement.pins[name], choose(name, true));

@@ -162,6 +162,8 @@ TEST_F(ComposePlacement, of_several_copies_of_a_volume_the_newest_is_used) {
         "volumes: ['v:/v'], deploy: {placement: {constraints: [node.hostname == h1]}}"}) {
     EXPECT_THAT(placed(intended), testing::EndsWith("a (a volume)")) << intended;
   }
+  facts.agents[0].volumes = {{"p_v", 0}};  // an agent of 0.5.0
+  EXPECT_THAT(placed("volumes: ['v:/v']"), testing::HasSubstr("a copy of unknown age on h1"));
 }
 
 TEST_F(ComposePlacement, a_pin_ends_with_the_removal_of_its_agent) {
