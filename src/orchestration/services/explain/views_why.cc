@@ -83,9 +83,8 @@ Why why_waiting_at_home(const Entry& entry, const core::App& app, const core::In
     why.next = "starts there once there is capacity";
   } else if (now - instance.since < usual_offer_delay + app.kill_grace) {
     // The volumes are offered only a moment after the previous task has ended.
-    why = {
-        "no_offer", false, "its volumes are on " + name + "; waiting for the next resource offer",
-        "",         0,     why.links};
+    const std::string text = "its volumes are on " + name + "; waiting for the next resource offer";
+    why = {"no_offer", false, text, "", 0, why.links};
   }
   return why;
 }
