@@ -90,6 +90,15 @@ TEST_F(Placement, instances_spread_over_zones_and_then_nodes) {
   EXPECT_EQ(place(&nodes, 4), "acbc");
 }
 
+TEST_F(Placement, what_a_role_has_reserved_does_not_attract_other_apps) {
+  Node small = node_with("a", {{"cpus", 2000}});
+  small.reserved["edge"] = {{{"cpus", 2000}}, {}};
+  NodeSet nodes;
+  nodes.add(small, 0);
+  nodes.add(node_with("b", {{"cpus", 2500}}), 0);
+  EXPECT_EQ(place(&nodes, 1), "b");
+}
+
 Request random_request(std::mt19937& random, std::vector<Volume>* volumes) {
   const auto upto = [&](unsigned most) {
     return static_cast<std::uint32_t>(random() % (most + 1));

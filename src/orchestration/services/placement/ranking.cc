@@ -23,12 +23,9 @@ std::optional<std::size_t> NodeSet::find(const std::string& agent_id) const {
                                                               : std::optional(found->second);
 }
 
+// Reservations do not count: an offer shows those of one role at most, and a forecast sees all.
 NodeSet::Key NodeSet::key_of(std::size_t index) const {
-  Milli cpus = nodes_[index].unreserved.scalars.of("cpus");
-  for (const auto& [role, pool] : nodes_[index].reserved) {
-    cpus += pool.scalars.of("cpus");
-  }
-  return {loads_[index], -cpus, index};
+  return {loads_[index], -nodes_[index].unreserved.scalars.of("cpus"), index};
 }
 
 Selection NodeSet::select_on(const std::string& agent_id, const Query& query) const {
