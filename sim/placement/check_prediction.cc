@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 #include "sim/placement/checkers.h"
 #include "sim/placement/model.h"
@@ -23,6 +24,11 @@ AppOutcome observe(const History& history, const std::string& app, const std::st
   // An instance that was waiting already is no replacement.
   outcome.restarted = std::min(static_cast<int>(history.active(app, after).size()) - survivors,
                                outcome.lost + outcome.preempted);
+  for (const Run* run : history.active(app, after)) {
+    if (before < run->began) {
+      outcome.targets.insert(run->node);
+    }
+  }
   std::set<int> volumes;
   for (const Run& run : history.runs) {
     if (run.app == app && run.node == node && history.apps.at(app).has_volume) {
@@ -33,10 +39,19 @@ AppOutcome observe(const History& history, const std::string& app, const std::st
   return outcome;
 }
 
+auto counts_of(const AppOutcome& one) {
+  return std::tuple(one.lost, one.preempted, one.restarted, one.volumes, one.goes_down);
+}
+
 std::string outcome_text(const AppOutcome& outcome) {
   return fmt::format("{} lost, {} preempted, {} restarted, {} volumes{}", outcome.lost,
                      outcome.preempted, outcome.restarted, outcome.volumes,
                      outcome.goes_down ? ", down" : "");
+}
+
+AppOutcome predicted_for(const Prediction& prediction, const std::string& app) {
+  const auto found = prediction.find(app);
+  return found == prediction.end() ? AppOutcome() : found->second;
 }
 
 // While instances are pending, agents are offered one by one, and that order can decide which of
@@ -53,6 +68,24 @@ bool apps_have_traded(const History& history, const Prediction& prediction, cons
     }
   }
   return was_pending && has_more.size() == 2;
+}
+
+// While an app waits for reserved resources, the master divides the agents between two roles, and
+// the scheduler chooses among a part of them. Only starts that went elsewhere excuse the outcome.
+bool roles_have_diverted(const History& history, const Prediction& prediction,
+                         const std::string& node, Instant before, Instant after) {
+  bool role_has_waited = false;
+  bool has_unexpected = false;
+  bool has_missing = false;
+  for (const auto& [name, app] : history.apps) {
+    const AppOutcome predicted = predicted_for(prediction, name);
+    const AppOutcome observed = observe(history, name, node, before, after);
+    const auto left = std::ssize(history.active(name, before)) - observed.lost;
+    role_has_waited |= app.uses_reserved && left < app.at(before).instances;
+    has_unexpected |= !std::ranges::includes(predicted.targets, observed.targets);
+    has_missing |= !std::ranges::includes(observed.targets, predicted.targets);
+  }
+  return role_has_waited && has_unexpected && has_missing;
 }
 
 }  // namespace
@@ -75,12 +108,12 @@ Findings check_prediction(const History& history, const Prediction& prediction,
                           const std::string& node, Instant before, Instant after) {
   Findings findings;
   const bool is_exact = is_predictable(history, before) &&
-                        !apps_have_traded(history, prediction, node, before, after);
+                        !apps_have_traded(history, prediction, node, before, after) &&
+                        !roles_have_diverted(history, prediction, node, before, after);
   for (const auto& [name, app] : history.apps) {
-    const auto found = prediction.find(name);
-    const AppOutcome predicted = found == prediction.end() ? AppOutcome() : found->second;
+    const AppOutcome predicted = predicted_for(prediction, name);
     const AppOutcome observed = observe(history, name, node, before, after);
-    if (is_exact ? predicted != observed
+    if (is_exact ? counts_of(predicted) != counts_of(observed)
                  : predicted.lost != observed.lost || predicted.volumes != observed.volumes) {
       findings.push_back(fmt::format("prediction: without {}, {} was to have {}; it has {}", node,
                                      name, outcome_text(predicted), outcome_text(observed)));

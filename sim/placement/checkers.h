@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,11 +30,10 @@ Findings check_stops(const History& history);
 struct AppOutcome {
   int lost = 0;
   int preempted = 0;
-  int restarted = 0;       // of both
-  int volumes = 0;         // on that node
-  bool goes_down = false;  // none of its instances survives
-
-  bool operator==(const AppOutcome&) const = default;
+  int restarted = 0;                        // of both
+  int volumes = 0;                          // on that node
+  bool goes_down = false;                   // none of its instances survives
+  std::multiset<std::string> targets = {};  // the nodes of the restarted ones
 };
 using Prediction = std::map<std::string, AppOutcome>;  // by app; others are not affected
 

@@ -132,6 +132,15 @@ TEST_F(Checkers, a_prediction_equals_what_happens) {
               finds("prediction"));
   EXPECT_THAT(check({{"web", {.lost = 2, .restarted = 1}}}), finds("prediction"));
   EXPECT_THAT(check({}), finds("prediction"));
+
+  const Prediction elsewhere{
+      {"web", {.lost = 2, .restarted = 2, .goes_down = true, .targets = {"a3", "a3"}}}};
+  EXPECT_THAT(check(elsewhere), finds("prediction"));
+  add("edge", 1).uses_reserved = true;
+  EXPECT_THAT(check(elsewhere), IsEmpty());
+  EXPECT_THAT(
+      check({{"web", {.lost = 2, .restarted = 2, .goes_down = true, .targets = {"a2", "a2"}}}}),
+      finds("prediction"));
 }
 
 }  // namespace

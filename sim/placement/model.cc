@@ -89,7 +89,8 @@ Desired recently_desired(const App& app, Instant when) {
 
 bool is_move(const History& history, const Run& run) {
   const Runs peers = without(history.active(run.app, run.began), &run);
-  return std::ssize(peers) >= recently_desired(history.apps.at(run.app), run.began).most;
+  return std::ranges::count(peers, run.instance, &Run::instance) != 0 ||
+         std::ssize(peers) >= recently_desired(history.apps.at(run.app), run.began).most;
 }
 
 bool is_stand_in(const History& history, const Run& run) {

@@ -38,7 +38,7 @@ struct Desired {
 };
 Desired recently_desired(const App& app, Instant when);
 
-// It started while all desired instances ran.
+// It started while its instance ran elsewhere, or all desired instances did.
 bool is_move(const History& history, const Run& run);
 // A new leader has not seen a moved instance prove itself, so it starts the old one once more for
 // that time. Constraints do not hold between the two, as in a rolling update.

@@ -35,7 +35,10 @@ Prediction read_prediction(const json::Value& answer) {
     outcome.volumes = static_cast<int>(row["volumes"].items().size());
     for (const json::Value& instance : row["instances"].items()) {
       ++(instance["preempted"].as_bool() ? outcome.preempted : outcome.lost);
-      outcome.restarted += instance["fate"].as_string() == "restarted" ? 1 : 0;
+      if (instance["fate"].as_string() == "restarted") {
+        ++outcome.restarted;
+        outcome.targets.emplace(instance["to"].as_string());
+      }
     }
   }
   return prediction;
@@ -218,8 +221,24 @@ class Scenario {
     set_automatic(is_automatic_);
   }
 
-  // Without a failover, which would end the request.
+  std::size_t count_active() const {
+    const auto is_active = [this](const Run& run) { return run.is_active(world_.now()); };
+    return static_cast<std::size_t>(std::ranges::count_if(history_.runs, is_active));
+  }
+
+  // A request skips an app with a pending instance, and may end before that has taken the capacity
+  // that a move has released.
   void rebalance_now() {
+    for (bool is_due = true; is_due;) {
+      const std::size_t before = count_active();
+      request_rebalancing();
+      is_due = findings_.empty() && count_active() > before;
+    }
+    report(check_spread(history_, world_.now()));
+  }
+
+  // Without a failover, which would end the request.
+  void request_rebalancing() {
     note("rebalance");
     ask("POST", rebalance_route);
     const Instant deadline = world_.now() + settling_max;
@@ -231,7 +250,6 @@ class Scenario {
       world_.run_for(Duration::seconds(2));
     }
     settle(short_rest, false);
-    report(check_spread(history_, world_.now()));
   }
 
   void finish() {

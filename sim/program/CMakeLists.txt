@@ -102,8 +102,14 @@ if(SYNOD_TESTS)
   endforeach()
   # A scheduler crashed; a member lost its zoo.cfg; one dialed its leader's former port.
   synod_sim_test(past_seeds.ensembles --kind ensembles --seed 164757597603 --seed 353658980060 --seed 231504873159)
-  # A new leader took the agent of a task that had ended for that of its colocated group.
-  synod_sim_test(past_seeds.placement --kind placement --seed 616549760804)
+  set(past_placement
+    616549760804                # a new leader took the agent of a task that had ended for its group's
+    134630079764 917458846692   # a forecast ranked nodes by CPUs that another role had reserved
+    816986036087                # agents were divided between two roles
+    261205565796                # a move soon after a scale-down
+    649010143298)               # a move made room for a pending instance
+  list(TRANSFORM past_placement PREPEND "--seed;")
+  synod_sim_test(past_seeds.placement --kind placement ${past_placement})
   # A read's answer grows while a write behind it is on its way. Each new leader sends 600 KB of log
   # over slow links.
   synod_sim_test(past_seeds.purges --kind coordination --aim purges --seed 919639068729 --seed 353730614616)
