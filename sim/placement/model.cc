@@ -89,8 +89,12 @@ Desired recently_desired(const App& app, Instant when) {
 
 bool is_move(const History& history, const Run& run) {
   const Runs peers = without(history.active(run.app, run.began), &run);
-  return std::ranges::count(peers, run.instance, &Run::instance) != 0 ||
-         std::ssize(peers) >= recently_desired(history.apps.at(run.app), run.began).most;
+  std::set<int> instances;  // one that is moving runs twice
+  for (const Run* peer : peers) {
+    instances.insert(peer->instance);
+  }
+  return instances.contains(run.instance) ||
+         std::ssize(instances) >= recently_desired(history.apps.at(run.app), run.began).most;
 }
 
 bool is_stand_in(const History& history, const Run& run) {
