@@ -310,6 +310,8 @@ bool Core::carry_move(Entry& entry, Instant now, Effects& effects) {
   if (old.task_id.empty()) {
     if (has_next && next->second.task_id.empty()) {
       erase(entry, next->first);  // it starts again wherever it fits
+    } else if (has_next && !next->second.preempted_by.empty()) {
+      take_place(entry, move.place);  // or both would start again, and one be stopped
     }
     return end_move();
   }
