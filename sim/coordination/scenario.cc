@@ -486,11 +486,22 @@ class Run {
 
   // Slow machines make the service slow, not unavailable: before the leader fails, and after.
   void stay_slow(const Slowness& slow, Instant end) {
+    const auto slow_down = [&](SimMachine& server) {
+      server.disk().faults().flush_delay = slow.flush * world_.prng().between(85, 100) / 100;
+    };
+    SimMachine* const leading = faults_->leader();
     for (SimMachine* server : servers_) {
-      server->disk().faults().flush_delay = slow.flush * world_.prng().between(85, 100) / 100;
+      if (server != leading) {
+        slow_down(*server);
+      }
       for (SimMachine* other : servers_) {
         world_.network().slow(server->name(), other->name(), slow.link);
       }
+    }
+    // Last, or a slot that the others have just flushed quickly shows it as the only slow one.
+    world_.run_for(Duration::millis(100));
+    if (leading != nullptr) {
+      slow_down(*leading);
     }
     SimProcess& process = client_machines_[0]->start("prober", [this](SimProcess& self) {
       return std::make_shared<Prober>(self, history_, client_options(200));
