@@ -115,6 +115,8 @@ if(SYNOD_TESTS)
   # A read's answer grows while a write behind it is on its way. Each new leader sends 600 KB of log
   # over slow links.
   synod_sim_test(past_seeds.purges --kind coordination --aim purges --seed 919639068729 --seed 353730614616)
+  # The leader's flush waited behind the syncs of a snapshot.
+  synod_sim_test(past_seeds.slow --kind coordination --aim slow --seed 175937296402 --seed 589508809117)
   # The damaged log held who the server is.
   synod_sim_test(past_seeds.rot --kind coordination --aim rot --seed 389358559230 --seed 451931700634
     --seed 736690439863)

@@ -21,7 +21,9 @@ struct DiskWatchOptions {
   Duration slow_together_max = Duration::millis(1000);
   int slow_flushes_min = 3;
   Duration stall_max = Duration::millis(1000);
-  std::int64_t stall_factor = 3;  // higher, since a single flush decides
+  // Higher, since a single flush decides, and it may wait behind the syncs that end a snapshot
+  // and begin a segment.
+  std::int64_t stall_factor = 8;
 };
 
 class DiskWatch {

@@ -61,8 +61,8 @@ TEST_F(DiskWatchTest, where_all_disks_are_slow_nobody_is_better) {
   EXPECT_EQ(flushes_until_hand_over(2000, 1100), 0);
   watch_.waits(now_);
   watch_.committed_by_others(Duration::millis(1200));
-  EXPECT_FALSE(watch_.stalled(after(3599)));
-  EXPECT_TRUE(watch_.stalled(after(3600)));
+  EXPECT_FALSE(watch_.stalled(after(9599)));
+  EXPECT_TRUE(watch_.stalled(after(9600)));
 }
 
 TEST_F(DiskWatchTest, a_flush_that_does_not_end_is_not_waited_for) {
