@@ -22,6 +22,7 @@ constexpr char rebalance_route[] = "/synod/v1/rebalance";
 constexpr Duration short_rest = Duration::seconds(12);
 // Longer than a node needs to become steady, and the rebalancer to notice.
 constexpr Duration long_rest = Duration::seconds(85);
+constexpr Duration pause_after_failed_move = Duration::seconds(600);
 constexpr Duration settling_max = Duration::seconds(600);
 constexpr Duration look_interval = Duration::millis(500);
 
@@ -258,6 +259,13 @@ class Scenario {
     }
     if (is_automatic_) {
       settle(long_rest);
+      // A preemptor may have taken the target of a move, which leaves no run in the history.
+      const auto was_preempted = [this](const Run& run) { return is_disruption(history_, run); };
+      if (!check_spread(history_, world_.now()).empty() &&
+          std::ranges::any_of(history_.runs, was_preempted)) {
+        world_.run_for(pause_after_failed_move);
+        settle(long_rest, false);
+      }
       report(check_spread(history_, world_.now()));
     } else {
       settle(short_rest);
