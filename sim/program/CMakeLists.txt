@@ -107,6 +107,8 @@ if(SYNOD_TESTS)
     134630079764 917458846692   # a forecast ranked nodes by CPUs that another role had reserved
     816986036087                # agents were divided between two roles
     1010379115209               # a moved instance was preempted while the old one was stopping
+    389502741545                # a preemptor took what was held for one of a higher priority
+    1033181136907               # an app was paused after a failed move
     939992556603                # another instance was preempted during a move
     261205565796                # a move soon after a scale-down
     649010143298)               # a move made room for a pending instance

@@ -173,10 +173,18 @@ bool has_nominee(const Core& core, const std::string& app) {
   return first != core.nominees().end() && first->first == app;
 }
 
+std::vector<Core::Place> nominees_by_priority(const Core& core) {
+  std::vector<Core::Place> nominees(core.nominees().begin(), core.nominees().end());
+  std::ranges::stable_sort(nominees, std::greater(), [&core](const Core::Place& one) {
+    return core.apps().at(one.first).app.priority;
+  });
+  return nominees;
+}
+
 // A launch of the leader before may never have reached the master.
 std::multimap<std::string, placement::Request> holds_of(const Core& core) {
   std::multimap<std::string, placement::Request> holds;
-  for (const auto& [name, index] : core.nominees()) {
+  for (const auto& [name, index] : nominees_by_priority(core)) {
     const Core::Entry& entry = core.apps().at(name);
     const Instance& instance = entry.instances.at(index);
     if (instance.nomination && (instance.task_id.empty() || entry.tracking.is_unconfirmed)) {

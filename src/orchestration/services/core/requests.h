@@ -44,6 +44,8 @@ placement::Allocation allocation_of(const Core::Entry& entry, const Instance& in
 bool is_preemptible(const Core& core, const Core::Entry& entry, const Instance& instance);
 bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomination& nomination);
 bool has_nominee(const Core& core, const std::string& app);
+// The highest priority first: capacity that is held for one is not left to those behind it.
+std::vector<Core::Place> nominees_by_priority(const Core& core);
 // By agent, the requests that capacity is held for.
 std::multimap<std::string, placement::Request> holds_of(const Core& core);
 // The app's name, or that of the job whose run it is.

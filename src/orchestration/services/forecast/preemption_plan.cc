@@ -43,7 +43,8 @@ PreemptionPlan::PreemptionPlan(const core::Core& core, SnapshotPtr snapshot, std
       snapshot_(std::move(snapshot)),
       revision_(revision),
       may_defer_(may_defer),
-      unreviewed_(core.nominees().rbegin(), core.nominees().rend()) {
+      unreviewed_(core::nominees_by_priority(core)) {
+  std::ranges::reverse(unreviewed_);
   for (const auto& [app, index] : unreviewed_) {
     if (const auto& nomination = core.apps().at(app).instances.at(index).nomination) {
       victims_.insert(nomination->victims.begin(), nomination->victims.end());
