@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include "sim/placement/checkers.h"
 #include "sim/placement/model.h"
@@ -91,10 +92,10 @@ bool roles_have_diverted(const History& history, const Prediction& prediction,
 }  // namespace
 
 bool is_predictable(const History& history, Instant before) {
-  std::set<std::string> preempted;
+  std::set<std::pair<std::string, std::string>> preempted;  // apps and nodes
   for (const Run& run : history.runs) {
     if (run.stopped && before < *run.stopped) {
-      preempted.insert(run.app);
+      preempted.emplace(run.app, run.node);
     }
   }
   return preempted.size() <= 1 && std::ranges::all_of(history.runs, [&](const Run& run) {

@@ -34,6 +34,19 @@ bool found_room_elsewhere(const History& history, const Run& victim, Instant sto
   return successor.node != victim.node && std::ranges::any_of(history.runs, made_room);
 }
 
+// A higher priority that is requested later may take what was held for the victim's preemptor.
+bool was_overtaken(const History& history, const Run& victim, Instant stopped,
+                   const Run& successor) {
+  const Revision later = history.apps.at(successor.app).at(successor.began);
+  const int least = history.apps.at(victim.app).at(stopped).priority;
+  return stopped < later.asked + linger_max &&
+         std::ranges::any_of(history.apps, [&](const auto& other) {
+           const Revision waiting = other.second.at(stopped);
+           return least < waiting.priority && waiting.priority < later.priority &&
+                  std::ssize(history.active(other.first, stopped)) < waiting.instances;
+         });
+}
+
 // Whether the preemptors would have fitted beside the victim. One preemptor must need each of its
 // victims. Several choose one after the other, so together they must need at least one.
 bool was_needless(const History& history, const Run& victim, Instant stopped,
@@ -71,7 +84,8 @@ Findings check_stops(const History& history) {
     }
     Runs preemptors = successors_of(history, run, *run.stopped);
     if (std::ranges::any_of(preemptors, [&](const Run* successor) {
-          return found_room_elsewhere(history, run, *run.stopped, *successor);
+          return found_room_elsewhere(history, run, *run.stopped, *successor) ||
+                 was_overtaken(history, run, *run.stopped, *successor);
         })) {
       continue;
     }

@@ -38,8 +38,8 @@ struct AppOutcome {
 using Prediction = std::map<std::string, AppOutcome>;  // by app; others are not affected
 
 // False if an instance that was pending already has started since: a forecast leaves these out, and
-// they take capacity that it has given to others. False too if several apps had victims: then the
-// order of their exits decides who gets the capacity.
+// they take capacity that it has given to others. False too if several apps or nodes had victims:
+// then the order of their exits decides who gets the capacity.
 bool is_predictable(const History& history, Instant before);
 // The cluster was at rest at both moments, and the node was lost in between. Unless the outcome is
 // predictable, only the lost instances and volumes are compared.
