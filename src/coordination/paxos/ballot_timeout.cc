@@ -9,7 +9,8 @@ namespace synod::paxos {
 namespace {
 
 // The candidate's promise, then a voter's, each behind a flush that was already in progress.
-constexpr std::int64_t flushes_per_election = 4;
+constexpr std::int64_t flushes_per_prepare = 2;
+constexpr std::int64_t flushes_per_election = 2 * flushes_per_prepare;
 constexpr std::int64_t backoff_factor_min = 8;
 
 Duration backoff_limit(const Options& options) {
@@ -34,6 +35,10 @@ Duration BallotTimeout::current(const Options& options) const {
   }
   // A hung disk must not make this server wait for minutes after it has recovered.
   return backoff_ + std::min(flush_ * flushes_per_election, backoff_limit(options));
+}
+
+Duration BallotTimeout::rival_pause(const Options& options) const {
+  return std::min(flush_ * flushes_per_prepare, backoff_limit(options));
 }
 
 std::string BallotTimeout::describe_expiry(const Options& options) const {

@@ -21,6 +21,9 @@ class BallotTimeout {
   void on_flush(Duration took) { flush_ = took; }
 
   Duration current(const Options& options) const;
+  // How long a candidate that has given up waits for its rival's prepare, which leaves only after
+  // the rival's flush. If it stood again before that, they could outbid each other for ever.
+  Duration rival_pause(const Options& options) const;
   // Why a candidate gives up, for the log.
   std::string describe_expiry(const Options& options) const;
 

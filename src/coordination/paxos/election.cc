@@ -41,10 +41,10 @@ void Election::on_link_down(const Step& step, NodeId peer, std::uint64_t rank) {
   }
 }
 
-void Election::postpone(const Step& step, std::uint64_t rank) {
+void Election::postpone(const Step& step, std::uint64_t rank, Duration pause) {
   followed_ = NodeId();
   lose(step, rank);
-  ask_at_ = ask_at_ + step.options.prevote_retry;
+  ask_at_ = ask_at_ + step.options.prevote_retry + pause;
 }
 
 bool Election::agreed(const Membership& membership, NodeId self) const {

@@ -25,7 +25,7 @@ class Election {
   void lose(const Step& step, std::uint64_t rank);
   void on_link_down(const Step& step, NodeId peer, std::uint64_t rank);
   // After a candidacy that failed: not before the others had their turn.
-  void postpone(const Step& step, std::uint64_t rank);
+  void postpone(const Step& step, std::uint64_t rank, Duration pause);
 
   // True if this node should stand now.
   bool tick(const Step& step, const Membership& membership, const std::vector<NodeId>& peers,

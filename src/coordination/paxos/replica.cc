@@ -326,7 +326,7 @@ void Replica::give_up(Step& step, std::string_view why, NodeId successor) {
   if (successor != NodeId()) {
     election_.follow(step, successor);  // nobody else is helped to stand before it is lost, too
   } else {
-    election_.postpone(step, rank());
+    election_.postpone(step, rank(), led ? Duration() : ballot_timeout_.rival_pause(options_));
   }
 }
 
