@@ -218,9 +218,13 @@ std::vector<placement::Candidate> candidates_on(const Core& core, const std::str
   return candidates;
 }
 
-// A move that only spreads an app is not worth anybody's end.
+// A move that only spreads an app is not worth anybody's end, nor is an instance that has moved.
 bool may_preempt(const Core::Entry& entry, const Instance& instance) {
-  return !entry.removed && !is_held_back(entry) && !(entry.move && is_next(instance.index));
+  const auto next = entry.instances.find(instance.index + next_place);
+  const bool has_moved =
+      Core::is_relocating(entry) && next != entry.instances.end() && !next->second.task_id.empty();
+  return !entry.removed && !is_held_back(entry) && !has_moved &&
+         !(entry.move && is_next(instance.index));
 }
 
 placement::Node node_of(const std::shared_ptr<const Offer>& offer) {
