@@ -166,7 +166,9 @@ const resources::Quantities* Node::reservation_of(const Request& request) const 
 }
 
 std::span<const Hold> Node::holds_against(const Request& request) const {
-  return {holds.begin(), std::ranges::find(holds, request.owner, &Hold::owner)};
+  return {holds.begin(), std::ranges::find_if(holds, [&request](const Hold& hold) {
+            return hold.owner == request.owner || hold.priority < request.priority;
+          })};
 }
 
 Milli Node::needed(const Request& request, const resources::Quantity& resource) const {
@@ -230,14 +232,16 @@ Allocation Node::take(const Request& request, const Matches& matches, const Port
 }
 
 void Node::hold(const Request& request) {
-  Hold hold{request.owner, {}, request.ports};
+  Hold hold{request.owner, {}, request.ports, request.priority};
   for (const resources::Quantity& resource : request.resources) {
     hold.scalars.add(resource.name, needed(request, resource));
   }
   if (const resources::Quantities* own = reservation_of(request)) {
     hold.scalars.subtract(*own);
   }
-  holds.push_back(std::move(hold));
+  const auto lower = std::ranges::find_if(
+      holds, [&request](const Hold& other) { return other.priority < request.priority; });
+  holds.insert(lower, std::move(hold));
 }
 
 void Node::release(const Allocation& allocation) {

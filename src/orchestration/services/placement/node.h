@@ -75,6 +75,7 @@ struct Hold {
   std::string owner;
   resources::Quantities scalars;
   std::vector<HostPort> ports;
+  std::uint32_t priority = 0;
 };
 
 enum class Availability { active, drained, disconnected };
@@ -99,7 +100,7 @@ struct Node {
   // Null if there is none for the request.
   const Pool* reserved_for(const Request& request) const;
   const resources::Quantities* reservation_of(const Request& request) const;
-  // Those that the request must leave room for: all before its own.
+  // Those that the request must leave room for: all before its own, but for lower priorities.
   std::span<const Hold> holds_against(const Request& request) const;
 
   // Includes the volumes that would be created on the main disk.

@@ -104,6 +104,22 @@ TEST_F(Preempting, held_capacity_is_for_its_owner_alone) {
   EXPECT_FALSE(check(query(), node));
 }
 
+TEST_F(Preempting, capacity_is_not_held_against_a_higher_priority) {
+  Node node;
+  node.unreserved.scalars = {{"cpus", 1000}};
+  request_.resources = {{"cpus", 1000}};
+  for (const std::uint32_t priority : {30, 50}) {
+    request_.owner = std::to_string(priority);
+    request_.priority = priority;
+    EXPECT_FALSE(check(query(), node));
+    node.hold(request_);
+  }
+  EXPECT_FALSE(check(query(), node));
+  request_.owner = "30";
+  request_.priority = 30;
+  EXPECT_TRUE(check(query(), node));
+}
+
 TEST_F(Preempting, no_smaller_set_of_victims_would_do) {
   std::size_t several = 0;
   for (unsigned seed = 1; seed <= 300; ++seed) {
