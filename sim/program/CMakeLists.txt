@@ -108,6 +108,10 @@ if(SYNOD_TESTS)
     816986036087                # agents were divided between two roles
     1010379115209               # a moved instance was preempted while the old one was stopping
     389502741545                # a preemptor took what was held for one of a higher priority
+    524263136093                # capacity that was held for a lower priority counted against a higher one
+    893277795265                # a higher priority took it
+    237530981002                # after a failover an instance that had moved preempted another
+    189117307451                # victims on two nodes
     1033181136907               # an app was paused after a failed move
     939992556603                # another instance was preempted during a move
     261205565796                # a move soon after a scale-down
@@ -117,8 +121,9 @@ if(SYNOD_TESTS)
   # A read's answer grows while a write behind it is on its way. Each new leader sends 600 KB of log
   # over slow links.
   synod_sim_test(past_seeds.purges --kind coordination --aim purges --seed 919639068729 --seed 353730614616)
-  # The leader's flush waited behind the syncs of a snapshot.
-  synod_sim_test(past_seeds.slow --kind coordination --aim slow --seed 175937296402 --seed 589508809117)
+  # The leader's flush waited behind the syncs of a snapshot (two seeds). Four candidates outbid each other.
+  synod_sim_test(past_seeds.slow --kind coordination --aim slow --seed 175937296402 --seed 589508809117
+    --seed 110092916188)
   # The damaged log held who the server is.
   synod_sim_test(past_seeds.rot --kind coordination --aim rot --seed 389358559230 --seed 451931700634
     --seed 736690439863)
