@@ -222,6 +222,16 @@ def redirects_are_waited_out(cluster):
             cluster.run(command, 'ls', '--dir', environment['SYNOD_DIR'])
 
 
+def a_leader_may_die_behind_a_standby(cluster):
+    """The standby then answers 502."""
+    path = os.path.join(cluster.directory, 'forwarded.json')
+    with open(path, 'w', encoding='utf-8') as file:
+        file.write('{"id": "/forwarded", "cmd": "exec sleep 1000", "cpus": 0.01, "mem": 16}')
+    with relayed(cluster, after=lambda: False, status=502) as environment:
+        cluster.run('apply', '--dir', environment['SYNOD_DIR'], path)
+    cluster.run('delete', 'forwarded')
+
+
 def local_trials(cluster, rows, path, directory):
     environment = {'PATH': path, 'SYNOD_DIR': cluster.directory, 'AGENTS': 'a1 a2', 'IMAGE': 'sleeper',
                    'AUTH': f'--dir {cluster.directory}'}
@@ -247,6 +257,8 @@ def main():
             if rows := [row for row in group if re.search(options.only, row.command)]:
                 cluster = stack.enter_context(Cluster(options.synod, coordinators=1, masters=1, agents=2, services=1))
                 redirects_are_waited_out(cluster)
+                if group is ROWS:
+                    a_leader_may_die_behind_a_standby(cluster)
                 runs.append(pool.submit(make_mistakes, local_trials(cluster, rows, path, hub.directory),
                                         functools.partial(without_coordinator, cluster), options.mistake))
         failures = sum(run.result() for run in runs)

@@ -48,6 +48,11 @@ bool may_have_started_run(const http::Request& request, const Result<http::Respo
                              response.error().code != ErrorCode::unreachable;
 }
 
+// A standby's connection to the leader broke. A PUT does no harm twice.
+bool is_lost_put(const http::Request& request, const http::Response& response) {
+  return response.status == 502 && request.method == "PUT";
+}
+
 }  // namespace
 
 Result<http::Response> call_services(Session& session, const Target& target, http::Request request,
@@ -76,7 +81,8 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
           response = session.call(ports::to_string(url->endpoint), request, timeout);
         }
       }
-      if (response.ok() && response->status != 503 && response->status != 307) {
+      if (response.ok() && response->status != 503 && response->status != 307 &&
+          (!is_lost_put(request, *response) || session.lane().now() >= deadline)) {
         print_warnings(*response);
         auto denial = denial_of(*response, session.proof());
         return denial ? Result<http::Response>(std::move(*denial)) : response;
