@@ -169,7 +169,7 @@ class Session:
                 (['status', '--master=127.0.0.1:1'], 3, 'refused'), (['status', '--dir=/none'], 1, 'synod up'),
                 (['status', '--output=xml'], 2, 'text or json'), (['run', '--cpus=abc', '--', 'x'], 2, '--cpus cannot be "abc"'),
                 (['up', '--detach', '--agents=3'], 2, 'a cluster with --agents=2 runs in'),
-                (['up', '--detach', '--base-port=20000'], 2, 'runs on other ports'),
+                (['up', '--detach', f'--base-port={self.c.base_port + 100}'], 2, 'runs on other ports'),
                 (['up', '--detach', f'--dir={self.c.directory}/other', f'--base-port={self.c.base_port}'], 1,
                  'where another process is listening')]:
             out = self.c.run(*arguments, check=False)
