@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -62,31 +63,31 @@ class FollowerTest : public testing::Test {
                      .value();
       EXPECT_TRUE(store.open().ok());
       keeper = std::make_unique<Keeper>(
-          real.lane(), store,
-          ports::Sender<Taken>(real.lane(),
-                               [this](const Taken& taken) {
-                                 if (follower != nullptr) {  // else the test is over
-                                   follower->on_taken(taken);
-                                 }
-                               }),
-          ports::Sender<Progress>(real.lane(), [this](Progress p) { progress = std::move(p); }),
+          real.lane(), store, to<Taken>([this](const Taken& taken) { follower->on_taken(taken); }),
+          to<Progress>([this](Progress p) { progress = std::move(p); }),
           ports::Sender<Error>(real.lane(), [](const Error& e) { ADD_FAILURE() << e.message; }));
       FollowerOptions options;
       options.id = 77;
       options.servers = {{"127.0.0.1", 1}, {"127.0.0.1", listener->address().port}};
       follower = std::make_unique<Follower>(
           real.lane(), real.machine().network(), options, store.held(),
-          ports::Sender<Heard>(real.lane(),
-                               [this](Heard heard) { keeper->hear(std::move(heard)); }));
+          to<Heard>([this](Heard heard) { keeper->hear(std::move(heard)); }));
     });
   }
   ~FollowerTest() override {
     real.on_lane([this] {
+      scope.reset();
       lines.clear();
       listener.reset();
       follower.reset();
       keeper.reset();
     });
+  }
+
+  // A message that is still queued when the test ends is dropped.
+  template <typename T>
+  ports::Sender<T> to(std::function<void(T)> handler) {
+    return {real.lane(), scope.wrap(std::move(handler))};
   }
 
   bool reaches(Zxid zxid) {
@@ -97,6 +98,7 @@ class FollowerTest : public testing::Test {
   Bytes next = conversations()[1];
   bool hangs_up = false;
   std::vector<Instant> times;  // at which connections came
+  ports::Scope scope;          // outlives the Lane, which reads it
   test::Real real;
   test::TemporaryDirectory directory;
   Store store{real.machine().disk(), directory.path()};
