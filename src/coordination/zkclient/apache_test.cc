@@ -11,6 +11,9 @@ using zkwire::Code;
 
 class ApacheTest : public testing::Test {
  protected:
+  explicit ApacheTest(int timeout_seconds = 2)
+      : session_timeout(Duration::seconds(timeout_seconds)), server(real, timeout_seconds * 100) {}
+
   void SetUp() override {
     if (!test::ApacheZooKeeper::installed()) {
       GTEST_SKIP() << "Debian's package zookeeper is not installed";
@@ -32,7 +35,7 @@ class ApacheTest : public testing::Test {
     real.on_lane([&] {
       ClientOptions options;
       options.connect = parse_connect_string(server.address()).value();
-      options.session_timeout = Duration::seconds(2);
+      options.session_timeout = session_timeout;
       options.attach = std::move(attach);
       made = std::make_unique<Client>(real.lane(), real.machine().network(), options, [](State) {});
     });
@@ -48,8 +51,9 @@ class ApacheTest : public testing::Test {
     return std::move(*answer);
   }
 
+  Duration session_timeout;
   test::Real real;
-  test::ApacheZooKeeper server{real};
+  test::ApacheZooKeeper server;
   std::unique_ptr<Client> client;
   std::unique_ptr<Client> other;
 };
@@ -113,7 +117,13 @@ TEST_F(ApacheTest, a_multi_is_all_or_nothing) {
   EXPECT_EQ(ask<Data>([&](auto done) { client->get_data("/m", nullptr, done); })->data, "2");
 }
 
-TEST_F(ApacheTest, watches_survive_the_restart_of_the_server) {
+// On a busy machine a restarted ZooKeeper lets short sessions expire before it begins to answer.
+class ApacheWithLongSessions : public ApacheTest {
+ protected:
+  ApacheWithLongSessions() : ApacheTest(20) {}
+};
+
+TEST_F(ApacheWithLongSessions, watches_survive_the_restart_of_the_server) {
   ASSERT_TRUE(ask<void>([&](auto done) { client->create_path("/w", done); }).ok());
   int fired = 0;
   ASSERT_TRUE(ask<Children>([&](auto done) {
