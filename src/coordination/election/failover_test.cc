@@ -41,7 +41,8 @@ struct Master final : ElectionHandler {
     keeper = std::make_unique<SentinelKeeper>(
         machine.main_lane(), machine.processes(),
         std::vector<std::string>{own_program(), "--gtest_filter=Child.is_a_sentinel"},
-        std::map<std::string, std::string>{{"TEST_ROLE", "sentinel"}},
+        std::map<std::string, std::string>{{"TEST_ROLE", "sentinel"},
+                                           {"TEST_SENTINEL_OF", value_of("TEST_ZK")}},
         SentinelOrder{connect, credentials, Duration::seconds(4)});
   }
   void on_leader(const std::optional<Leader>&) override {}
@@ -154,7 +155,8 @@ TEST_F(FailoverTest, a_killed_master_is_replaced_at_once_and_a_stopped_one_after
     client->get_children("/mesos", nullptr, [&](zkclient::Answer<zkclient::Children> found) {
       standing = found.ok() ? found->names.size() : 0;
     });
-    const auto sentinels = real.machine().processes().find_by_environment("TEST_ROLE", "sentinel");
+    const auto sentinels =
+        real.machine().processes().find_by_environment("TEST_SENTINEL_OF", server.address());
     return standing == 5 && sentinels.size() >= 5;
   }));
 
@@ -179,14 +181,17 @@ TEST_F(FailoverTest, a_killed_master_is_replaced_at_once_and_a_stopped_one_after
     }
   });
   EXPECT_TRUE(real.eventually([&] {
-    return real.machine().processes().find_by_environment("TEST_ROLE", "sentinel").empty();
+    return real.machine()
+        .processes()
+        .find_by_environment("TEST_SENTINEL_OF", server.address())
+        .empty();
   }));
 }
 
 TEST_F(FailoverTest, a_sentinel_that_dies_is_replaced) {
   start_master();
   const auto sentinels = [&] {
-    return real.machine().processes().find_by_environment("TEST_ROLE", "sentinel");
+    return real.machine().processes().find_by_environment("TEST_SENTINEL_OF", server.address());
   };
   ASSERT_TRUE(real.eventually([&] { return sentinels().size() == 1; }));
   ports::ProcessId first;
