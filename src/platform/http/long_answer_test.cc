@@ -111,7 +111,8 @@ TEST_F(LongAnswerTest, nothing_is_made_before_it_is_read) {
     EXPECT_LT(made_, lines_);
     call_->resume();
   });
-  ASSERT_TRUE(real_.eventually([this] { return end_.has_value(); }));
+  // Under a sanitizer this takes seconds of CPU time, which a busy machine multiplies.
+  ASSERT_TRUE(real_.eventually([this] { return end_.has_value(); }, std::chrono::seconds(120)));
   EXPECT_EQ(made_, lines_);
   EXPECT_EQ(heard_.size(), whole().size());
 }
