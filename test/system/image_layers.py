@@ -5,13 +5,16 @@
 
 Needs root; 77 without, or where images cannot be run.
 """
+import contextlib
 import json
 import os
 import pathlib
 import shutil
 import subprocess
 import sys
+import tempfile
 import urllib.request
+from collections.abc import Iterator
 
 from cluster import Cluster, wait_for, why_no_images
 from compose_rig import expect
@@ -20,7 +23,7 @@ from images import SKIPPED, enter_network
 from reported import parse_options, run_checks
 
 SHELL = shell_files('cat', 'find', 'id', 'sleep')
-LIST = 'find /t -printf "%p %y %m %U %s %l\\n" -type f -exec cat {} \\; -printf "\\n"'
+LIST = 'find /t -printf "%p %y %m %U %l\\n" -type f -printf "%p %s\\n" -exec cat {} \\; -printf "\\n"'
 
 
 class Store:
@@ -107,6 +110,22 @@ def an_image_of_release_0_5_0_still_runs(s: Store) -> None:
     expect('its file', s.output('kept', 'cat /version'), 'kept')
 
 
+@contextlib.contextmanager
+def room_for_images() -> Iterator[None]:
+    """An agent removes unused images at once from a disk that is 90 % full; these checks need them kept."""
+    space = shutil.disk_usage(tempfile.gettempdir())
+    if space.free > space.total * 0.15:
+        yield
+        return
+    with tempfile.TemporaryDirectory() as directory:
+        subprocess.run(['mount', '-t', 'tmpfs', '-o', 'size=1g', 'images', directory], check=True)
+        tempfile.tempdir = directory
+        try:
+            yield
+        finally:
+            subprocess.run(['umount', '-l', directory], check=True)
+
+
 def main() -> int:
     options = parse_options()
     enter_network()
@@ -115,7 +134,7 @@ def main() -> int:
         return SKIPPED
     registry = Registry()
     try:
-        with Cluster(os.path.abspath(options.synod), coordinators=1, masters=1, agents=1, services=1) as cluster:
+        with room_for_images(), Cluster(options.synod, coordinators=1, masters=1, agents=1, services=1) as cluster:
             if why_not := why_no_images(cluster.addresses('agent')):
                 print(f'skipped: {why_not}')
                 return SKIPPED
