@@ -44,7 +44,10 @@ export function wentBack(app: Pick<WholeApp, 'notes' | 'versions' | 'last_deploy
     return '';
   }
   // The cause is shown with the last deployment where the scheduler reports that; else it is in a note.
-  const note = app.notes.find((one) => one.kind === 'went_back' && one.at_ms >= last.at_ms);
+  // That can be older than the version, which is stored afterwards, but not than the change that was tried.
+  const tried = app.versions?.[1];
+  const since = (tried && tried.by !== 'synod' ? tried : last).at_ms;
+  const note = app.notes.find((one) => one.kind === 'went_back' && one.at_ms >= since);
   const cause = app.last_deployment?.state === 'rolled_back' ? '' : note?.text;
   return `it was rolled back automatically${cause ? `, because ${cause}` : ''}`;
 }

@@ -93,6 +93,9 @@ test('one that failed says why it went back, until something else is changed', (
   ] as Note[];
   const versions = [{ at_ms: 2000, by: 'synod' }, { at_ms: 1000, by: 'ann@desk' }] as Version[];
   assert.equal(wentBack({ notes, versions }), `it was rolled back automatically, because ${failed}`);
+  // The note is written when the rollback is decided, which can be before the version is stored.
+  const storedLater = [{ at_ms: 2005, by: 'synod' } as Version, ...versions.slice(1)];
+  assert.equal(wentBack({ notes, versions: storedLater }), `it was rolled back automatically, because ${failed}`);
   const untold = 'it was rolled back automatically';
   assert.equal(wentBack({ notes, versions: [{ at_ms: 3000, by: 'synod' } as Version, ...versions] }), untold);
   assert.equal(wentBack({ notes, versions: [{ at_ms: 2000, by: 'ann@desk' } as Version] }), '');
