@@ -101,7 +101,9 @@ class Shutdowns(Losses):
             wait_for('a new master', lambda: any(
                 one['id'] == agent['id'] and one['state'] == 'recovering'
                 for one in (self.cluster.try_status() or {}).get('agents', [])), 60, 0.3)
-            said = self.synod('drain', '--gone', agent['id'], '--timeout=45s')
+            for flag in '--keep', '--off':
+                self.synod('drain', flag, 'a3')
+            said = self.synod('drain', '--gone', 'a3', '--timeout=45s')
             expect('it waits for replacements', 'replacements' in said, False)
             wait_for('web runs on the others', lambda: self.spread('web') == [1, 2], 30, 0.3)
         finally:

@@ -114,6 +114,18 @@ TEST(AgentAdmission, a_user_credential_admits_no_new_agent_whatever_id_it_brings
   EXPECT_THAT(master.recorded, ElementsAre(""));
 }
 
+TEST(AgentAdmission, an_agent_that_misses_a_failover_keeps_its_name) {
+  RegistrySnapshot registry;
+  registry.admitted.push_back({{"S1"}, "h", "", 5051, "", "", "a1"});
+  Admitting master(registry);
+  EXPECT_EQ(shown_name(*master.core.view()->agents.at(0)->info), "a1");
+  for (int seconds = 0; seconds < 3600 && master.core.view()->unreachable.empty(); ++seconds) {
+    master.now = master.now + Duration::seconds(1);
+    master.send(Wake{});
+  }
+  EXPECT_EQ(master.core.view()->unreachable.at(0).name, "a1");
+}
+
 TEST(AgentAdmission, an_earlier_agent_keeps_its_user_credential_until_it_shows_a_nodes) {
   Admitting master(of_an_earlier_release());
   EXPECT_TRUE(master.admits("S1", "client"));

@@ -75,7 +75,8 @@ void Core::removed(const Pending& done) {
       lost.port = agent->info->port;
     } else if (recovered != recovered_agents_.end()) {
       const AgentRecord& record = recovered->second.record;
-      lost.name = lost.hostname = record.hostname;
+      lost.name = record.name.empty() ? record.hostname : record.name;
+      lost.hostname = record.hostname;
       lost.ip = record.ip;
       lost.port = record.port;
     }

@@ -276,6 +276,7 @@ struct AgentRecord {
   std::int32_t port = 0;
   Bytes bytes;                                      // AgentInfo
   std::optional<std::string> user_credential = {};  // as in AgentInfo; nullopt: never looked at
+  std::string name = {};  // its attribute `name`, which the registry reads from `bytes`; or empty
 
   friend bool operator==(const AgentRecord&, const AgentRecord&) = default;
 };

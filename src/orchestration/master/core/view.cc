@@ -163,6 +163,9 @@ std::shared_ptr<const View> Core::view() {
     info.ip = recovered.record.ip;
     info.port = recovered.record.port;
     info.bytes = recovered.record.bytes;
+    if (!recovered.record.name.empty()) {
+      info.attributes.push_back({"name", recovered.record.name});
+    }
     piece->info = std::make_shared<const AgentInfo>(std::move(info));
     if (const auto drain = drains_.find(id); drain != drains_.end()) {
       piece->drain = drain->second;

@@ -28,23 +28,32 @@ wire::Agent agent_from(ByteView bytes) {
   return agent;
 }
 
+// Empty if it has no attribute `name`.
+std::string name_of(const wire::Agent& agent) {
+  ::mesos::v1::AgentInfo info;
+  if (info.ParsePartialFromString(agent.info())) {
+    for (const auto& attribute : info.attributes()) {
+      if (attribute.name() == "name" && attribute.has_text()) {
+        return attribute.text().value();
+      }
+    }
+  }
+  return "";
+}
+
 core::AgentRecord record_of(const wire::Agent& agent) {
   return {{agent.id()},
           agent.hostname(),
           agent.ip(),
           agent.port(),
           agent.info(),
-          agent.has_user_credential() ? std::optional(agent.user_credential()) : std::nullopt};
+          agent.has_user_credential() ? std::optional(agent.user_credential()) : std::nullopt,
+          name_of(agent)};
 }
 
 core::LostAgentRecord lost_record_of(const wire::Agent& agent) {
-  std::string name = agent.hostname();
-  ::mesos::v1::AgentInfo info;
-  if (info.ParsePartialFromString(agent.info())) {
-    for (const auto& attribute : info.attributes()) {
-      name = attribute.name() == "name" && attribute.has_text() ? attribute.text().value() : name;
-    }
-  }
+  const std::string own = name_of(agent);
+  const std::string name = own.empty() ? agent.hostname() : own;
   return {{agent.id()}, {agent.since_ms()}, name, agent.hostname(), agent.ip(), agent.port()};
 }
 
