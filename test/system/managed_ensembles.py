@@ -11,6 +11,7 @@ import glob
 import json
 import logging
 import os
+import re
 import shutil
 import signal
 import socket
@@ -53,6 +54,11 @@ class Writer(threading.Thread):
     def progresses(self):
         count = len(self.acknowledged)
         wait_for('more writes', lambda: len(self.acknowledged) > count + 2, timeout=60)
+
+    def voters(self):
+        retry = KazooRetry(max_tries=100, delay=0.05, max_delay=0.2)
+        config = retry(lambda: self.client.sync('/') and self.client.get('/zookeeper/config')[0])
+        return sorted(map(int, re.findall(r'^server\.(\d+)=\S*:participant', config.decode(), re.MULTILINE)))
 
     def finish(self):
         self.progresses()
@@ -187,8 +193,10 @@ class Ensembles:
         session = self.writer.client.client_id[0]
         self.c.run('drain', old['agent'])
         now = self.show()['members']
-        expect(f'voters after the drain: {now}', (sum(one['role'] in ('leader', 'follower') for one in now),
-                                                  old['agent'] in [one['agent'] for one in now]), (3, False))
+        # Not by their roles: the leader has just changed, and the scheduler may have asked them meanwhile.
+        expect(f'voters after the drain: {now}', self.writer.voters(), sorted(one['id'] for one in now))
+        expect('their number, and the old agent', (len(now), old['agent'] in [one['agent'] for one in now]), (3, False))
+        self.healthy('the new members', lambda after: [one['id'] for one in after] == [one['id'] for one in now])
         # No agent is left for a second one.
         out = self.c.run('drain', now[0]['agent'], '--timeout', '3s', check=False)
         expect(f'the second drain: {out.stdout}', (out.returncode, self.show()['state'], serves(now[0])),
