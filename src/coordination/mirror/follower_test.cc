@@ -111,6 +111,7 @@ class FollowerTest : public testing::Test {
 
 TEST_F(FollowerTest, goes_on_behind_what_it_has_when_a_connection_ends) {
   ASSERT_TRUE(reaches(Zxid(0x100000005)));
+  ASSERT_TRUE(real.eventually([&] { return lines.front()->asked().has_value(); }));
   real.on_lane([this] { lines.front()->stream->close(); });
   ASSERT_TRUE(reaches(Zxid(0x100000006)));
   ASSERT_TRUE(real.eventually([&] { return lines.back()->asked().has_value(); }));
