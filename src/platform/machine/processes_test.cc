@@ -8,6 +8,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <thread>
+
 #include "platform/machine/posix/proc.h"
 #include "platform/machine/spawn.h"
 #include "test/real/real.h"
@@ -183,6 +186,27 @@ TEST_F(ProcessesTest, a_barrier_holds_until_released) {
   });
   EXPECT_EQ(finish(), "ran\n");
   EXPECT_EQ(exit->code, 0);
+}
+
+// Since glibc 2.41 that call takes a lock, and a forked child may get a copy of it that is held.
+TEST_F(ProcessesTest, children_start_while_another_thread_asks_about_sigabrt) {
+  std::atomic<bool> is_over = false;
+  std::thread other([&is_over] {
+    for (struct sigaction old{}; !is_over;) {
+      ::sigaction(SIGABRT, nullptr, &old);
+    }
+  });
+  auto spec = shell("true");
+  spec.barrier = true;  // so it shares no memory with us
+  for (int i = 0; i < 20; ++i) {
+    auto process = spawn_process(spec);
+    EXPECT_TRUE(process.ok() && release_process(*process).ok());
+    if (process.ok()) {
+      ::waitpid(static_cast<pid_t>(process->id.pid), nullptr, 0);
+    }
+  }
+  is_over = true;
+  other.join();
 }
 
 TEST_F(ProcessesTest, a_program_of_ours_may_wait_itself) {

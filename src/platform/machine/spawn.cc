@@ -108,11 +108,12 @@ std::vector<sock_filter>& seccomp_of_children() {
   ::_exit(127);
 }
 
+// The system call itself: since glibc 2.41 the wrapper takes a lock for SIGABRT, which another
+// thread or child may have held when we were forked.
 void child_signals() {
-  struct sigaction standard {};
-  standard.sa_handler = SIG_DFL;
+  const std::uint64_t standard[4] = {};  // the kernel's struct sigaction: SIG_DFL, no flags
   for (int number = 1; number < NSIG; ++number) {
-    ::sigaction(number, &standard, nullptr);  // fails for KILL, STOP and the library's own
+    ::syscall(SYS_rt_sigaction, number, standard, nullptr, NSIG / 8);  // fails for KILL and STOP
   }
   sigset_t none;
   ::sigemptyset(&none);
