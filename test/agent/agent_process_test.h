@@ -32,11 +32,7 @@ class AgentProcess : public testing::Test {
 
   ~AgentProcess() override {
     stop_agent();
-    // Whatever a failed test left running carries this variable.
-    for (const auto& process :
-         machine_.processes().find_by_environment("SYNOD_CLUSTER", directory_)) {
-      (void)machine_.processes().signal(process.id, SIGKILL);
-    }
+    stop_tasks();
     master_.reset();
     if (HasFailure()) {
       std::fprintf(stderr, "%s\n", read_text(directory_ + "/agent.log").c_str());
@@ -61,6 +57,10 @@ class AgentProcess : public testing::Test {
     using Kind = ports::Descriptor::Kind;
     spec.descriptors = {{1, Kind::append_file, directory_ + "/agent.log"},
                         {2, Kind::append_file, directory_ + "/agent.log"}};
+    return spawn(spec);
+  }
+
+  std::unique_ptr<ports::Child> spawn(const ports::ProcessSpec& spec) {
     std::unique_ptr<ports::Child> child;
     machine_.call(lane_, [&] {
       auto spawned = machine_.processes().spawn(lane_, spec);
@@ -85,6 +85,18 @@ class AgentProcess : public testing::Test {
     if (agent_ != nullptr) {
       (void)machine_.processes().signal(agent_->id(), SIGTERM);
       eventually([&] { return !machine_.processes().alive(agent_->id()); });
+    }
+  }
+
+  // Tasks outlive their agent. Merely killing them would leave their cgroups behind.
+  void stop_tasks() {
+    ports::ProcessSpec spec;
+    spec.argv = {std::string(SYNOD_BINARY_DIR) + "/synod", "down", "--dir", directory_};
+    const auto down = spawn(spec);
+    eventually([&] { return !machine_.processes().alive(down->id()); });
+    for (const auto& process :
+         machine_.processes().find_by_environment("SYNOD_CLUSTER", directory_)) {
+      (void)machine_.processes().signal(process.id, SIGKILL);
     }
   }
 
