@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """An app with unreachableStrategy.stopAfterSeconds never runs twice when its node is cut off.
 
+Other apps keep running there: `stop` and `delete` say so, and their tasks are killed when the node returns.
+
     cut_off_tasks.py --synod build/synod
 
 The agent is frozen, which is the hardest case: nothing but the executor can stop the task.
@@ -49,14 +51,25 @@ def main():
         strategy = {'unreachableStrategy': {'stopAfterSeconds': 15}, 'taskKillGracePeriodSeconds': 1}
         node = create('single', **strategy)
         other = create('bystander', constraints=[['name', 'UNLIKE', node]], **strategy)
+        removals = {'stop': 'stopped', 'delete': 'deleted'}
+        for name in removals.values():
+            create(name, constraints=[['name', 'IS', node]])
         agent = next(one['pid'] for one in cluster.of_role('agent') if one['id'] == node)
         os.kill(agent, signal.SIGSTOP)
         try:
             lock = os.path.join(cluster.directory, 'single.lock')
             wait_for('the task stops by itself', lambda: not is_locked(lock), timeout=25, interval=0.2)
             wait_for('its replacement', lambda: len(starts('single')) > 1, timeout=90, interval=0.2)
+            for command, name in removals.items():
+                expect(f'the warning of {command}', cluster.run(command, name).stderr,
+                       f' warning: {name}.1 may still be running on {node}, which is unreachable; '
+                       f'it is killed when {node} returns\n')
         finally:
             os.kill(agent, signal.SIGCONT)
+        wait_for('the tasks on the returned node are killed',
+                 lambda: not any(is_locked(os.path.join(cluster.directory, f'{name}.lock'))
+                                 for name in removals.values()), timeout=60, interval=0.2)
+        expect('the warnings after its return', cluster.run('stop', 'stopped').stderr, '')
         expect('the starts', starts('single'), ['alone', 'alone'])
         expect('a task whose node has contact', starts('bystander'), ['alone'])
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "cli/apps/unreachable_tasks.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/end_task.h"
 #include "cli/client/named.h"
@@ -112,7 +113,11 @@ int end_named(Session& session, const Target& target, const std::string& typed,
                 "synod job stop " + named->name + "   or, for good: synod job rm " + named->name);
   }
   if (named->kind == Named::Kind::app) {
-    return end_app(session, target, named->app, how);
+    const int exit = end_app(session, target, named->app, how);
+    if (exit == exit_success) {
+      warn_of_unreachable_tasks(session, target, {named->app});
+    }
+    return exit;
   }
   if (named->task_id.empty()) {
     return fail(

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "cli/apps/exited.h"
+#include "cli/apps/unreachable_tasks.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
@@ -90,14 +91,19 @@ int stop_app(Session& session, const Target& target, const ChangeOptions& change
   const std::int64_t count = app["instances"].as_int();
   if (count == 0 && count_of_tasks(app) == 0) {
     std::printf(" %s is stopped already\n", name.c_str());
+    warn_of_unreachable_tasks(session, target, {name});
     return exit_success;
   }
-  const int exit = change_app(session, target, change, name, instances_of(0));
-  if (exit == exit_success && !change.as_json()) {
+  if (const int exit = change_app(session, target, change, name, instances_of(0));
+      exit != exit_success) {
+    return exit;
+  }
+  if (!change.as_json()) {
     std::printf(" %s is stopped; its versions and history are kept   start it: %s\n", name.c_str(),
                 as_typed("synod start " + name).c_str());
   }
-  return exit;
+  warn_of_unreachable_tasks(session, target, {name});
+  return exit_success;
 }
 
 int start_app(Session& session, const Target& target, const ChangeOptions& change,

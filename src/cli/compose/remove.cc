@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cli/apps/unreachable_tasks.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/secret_users.h"
 #include "cli/client/services_client.h"
@@ -118,6 +119,7 @@ Status delete_apps(Session& session, const Target& target, json::Value::Array ap
         std::fflush(stdout);
       }
     }
+    warn_of_unreachable_tasks(session, target, names);
   }
   return {};
 }
