@@ -9,6 +9,7 @@
 #include "cli/apply/requests.h"
 #include "cli/apply/sources.h"
 #include "cli/apps/ensembles.h"
+#include "cli/apps/unreachable_tasks.h"
 #include "cli/apps/validate.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
@@ -104,6 +105,15 @@ class Applier {
     fmt::print("{}", options_.as_json()
                          ? json::to_string(Json::object({{"pruned", *pruned}})) + "\n"
                          : prune_lines(*pruned, true));
+    std::vector<std::string> ended;
+    for (const Json& one : pruned->items()) {
+      const std::string id(one["id"].as_string());
+      if (one["action"].as_string() != "keep") {
+        ended.push_back(one["kind"].as_string() == "job" ? runs_of_job(job_id_of(id))
+                                                         : plain_name(id));
+      }
+    }
+    warn_of_unreachable_tasks(session_, target_, ended);
     return exit_success;
   }
 

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <functional>
 
+#include "cli/apps/unreachable_tasks.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/session.h"
@@ -203,8 +204,12 @@ int scale_main(const std::vector<std::string>& arguments) {
   if (!app.ok()) {
     return fail("scale", app.error().error, app.error().advice);
   }
-  return change_app(session, *target, change, *app,
-                    Json::object({{"instances", static_cast<std::int64_t>(std::stoll(words[1]))}}));
+  const std::int64_t count = std::stoll(words[1]);
+  const int exit = change_app(session, *target, change, *app, Json::object({{"instances", count}}));
+  if (exit == exit_success && count == 0) {
+    warn_of_unreachable_tasks(session, *target, {*app});
+  }
+  return exit;
 }
 
 int promote_main(const std::vector<std::string>& arguments) {

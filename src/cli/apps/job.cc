@@ -7,6 +7,7 @@
 #include "cli/apps/documents.h"
 #include "cli/apps/job.h"
 #include "cli/apps/job_update.h"
+#include "cli/apps/unreachable_tasks.h"
 #include "cli/apps/validate.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/job_client.h"
@@ -373,7 +374,9 @@ int JobCommand::wait_for(const std::string& id) {
 
 int JobCommand::stop() {
   std::vector<std::string> runs(flags_.words.begin() + 2, flags_.words.end());
+  std::vector<std::string> stopped_runs;
   if (runs.empty()) {
+    stopped_runs.push_back(runs_of_job(name()));  // also those that count as lost
     const auto job = find_job(session_, target_, name());
     if (!job.ok()) {
       return told(job.error());
@@ -390,10 +393,12 @@ int JobCommand::stop() {
       return told(stopped.error());
     }
     std::printf(" %s: run %s stopped\n", name().c_str(), id.c_str());
+    stopped_runs.push_back(runs_of_job(name(), id));
   }
   if (runs.empty()) {
     std::printf(" %s: no run is active\n", name().c_str());
   }
+  warn_of_unreachable_tasks(session_, target_, stopped_runs);
   return exit_success;
 }
 
@@ -412,6 +417,7 @@ int JobCommand::remove() {
       return told(removed.error());
     }
     std::printf(" %s removed\n", job.c_str());
+    warn_of_unreachable_tasks(session_, target_, {runs_of_job(job)});
   }
   return exit_success;
 }

@@ -102,6 +102,14 @@ int end_app(Session& session, const Target& target, const std::string& name, con
   return waiting.exit_code();
 }
 
+int kill_one_task(Session& session, const Target& target, const std::string& id) {
+  const int exit = end_task(session, target, id);
+  if (exit == exit_success) {
+    warn_of_unreachable_tasks(session, target, {id});
+  }
+  return exit;
+}
+
 int end_named(Session& session, const Target& target, const std::string& typed,
               const HowToEnd& how) {
   const auto named = find_named(session, target, typed);
@@ -125,7 +133,7 @@ int end_named(Session& session, const Target& target, const std::string& typed,
         Error{ErrorCode::not_found, named->name + " is not running: it is waiting to be started"},
         "synod explain " + named->app);
   }
-  const int exit = end_task(session, target, named->task_id);
+  const int exit = kill_one_task(session, target, named->task_id);
   if (exit == exit_success && named->kind == Named::Kind::instance) {
     std::printf(" %s starts a replacement; to stop all instances: %s\n", named->app.c_str(),
                 as_typed("synod stop " + named->app).c_str());
@@ -164,7 +172,7 @@ int kill_main(const std::vector<std::string>& arguments) {
     }
   }
   for (const std::string& task : tasks) {
-    if (const int exit = end_task(session, *target, plain_name(task)); exit != exit_success) {
+    if (const int exit = kill_one_task(session, *target, plain_name(task)); exit != exit_success) {
       return exit;
     }
   }

@@ -10,9 +10,29 @@
 #include "orchestration/services/core/names.h"
 
 namespace synod::cli {
+namespace {
+
+bool is_of_app_scheduler(const json::Value& task) {
+  return task["framework"].as_string() == "synod-services";
+}
+
+bool is_task_named(const json::Value& task, const std::vector<std::string>& names) {
+  const auto has = [&names](std::string_view name) { return std::ranges::count(names, name) != 0; };
+  const std::string_view id = task["id"].as_string();
+  const std::string app = services::core::app_of_task(id);
+  const bool is_run = app.starts_with(services::core::run_prefix);
+  return has(id) || (is_of_app_scheduler(task) &&
+                     (has(app) || (is_run && has(app.substr(0, app.rfind('-') + 1)))));
+}
+
+}  // namespace
+
+std::string runs_of_job(const std::string& job, const std::string& run) {
+  return fmt::format("{}{}-{}", services::core::run_prefix, job, run);
+}
 
 std::vector<std::string> unreachable_task_warnings(const json::Value& view,
-                                                   const std::vector<std::string>& apps) {
+                                                   const std::vector<std::string>& names) {
   std::map<std::string_view, std::string_view> node_names;
   for (const json::Value& agent : view["agents"].items()) {
     // The view may be a moment older than what the scheduler knows.
@@ -26,24 +46,25 @@ std::vector<std::string> unreachable_task_warnings(const json::Value& view,
     const auto node = node_names.find(task["agent_id"].as_string());
     const bool has_ended =
         task["ended_at_ms"].as_int() != 0 && task["state"].as_string() != "TASK_LOST";
-    if (node != node_names.end() && !has_ended &&
-        std::ranges::count(apps, services::core::app_of_task(task["id"].as_string())) != 0) {
+    if (node != node_names.end() && !has_ended && is_task_named(task, names)) {
       warnings.push_back(fmt::format(
-          "{0} may still be running on {1}, which is unreachable; it is killed when {1} returns",
-          task["name"].as_string(), node->second));
+          "{} may still be running on {}, which is unreachable{}", task["name"].as_string(),
+          node->second,
+          is_of_app_scheduler(task) ? fmt::format("; it is killed when {} returns", node->second)
+                                    : ""));
     }
   }
   return warnings;
 }
 
 void warn_of_unreachable_tasks(Session& session, const Target& target,
-                               const std::vector<std::string>& apps) {
+                               const std::vector<std::string>& names) {
   const auto view = read_cluster_view(session, target);
   if (!view.ok()) {
     return;
   }
   std::fflush(stdout);
-  for (const std::string& warning : unreachable_task_warnings(view->json, apps)) {
+  for (const std::string& warning : unreachable_task_warnings(view->json, names)) {
     fmt::print(stderr, " warning: {}\n", warning);
   }
 }

@@ -10,12 +10,16 @@
 
 namespace synod::cli {
 
-// One for each task of these apps that may still run. `view` is /synod/v1/cluster.
+// The name that stands for all runs of a job, or for one of them.
+std::string runs_of_job(const std::string& job, const std::string& run = "");
+
+// One for each task that may still run. `view` is /synod/v1/cluster, and `names` holds names of
+// apps, IDs of tasks and results of runs_of_job().
 std::vector<std::string> unreachable_task_warnings(const json::Value& view,
-                                                   const std::vector<std::string>& apps);
+                                                   const std::vector<std::string>& names);
 
 // Prints them on stderr, or nothing if no master answers.
 void warn_of_unreachable_tasks(Session& session, const Target& target,
-                               const std::vector<std::string>& apps);
+                               const std::vector<std::string>& names);
 
 }  // namespace synod::cli
