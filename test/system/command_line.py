@@ -234,6 +234,13 @@ def reads_names_in_one_way(cluster):
         says('did you mean team/shop?', command[0], 'team/shpo', *command[1:],
              code=125 if command[0] == 'exec' else 1)
     says('synod restart team/shop', 'restart', 'team/shop.1', code=2)
+    says('team is a namespace', 'delete', 'team', code=2)
+    cluster.run('run', '--name', 'solo/db', '--cpus', '0.01', '--mem', '32', '--', 'sleep', '900')
+    wait_for('its task', lambda: any(t['name'] == 'solo/db.1' for t in cluster.status()['tasks']))
+    says('solo is a namespace', 'delete', 'solo', code=2)
+    says('did you mean solo/db?', 'delete', 'sol', code=1)
+    says('starts a replacement', 'kill', 'solo_db.1')
+    cluster.run('delete', 'solo/db')
     says('starts a replacement', 'kill', '/team/shop.2')
     wait_for('another instance', lambda: '2 desired, 2 running' in cluster.run('explain', 'team/shop').stdout)
     cluster.run('job', 'rm', '/report')

@@ -113,6 +113,24 @@ int kill_one_task(Session& session, const Target& target, const std::string& id)
 int end_named(Session& session, const Target& target, const std::string& typed,
               const HowToEnd& how) {
   const auto named = find_named(session, target, typed);
+  const std::string name = plain_name(typed);
+  // A task's ID begins with its namespace, so "sho" and "shop" are prefixes of "shop_db.1.5f3a-1".
+  const bool fits_by_chance = named.ok() && named->kind == Named::Kind::instance &&
+                              named->name != name && named->name.starts_with(name);
+  const bool is_unclear =
+      fits_by_chance || (!named.ok() && named.error().code != ErrorCode::unreachable);
+  if (is_unclear && !apps_in_namespace(session, target, typed).empty()) {
+    return fail("kill",
+                Error{named.ok() ? ErrorCode::invalid_argument : named.error().code,
+                      name + " is a namespace: name the apps to delete"},
+                "synod ps " + name);
+  }
+  if (fits_by_chance) {
+    return fail("kill",
+                Error{ErrorCode::not_found, "there is no app, job or task \"" + typed +
+                                                "\"; did you mean " + named->app + "?"},
+                "synod ps");
+  }
   if (!named.ok()) {
     return fail("kill", named.error(), "synod ps");
   }
