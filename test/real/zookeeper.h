@@ -92,16 +92,17 @@ class ApacheZooKeeper {
   }
 
  private:
+  // `ruok` is answered earlier, while a client's handshake may still be left without a response.
   bool serves() const {
     const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     address.sin_port = htons(port_);
-    char answer[4] = {};
+    char answer[2] = {};
     const bool good = ::connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0 &&
-                      ::write(fd, "ruok", 4) == 4 && ::read(fd, answer, 4) == 4 &&
-                      std::string(answer, 4) == "imok";
+                      ::write(fd, "isro", 4) == 4 && ::read(fd, answer, 2) == 2 &&
+                      std::string(answer, 2) == "rw";
     ::close(fd);
     return good;
   }
