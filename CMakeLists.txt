@@ -120,9 +120,9 @@ endif()
 set(SYNOD_PURE_FOLDERS
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
-  orchestration/services/jobs orchestration/services/ensembles network/names/core network/names/dns
+  orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
   network/names/xds coordination/keyspace orchestration/services/placement
-  orchestration/services/forecast orchestration/nodes)
+  orchestration/services/forecast orchestration/controllers/nodes/core)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -130,18 +130,19 @@ set(SYNOD_FOLDERS
   coordination/keyspace coordination/etcdwire
   orchestration/translate orchestration/allocator coordination/zkclient
   platform/http platform/grpc orchestration/mesosclient orchestration/containerizer coordination/election
-  orchestration/rights orchestration/master/core orchestration/nodes
+  orchestration/rights orchestration/master/core orchestration/controllers/nodes/core
   orchestration/services/placement
-  orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/services/ensembles
+  orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/controllers/ensembles/core
   network/names/core network/names/dns network/names/xds network/names/calls network/proxy network/names
   network/names/ads
   orchestration/services/forecast
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/apply
-  orchestration/services/marathon orchestration/services/metronome orchestration/services/volume_ops orchestration/compose
+  orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane
-  orchestration/jvm cli)
+  orchestration/jvm
+  server/config server/session server/dataplane server/etcd server/node server/main cli)
 if(SYNOD_TESTS)
   add_subdirectory(test/script)
 endif()

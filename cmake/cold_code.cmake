@@ -1,9 +1,9 @@
 # Folders that no benchmark spends time in are compiled without optimization (decision 2800): commands, and what runs
 # once for an operator's request or waits for other programs.
 set(SYNOD_COLD_TARGETS
-  "cli|cli_.*" compose dockerapi jvm
+  "cli|cli_.*" "server_.*" "controllers_.*" "operations|operations_.*" compose dockerapi jvm
   "containerizer|containerizer_.*" "agent_(fetcher|images|members|secrets)"
-  "services_(apply|metronome|volume_ops)" master_zkbrowser coordinator_config)
+  "services_(apply|metronome)" master_zkbrowser coordinator_config)
 list(JOIN SYNOD_COLD_TARGETS "|" SYNOD_COLD_TARGETS)
 set(SYNOD_COLD_TARGETS "^synod_(${SYNOD_COLD_TARGETS})$")
 set(SYNOD_COLD OFF)

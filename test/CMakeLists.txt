@@ -39,7 +39,7 @@ endif()
 # Who may do what at each server.
 if(TARGET synod_agent AND TARGET synod_master AND TARGET synod_services AND TARGET synod_coordinator)
   synod_test(access_routes_test SOURCES access/routes_test.cc
-    LINKS synod_agent synod_master synod_services synod_coordinator synod_machine synod_cli_controller FOLDER test/access)
+    LINKS synod_agent synod_master synod_services synod_coordinator synod_machine synod_server_node FOLDER test/access)
 endif()
 
 # For the thread sanitizer.

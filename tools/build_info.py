@@ -20,7 +20,7 @@ def main() -> None:
     version, out = sys.argv[1:3]
     identity, seconds = commit()
     with open(out, 'w', encoding='utf-8') as f:
-        f.write('// Made by tools/build_info.py.\n#include "cli/config/build_info.h"\n\nnamespace synod::cli {\n\n'
+        f.write('// Made by tools/build_info.py.\n#include "server/config/build_info.h"\n\nnamespace synod::cli {\n\n'
                 f'BuildInfo build_info() {{ return {{"{version}", "{identity}", {seconds}}}; }}\n\n'
                 '}  // namespace synod::cli\n')
 

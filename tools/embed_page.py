@@ -35,7 +35,7 @@ def main() -> None:
     lines = ['    ' + ', '.join(str(byte) for byte in page[i:i + BYTES_A_LINE]) + ','
              for i in range(0, len(page), BYTES_A_LINE)]
     with open(out, 'w', encoding='utf-8') as file:
-        file.write('// Made by tools/embed_page.py from ui/.\n#include "cli/server/page.h"\n\nnamespace synod::cli {\n'
+        file.write('// Made by tools/embed_page.py from ui/.\n#include "server/main/page.h"\n\nnamespace synod::cli {\n'
                    'namespace {\n\nconstexpr unsigned char bytes[] = {\n' + '\n'.join(lines) + '\n};\n\n'
                    f'}}  // namespace\n\nstd::string {name}() {{'
                    ' return std::string(bytes, bytes + sizeof(bytes)); }\n\n'

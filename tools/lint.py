@@ -32,7 +32,7 @@ MODULES_MAX = 25
 # Every folder may include it.
 BASE = 'platform/base'
 # With their subfolders.
-MAY_CALL_THE_SYSTEM = ('platform/machine/', 'orchestration/jvm/', 'cli/')
+MAY_CALL_THE_SYSTEM = ('platform/machine/', 'orchestration/jvm/', 'server/', 'cli/')
 
 # Files above LINES_MAX or with functions above FUNCTION_LINES_MAX, until they are cut. Only shrinks.
 ALLOW = 'tools/lint_allow.txt'
@@ -74,7 +74,7 @@ THIRD_PARTY = [
         'orchestration/translate'}),
     (r'zstd\.h', {'coordination/storage'}),
     (r'(zlib|snappy-c)\.h', {'coordination/zkdata'}),
-    (r'CLI/', {'cli/config'}),
+    (r'CLI/', {'server/config'}),
     (r'yaml\.h', {'platform/yaml'}),
     (r're2/', {'orchestration/master/protocol', 'orchestration/services/spec'}),
 ]

@@ -38,7 +38,7 @@ def tidy(word: str) -> str:
     if not os.path.isdir(os.path.join('src', folder)):
         # The top folder may be left out: paxos is coordination/paxos.
         for top in sorted(os.listdir('src')):
-            if top != 'cli' and os.path.isdir(os.path.join('src', top, folder)):
+            if top not in ('cli', 'server') and os.path.isdir(os.path.join('src', top, folder)):
                 return f'{top}/{folder}'
     return folder
 

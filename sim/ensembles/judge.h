@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/services/ensembles/types.h"
+#include "orchestration/controllers/ensembles/core/types.h"
 #include "sim/ensembles/room.h"
 
 namespace synod::sim::ensembles {

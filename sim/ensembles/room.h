@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/services/ensembles/decide.h"
+#include "orchestration/controllers/ensembles/core/decide.h"
 #include "platform/base/planted.h"
 #include "sim/machine.h"
 

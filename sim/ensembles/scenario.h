@@ -1,7 +1,7 @@
 // One run of a managed ensemble: a storm of changes and faults, a calm, the judgement.
 #pragma once
 
-#include "orchestration/services/ensembles/decide.h"
+#include "orchestration/controllers/ensembles/core/decide.h"
 #include "sim/coordination/scenario.h"
 #include "sim/verdict.h"
 

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "orchestration/services/ensembles/decide.h"
+#include "orchestration/controllers/ensembles/core/decide.h"
 #include "sim/coordination/scenario.h"
 #include "sim/machine.h"
 #include "sim/resources/scenario.h"

@@ -1,15 +1,15 @@
 // The catalog against what the commands really declare.
-#include "cli/config/catalog.h"
+#include "server/config/catalog.h"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
 
-#include "cli/config/flags.h"
-#include "cli/config/help.h"
-#include "cli/config/verbs.h"
 #include "platform/base/text/strings.h"
+#include "server/config/flags.h"
+#include "server/config/help.h"
+#include "server/config/verbs.h"
 
 namespace synod::cli {
 namespace {

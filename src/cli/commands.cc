@@ -1,6 +1,7 @@
-#include "cli/config/commands.h"
+#include "server/config/commands.h"
 
-#include "cli/config/catalog.h"
+#include "cli/apps/ingress_hosts.h"
+#include "server/config/catalog.h"
 
 namespace synod::cli {
 
@@ -78,6 +79,16 @@ int volume_main(const std::vector<std::string>& arguments);
 int whoami_main(const std::vector<std::string>& arguments);
 int zk_main(const std::vector<std::string>& arguments);
 
+namespace {
+
+// With a verb it is a client's command, without one the server.
+int ingress_command(const std::vector<std::string>& arguments) {
+  const auto exit = ingress_hosts_main(arguments);
+  return exit ? *exit : ingress_main(arguments);
+}
+
+}  // namespace
+
 constexpr Command all_commands[] = {
     {"agent", agent_main},
     {"apply", apply_main},
@@ -106,7 +117,7 @@ constexpr Command all_commands[] = {
     {"help", help_main},
     {"history", history_main},
     {"import", import_main},
-    {"ingress", ingress_main},
+    {"ingress", ingress_command},
     {"init", init_main},
     {"inspect", inspect_main},
     {"job", job_main},

@@ -4,9 +4,9 @@
 #include <cctype>
 #include <cstdio>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/help.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/help.h"
 
 namespace synod::cli {
 namespace {

@@ -1,11 +1,11 @@
-#include "cli/config/flags.h"
+#include "server/config/flags.h"
 
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <fstream>
 
-#include "cli/config/commands.h"
+#include "server/config/commands.h"
 
 namespace synod::cli {
 namespace {

@@ -2,12 +2,12 @@
 // page and docs/cli.md are generated.
 #include <cstdio>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/help.h"
-#include "cli/config/typed.h"
 #include "platform/base/nearest.h"
 #include "platform/json/value.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/help.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "cli/config/catalog.h"
-#include "cli/config/commands.h"
-#include "cli/config/escaped_output.h"
-#include "cli/config/typed.h"
+#include "server/config/catalog.h"
+#include "server/config/commands.h"
+#include "server/config/escaped_output.h"
+#include "server/config/typed.h"
 
 int main(int argc, char** argv) {
   namespace cli = synod::cli;

@@ -6,13 +6,13 @@
 #include <map>
 #include <sstream>
 
-#include "cli/controller/node_routes.h"
 #include "coordination/coordinator/admin/admin.h"
 #include "coordination/coordinator/zookeeper/crowded_edge_test.h"
 #include "orchestration/agent/node.h"
 #include "orchestration/master/api/api_server.h"
 #include "orchestration/services/node.h"
 #include "platform/http/client.h"
+#include "server/node/node_routes.h"
 #include "test/real/real.h"
 #include "test/script/script.h"
 

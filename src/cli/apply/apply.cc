@@ -14,8 +14,8 @@
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
 #include "orchestration/services/apply/prune.h"
+#include "server/config/commands.h"
 
 namespace synod::cli {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "cli/apps/change.h"
 #include "cli/apps/documents.h"
-#include "cli/config/flags.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 

@@ -14,12 +14,12 @@
 #include "cli/apps/redact.h"
 #include "cli/apps/validate.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/http/message.h"
 #include "platform/http/printable.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
-#include "cli/config/typed.h"
 #include "orchestration/services/apply/prune.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "cli/apply/sources.h"
-#include "cli/client/session.h"
 #include "platform/json/value.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

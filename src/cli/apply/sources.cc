@@ -9,8 +9,8 @@
 
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
-#include "cli/config/commands.h"
 #include "platform/base/text/strings.h"
+#include "server/config/commands.h"
 
 namespace synod::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include "cli/apply/file_commands.h"
 #include "cli/apply/sources.h"
 #include "cli/apps/validate.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <cstdio>
 #include <set>
 
-#include "cli/client/cluster_view.h"
-#include "cli/config/commands.h"
+#include "server/config/commands.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

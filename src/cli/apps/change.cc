@@ -8,11 +8,11 @@
 #include "cli/apps/unreachable_tasks.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "platform/http/message.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

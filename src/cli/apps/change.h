@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "platform/base/instant.h"
 #include "platform/http/message.h"
 #include "platform/json/value.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -8,9 +8,9 @@
 #include "cli/apps/explain.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
-#include "cli/config/typed.h"
 #include "platform/http/printable.h"
+#include "server/config/commands.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

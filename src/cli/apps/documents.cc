@@ -6,14 +6,14 @@
 #include <set>
 
 #include "cli/client/named.h"
-#include "cli/config/content.h"
-#include "cli/config/flags.h"
 #include "orchestration/services/core/names.h"
 #include "platform/base/nearest.h"
 #include "platform/base/saved_text.h"
 #include "platform/base/text/strings.h"
 #include "platform/json/utf8.h"
 #include "platform/yaml/yaml.h"
+#include "server/config/content.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

@@ -7,16 +7,16 @@
 #include <set>
 #include <span>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
 #include "cli/client/without_quorum.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/ensemble_json.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

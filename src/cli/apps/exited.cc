@@ -4,7 +4,7 @@
 
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
+#include "server/config/commands.h"
 
 namespace synod::cli {
 namespace {

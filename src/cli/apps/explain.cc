@@ -9,16 +9,16 @@
 #include "cli/apps/explain.h"
 #include "cli/apps/job.h"
 #include "cli/apps/names.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
 #include "cli/client/without_quorum.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/http/printable.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

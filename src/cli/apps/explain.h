@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <string>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/session.h"
 #include "platform/json/value.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

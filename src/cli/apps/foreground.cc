@@ -7,8 +7,8 @@
 
 #include "cli/client/logs.h"
 #include "cli/client/services_client.h"
-#include "cli/config/commands.h"
-#include "cli/config/typed.h"
+#include "server/config/commands.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

@@ -7,13 +7,13 @@
 #include <set>
 
 #include "cli/apps/names.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
-#include "cli/config/catalog.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "network/names/core/host_claims.h"
+#include "server/config/catalog.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

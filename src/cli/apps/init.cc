@@ -6,11 +6,11 @@
 #include <system_error>
 
 #include "cli/client/named.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/validate.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

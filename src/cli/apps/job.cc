@@ -9,13 +9,13 @@
 #include "cli/apps/job_update.h"
 #include "cli/apps/unreachable_tasks.h"
 #include "cli/apps/validate.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/http/message.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

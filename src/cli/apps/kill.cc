@@ -3,16 +3,16 @@
 #include <cstdio>
 
 #include "cli/apps/unreachable_tasks.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/end_task.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/http/message.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

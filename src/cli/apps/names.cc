@@ -10,11 +10,11 @@
 #include <optional>
 
 #include "cli/apps/calls.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "cli/client/session.h"
 #include "platform/json/value.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -6,13 +6,13 @@
 #include <cstdio>
 #include <optional>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/proof.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
+#include "server/session/proof.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

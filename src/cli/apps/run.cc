@@ -8,15 +8,15 @@
 #include <set>
 
 #include "cli/apps/foreground.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/logs.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
-#include "cli/config/commands.h"
-#include "cli/config/content.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/base/text/base64.h"
+#include "server/config/commands.h"
+#include "server/config/content.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

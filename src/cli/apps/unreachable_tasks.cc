@@ -6,8 +6,8 @@
 #include <cstdio>
 #include <map>
 
-#include "cli/client/cluster_view.h"
 #include "orchestration/services/core/names.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

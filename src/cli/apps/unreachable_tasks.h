@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "platform/json/value.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

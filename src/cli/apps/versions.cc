@@ -8,13 +8,13 @@
 #include "cli/apps/job.h"
 #include "cli/apps/redact.h"
 #include "cli/apps/rollback_notice.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

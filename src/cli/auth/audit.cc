@@ -3,16 +3,16 @@
 #include <cstdio>
 #include <set>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/locate.h"
-#include "cli/client/proof.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "platform/access/rights.h"
 #include "platform/http/message.h"
 #include "platform/http/printable.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
+#include "server/session/locate.h"
+#include "server/session/proof.h"
 
 namespace synod::cli {
 namespace {

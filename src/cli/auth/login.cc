@@ -7,16 +7,16 @@
 #include <memory>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
-#include "cli/client/session.h"
 #include "cli/client/typed_secret.h"
-#include "cli/config/commands.h"
-#include "cli/config/context_file.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/access/token.h"
 #include "platform/http/members.h"
+#include "server/config/commands.h"
+#include "server/config/context_file.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

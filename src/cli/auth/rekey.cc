@@ -2,11 +2,11 @@
 
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
-#include "cli/config/commands.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
+#include "server/config/commands.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -8,17 +8,17 @@
 
 #include "cli/auth/rights_limits.h"
 #include "cli/auth/rights_record.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/local_users.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
-#include "cli/config/commands.h"
-#include "cli/config/content.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/access/rights.h"
 #include "platform/http/message.h"
+#include "server/config/commands.h"
+#include "server/config/content.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

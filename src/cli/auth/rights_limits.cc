@@ -4,13 +4,13 @@
 #include <cstdio>
 #include <utility>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/notices.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
-#include "cli/config/commands.h"
 #include "platform/access/rights.h"
 #include "platform/base/text/strings.h"
+#include "server/config/commands.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

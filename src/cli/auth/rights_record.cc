@@ -6,12 +6,12 @@
 #include <optional>
 
 #include "cli/client/zk_connection.h"
-#include "cli/config/content.h"
-#include "cli/config/secret_file.h"
 #include "coordination/election/election.h"
 #include "coordination/zkclient/connect_string.h"
 #include "orchestration/rights/keeper.h"
 #include "orchestration/rights/plans.h"
+#include "server/config/content.h"
+#include "server/config/secret_file.h"
 
 namespace synod::cli {
 namespace {

@@ -12,12 +12,12 @@
 
 #include "cli/auth/tls_cluster.h"
 #include "cli/client/rights_client.h"
-#include "cli/config/certificates.h"
-#include "cli/config/commands.h"
-#include "cli/config/expiry.h"
-#include "cli/config/flags.h"
-#include "cli/config/installed.h"
 #include "platform/base/text/strings.h"
+#include "server/config/certificates.h"
+#include "server/config/commands.h"
+#include "server/config/expiry.h"
+#include "server/config/flags.h"
+#include "server/config/installed.h"
 
 namespace synod::cli {
 namespace {

@@ -7,15 +7,15 @@
 #include <filesystem>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/waiting.h"
-#include "cli/config/content.h"
-#include "cli/config/expiry.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/typed.h"
 #include "platform/base/text/utc.h"
 #include "platform/http/printable.h"
+#include "server/config/content.h"
+#include "server/config/expiry.h"
+#include "server/config/secret_file.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
-#include "cli/config/certificates.h"
+#include "server/config/certificates.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

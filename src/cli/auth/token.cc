@@ -1,13 +1,13 @@
 // `synod token`: by which programs and people show whose they are.
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
-#include "cli/client/session.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "platform/access/rights.h"
 #include "platform/http/message.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

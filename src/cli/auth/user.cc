@@ -1,14 +1,14 @@
 // `synod user`: names of people and programs, with their groups.
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
-#include "cli/client/session.h"
 #include "cli/client/typed_secret.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/message.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

@@ -6,10 +6,10 @@
 #include <array>
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
-#include "cli/config/commands.h"
 #include "orchestration/services/core/names.h"
+#include "server/config/commands.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
-#include "cli/config/typed.h"
 #include "platform/http/message.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

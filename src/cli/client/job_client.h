@@ -4,8 +4,8 @@
 #include <string>
 
 #include "cli/client/logs.h"
-#include "cli/client/session.h"
 #include "platform/json/value.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -4,9 +4,9 @@
 
 #include <fstream>
 
-#include "cli/config/installed.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
+#include "server/config/installed.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 

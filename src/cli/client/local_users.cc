@@ -1,9 +1,9 @@
 #include "cli/client/local_users.h"
 
 #include "cli/client/rights_client.h"
-#include "cli/config/typed.h"
 #include "platform/access/rights.h"
 #include "platform/machine/user_behind.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

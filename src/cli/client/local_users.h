@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "cli/client/session.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

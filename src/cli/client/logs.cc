@@ -1,7 +1,7 @@
 #include "cli/client/logs.h"
-#include "cli/config/escaped_output.h"
 #include "platform/base/text/strings.h"
 #include "platform/base/text/utc.h"
+#include "server/config/escaped_output.h"
 
 #include <fmt/format.h>
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/session.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

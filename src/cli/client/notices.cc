@@ -5,14 +5,14 @@
 #include <map>
 #include <set>
 
-#include "cli/client/locate.h"
 #include "cli/client/services_client.h"
-#include "cli/config/expiry.h"
-#include "cli/config/installed.h"
-#include "cli/config/typed.h"
-#include "cli/config/zoo_config_file.h"
 #include "coordination/coordinator/config/tls_keys.h"
 #include "platform/http/printable.h"
+#include "server/config/expiry.h"
+#include "server/config/installed.h"
+#include "server/config/typed.h"
+#include "server/config/zoo_config_file.h"
+#include "server/session/locate.h"
 
 namespace synod::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <cstdio>
 #include <ctime>
 
-#include "cli/config/commands.h"
-#include "cli/config/typed.h"
+#include "server/config/commands.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

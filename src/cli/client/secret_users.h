@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "cli/client/session.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -8,10 +8,10 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "cli/client/locate.h"
 #include "cli/client/refusal.h"
 #include "orchestration/services/marathon/author.h"
 #include "platform/base/text/strings.h"
+#include "server/session/locate.h"
 
 namespace synod::cli {
 namespace {

@@ -8,8 +8,8 @@
 
 #include <string>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/session.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace mesos::v1::agent {
 class Call;

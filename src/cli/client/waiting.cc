@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "cli/client/session.h"
 #include "platform/base/instant.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -10,10 +10,10 @@
 #include <set>
 #include <vector>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/word.h"
-#include "cli/config/commands.h"
-#include "cli/config/installed.h"
+#include "server/config/commands.h"
+#include "server/config/installed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

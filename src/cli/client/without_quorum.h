@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "cli/client/session.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -7,10 +7,10 @@
 #include <optional>
 #include <string>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/session.h"
 #include "cli/client/zk_session.h"
 #include "coordination/zkclient/client.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

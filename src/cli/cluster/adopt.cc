@@ -5,14 +5,14 @@
 #include <algorithm>
 
 #include "cli/apps/ensembles.h"
-#include "cli/client/word.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
-#include "cli/config/installed.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/typed.h"
 #include "coordination/coordinator/config/zoo_config.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
+#include "server/config/installed.h"
+#include "server/config/secret_file.h"
+#include "server/config/typed.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

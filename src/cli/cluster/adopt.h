@@ -9,12 +9,12 @@
 #include <set>
 #include <string>
 
-#include "cli/client/cluster_file.h"
-#include "cli/client/session.h"
 #include "cli/cluster/up_plan.h"
 #include "platform/base/result.h"
 #include "platform/ports/disk.h"
 #include "platform/ports/entropy.h"
+#include "server/session/cluster_file.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -6,17 +6,17 @@
 #include <cstdlib>
 
 #include "cli/apps/ensembles.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/notices.h"
 #include "cli/client/services_client.h"
 #include "cli/client/without_quorum.h"
-#include "cli/client/word.h"
 #include "cli/cluster/doctor_checks.h"
-#include "cli/config/backup_order.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
 #include "platform/http/printable.h"
+#include "server/config/backup_order.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

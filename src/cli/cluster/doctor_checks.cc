@@ -8,7 +8,7 @@
 #include <set>
 
 #include "cli/apps/ensembles.h"
-#include "cli/client/cluster_view.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/etcd_usage.h"
 #include "platform/json/value.h"
+#include "server/session/etcd_usage.h"
 
 namespace synod::cli {
 

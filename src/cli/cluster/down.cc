@@ -10,11 +10,11 @@
 #include <functional>
 
 #include "cli/client/services_client.h"
-#include "cli/config/commands.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
 #include "orchestration/containerizer/network.h"
 #include "platform/base/text/duration.h"
+#include "server/config/commands.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "cli/client/zk_connection.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

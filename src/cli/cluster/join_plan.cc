@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cctype>
 
-#include "cli/config/secrets_key.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
+#include "server/config/secrets_key.h"
 
 namespace synod::cli {
 namespace {

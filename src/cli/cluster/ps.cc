@@ -4,17 +4,17 @@
 #include <cstdio>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/end_task.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/cluster/ps.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/port_ranges.h"
-#include "cli/config/typed.h"
 #include "platform/base/text/strings.h"
 #include "platform/http/printable.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/port_ranges.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -6,11 +6,11 @@
 #include <fstream>
 #include <iterator>
 
-#include "cli/config/certificates.h"
-#include "cli/config/typed.h"
 #include "coordination/zkclient/connect_string.h"
 #include "platform/access/rights.h"
 #include "platform/machine/durable_files.h"
+#include "server/config/certificates.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

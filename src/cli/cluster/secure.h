@@ -8,9 +8,9 @@
 
 #include <string>
 
-#include "cli/client/cluster_file.h"
 #include "cli/cluster/up_plan.h"
 #include "platform/base/result.h"
+#include "server/session/cluster_file.h"
 
 namespace synod::cli {
 

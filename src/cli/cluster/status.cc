@@ -5,18 +5,18 @@
 
 #include "cli/apps/explain.h"
 #include "cli/apps/ingress_hosts.h"
-#include "cli/client/cluster_view.h"
-#include "cli/client/etcd_usage.h"
 #include "cli/client/key_copy.h"
 #include "cli/client/local_users.h"
 #include "cli/client/notices.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
 #include "cli/client/without_quorum.h"
-#include "cli/client/word.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/etcd_usage.h"
+#include "server/session/session.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

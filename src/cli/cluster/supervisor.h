@@ -14,13 +14,13 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/cluster_file.h"
 #include "cli/cluster/up_plan.h"
 #include "platform/base/backoff.h"
 #include "platform/ports/disk.h"
 #include "platform/ports/lane.h"
 #include "platform/ports/processes.h"
 #include "platform/ports/scope.h"
+#include "server/session/cluster_file.h"
 
 namespace synod::cli {
 

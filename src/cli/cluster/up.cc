@@ -15,22 +15,22 @@
 
 #include <fmt/format.h>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/local_users.h"
-#include "cli/client/session.h"
 #include "cli/cluster/adopt.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/secure.h"
 #include "cli/cluster/set_aside.h"
 #include "cli/cluster/supervisor.h"
 #include "cli/cluster/up_plan.h"
-#include "cli/config/certificates.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
 #include "platform/http/members.h"
 #include "platform/ports/entropy.h"
+#include "server/config/certificates.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "cli/cluster/up_plan.h"
-#include "cli/config/flags.h"
+#include "server/config/flags.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "cli/config/secrets_key.h"
+#include "server/config/secrets_key.h"
 
 namespace synod::cli {
 namespace {

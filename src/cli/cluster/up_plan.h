@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/cluster_file.h"
 #include "cli/cluster/port_use.h"
 #include "platform/base/result.h"
 #include "platform/ports/disk.h"
 #include "platform/ports/host.h"
+#include "server/session/cluster_file.h"
 
 namespace synod::cli {
 

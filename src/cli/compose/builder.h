@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
-#include "cli/client/session.h"
 #include "cli/compose/project.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -3,7 +3,7 @@
 #include <array>
 
 #include "cli/compose/verb.h"
-#include "cli/config/catalog.h"
+#include "server/config/catalog.h"
 
 namespace synod::cli {
 namespace {

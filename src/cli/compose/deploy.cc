@@ -6,7 +6,6 @@
 
 #include "cli/apply/file_commands.h"
 #include "cli/apps/validate.h"
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/builder.h"
@@ -16,10 +15,11 @@
 #include "cli/compose/project_volumes.h"
 #include "cli/compose/remove.h"
 #include "cli/compose/reruns.h"
-#include "cli/config/port_ranges.h"
-#include "cli/config/typed.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
+#include "server/config/port_ranges.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

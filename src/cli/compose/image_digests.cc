@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/image_pulls.h"
 #include "orchestration/compose/service.h"
 #include "orchestration/containerizer/images/reference.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

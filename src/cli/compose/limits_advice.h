@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "cli/client/session.h"
 #include "orchestration/compose/translate.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -9,9 +9,9 @@
 #include "cli/client/services_client.h"
 #include "cli/compose/survey.h"
 #include "cli/compose/verb.h"
-#include "cli/config/port_ranges.h"
 #include "orchestration/compose/scalars.h"
 #include "platform/base/text/strings.h"
+#include "server/config/port_ranges.h"
 
 namespace synod::cli {
 namespace {

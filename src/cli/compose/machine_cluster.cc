@@ -9,8 +9,8 @@
 
 #include "cli/cluster/up.h"
 #include "cli/compose/container_io.h"
-#include "cli/config/commands.h"
-#include "cli/config/installed.h"
+#include "server/config/commands.h"
+#include "server/config/installed.h"
 
 namespace synod::cli {
 namespace {

@@ -1,7 +1,7 @@
 // The one cluster that all Compose projects of a machine share, where it has no other.
 #pragma once
 
-#include "cli/client/session.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -10,7 +10,7 @@
 #include "cli/cluster/up.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/remove.h"
-#include "cli/config/typed.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

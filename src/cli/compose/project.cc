@@ -5,11 +5,11 @@
 #include <filesystem>
 
 #include "cli/apps/validate.h"
-#include "cli/client/session.h"
-#include "cli/config/content.h"
 #include "orchestration/compose/scalars.h"
 #include "orchestration/compose/service.h"
 #include "platform/base/input_limits.h"
+#include "server/config/content.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "cli/apps/documents.h"
-#include "cli/config/flags.h"
 #include "orchestration/compose/translate.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/cluster_view.h"
 #include "cli/compose/project.h"
 #include "orchestration/compose/volume_names.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 

@@ -1,8 +1,8 @@
 // `synod down -f`.
 #pragma once
 
-#include "cli/client/session.h"
 #include "cli/compose/project.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

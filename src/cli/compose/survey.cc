@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/services_client.h"
 #include "cli/compose/project_volumes.h"
 #include "orchestration/compose/deployed/identity.h"
 #include "orchestration/compose/scalars.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

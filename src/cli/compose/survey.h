@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "cli/compose/project.h"
 #include "orchestration/compose/volume_names.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

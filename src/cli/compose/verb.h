@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "cli/compose/project.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

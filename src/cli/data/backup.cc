@@ -11,12 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
-#include "cli/client/word.h"
 #include "cli/cluster/stored_cluster.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/zoo_config_file.h"
 #include "cli/data/archive.h"
 #include "cli/data/data_owner.h"
 #include "cli/data/etcd_position.h"
@@ -26,6 +21,11 @@
 #include "platform/base/text/utc.h"
 #include "platform/machine/posix/descriptor.h"
 #include "platform/ports/entropy.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/zoo_config_file.h"
+#include "server/session/session.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

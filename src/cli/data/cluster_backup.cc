@@ -7,19 +7,9 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/zk_connection.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/stored_cluster.h"
-#include "cli/config/backup_order.h"
-#include "cli/config/commands.h"
-#include "cli/config/escaped_output.h"
-#include "cli/config/flags.h"
-#include "cli/config/installed.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
-#include "cli/config/zoo_config_file.h"
 #include "cli/data/backup_file.h"
 #include "cli/data/new_file.h"
 #include "coordination/coordinator/journal/offline.h"
@@ -30,6 +20,16 @@
 #include "platform/base/text/strings.h"
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
+#include "server/config/backup_order.h"
+#include "server/config/commands.h"
+#include "server/config/escaped_output.h"
+#include "server/config/flags.h"
+#include "server/config/installed.h"
+#include "server/config/secret_file.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
+#include "server/config/zoo_config_file.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

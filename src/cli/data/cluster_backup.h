@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "coordination/znode/state.h"
 #include "platform/json/value.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

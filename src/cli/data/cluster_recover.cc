@@ -4,18 +4,18 @@
 #include <cstdio>
 #include <sstream>
 
-#include "cli/client/word.h"
 #include "cli/cluster/down.h"
-#include "cli/config/commands.h"
-#include "cli/config/content.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/typed.h"
-#include "cli/config/zoo_config_file.h"
 #include "cli/data/cluster_backup.h"
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/join_start.h"
 #include "cli/nodes/node_role.h"
+#include "server/config/commands.h"
+#include "server/config/content.h"
+#include "server/config/secret_file.h"
+#include "server/config/typed.h"
+#include "server/config/zoo_config_file.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

@@ -12,12 +12,6 @@
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/set_aside.h"
 #include "cli/cluster/stored_cluster.h"
-#include "cli/config/commands.h"
-#include "cli/config/installed.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
-#include "cli/controller/stored_nodes.h"
 #include "cli/data/cluster_backup.h"
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
@@ -25,6 +19,12 @@
 #include "orchestration/rights/keeper.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/ports/entropy.h"
+#include "server/config/commands.h"
+#include "server/config/installed.h"
+#include "server/config/secret_file.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
+#include "server/node/stored_nodes.h"
 
 namespace synod::cli {
 namespace {

@@ -7,8 +7,6 @@
 #include <cstdio>
 #include <vector>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/data/data_owner.h"
 #include "cli/data/recover.h"
 #include "coordination/coordinator/journal/log_repair.h"
@@ -18,6 +16,8 @@
 #include "platform/json/value.h"
 #include "platform/machine/machine.h"
 #include "platform/ports/entropy.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

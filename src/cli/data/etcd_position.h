@@ -3,8 +3,8 @@
 
 #include <optional>
 
-#include "cli/client/session.h"
 #include "coordination/coordinator/config/zoo_config.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

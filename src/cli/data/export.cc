@@ -7,8 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/data/archive.h"
 #include "cli/data/data_owner.h"
 #include "cli/data/recover.h"
@@ -16,6 +14,8 @@
 #include "coordination/zkdata/data_tree.h"
 #include "coordination/zkdata/snapshot_writer.h"
 #include "coordination/znode/node.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

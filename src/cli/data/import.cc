@@ -7,14 +7,14 @@
 #include <utility>
 #include <vector>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/data/data_owner.h"
 #include "cli/data/moved_in.h"
 #include "cli/data/recover.h"
 #include "coordination/etcdwire/snapshot_file.h"
 #include "coordination/mirror/data_files.h"
 #include "platform/ports/entropy.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

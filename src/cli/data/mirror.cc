@@ -7,14 +7,14 @@
 #include <string>
 #include <utility>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/data/data_owner.h"
 #include "cli/data/mirroring.h"
 #include "cli/data/moved_in.h"
 #include "cli/data/old_ensemble.h"
 #include "cli/data/recover.h"
 #include "coordination/coordinator/config/zoo_config.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

@@ -7,11 +7,11 @@
 #include <optional>
 #include <string>
 
-#include "cli/client/session.h"
 #include "cli/data/old_ensemble.h"
 #include "coordination/mirror/follower.h"
 #include "coordination/mirror/keeper.h"
 #include "coordination/mirror/store.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

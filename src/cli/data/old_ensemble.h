@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
-#include "cli/client/word.h"
 #include "platform/base/result.h"
 #include "platform/ports/address.h"
 #include "platform/ports/tls.h"
+#include "server/session/session.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 

@@ -10,10 +10,10 @@
 #include <string_view>
 #include <utility>
 
-#include "cli/config/commands.h"
 #include "coordination/coordinator/journal/owner.h"
 #include "platform/base/text/utc.h"
 #include "platform/ports/entropy.h"
+#include "server/config/commands.h"
 
 namespace synod::cli {
 namespace {

@@ -5,16 +5,16 @@
 #include <cstdio>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/data/volume_copy.h"
 #include "cli/data/volume_reservations.h"
 #include "cli/nodes/drain.h"
 #include "platform/http/printable.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

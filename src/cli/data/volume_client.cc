@@ -6,7 +6,7 @@
 
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
-#include "cli/config/typed.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

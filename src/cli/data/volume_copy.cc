@@ -6,10 +6,10 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "cli/config/typed.h"
 #include "cli/data/volume_file.h"
 #include "orchestration/agent/io/piped_program.h"
 #include "platform/base/text/utc.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

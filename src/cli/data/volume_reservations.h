@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

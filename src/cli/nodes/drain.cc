@@ -6,19 +6,19 @@
 #include <cstdio>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/end_task.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
-#include "cli/client/session.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/typed.h"
-#include "cli/controller/join_token.h"
 #include "cli/nodes/drain.h"
 #include "cli/nodes/move_progress.h"
 #include "cli/nodes/node_operation.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/typed.h"
+#include "server/node/join_token.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

@@ -4,10 +4,10 @@
 #include <set>
 #include <string>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/session.h"
 #include "cli/client/waiting.h"
 #include "platform/json/value.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -10,20 +10,10 @@
 #include <optional>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/local_users.h"
-#include "cli/client/locate.h"
-#include "cli/client/word.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/stored_cluster.h"
-#include "cli/config/commands.h"
-#include "cli/config/expiry.h"
-#include "cli/config/flags.h"
-#include "cli/config/installed.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
 #include "cli/nodes/join_key.h"
 #include "cli/nodes/join_member.h"
 #include "cli/nodes/join_start.h"
@@ -35,6 +25,16 @@
 #include "platform/http/members.h"
 #include "platform/machine/crypto/key_store.h"
 #include "platform/machine/posix/socket_address.h"
+#include "server/config/commands.h"
+#include "server/config/expiry.h"
+#include "server/config/flags.h"
+#include "server/config/installed.h"
+#include "server/config/secret_file.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/locate.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

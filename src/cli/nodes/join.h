@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
-#include "cli/controller/node_file.h"
+#include "server/node/node_file.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

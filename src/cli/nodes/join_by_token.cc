@@ -5,15 +5,15 @@
 #include <cstdio>
 #include <utility>
 
-#include "cli/config/installed.h"
-#include "cli/config/secret_file.h"
-#include "cli/controller/join_token.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
 #include "platform/machine/crypto/authority.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/machine/posix/socket_address.h"
+#include "server/config/installed.h"
+#include "server/config/secret_file.h"
+#include "server/node/join_token.h"
 
 namespace synod::cli {
 namespace {

@@ -1,8 +1,8 @@
 // The flags of `synod join`, and which of its forms they mean.
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/installed.h"
 #include "cli/nodes/join.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/installed.h"
 
 namespace synod::cli {
 namespace {

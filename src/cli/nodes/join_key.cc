@@ -3,16 +3,16 @@
 #include <algorithm>
 #include <set>
 
-#include "cli/client/locate.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
 #include "cli/cluster/set_aside.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/secrets_key.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/access/digest.h"
 #include "platform/base/text/base64.h"
 #include "platform/ports/entropy.h"
+#include "server/config/secret_file.h"
+#include "server/config/secrets_key.h"
+#include "server/session/locate.h"
 
 namespace synod::cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <string>
 
-#include "cli/client/session.h"
 #include "platform/base/result.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

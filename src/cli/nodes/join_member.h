@@ -7,9 +7,9 @@
 #include <functional>
 #include <string>
 
-#include "cli/client/session.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -8,12 +8,12 @@
 #include <memory>
 #include <optional>
 
-#include "cli/client/cluster_file.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/supervisor.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/installed.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/installed.h"
+#include "server/session/cluster_file.h"
 
 namespace synod::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "cli/cluster/join_plan.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -16,20 +16,12 @@
 #include <functional>
 #include <set>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
-#include "cli/client/word.h"
 #include "cli/cluster/adopt.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
-#include "cli/config/installed.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/secrets_key.h"
-#include "cli/config/typed.h"
 #include "cli/nodes/drain.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/join_key.h"
@@ -38,6 +30,14 @@
 #include "cli/nodes/local_volumes.h"
 #include "cli/nodes/managed_leave.h"
 #include "orchestration/agent/meter.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/config/installed.h"
+#include "server/config/secret_file.h"
+#include "server/config/secrets_key.h"
+#include "server/config/typed.h"
+#include "server/session/cluster_view.h"
+#include "server/session/word.h"
 
 namespace synod::cli {
 namespace {

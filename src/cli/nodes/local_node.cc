@@ -8,11 +8,11 @@
 
 #include "cli/cluster/down.h"
 #include "cli/cluster/set_aside.h"
-#include "cli/config/commands.h"
-#include "cli/config/installed.h"
 #include "cli/nodes/join_start.h"
 #include "cli/nodes/local_volumes.h"
 #include "platform/machine/posix/proc.h"
+#include "server/config/commands.h"
+#include "server/config/installed.h"
 
 namespace synod::cli {
 namespace {

@@ -1,8 +1,8 @@
 // How a machine that has left its cluster cleans up.
 #pragma once
 
-#include "cli/client/session.h"
-#include "cli/controller/node_file.h"
+#include "server/node/node_file.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -4,11 +4,11 @@
 
 #include "cli/client/waiting.h"
 #include "cli/cluster/supervisor.h"
-#include "cli/config/commands.h"
-#include "cli/config/installed.h"
 #include "cli/nodes/local_node.h"
 #include "cli/nodes/local_volumes.h"
 #include "cli/nodes/node_role.h"
+#include "server/config/commands.h"
+#include "server/config/installed.h"
 
 namespace synod::cli {
 namespace {

@@ -1,8 +1,8 @@
 // `synod leave` on a node that follows the node controller: it asks for its own removal.
 #pragma once
 
-#include "cli/client/session.h"
-#include "cli/controller/node_file.h"
+#include "server/node/node_file.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "cli/client/services_client.h"
-#include "cli/config/typed.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/config/content.h"
-#include "cli/config/installed.h"
-#include "cli/config/networks_in_use.h"
 #include "network/names/core/ip_range.h"
+#include "server/config/content.h"
+#include "server/config/installed.h"
+#include "server/config/networks_in_use.h"
 
 namespace synod::cli {
 

@@ -5,17 +5,17 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "cli/cluster/adopt.h"
 #include "cli/cluster/ensemble.h"
 #include "cli/cluster/join_plan.h"
-#include "cli/config/commands.h"
-#include "cli/config/typed.h"
-#include "cli/controller/join_token.h"
 #include "cli/nodes/drain.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
+#include "server/config/commands.h"
+#include "server/config/typed.h"
+#include "server/node/join_token.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -7,14 +7,14 @@
 #include "cli/client/rights_client.h"
 #include "cli/cluster/down.h"
 #include "cli/cluster/set_aside.h"
-#include "cli/config/commands.h"
-#include "cli/config/content.h"
-#include "cli/config/flags.h"
-#include "cli/config/secret_file.h"
-#include "cli/config/secrets_key.h"
-#include "cli/controller/join_token.h"
 #include "cli/nodes/join_start.h"
 #include "cli/nodes/local_node.h"
+#include "server/config/commands.h"
+#include "server/config/content.h"
+#include "server/config/flags.h"
+#include "server/config/secret_file.h"
+#include "server/config/secrets_key.h"
+#include "server/node/join_token.h"
 
 namespace synod::cli {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/rights_client.h"
-#include "cli/controller/join_token.h"
 #include "cli/nodes/node_operation.h"
+#include "server/node/join_token.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "cli/client/cluster_view.h"
 #include "cli/client/end_task.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/nodes/node_operation.h"
 #include "cli/nodes/node_tokens.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <cstdio>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

@@ -5,9 +5,9 @@
 #include <memory>
 #include <vector>
 
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
 #include "cli/tasks/log_subject.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/session.h"
 #include "cli/tasks/log_merge.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 

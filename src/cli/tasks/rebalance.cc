@@ -6,8 +6,8 @@
 
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
-#include "cli/config/commands.h"
-#include "cli/config/flags.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

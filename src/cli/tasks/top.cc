@@ -7,10 +7,10 @@
 
 #include "cli/client/end_task.h"
 #include "cli/client/task_agent.h"
-#include "cli/config/commands.h"
-#include "cli/config/escaped_output.h"
-#include "cli/config/flags.h"
 #include "platform/machine/console.h"
+#include "server/config/commands.h"
+#include "server/config/escaped_output.h"
+#include "server/config/flags.h"
 
 namespace synod::cli {
 namespace {

@@ -8,13 +8,7 @@
 #include <functional>
 #include <optional>
 
-#include "cli/client/cluster_view.h"
-#include "cli/client/session.h"
 #include "cli/client/zk_connection.h"
-#include "cli/config/commands.h"
-#include "cli/config/content.h"
-#include "cli/config/escaped_output.h"
-#include "cli/config/flags.h"
 #include "cli/zk/zk_ask.h"
 #include "cli/zk/zk_copy.h"
 #include "cli/zk/zk_quota.h"
@@ -24,6 +18,12 @@
 #include "coordination/zkclient/connect_string.h"
 #include "platform/base/nearest.h"
 #include "platform/json/value.h"
+#include "server/config/commands.h"
+#include "server/config/content.h"
+#include "server/config/escaped_output.h"
+#include "server/config/flags.h"
+#include "server/session/cluster_view.h"
+#include "server/session/session.h"
 
 namespace synod::cli {
 namespace {

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "cli/config/commands.h"
 #include "cli/zk/zk_ask.h"
 #include "coordination/znode/quotas.h"
 #include "platform/json/value.h"
+#include "server/config/commands.h"
 
 namespace synod::cli {
 namespace {

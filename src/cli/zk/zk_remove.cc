@@ -8,8 +8,8 @@
 #include <memory>
 #include <utility>
 
-#include "cli/config/commands.h"
 #include "platform/json/value.h"
+#include "server/config/commands.h"
 
 namespace synod::cli {
 namespace {

@@ -4,7 +4,7 @@
 // Threads  plain functions.
 #pragma once
 
-#include "orchestration/services/ensembles/types.h"
+#include "orchestration/controllers/ensembles/core/types.h"
 #include "orchestration/services/spec/app_json.h"
 
 namespace synod::services {

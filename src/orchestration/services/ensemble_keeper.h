@@ -14,10 +14,10 @@
 #include <memory>
 #include <string>
 
+#include "orchestration/controllers/ensembles/core/decide.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/ensemble_member.h"
 #include "orchestration/services/ensemble_watch.h"
-#include "orchestration/services/ensembles/decide.h"
 #include "orchestration/services/records/record_store.h"
 
 namespace synod::services {

@@ -5,9 +5,9 @@
 // Threads  plain functions.
 #pragma once
 
+#include "orchestration/controllers/ensembles/core/types.h"
 #include "orchestration/mesos/member_order.h"
 #include "orchestration/services/core/types.h"
-#include "orchestration/services/ensembles/types.h"
 
 namespace synod::services {
 

@@ -4,8 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "orchestration/controllers/ensembles/core/decide.h"
 #include "orchestration/services/ensemble_member.h"
-#include "orchestration/services/ensembles/decide.h"
 #include "platform/base/text/strings.h"
 
 #include "platform/base/backoff.h"

@@ -11,7 +11,7 @@
 
 #include "coordination/zkclient/client.h"
 #include "coordination/zkclient/four_letter.h"
-#include "orchestration/services/ensembles/types.h"
+#include "orchestration/controllers/ensembles/core/types.h"
 
 namespace synod::services {
 

@@ -1,3 +1,0 @@
-synod_folder(cli/controller LINKS synod_base synod_json synod_ports synod_machine synod_machine_crypto synod_access
-  synod_http synod_zkclient synod_election synod_coordinator_config synod_rights synod_nodes synod_master_model
-  synod_master_views synod_agent synod_agent_model synod_agent_io synod_cli_config synod_cli_client)

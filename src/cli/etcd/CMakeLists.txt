@@ -1,2 +1,0 @@
-synod_folder(cli/etcd LINKS synod_base synod_ports synod_http synod_yaml synod_coordinator_config
-  synod_coordinator_peer synod_coordinator_journal synod_machine synod_cli_config)

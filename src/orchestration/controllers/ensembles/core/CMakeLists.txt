@@ -1,0 +1,1 @@
+synod_folder(controllers/ensembles/core LINKS synod_base)

@@ -1,0 +1,283 @@
+#include "orchestration/controllers/nodes/core/control_plane.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace synod::nodes {
+namespace {
+
+constexpr std::uint32_t number_max = 255;
+// A new coordinator copies the whole state first.
+constexpr Duration promotion_time_min = Duration::seconds(120);
+
+std::string down_condition(const std::string& host) { return "down " + host; }
+
+bool has_server(const View& view, std::uint32_t number) {
+  return std::ranges::count(view.servers, number, &Server::number) != 0;
+}
+
+// The ensemble's list is the truth: it also changes by hand, and by a recovery.
+void follow_ensemble(Records& records, const View& view) {
+  for (auto& [host, node] : records.nodes) {
+    if (const Server* server = server_at(view, host)) {
+      node.number = server->number;
+      node.is_listed = true;
+    } else if (node.is_listed) {
+      node = {.demoted_at = view.wall};
+    } else if (has_server(view, node.number) || records.removal_of(host) != nullptr) {
+      node.number = 0;
+    }
+  }
+  const auto voters =
+      static_cast<std::uint32_t>(std::ranges::count(view.servers, true, &Server::votes));
+  records.voters_max = std::min(std::max(records.voters_max, voters), records.size);
+}
+
+// Not the lowest free one: a node tells a new coordinator from its former one by the number.
+std::uint32_t next_number(Records& records, const View& view) {
+  const auto is_taken = [&](std::uint32_t number) {
+    return has_server(view, number) || std::ranges::any_of(records.nodes, [&](const auto& node) {
+             return node.second.number == number;
+           });
+  };
+  for (std::uint32_t tries = 0; tries < number_max; ++tries) {
+    records.last_number = records.last_number % number_max + 1;
+    if (!is_taken(records.last_number)) {
+      return records.last_number;
+    }
+  }
+  return 0;
+}
+
+class ControlPlane {
+ public:
+  ControlPlane(const View& view, const Timers& timers, Decision& decision)
+      : view_(view), timers_(timers), records_(decision.records), decision_(decision) {
+    for (const Server& server : view.servers) {
+      if (server.votes) {
+        voters_.push_back(&server);
+      } else if (records_.nodes.contains(server.host) && !is_unwanted(server)) {
+        observers_.push_back(&server);
+      }
+    }
+    // Whoever does not serve leaves first.
+    std::ranges::stable_sort(voters_, {}, [](const Server* one) { return one->serves; });
+    std::ranges::stable_sort(observers_, {}, [&](const Server* one) { return !is_ready(*one); });
+  }
+
+  void decide() {
+    if (drop_observer() || reserve() || promote_spare() || swap() || grow()) {
+      return;
+    }
+    shrink();
+  }
+
+ private:
+  bool is_ready(const Server& server) const { return works(view_, server.host); }
+
+  bool is_lost(const Server& server) const {
+    const auto at = replaced_at(records_, timers_, server.host);
+    return at.has_value() && view_.now >= *at;
+  }
+
+  bool is_unwanted(const Server& server) const {
+    return !server.host.empty() && (records_.removal_of(server.host) != nullptr || is_lost(server));
+  }
+
+  bool is_due_to_leave(const Server& server) const {
+    const Operation* removal = server.host.empty() ? nullptr : records_.removal_of(server.host);
+    return removal != nullptr && removal->step == Operation::Step::leave_ensemble;
+  }
+
+  std::size_t wanted_voters() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(voters_, [&](const Server* one) { return !is_unwanted(*one); }));
+  }
+
+  // I1.
+  bool change(std::vector<Server> joining, const Server* leaving) {
+    std::size_t voters = 0;
+    std::size_t serving = 0;
+    for (const Server* voter : voters_) {
+      voters += voter != leaving ? 1 : 0;
+      serving += voter != leaving && voter->serves ? 1 : 0;
+    }
+    for (Server& server : joining) {
+      server.votes = true;
+    }
+    voters += joining.size();
+    serving += joining.size();
+    if (2 * serving <= voters || (leaving != nullptr && leaving->serves && serving < voters)) {
+      return false;
+    }
+    decision_.reconfiguration = {std::move(joining), {}};
+    if (leaving != nullptr) {
+      decision_.reconfiguration->leaving = {leaving->number};
+    }
+    return true;
+  }
+
+  // One that failed, is being removed, or is not needed because a lost voter has returned.
+  bool drop_observer() {
+    const bool has_surplus =
+        !observers_.empty() && wanted_voters() + observers_.size() > records_.size;
+    for (const Server& server : view_.servers) {
+      if (!server.votes && (is_lost(server) || is_due_to_leave(server) ||
+                            (has_surplus && &server == observers_.back()))) {
+        decision_.reconfiguration = {{}, {server.number}};
+        return true;
+      }
+    }
+    return false;
+  }
+
+  bool reserve() {
+    for (const auto& [host, node] : records_.nodes) {
+      if (node.number != 0 && !node.is_listed) {
+        decision_.reconfiguration = {{{node.number, host}}, {}};
+        return true;
+      }
+    }
+    return false;
+  }
+
+  bool promote_spare() {
+    const std::string spare = best_spare(records_, view_);
+    if (spare.empty() || wanted_voters() + observers_.size() >= records_.size) {
+      return false;
+    }
+    records_.nodes[spare].number = next_number(records_, view_);
+    return true;
+  }
+
+  bool swap() {
+    if (observers_.empty() || !is_ready(*observers_.front())) {
+      return false;
+    }
+    return std::ranges::any_of(voters_, [&](const Server* voter) {
+      return is_unwanted(*voter) && change({*observers_.front()}, voter);
+    });
+  }
+
+  // To an odd number: two voters are less available than one.
+  bool grow() {
+    const std::size_t count = voters_.size() % 2 == 0 ? 1 : 2;
+    if (voters_.size() + count > records_.size || observers_.size() < count ||
+        !is_ready(*observers_[count - 1])) {
+      return false;
+    }
+    std::vector<Server> joining;
+    joining.reserve(count);
+    for (std::size_t i = 0; i < count; ++i) {
+      joining.push_back(*observers_[i]);
+    }
+    return change(std::move(joining), nullptr);
+  }
+
+  // A serving voter that is being removed waits for a replacement that is on its way.
+  void shrink() {
+    for (const Server* voter : voters_) {
+      const bool is_surplus = voters_.size() > records_.size &&
+                              records_.nodes.contains(voter->host) &&
+                              (is_unwanted(*voter) || wanted_voters() > records_.size);
+      const bool leaves = is_due_to_leave(*voter) && (observers_.empty() || !voter->serves);
+      if ((is_surplus || leaves) && change({}, voter)) {
+        return;
+      }
+    }
+  }
+
+  const View& view_;
+  const Timers& timers_;
+  Records& records_;
+  Decision& decision_;
+  std::vector<const Server*> voters_;
+  std::vector<const Server*> observers_;  // on their way to a vote
+};
+
+}  // namespace
+
+Duration held_for(Timers& timers, const std::string& condition, bool holds, Instant now) {
+  if (!holds) {
+    timers.erase(condition);
+    return {};
+  }
+  return now - timers.try_emplace(condition, now).first->second;
+}
+
+const Server* server_at(const View& view, const std::string& host) {
+  const auto found = std::ranges::find(view.servers, host, &Server::host);
+  return host.empty() || found == view.servers.end() ? nullptr : &*found;
+}
+
+bool works(const View& view, const std::string& host) {
+  const Server* server = server_at(view, host);
+  return server != nullptr && server->serves && view.masters.contains(host) &&
+         view.schedulers.contains(host);
+}
+
+std::optional<Instant> replaced_at(const Records& records, const Timers& timers,
+                                   const std::string& host) {
+  const auto down = timers.find(down_condition(host));
+  if (down == timers.end()) {
+    return std::nullopt;
+  }
+  const bool is_starting = timers.contains("starting " + host);
+  return down->second +
+         std::max(records.replace_after, is_starting ? promotion_time_min : Duration());
+}
+
+std::string best_spare(const Records& records, const View& view) {
+  const std::pair<const std::string, Node>* best = nullptr;
+  for (const auto& one : records.nodes) {
+    if (one.second.number == 0 && view.reporting.contains(one.first) &&
+        records.removal_of(one.first) == nullptr &&
+        (best == nullptr || one.second.demoted_at < best->second.demoted_at)) {
+      best = &one;
+    }
+  }
+  return best == nullptr ? "" : best->first;
+}
+
+std::string why_needed(const Records& records, const View& view, const std::string& host) {
+  Records after = records;
+  after.operations[host] = {.host = host, .removes = true};
+  const auto stays = [&](const std::string& other) { return after.removal_of(other) == nullptr; };
+  const bool has_successor =
+      !best_spare(after, view).empty() || std::ranges::any_of(view.servers, [&](const Server& one) {
+        return !one.votes && records.nodes.contains(one.host) && stays(one.host);
+      });
+  if (has_successor) {
+    return "";
+  }
+  if (view.masters.contains(host) && std::ranges::none_of(view.masters, stays)) {
+    return "it has the cluster's only master";
+  }
+  const Server* own = server_at(view, host);
+  const auto others = [&](bool serves) {
+    return std::ranges::any_of(view.servers, [&](const Server& one) {
+      return one.votes && one.serves == serves && (one.host.empty() || stays(one.host));
+    });
+  };
+  return own == nullptr || !own->votes ? ""
+         : !others(true)               ? "no other coordinator serves"
+         : own->serves && others(false)
+             ? "another coordinator is down: start or remove that one first"
+             : "";
+}
+
+void decide_control_plane(const View& view, Timers& timers, Decision& decision) {
+  const Records before = decision.records;
+  follow_ensemble(decision.records, view);
+  for (const auto& [host, node] : decision.records.nodes) {
+    const Server* server = server_at(view, host);
+    held_for(timers, down_condition(host), server != nullptr && !works(view, host), view.now);
+    held_for(timers, "starting " + host,
+             server != nullptr && !server->votes && view.reporting.contains(host), view.now);
+  }
+  if (decision.records == before) {
+    ControlPlane(view, timers, decision).decide();
+  }
+}
+
+}  // namespace synod::nodes

@@ -1,0 +1,61 @@
+// /synod/v1/volume-operations and /synod/v1/stored-volumes of the leading app scheduler.
+//
+// Source   docs/formats/volumes.md.
+// Threads  Confined to its Lane.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "orchestration/controllers/volumes/keeper.h"
+#include "orchestration/controllers/volumes/plan.h"
+#include "orchestration/services/forecast/snapshot.h"
+#include "orchestration/services/marathon/api.h"
+
+namespace synod::services::volume_ops {
+
+class VolumeApi {
+ public:
+  VolumeApi(const core::Core& core, Agents& agents, Keeper& keeper,
+            forecast::SnapshotSource snapshots, std::function<Api::LeaderStatus()> leader_status)
+      : core_(core),
+        agents_(agents),
+        keeper_(keeper),
+        snapshots_(std::move(snapshots)),
+        leader_status_(std::move(leader_status)) {}
+
+  void serve(http::Router& router);
+
+ private:
+  using Reply = std::shared_ptr<http::Responder>;
+  using Work = void (VolumeApi::*)(const http::Request&, const Reply&);
+  struct Planning {
+    Situation situation;
+    std::string by;
+    Reply to;
+    std::vector<Site> sites = {};
+  };
+
+  void list_volumes(const http::Request& request, const Reply& to);
+  void remove_volume(const http::Request& request, const Reply& to);
+  void list_operations(const http::Request& request, const Reply& to);
+  void begin(const http::Request& request, const Reply& to);
+  void show(const http::Request& request, const Reply& to);
+  void exchange(const http::Request& request, const Reply& to);
+  void cancel(const http::Request& request, const Reply& to);
+
+  Result<Situation> situation_of(const http::Request& request, const json::Value& body) const;
+  void choose_agents(const std::shared_ptr<Planning>& planning);
+  Status forecast_sites(const forecast::SnapshotPtr& snapshot, Planning& planning) const;
+  void finish_plan(const std::shared_ptr<Planning>& planning);
+  // nullptr: the request was answered.
+  const Operation* find(const http::Request& request, const Reply& to);
+
+  const core::Core& core_;
+  Agents& agents_;
+  Keeper& keeper_;
+  const forecast::SnapshotSource snapshots_;
+  const std::function<Api::LeaderStatus()> leader_status_;
+};
+
+}  // namespace synod::services::volume_ops

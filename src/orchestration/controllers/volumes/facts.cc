@@ -1,0 +1,170 @@
+#include "orchestration/controllers/volumes/facts.h"
+
+#include <algorithm>
+
+#include "orchestration/containerizer/volume_seeds.h"
+#include "platform/base/text/strings.h"
+#include "platform/http/members.h"
+#include "platform/json/value.h"
+
+namespace synod::services::volume_ops {
+namespace {
+
+// An agent may flush, measure or delete a large volume before it answers.
+constexpr Duration agent_timeout = Duration::seconds(1800);
+constexpr Duration master_timeout = Duration::seconds(10);
+constexpr std::size_t answer_size_max = 64 << 20;
+constexpr std::size_t listings_at_once = 16;
+
+json::Value parsed(const Result<Bytes>& answer) {
+  return answer.ok()
+             ? json::parse(*answer, {.size_bytes_max = answer->size(), .values_max = SIZE_MAX})
+                   .value_or({})
+             : json::Value();
+}
+
+// By the volume's path. The name tells an instance's volume from one that was set aside.
+std::map<std::string, std::string> reservations_in(const json::Value& page, const std::string& id) {
+  std::map<std::string, std::string> names;
+  for (const json::Value& agent : page["slaves"].items()) {
+    for (const json::Value& resource : agent["reserved_resources_full"]["synod"].items()) {
+      const auto& stack = resource["reservations"].items();
+      if (agent["id"].as_string() != id || stack.empty()) {
+        continue;
+      }
+      for (const json::Value& label : stack.back()["labels"]["labels"].items()) {
+        if (label["key"].as_string() == "synod_instance") {
+          names[std::string(containerizer::app_volumes_directory) +
+                std::string(resource["disk"]["persistence"]["id"].as_string())] =
+              label["value"].as_string();
+        }
+      }
+    }
+  }
+  return names;
+}
+
+std::vector<StoredVolume> volumes_in(const json::Value& listed,
+                                     std::map<std::string, std::string> reservations) {
+  std::vector<StoredVolume> volumes;
+  for (const json::Value& one : listed["volumes"].items()) {
+    const auto text = [&one](const char* name) { return std::string(one[name].as_string()); };
+    volumes.push_back({text("volume"), one["size_bytes"].as_int(), text("namespace"), text("user"),
+                       text("owner"), reservations[text("volume")], one["changed_at_ms"].as_int(),
+                       text("project_name")});
+  }
+  return volumes;
+}
+
+}  // namespace
+
+const AgentFacts* Facts::find(const std::string& id) const {
+  const auto found = std::ranges::find(agents, id, &AgentFacts::id);
+  return found == agents.end() ? nullptr : &*found;
+}
+
+bool Facts::is_reachable(const std::string& id) const {
+  return find(id) != nullptr && find(id)->is_reachable();
+}
+
+void Agents::ask_master(const char* method, const std::string& target, Bytes body, Duration timeout,
+                        Answered answered) {
+  const auto master = master_();
+  if (!master) {
+    lane_.after(Duration(), scope_.wrap([answered = std::move(answered)] {
+      answered(Error{ErrorCode::unreachable, "no master is the leader at the moment"});
+    }));
+    return;
+  }
+  http::Request request;
+  request.method = method;
+  request.target = target;
+  request.headers.set("Content-Type", "application/octet-stream");
+  request.body = std::move(body);
+  http::sign(&request.headers, vouch_, access::of_the_cluster());
+  const std::uint64_t number = ++calls_made_;
+  calls_[number] = client_.request(
+      *master, std::move(request),
+      {.timeout = timeout,
+       .connect_timeout = master_timeout,
+       .body_size_bytes_max = answer_size_max},
+      [this, number, answered = std::move(answered)](Result<http::Response> response) {
+        const auto call = calls_.extract(number);
+        if (!response.ok()) {
+          return answered(Error{ErrorCode::unreachable, "the master: " + response.error().message});
+        }
+        const int status = response->status;
+        // A new master does not know the agent at once.
+        const bool may_pass = status == 307 || status == 404 || status > 500;
+        answered(status == 200 ? Result<Bytes>(std::move(response->body))
+                               : Error{may_pass ? ErrorCode::unreachable : ErrorCode::io,
+                                       std::string(text::trim(response->body))});
+      });
+}
+
+void Agents::ask(const std::string& agent, const char* method, const std::string& rest, Bytes body,
+                 Answered answered) {
+  ask_master(method, "/synod/v1/agents/" + agent + "/synod/v1/volumes" + rest, std::move(body),
+             agent_timeout, std::move(answered));
+}
+
+void Agents::look(const std::function<void(Result<Facts>)>& done) {
+  ask_master("GET", "/synod/v1/cluster", {}, master_timeout, [done](const Result<Bytes>& answer) {
+    if (!answer.ok()) {
+      return done(answer.error());
+    }
+    Facts facts;
+    const json::Value page = parsed(answer);
+    for (const json::Value& one : page["agents"].items()) {
+      facts.agents.push_back({std::string(one["id"].as_string()),
+                              std::string(one["name"].as_string()),
+                              std::string(one["state"].as_string())});
+    }
+    done(std::move(facts));
+  });
+}
+
+struct Agents::Listing {
+  Facts facts;
+  std::vector<std::size_t> left;
+  std::size_t running = 0;
+  std::function<void(Facts)> done;
+};
+
+void Agents::list(Facts facts, const std::set<std::string>& ids,
+                  const std::function<void(Facts)>& done) {
+  const auto listing = std::make_shared<Listing>(Listing{std::move(facts), {}, 0, done});
+  for (std::size_t i = 0; i < listing->facts.agents.size(); ++i) {
+    if (const AgentFacts& one = listing->facts.agents[i];
+        one.is_reachable() && ids.contains(one.id)) {
+      listing->left.push_back(i);
+    }
+  }
+  list_next(listing);
+}
+
+void Agents::list_next(const std::shared_ptr<Listing>& listing) {
+  if (listing->left.empty() && listing->running == 0) {
+    return listing->done(std::move(listing->facts));
+  }
+  for (; !listing->left.empty() && listing->running < listings_at_once; listing->left.pop_back()) {
+    ++listing->running;
+    AgentFacts& agent = listing->facts.agents[listing->left.back()];
+    ask(agent.id, "GET", "", {}, [this, listing, &agent](const Result<Bytes>& listed) {
+      ask_master("GET", "/slaves?slave_id=" + http::percent_encode(agent.id), {}, master_timeout,
+                 [this, listing, &agent, listed](const Result<Bytes>& page) {
+                   if (listed.ok() && page.ok()) {
+                     agent.volumes =
+                         volumes_in(parsed(listed), reservations_in(parsed(page), agent.id));
+                   } else {
+                     agent.volumes = with_context("agent " + agent.name,
+                                                  listed.ok() ? page.error() : listed.error());
+                   }
+                   --listing->running;
+                   list_next(listing);
+                 });
+    });
+  }
+}
+
+}  // namespace synod::services::volume_ops

@@ -1,0 +1,77 @@
+// What the masters and agents say about volumes, and how they are asked.
+//
+// Threads  Confined to its Lane.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "orchestration/controllers/volumes/app_volumes.h"
+#include "platform/access/seal.h"
+#include "platform/http/client.h"
+#include "platform/ports/lane.h"
+#include "platform/ports/scope.h"
+
+namespace synod::services::volume_ops {
+
+struct AgentFacts {
+  std::string id;
+  std::string name;
+  std::string state;  // as in /synod/v1/cluster
+  // Not asked, or the reason why it has not answered, if it is an error.
+  Result<std::vector<StoredVolume>> volumes = Error{ErrorCode::unreachable, "it cannot be reached"};
+
+  bool is_reachable() const {
+    return state == "active" || state == "draining" || state == "deactivated";
+  }
+};
+
+struct Facts {
+  std::vector<AgentFacts> agents;  // without those that are gone
+
+  const AgentFacts* find(const std::string& id) const;
+  bool is_reachable(const std::string& id) const;
+};
+
+// The agents' volume routes, by way of the leading master.
+class Agents {
+ public:
+  // unreachable: another try may succeed.
+  using Answered = std::function<void(Result<Bytes>)>;
+
+  Agents(ports::Lane& lane, ports::Network& network, const ports::Tls& tls,
+         std::function<std::optional<ports::HostPort>()> master)
+      : lane_(lane), client_(lane, network, {.tls = tls}), master_(std::move(master)) {}
+
+  void vouch_by(access::Voucher vouch) { vouch_ = std::move(vouch); }
+
+  // `rest` follows /synod/v1/volumes.
+  void ask(const std::string& agent, const char* method, const std::string& rest, Bytes body,
+           Answered answered);
+  // Without their volumes.
+  void look(const std::function<void(Result<Facts>)>& done);
+  // Adds the volumes of those among `ids` that are reachable.
+  void list(Facts facts, const std::set<std::string>& ids, const std::function<void(Facts)>& done);
+
+ private:
+  struct Listing;
+
+  void ask_master(const char* method, const std::string& target, Bytes body, Duration timeout,
+                  Answered answered);
+  void list_next(const std::shared_ptr<Listing>& listing);
+
+  ports::Lane& lane_;
+  http::Client client_;
+  const std::function<std::optional<ports::HostPort>()> master_;
+  access::Voucher vouch_;
+  std::map<std::uint64_t, std::unique_ptr<http::Call>> calls_;
+  std::uint64_t calls_made_ = 0;
+  ports::Scope scope_;
+};
+
+}  // namespace synod::services::volume_ops

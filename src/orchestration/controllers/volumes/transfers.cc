@@ -1,0 +1,82 @@
+#include "orchestration/controllers/volumes/transfers.h"
+
+#include <utility>
+
+namespace synod::services::volume_ops {
+
+void Transfers::open(const Part& part, bool is_upload, const Piece& failed,
+                     const std::function<void()>& then) {
+  Open& transfer = is_upload ? upload_ : download_;
+  if (!transfer.id.empty()) {
+    return then();
+  }
+  // A move copies what the agent has, whoever has asked for it.
+  const bool is_untrusted = is_upload && is_restricted_ && part.from_path.empty();
+  std::string query =
+      "/transfers?volume=" + http::percent_encode(is_upload ? part.to_path : part.from_path);
+  query += is_upload  ? "&mode=upload&owner=" + http::percent_encode(part.user)
+           : is_live_ ? "&mode=live"
+                      : "&mode=download";
+  query += is_upload && part.keeps_other_users ? "&keep_other_users=true" : "";
+  query += is_untrusted ? "&untrusted=true" : "";
+  transfer.agent = is_upload ? part.to_agent : part.from_agent;
+  agents_.ask(
+      transfer.agent, "POST", query, {}, scope_.wrap([=, &transfer](const Result<Bytes>& answer) {
+        if (!answer.ok()) {
+          return failed(answer.error());
+        }
+        const json::Value begun = json::parse(*answer).value_or({});
+        transfer.id = begun["id"].as_string();
+        if ((is_upload && part.needs_user && begun["owner"].as_string() != part.user) ||
+            begun["untrusted"].as_bool() != is_untrusted) {
+          return failed(Error{ErrorCode::unsupported,
+                              "the agent runs an earlier release, which cannot give this "
+                              "data to the namespace. Nothing was changed; upgrade it first"});
+        }
+        then();
+      }));
+}
+
+void Transfers::read(const Part& part, const Piece& done) {
+  open(part, false, done, [this, done] {
+    agents_.ask(download_.agent, "POST", "/transfers/" + download_.id, {},
+                scope_.wrap([this, done](Result<Bytes> piece) {
+                  if (piece.ok() && piece->empty()) {
+                    download_ = {};
+                  }
+                  done(std::move(piece));
+                }));
+  });
+}
+
+void Transfers::write(const Part& part, Bytes piece, const Piece& done) {
+  open(part, true, done, [this, done, piece = std::move(piece)] {
+    agents_.ask(upload_.agent, "POST", "/transfers/" + upload_.id, piece,
+                scope_.wrap([this, done, is_last = piece.empty()](const Result<Bytes>& answer) {
+                  done(!answer.ok() ? answer : is_last ? std::exchange(upload_, {}).id : Bytes());
+                }));
+  });
+}
+
+void Transfers::copy(const Part& part, const Piece& done) {
+  read(part, [=, this](Result<Bytes> piece) {
+    if (!piece.ok()) {
+      return done(std::move(piece));
+    }
+    write(part, *std::move(piece), [=, this](Result<Bytes> upload) {
+      upload.ok() && upload->empty() ? copy(part, done) : done(std::move(upload));
+    });
+  });
+}
+
+void Transfers::abort() {
+  scope_.reset();
+  for (Open* transfer : {&download_, &upload_}) {
+    if (const Open open = std::exchange(*transfer, {}); !open.id.empty()) {
+      agents_.ask(open.agent, "DELETE", "/transfers/" + open.id, {},
+                  [](const auto&) {});  // else it expires
+    }
+  }
+}
+
+}  // namespace synod::services::volume_ops

@@ -1,1 +1,0 @@
-synod_folder(nodes LINKS synod_base LONG_TESTS "*storm*")

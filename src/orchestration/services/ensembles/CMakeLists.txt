@@ -1,1 +1,0 @@
-synod_folder(services/ensembles LINKS synod_base)

@@ -1,0 +1,94 @@
+#include "server/config/escaped_output.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "platform/machine/console.h"
+
+namespace synod::cli {
+namespace {
+
+// In UTF-8 the C1 controls are this byte and one from 0x80 to 0x9f.
+constexpr char c1_lead_byte = '\xc2';
+
+std::string escape_except(std::string_view text, std::string_view kept) {
+  std::string escaped;
+  escaped.reserve(text.size());
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    const bool is_c1 = byte >= 0x80 && byte <= 0x9f && escaped.ends_with(c1_lead_byte);
+    if (is_c1) {
+      escaped.pop_back();
+    }
+    if (is_c1 || ((byte < 0x20 || byte == 0x7f) && kept.find(c) == std::string_view::npos)) {
+      escaped += fmt::format("\\u{:04x}", byte);
+    } else {
+      escaped += c;
+    }
+  }
+  return escaped;
+}
+
+struct EscapedStream {
+  int descriptor = -1;
+  bool holds_lead_byte = false;  // of a character that continues in the next write
+};
+
+ssize_t write_escaped(void* cookie, const char* bytes, std::size_t size) {
+  auto& stream = *static_cast<EscapedStream*>(cookie);
+  std::string text(stream.holds_lead_byte ? 1 : 0, c1_lead_byte);
+  text.append(bytes, size);
+  stream.holds_lead_byte = text.ends_with(c1_lead_byte);
+  if (stream.holds_lead_byte) {
+    text.pop_back();
+  }
+  const bool written = machine::Console::write(stream.descriptor, escape_controls(text));
+  return written ? static_cast<ssize_t>(size) : 0;
+}
+
+void replace_stream(std::FILE*& file, EscapedStream* stream, int buffering) {
+  cookie_io_functions_t functions{};
+  functions.write = write_escaped;
+  if (std::FILE* escaped = ::fopencookie(stream, "w", functions)) {
+    static_cast<void>(std::setvbuf(escaped, nullptr, buffering, BUFSIZ));
+    file = escaped;
+  }
+}
+
+}  // namespace
+
+std::string escape_controls(std::string_view text) { return escape_except(text, "\n\t"); }
+
+std::string escape_to_one_line(std::string_view text) { return escape_except(text, ""); }
+
+std::string escape_json_strings(std::string_view json) {
+  std::string escaped;
+  escaped.reserve(json.size());
+  for (std::size_t i = 0; i < json.size(); ++i) {
+    escaped += json[i];
+    if (json[i] != '\\' || i + 1 == json.size()) {
+      continue;
+    }
+    const std::string_view escape = json.substr(++i);
+    if (std::string_view("bfnrt").find(escape.front()) != std::string_view::npos ||
+        escape.starts_with("u000") || escape.starts_with("u001")) {
+      escaped += '\\';
+    }
+    escaped += escape.front();
+  }
+  return escaped;
+}
+
+void escape_standard_streams() {
+  static EscapedStream output{STDOUT_FILENO};
+  static EscapedStream errors{STDERR_FILENO};
+  replace_stream(stdout, &output, machine::Console::is_terminal(STDOUT_FILENO) ? _IOLBF : _IOFBF);
+  replace_stream(stderr, &errors, _IONBF);
+}
+
+bool print_verbatim(std::FILE* to, std::string_view bytes) {
+  return std::fflush(to) == 0 &&
+         machine::Console::write(to == stderr ? STDERR_FILENO : STDOUT_FILENO, bytes);
+}
+
+}  // namespace synod::cli

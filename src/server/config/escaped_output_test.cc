@@ -1,0 +1,22 @@
+#include "server/config/escaped_output.h"
+
+#include <gtest/gtest.h>
+
+namespace synod::cli {
+namespace {
+
+TEST(EscapedOutput, escapes_controls_and_keeps_text) {
+  EXPECT_EQ(escape_controls("a\x1b[31m\r\x7f\n\t"), "a\\u001b[31m\\u000d\\u007f\n\t");
+  EXPECT_EQ(escape_controls("\xc2\x9b"), "\\u009b");
+  EXPECT_EQ(escape_controls("£ 数据 Û"), "£ 数据 Û");
+  EXPECT_EQ(escape_to_one_line("a\nb"), "a\\u000ab");
+}
+
+TEST(EscapedOutput, spells_out_the_controls_of_json_strings) {
+  EXPECT_EQ(escape_json_strings(R"({"a\n":"\u001b\t"})"), R"({"a\\n":"\\u001b\\t"})");
+  EXPECT_EQ(escape_json_strings(R"(["\\n","\"","\u00e9"])"), R"(["\\n","\"","\u00e9"])");
+  EXPECT_EQ(escape_json_strings("\\"), "\\");
+}
+
+}  // namespace
+}  // namespace synod::cli

@@ -1,0 +1,76 @@
+#include "server/config/verbs.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "platform/base/nearest.h"
+
+namespace synod::cli {
+namespace {
+
+UsageError no_such_verb(const CommandInfo& command, const std::vector<std::string>& words) {
+  std::vector<std::string> names;
+  std::string all;
+  for (const VerbInfo& verb : command.verbs) {
+    const std::vector<std::string> its = split_words(verb.names);
+    names.insert(names.end(), its.begin(), its.end());
+    all += (all.empty() ? "" : "|") + its.front();
+  }
+  const std::string advice = "synod " + first_name(command.names) + " " + all;
+  if (words.empty()) {
+    return {"a verb is required", advice};
+  }
+  const auto suggestion = nearest(words.front(), names);
+  return {"unknown verb \"" + words.front() + "\"" +
+              (suggestion ? "; did you mean \"" + *suggestion + "\"?" : ""),
+          advice};
+}
+
+// These change nothing, and scripts written for 0.4.0 may pass them more than they read.
+bool ignores_surplus(const CommandInfo& command, const VerbInfo& verb) {
+  constexpr std::array<std::string_view, 7> tolerant = {
+      "job ls", "job show", "job history", "zk ls", "zk get", "zk stat", "zk watch"};
+  return std::ranges::count(tolerant, first_name(command.names) + " " + first_name(verb.names)) !=
+         0;
+}
+
+}  // namespace
+
+std::optional<UsageError> resolve_verb(const CommandInfo& command,
+                                       std::vector<std::string>* words) {
+  if (words->empty() && !command.default_verb.empty()) {
+    return std::nullopt;
+  }
+  const VerbInfo* verb = words->empty() ? nullptr : find_verb(command, words->front());
+  if (verb == nullptr) {
+    return no_such_verb(command, *words);
+  }
+  const std::string form = "synod " + first_name(command.names) + " " + words->front() +
+                           (verb->arguments.empty() ? "" : " ") + std::string(verb->arguments);
+  const std::vector<std::string> expected = split_words(verb->arguments);
+  const std::size_t given = words->size() - 1;
+  if (given < expected.size() &&
+      verb->arguments.find('[') > verb->arguments.find(expected[given])) {
+    return UsageError{"missing argument " + expected[given], form};
+  }
+  // What follows `--` is a command line, which its command takes out first.
+  const std::size_t most =
+      split_words(verb->arguments.substr(0, verb->arguments.find(" [--"))).size();
+  const bool repeats = most > 0 && expected[most - 1].find("...") != std::string::npos;
+  if (given > most && ignores_surplus(command, *verb)) {
+    fmt::print(stderr, "synod {}: ignored the argument \"{}\"\n", first_name(command.names),
+               (*words)[most + 1]);
+    words->resize(most + 1);
+  } else if (given > most && !repeats) {
+    return UsageError{"unexpected argument \"" + (*words)[most + 1] + "\"", form};
+  }
+  words->front() = first_name(verb->names);
+  if (words->front() == command.default_verb) {
+    words->erase(words->begin());
+  }
+  return std::nullopt;
+}
+
+}  // namespace synod::cli

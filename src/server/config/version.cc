@@ -1,0 +1,18 @@
+// `synod version`.
+#include <cstdio>
+
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+
+namespace synod::cli {
+
+int version_main(const std::vector<std::string>& arguments) {
+  Flags flags("version");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  std::printf("synod %s\n", SYNOD_VERSION);
+  return exit_success;
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,2 @@
+synod_folder(server/etcd LINKS synod_base synod_ports synod_http synod_yaml synod_coordinator_config
+  synod_coordinator_peer synod_coordinator_journal synod_machine synod_server_config)

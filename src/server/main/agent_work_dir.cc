@@ -1,0 +1,96 @@
+#include "server/main/agent_work_dir.h"
+
+#include <fstream>
+#include <utility>
+#include <vector>
+
+#include "orchestration/agent/model/options.h"
+#include "orchestration/containerizer/paths.h"
+#include "platform/access/digest.h"
+#include "platform/machine/disk.h"
+#include "platform/machine/posix/untrusted_paths.h"
+#include "server/main/container_range.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr char firewall_bypass[] = "firewall_bypass";
+
+// Other users of the machine reach what is theirs, and read no lists. Named volumes are reached
+// only through containers. What fails is reported by whoever needs the directory.
+void close_directories(ports::Disk& disk, const agent::Options& options) {
+  const std::string& work_dir = options.work_dir;
+  const std::vector<std::pair<std::string, unsigned>> directories{
+      {containerizer::journal_directory(work_dir), 0700},
+      {containerizer::provisioner_directory(work_dir), 0700},
+      {containerizer::sandboxes_directory(work_dir), 0711},
+      {work_dir + "/volumes", 0700},
+      {options.fetcher_cache_directory, 0711}};
+  for (const auto& [directory, mode] : directories) {
+    if (disk.make_directories(directory).ok()) {
+      static_cast<void>(machine::narrow(directory, mode));
+    }
+  }
+  // The instances of all teams, which earlier releases left open to every task.
+  static_cast<void>(machine::narrow(work_dir + "/names", 0600));
+}
+
+// Tasks of a machine that was set up earlier start as they did, until an operator says otherwise.
+Result<bool> decide_flag(ports::Disk& disk, const std::string& work_dir, const std::string& name,
+                         std::string wanted) {
+  if (!wanted.empty() && wanted != "on" && wanted != "off") {
+    return Error{ErrorCode::invalid_argument, "--" + name + " must be on or off"};
+  }
+  const auto journal = disk.list(containerizer::journal_directory(work_dir));
+  if (!journal.ok()) {
+    return wanted != "off";  // the agent reports why it cannot use this directory
+  }
+  const std::string path = work_dir + "/meta/" + name;
+  const auto stored = ports::read_file(disk, path, 16);
+  if (!stored.ok() && stored.error().code != ErrorCode::not_found) {
+    return stored.error();
+  }
+  if (wanted.empty() && stored.ok()) {
+    return !stored->starts_with("off");
+  }
+  if (wanted.empty()) {
+    if (!journal->empty()) {
+      return false;
+    }
+    wanted = "on";
+  }
+  if (!stored.ok() || *stored != wanted + "\n") {
+    SYNOD_TRY(ports::write_file_atomically(disk, path, wanted + "\n"));
+  }
+  return wanted == "on";
+}
+
+}  // namespace
+
+Status prepare_work_dir(ports::Disk& disk, const RememberedFlags& flags, agent::Options* options) {
+  // The cache is emptied at each start, and a directory of the operator's may hold other files.
+  std::string& cache = options->fetcher_cache_directory;
+  cache = cache.empty()
+              ? options->work_dir + "/fetch"
+              : cache + "/synod-" + access::to_hex(access::sha256(options->work_dir)).substr(0, 16);
+  close_directories(disk, *options);
+  machine::distrust_below(containerizer::sandboxes_directory(options->work_dir));
+  machine::distrust_below(cache);
+  SYNOD_TRY_ASSIGN(options->task_hardening,
+                   decide_flag(disk, options->work_dir, "task_hardening", flags.task_hardening));
+  SYNOD_TRY(decide_flag(disk, options->work_dir, firewall_bypass, flags.firewall_bypass));
+  if (flags.chooses_container_network) {
+    SYNOD_TRY_ASSIGN(
+        options->network_prefix,
+        choose_container_prefix(disk, options->work_dir, options->network_prefix, flags.overlay));
+  }
+  return {};
+}
+
+bool may_bypass_firewall(const std::string& endpoint_file) {
+  std::ifstream file(endpoint_file.substr(0, endpoint_file.rfind('/') + 1) + firewall_bypass);
+  std::string word;
+  return file >> word && word != "off";
+}
+
+}  // namespace synod::cli

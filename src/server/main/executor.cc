@@ -1,0 +1,222 @@
+// `synod executor` and `synod shim`: what agents start. Internal: people have no use for them.
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <memory>
+#include <utility>
+
+#include "orchestration/executor/node.h"
+#include "orchestration/executor/shim.h"
+#include "platform/machine/datagrams.h"
+#include "platform/machine/machine.h"
+#include "platform/machine/posix/dnat.h"
+#include "platform/machine/posix/mounts.h"
+#include "platform/machine/posix/untrusted_paths.h"
+#include "platform/machine/spawn.h"
+#include "platform/machine/terminal_socket.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+#include "server/dataplane/docker_socket.h"
+#include "server/dataplane/task_resolver.h"
+#include "server/main/agent_work_dir.h"
+#include "server/main/seccomp_filter.h"
+#include "server/session/session.h"
+
+namespace synod::cli {
+
+namespace {
+
+constexpr int exit_unwanted = 127;
+
+// The agent lets us go once it has written down that we exist. What can be made ready before that
+// is; nothing runs if the agent is gone by then, or wants us no more.
+class AgentsBarrier {
+ public:
+  AgentsBarrier() {
+    if (const char* number = std::getenv(ports::barrier_variable)) {
+      descriptor_ = std::atoi(number);
+      ::unsetenv(ports::barrier_variable);  // no business of what we start
+    }
+  }
+
+  bool wait() const {
+    if (descriptor_ < 0) {
+      return true;
+    }
+    char byte = 0;
+    ssize_t got = 0;
+    do {
+      got = ::read(descriptor_, &byte, 1);
+    } while (got < 0 && errno == EINTR);
+    ::close(descriptor_);
+    return got == 1;
+  }
+
+ private:
+  int descriptor_ = -1;
+};
+
+// Where the kernel or an agent's own container does not allow it, the task runs all the same.
+void hide_other_processes() {
+  constexpr char variable[] = "SYNOD_HIDE_PROCESSES";
+  if (std::getenv(variable) == nullptr) {
+    return;
+  }
+  ::unsetenv(variable);
+  const Status apart = machine::unshare_mounts();
+  if (const Status hidden = apart.ok() ? machine::hide_other_processes() : apart; !hidden.ok()) {
+    std::fprintf(stderr, "synod: warning: the task can see all processes: %s\n",
+                 hidden.error().message.c_str());
+  }
+}
+
+// The command and its checks run in the network of their group, and look names up as it does. No
+// program of root's stands between us and them, so none sees their environment.
+Status join_group_network(const executor::Options& options) {
+  if (options.network_file.empty() || !options.image.bundle.empty()) {
+    return {};
+  }
+  SYNOD_TRY(machine::unshare_mounts());
+  for (const std::string name : {"/hosts", "/resolv.conf"}) {
+    SYNOD_TRY(machine::bind_file(options.network_directory + name, "/etc" + name));
+  }
+  return machine::spawn_in_network(options.network_file);
+}
+
+Status filter_system_calls(executor::Options& options) {
+  const auto profile = options.environment.extract("SYNOD_SECCOMP");
+  if (profile.empty()) {
+    return {};
+  }
+  SYNOD_TRY_ASSIGN(Bytes program, compile_seccomp_filter(profile.mapped()));
+  machine::spawn_with_seccomp(std::move(program));
+  return {};
+}
+
+// They are then like other mapped ports, but on all IPv4 addresses.
+void keep_published_ports_behind_firewall(executor::Options& options) {
+  for (auto* list : {&options.ports, &options.shared_ports}) {
+    for (ports::MappedPort& port : *list) {
+      if (std::exchange(port.is_published, false) && port.at.host == "::") {
+        port.at.host = "0.0.0.0";
+      }
+    }
+  }
+}
+
+}  // namespace
+
+int executor_main(const std::vector<std::string>& arguments) {
+  const std::string resolv_conf = mount_task_resolv_conf();
+  hide_other_processes();
+  const AgentsBarrier barrier;
+  Flags flags("executor", "run one command task (internal; started by the agent)");
+  if (const auto code = flags.parse(arguments)) {
+    return *code;
+  }
+  auto options = executor::options_from_environment(own_environment());
+  if (!options.ok()) {
+    std::fprintf(stderr, "synod executor: %s\n", options.error().message.c_str());
+    return exit_usage;
+  }
+  if (const Status joined = join_group_network(*options); !joined.ok()) {
+    std::fprintf(stderr, "synod executor: network setup failed: %s\n",
+                 joined.error().message.c_str());
+    return exit_failed;
+  }
+  if (const Status filtered = filter_system_calls(*options); !filtered.ok()) {
+    options->cannot_start = filtered.error().message;
+  }
+  const bool is_in_group_network = !options->network_file.empty() && options->image.bundle.empty();
+  keep_task_resolv_conf(is_in_group_network ? options->network_directory + "/resolv.conf"
+                                            : resolv_conf);
+  machine::distrust_below(options->sandbox);
+  options->image.listen_for_terminal = machine::listen_for_terminal;
+  options->redirect_ports = machine::redirect_ports;
+  if (!may_bypass_firewall(options->link.endpoint_file)) {
+    keep_published_ports_behind_firewall(*options);
+  }
+  if (!options->image.bundle.empty()) {
+    // A runtime leaves the container's first process to us, and we hear how it ends.
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+  }
+  machine::Machine machine({});
+  std::optional<DockerSocket> docker;
+  if (const auto app = options->environment.extract("SYNOD_DOCKER_API"); !app.empty()) {
+    docker.emplace(machine.main_lane(), machine.network(), app.mapped());
+    if (const Status opened = docker->open(options->image.bundle); !opened.ok()) {
+      options->cannot_start = opened.error().message;
+    }
+  }
+  int code = exit_success;
+  const auto datagrams = machine::make_datagram_network();
+  auto node =
+      std::make_unique<executor::Node>(*options, machine.main_lane(), machine.network(), *datagrams,
+                                       machine.disk(), machine.processes(), [&](int result) {
+                                         code = result;
+                                         machine.stop();
+                                       });
+  for (const int number : {SIGTERM, SIGINT}) {
+    machine.on_signal(number, [&node] { node->terminate(); });
+  }
+  if (!barrier.wait()) {
+    return exit_unwanted;
+  }
+  machine.main_lane().after(Duration(), [&node] { node->start(); });
+  machine.run();
+  node.reset();
+  return code;
+}
+
+int shim_main(const std::vector<std::string>& arguments) {
+  const std::string resolv_conf = mount_task_resolv_conf();
+  hide_other_processes();
+  keep_task_resolv_conf(resolv_conf);
+  const AgentsBarrier barrier;
+  executor::ShimOptions options;
+  Flags flags(
+      "shim",
+      "run a framework's executor and record its exit status (internal; started by the agent)");
+  flags.text("state_directory=DIR", &options.state_directory, "directory for the exit status");
+  flags.text("user=USER", &options.user, "user to run the executor as");
+  flags.rest("command", &options.argv, "the executor");
+  if (const auto code = flags.parse(arguments)) {
+    return *code;
+  }
+  options.environment = own_environment();
+  options.image = executor::image_from_environment(options.environment);
+  options.image.listen_for_terminal = machine::listen_for_terminal;
+  if (!options.image.bundle.empty()) {
+    ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);  // as above
+  } else if (options.argv.empty() || options.state_directory.empty()) {
+    std::fprintf(stderr, "synod shim: expected --state_directory=DIR -- COMMAND\n");
+    return exit_usage;
+  }
+  machine::distrust_below(options.state_directory.substr(0, options.state_directory.rfind('/')));
+  options.output = executor::take_output_options(&options.environment);
+  machine::Machine machine({});
+  int code = exit_success;
+  auto shim = std::make_unique<executor::Shim>(
+      options, machine.main_lane(), machine.disk(), machine.processes(),
+      [&](const ports::ExitStatus& status) {
+        code = status.code ? *status.code : 128 + status.signal.value_or(0);
+        machine.stop();
+      });
+  if (!barrier.wait()) {
+    return exit_unwanted;
+  }
+  machine.main_lane().after(Duration(), [&shim] {
+    if (const Status started = shim->start(); !started.ok()) {
+      std::fprintf(stderr, "synod shim: %s\n", started.error().message.c_str());
+    }
+  });
+  machine.run();
+  shim.reset();
+  return code;
+}
+
+}  // namespace synod::cli

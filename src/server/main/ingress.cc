@@ -1,0 +1,223 @@
+// `synod ingress`: the way in from outside, by host names and paths.
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <memory>
+#include <optional>
+
+#include "network/ingress/server.h"
+#include "network/names/node.h"
+#include "platform/http/server.h"
+#include "platform/machine/datagrams.h"
+#include "platform/machine/posix/descriptor.h"
+#include "platform/machine/server_ports.h"
+#include "server/config/commands.h"
+#include "server/config/coordinators_file.h"
+#include "server/config/flags.h"
+#include "server/config/installed.h"
+#include "server/session/session.h"
+
+namespace synod::cli {
+namespace {
+
+struct IngressFlags {
+  std::string ip = "0.0.0.0";
+  std::int64_t port = 8000;
+  std::int64_t tls_port = 0;
+  std::string certificates;
+  std::int64_t metrics_port = 0;
+  std::string zone;
+  std::vector<std::string> groups;
+  std::string work_dir;
+  std::string access_log;
+  bool is_behind_proxy = false;
+  Duration timeout = Duration::seconds(60);
+};
+
+void add_ingress_flags(Flags& flags, IngressFlags* out) {
+  flags.number("port", &out->port, "port for plaintext HTTP; 0 disables it");
+  flags.text("ip=IP", &out->ip, "address to listen on; 0.0.0.0 is all");
+  flags.number("tls_port", &out->tls_port, "port for HTTPS; 0 disables it");
+  flags.path(
+      "certificates", &out->certificates,
+      "for HTTPS: a file with a certificate and key, or a directory of such files; chosen by SNI");
+  flags.number("metrics_port", &out->metrics_port,
+               "port on 127.0.0.1 for Prometheus metrics at /metrics; 0 disables it");
+  flags.text("zone=ZONE", &out->zone, "this machine's zone; instances in it are preferred");
+  flags.list("group", &out->groups,
+             "serve apps with this HAPROXY_GROUP; may be repeated; '*': all; default: external");
+  flags.text("work_dir=DIR", &out->work_dir,
+             "where routes are cached across restarts; empty disables the cache");
+  flags.text("access_log=FILE", &out->access_log,
+             "append a line of JSON for each request to this file; -: standard output");
+  flags.toggle("behind_proxy", &out->is_behind_proxy,
+               "trust X-Forwarded-For and similar headers; use only behind another proxy");
+  flags.duration("timeout", &out->timeout,
+                 "how long to wait for the next data of an app's response");
+}
+
+Result<ingress::ServerOptions> ingress_options_of(const IngressFlags& given) {
+  const auto is_port = [](std::int64_t port) { return port >= 0 && port <= 65535; };
+  if (!is_port(given.port) || !is_port(given.tls_port) || !is_port(given.metrics_port)) {
+    return Error{ErrorCode::invalid_argument, "ports must be 0 to 65535"};
+  }
+  if (given.port == 0 && given.tls_port == 0) {
+    return Error{ErrorCode::invalid_argument, "either --port or --tls_port is required"};
+  }
+  if ((given.tls_port != 0) != !given.certificates.empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 "--tls_port and --certificates must be given together"};
+  }
+  ingress::ServerOptions options;
+  if (given.port != 0) {
+    options.endpoints.push_back({{given.ip, static_cast<std::uint16_t>(given.port)}});
+  }
+  if (given.tls_port != 0) {
+    ports::Tls tls;
+    tls.certificate_path = given.certificates;
+    options.endpoints.push_back({{given.ip, static_cast<std::uint16_t>(given.tls_port)}, tls});
+  }
+  options.zone = given.zone;
+  if (!given.groups.empty()) {
+    options.groups = given.groups;
+  }
+  options.limits.is_behind_proxy = given.is_behind_proxy;
+  options.limits.silence_max = given.timeout;
+  return options;
+}
+
+// The file is opened for each batch, so it can be rotated without a signal.
+Status append_to_access_log(const std::string& path, std::string_view lines) {
+  const machine::Descriptor file(
+      path == "-" ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
+                  : ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640));
+  if (!file.is_open()) {
+    return machine::last_error("--access_log " + path);
+  }
+  while (!lines.empty()) {
+    const ssize_t written = ::write(file.get(), lines.data(), lines.size());
+    if (written < 0 && errno != EINTR) {
+      return machine::last_error("--access_log " + path);
+    }
+    lines.remove_prefix(written < 0 ? 0 : static_cast<std::size_t>(written));
+  }
+  return {};
+}
+
+// nullptr: nobody wants to know.
+std::unique_ptr<http::Server> serve_metrics(Session& session, const ingress::Server& ingress,
+                                            std::int64_t port, Status* status) {
+  if (port == 0) {
+    return nullptr;
+  }
+  auto server = std::make_unique<http::Server>(
+      session.lane(), session.machine().network(), http::ServerOptions(),
+      [&ingress](const http::Request& request, http::Responder responder) {
+        responder.respond(request.path == "/metrics"
+                              ? http::Response{200,
+                                               {{"Content-Type", "text/plain; version=0.0.4"}},
+                                               ingress.metrics()}
+                              : http::text_response(404, "Not found. Metrics are at /metrics.\n"));
+      });
+  *status = server->listen({"127.0.0.1", static_cast<std::uint16_t>(port)});
+  return server;
+}
+
+int serve(Session& session, const zkclient::ConnectString& connect, const IngressFlags& given,
+          ingress::ServerOptions options) {
+  machine::Machine& machine = session.machine();
+  std::vector<ports::Address> addresses{
+      {"127.0.0.1", static_cast<std::uint16_t>(given.metrics_port)}};
+  for (const ingress::Endpoint& endpoint : options.endpoints) {
+    addresses.push_back(endpoint.at);
+  }
+  const machine::ServerPorts announced("ingress", addresses);
+  const auto datagrams = machine::make_datagram_network();
+  names::NodeOptions follows;
+  // An ingress that is new here, or was stopped for long, knows less than the machine's agent.
+  const std::string known =
+      with_kept_coordinators(zkclient::whole_text(connect), installed_work_dirs());
+  follows.connect = connect;
+  follows.connect.servers = zkclient::parse_connect_string(known).value_or(connect).servers;
+  follows.tls = session.tls();
+  follows.file = given.work_dir.empty() ? "" : given.work_dir + "/names";
+  ports::Lane& files_lane = machine.start_lane("files");
+  if (!given.work_dir.empty()) {
+    if (const Status made = machine.disk().make_directories(given.work_dir); !made.ok()) {
+      machine.log().warning("ingress", "--work_dir: {}", made.error().message);
+    }
+  }
+  follows.connect.roster = keep_coordinators(files_lane, given.work_dir, connect);
+  names::Node node({session.lane(), files_lane, machine.network(), *datagrams, machine.disk()},
+                   follows);
+  options.reports = &node.counts();
+  std::optional<ingress::AccessLog> access_log;
+  if (!given.access_log.empty()) {
+    if (const Status opened = append_to_access_log(given.access_log, ""); !opened.ok()) {
+      return fail("ingress", opened.error());
+    }
+    options.access_log = &access_log.emplace(session.lane(), files_lane,
+                                             [path = given.access_log](const std::string& lines) {
+                                               return append_to_access_log(path, lines);
+                                             });
+  }
+  ingress::Server server(session.lane(), machine.network(), node.directory(), std::move(options));
+  Status status = server.start();
+  const auto metrics = status.ok() ? serve_metrics(session, server, given.metrics_port, &status)
+                                   : std::unique_ptr<http::Server>();
+  if (!status.ok()) {
+    return fail("ingress", status.error());
+  }
+  session.turn();
+  server.drain([&machine] { machine.stop(); });
+  session.turn();
+  access_log.reset();
+  machine.call(files_lane, [] {});  // its last lines are written
+  return exit_success;
+}
+
+}  // namespace
+
+int ingress_main(const std::vector<std::string>& arguments) {
+  TargetOptions target_options;
+  IngressFlags given;
+  Flags flags("ingress");
+  add_ingress_flags(flags, &given);
+  flags.text("dir=DIR", &target_options.directory,
+             "the cluster's directory (SYNOD_DIR, or ./.synod)");
+  flags.text("zk=URL", &target_options.zk, "or its coordinators: zk://host:port,.../mesos");
+  flags.text("tls=FILE", &target_options.tls,
+             "this node's certificate, if the cluster requires one");
+  flags.footer(
+      "An app's label `ingress` sets its route: shop.example.com, or shop.example.com/api.");
+  flags.environment_prefix("SYNOD_INGRESS_");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  auto options = ingress_options_of(given);
+  if (!options.ok()) {
+    return fail("ingress", options.error(), "synod help ingress");
+  }
+  Session session(LogLevel::info);
+  const auto target = find_target(session, target_options);
+  if (!target.ok()) {
+    return fail("ingress", target.error());
+  }
+  // Commands use the user certificate of `synod up --secure`; the ingress is a server.
+  if (const std::string node = target->directory + "/tls/server.pem";
+      target_options.tls.empty() && !target->tls.empty() && !target->directory.empty() &&
+      ::access(node.c_str(), R_OK) == 0) {
+    session.reach_members_by(node);
+  }
+  const auto connect = zkclient::parse_connect_string(target->zk);
+  if (!connect.ok() || connect->path.empty()) {
+    return fail("ingress", Error{ErrorCode::invalid_argument,
+                                 "the coordinators are unknown: pass them with --zk"});
+  }
+  return serve(session, *connect, given, std::move(*options));
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,426 @@
+#include "server/node/cluster_ca.h"
+
+#include <algorithm>
+#include <cstring>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "coordination/election/election.h"
+#include "orchestration/master/model/extension.h"
+#include "orchestration/rights/doors.h"
+#include "orchestration/rights/keeper.h"
+#include "platform/access/digest.h"
+#include "platform/http/prometheus.h"
+#include "platform/ports/entropy.h"
+#include "server/config/expiry.h"
+#include "server/node/ca_record.h"
+
+namespace synod::cli {
+namespace {
+
+// Nodes ask less often in a large cluster: about 50 requests a second in all.
+constexpr std::int64_t node_poll_ms_min = 2000;
+constexpr std::int64_t node_poll_ms_each = 20;
+constexpr Duration node_report_life = Duration::seconds(600);
+
+using Reply = std::function<void(http::Response)>;
+
+http::Response ca_refusal(const Error& error) {
+  switch (error.code) {
+    case ErrorCode::invalid_argument: return http::error_response(400, error.message);
+    case ErrorCode::permission_denied: return http::error_response(403, error.message);
+    case ErrorCode::busy: return http::error_response(409, error.message);
+    default: return http::error_response(500, error.message);
+  }
+}
+
+json::Value certificate_row(const machine::CertificateFacts& one) {
+  return json::Value::object({{"name", one.name},
+                              {"kind", kind_of(one)},
+                              {"issuer", one.issuer},
+                              {"expires_at_ms", one.expires.millis},
+                              {"automatic", is_automatic(one)}});
+}
+
+class MastersCa final : public ClusterCa {
+ public:
+  MastersCa(const master::ExtensionHost& host, ports::Network& network, zkclient::ConnectString zk,
+            ports::Tls tls)
+      : lane_(host.lane),
+        network_(network),
+        read_(host.read),
+        revoke_tokens_(host.revoke_tokens),
+        zk_(std::move(zk)),
+        tls_(std::move(tls)) {
+    using access::Right;
+    using access::Where;
+    const auto on = [&](const char* method, const std::string& path, access::Need need, Work work) {
+      host.router.add(
+          method, ca_route + path, need,
+          host.on_leader([this, work](const http::Request& request, http::Responder responder) {
+            with_record(work, request, std::move(responder));
+          }));
+    };
+    on("GET", "", {Right::see, Where::root}, &MastersCa::list);
+    on("POST", "", {Right::own, Where::root}, &MastersCa::change);
+    // These two are for the holder of a node certificate, about that certificate.
+    on("POST", "/node", {Right::see, Where::open}, &MastersCa::serve_node);
+    on("POST", "/leave", {Right::see, Where::open}, &MastersCa::leave);
+    host.router.describe("POST", std::string(ca_route) + "/node", http::read_only);
+    host.router.describe("POST", ca_route, [](const http::Request& request) {
+      const json::Value body = json::parse(request.body).value_or({});
+      return http::Action{.subject = std::string(body["revoke"].as_string())};
+    });
+  }
+
+  std::vector<Warning> warnings() const override {
+    std::vector<Warning> found;
+    for (const machine::CertificateFacts& one : certificates()) {
+      if (expires_soon(one, lane_.wall())) {
+        found.push_back(
+            {"certificate_expiry", expiry_in_words(one, lane_.wall()), renewal_step(one)});
+      }
+    }
+    for (const auto& [address, node] : nodes_) {
+      if (!node.problem.empty() && is_recent(node)) {
+        found.push_back(
+            {"certificate_renewal",
+             "the node at " + address + " cannot update its certificate: " + node.problem,
+             "give its agent one PEM file with key, certificate and CA that it can replace"});
+      }
+    }
+    return found;
+  }
+
+  std::string metrics() const override {
+    std::map<std::tuple<std::string, std::string, bool>, std::int64_t> earliest;
+    for (const machine::CertificateFacts& one : certificates()) {
+      auto& at = earliest.try_emplace({kind_of(one), one.name, is_automatic(one)}, INT64_MAX)
+                     .first->second;
+      at = std::min(at, one.expires.millis / 1000);
+    }
+    http::MetricsWriter out;
+    auto family = out.gauge("synod_certificate_expiry_timestamp_seconds",
+                            "When a certificate of a node or a CA expires.");
+    for (const auto& [key, second] : earliest) {
+      const auto& [kind, name, automatic] = key;
+      family.add({{"kind", kind}, {"name", name}, {"renewal", automatic ? "automatic" : "manual"}},
+                 second);
+    }
+    return out.take();
+  }
+
+  std::string trusted() const override {
+    std::string pem;
+    for (const auto& one :
+         machine::read_certificates(tls_.authority_path, tls_.authority_password).value_or({})) {
+      pem += one.pem;
+    }
+    return pem;
+  }
+
+  void issue(const std::string& name, const std::string& host, const std::string& public_key,
+             const std::function<void(Result<std::string>)>& done) override {
+    read_record([=, this](const Result<CaRecord>& record) {
+      done(record.ok() ? issue_node_certificate(*record, zk_.digest, name, host, public_key)
+                       : record.error());
+    });
+  }
+
+  std::string revocable_name_at(const std::string& address) const override {
+    const auto node = nodes_.find(address);
+    if (node == nodes_.end() || !has_intermediate_) {
+      return "";
+    }
+    const std::string& name = node->second.certificates.front().name;
+    const bool is_shared = std::ranges::any_of(nodes_, [&](const auto& other) {
+      return other.first != address && other.second.certificates.front().name == name;
+    });
+    return is_shared ? "" : name;
+  }
+
+  void revoke(const std::string& name, const std::function<void(Status)>& done) override {
+    store(json::Value::object({{"revoke", name}}), [done](const http::Response& response) {
+      done(response.status == 200 ? Status() : Error{ErrorCode::refused, response.body});
+    });
+  }
+
+ private:
+  using Work = void (MastersCa::*)(const CaRecord&, const http::Request&, const Reply&);
+
+  struct NodeReport {
+    std::vector<machine::CertificateFacts> certificates;  // its own first
+    std::int64_t revision = 0;
+    std::string problem;
+    Instant at;
+  };
+
+  bool is_recent(const NodeReport& node) const { return lane_.now() - node.at < node_report_life; }
+
+  std::vector<machine::CertificateFacts> own_certificates() const {
+    return machine::read_certificates(tls_.certificate_path, tls_.certificate_password)
+        .value_or({});
+  }
+
+  // False also for the record of a backup that was restored with another CA.
+  bool is_active(const CaRecord& record) const {
+    return !record.intermediate.empty() &&
+           machine::verify_chain(record.intermediate, trusted()).ok();
+  }
+
+  // A CA that was extended counts with its earlier date while any node still has that.
+  std::vector<machine::CertificateFacts> certificates() const {
+    std::map<std::string, machine::CertificateFacts> by_key;
+    const auto add = [&by_key](const std::vector<machine::CertificateFacts>& all) {
+      for (const machine::CertificateFacts& one : latest_of_each_key(all)) {
+        machine::CertificateFacts& known = by_key.try_emplace(one.key_id, one).first->second;
+        known.expires = std::min(known.expires, one.expires);
+      }
+    };
+    add(own_certificates());
+    for (const auto& [address, node] : nodes_) {
+      if (is_recent(node)) {
+        add(node.certificates);
+      }
+    }
+    std::vector<machine::CertificateFacts> all;
+    all.reserve(by_key.size());
+    for (auto& [key, one] : by_key) {
+      all.push_back(std::move(one));
+    }
+    return all;
+  }
+
+  void read_record(const std::function<void(const Result<CaRecord>&)>& then) {
+    read_(ca_node, scope_.wrap([this, then](const Result<Bytes>& stored) {
+      const bool is_absent = !stored.ok() && stored.error().code == ErrorCode::not_found;
+      const Result<CaRecord> record = is_absent     ? CaRecord()
+                                      : stored.ok() ? decode_ca_record(*stored)
+                                                    : stored.error();
+      has_intermediate_ = record.ok() ? !record->intermediate.empty() : has_intermediate_;
+      then(record);
+    }));
+  }
+
+  void with_record(Work work, const http::Request& request, http::Responder responder) {
+    const Reply to = [shared = std::make_shared<http::Responder>(std::move(responder))](
+                         http::Response response) { shared->respond(std::move(response)); };
+    read_record([this, work, request, to](const Result<CaRecord>& record) {
+      record.ok() ? (this->*work)(*record, request, to)
+                  : to(http::error_response(503, record.error().message));
+    });
+  }
+
+  void list(const CaRecord& record, const http::Request& /*request*/, const Reply& to) {
+    json::Value nodes = json::Value::array();
+    for (const auto& [address, node] : nodes_) {
+      if (is_recent(node)) {
+        nodes.push(certificate_row(node.certificates.front())
+                       .set("address", address)
+                       .set("revision", node.revision)
+                       .set("problem", node.problem));
+      }
+    }
+    json::Value authorities = json::Value::array();
+    for (const machine::CertificateFacts& one : certificates()) {
+      if (one.is_authority) {
+        authorities.push(certificate_row(one));
+      }
+    }
+    const auto issuer = machine::certificates_in(record.intermediate);
+    to(http::json_response(200, json::to_string(json::Value::object(
+                                    {{"automatic", is_active(record)},
+                                     {"revision", record.trust.revision},
+                                     {"lifetime_s", record.lifetime_s},
+                                     {"issuer", issuer.empty() ? "" : issuer.front().name},
+                                     {"authorities", std::move(authorities)},
+                                     {"nodes", std::move(nodes)},
+                                     {"revoked", trust_to_json(record.trust)["revoked"]}}))));
+  }
+
+  void change(const CaRecord& /*record*/, const http::Request& request, const Reply& to) {
+    store(json::parse(request.body).value_or({}), to);
+  }
+
+  void leave(const CaRecord& /*record*/, const http::Request& request, const Reply& to) {
+    const std::string name = rights::name_in_subject(request.peer.certificate_subject);
+    const json::Value body = json::parse(request.body).value_or({});
+    if (!request.peer.has_node_certificate) {
+      to(http::error_response(403, "This needs a node certificate"));
+      return;
+    }
+    std::erase_if(nodes_, [&](const auto& node) {
+      return node.first == body["address"].as_string() &&
+             node.second.certificates.front().name == name;
+    });
+    const auto own = own_certificates();
+    const bool is_shared =
+        (!own.empty() && own.front().name == name) ||
+        std::ranges::any_of(nodes_, [&](const auto& node) {
+          return is_recent(node.second) && node.second.certificates.front().name == name;
+        });
+    if (is_shared) {
+      to(http::error_response(409, "another node has a certificate of the same name"));
+    } else {
+      store(json::Value::object({{"revoke", name}}), to);
+    }
+  }
+
+  // Reads and writes in a session of its own, which few masters ever need.
+  void store(const json::Value& wanted, const Reply& to) {
+    if (zk_.digest.empty()) {
+      to(http::error_response(
+          409, "the cluster state has no password, so it cannot hold the key of a CA"));
+      return;
+    }
+    if (client_ == nullptr || client_->state() == zkclient::State::expired) {
+      zkclient::ClientOptions options;
+      options.connect = zk_;
+      options.connect.path.clear();
+      client_ =
+          std::make_unique<zkclient::Client>(lane_, network_, options, [](zkclient::State) {});
+    }
+    client_->get_data(
+        record_path(), nullptr,
+        scope_.wrap([this, wanted, to](const zkclient::Answer<zkclient::Data>& stored) {
+          if (stored.ok() || stored.error().code == zkwire::Code::no_node) {
+            write(stored.ok() ? &*stored : nullptr, wanted, to);
+          } else {
+            to(http::error_response(503, zkclient::to_string(stored.error())));
+          }
+        }));
+  }
+
+  void write(const zkclient::Data* stored, const json::Value& wanted, const Reply& to) {
+    CaContext context{zk_.digest, trusted(), {}, lane_.wall()};
+    const std::array<std::uint64_t, 2> words{lane_.entropy().next(), lane_.entropy().next()};
+    std::memcpy(context.nonce.data(), words.data(), context.nonce.size());
+    Result<CaRecord> record = stored == nullptr ? CaRecord() : decode_ca_record(stored->data);
+    record = record.ok() ? changed_ca_record(*record, wanted, context) : record;
+    if (!record.ok()) {
+      to(ca_refusal(record.error()));
+      return;
+    }
+    const auto version = stored == nullptr ? std::nullopt : std::optional(stored->stat.version);
+    const auto revoked = record->trust.revoked.find(std::string(wanted["revoke"].as_string()));
+    if (revoked == record->trust.revoked.end()) {
+      commit(*record, version, to);
+      return;
+    }
+    // Tokens first: after an interruption no certificate counts as revoked while its tokens work.
+    revoke_tokens_(revoked->first, revoked->second,
+                   scope_.wrap([this, record = *record, version, to](const Status& ended) {
+                     if (ended.ok()) {
+                       commit(record, version, to);
+                     } else {
+                       to(http::error_response(503, ended.error().message));
+                     }
+                   }));
+  }
+
+  // `version`: of the stored record that this one replaces.
+  void commit(const CaRecord& record, std::optional<std::int32_t> version, const Reply& to) {
+    const auto done = [this, to, trust = record.trust](const auto& answer) {
+      if (!answer.ok()) {
+        to(http::error_response(503, zkclient::to_string(answer.error())));
+        return;
+      }
+      std::erase_if(nodes_, [&](const auto& node) {
+        return machine::is_revoked(trust.revoked, node.second.certificates.front());
+      });
+      to(http::json_response(200,
+                             json::to_string(json::Value::object({{"revision", trust.revision}}))));
+    };
+    if (version) {
+      client_->set_data(record_path(), encode_ca_record(record), *version, scope_.wrap(done));
+      return;
+    }
+    const zkwire::AclList acl = election::private_acl_for(zk_);
+    client_->create_path(
+        zk_.path + rights::records_path, [](const zkclient::Answer<void>&) {}, acl);
+    client_->create(record_path(), encode_ca_record(record), zkclient::CreateMode::persistent,
+                    scope_.wrap(done), acl);
+  }
+
+  std::string record_path() const { return zk_.path + rights::records_path + "/" + ca_node; }
+
+  // The connection proves only a name, and may be older than a revocation.
+  Result<std::string> renew(const CaRecord& record, const json::Value& asked,
+                            const machine::CertificateFacts& own) {
+    const std::string public_key(asked["public_key"].as_string());
+    const std::string signature =
+        access::from_base64url(asked["signature"].as_string()).value_or("");
+    if (!own.is_node || own.is_authority ||
+        !machine::is_signed_by(own.pem, public_key, signature)) {
+      return Error{ErrorCode::permission_denied,
+                   "the new key is not signed by a node's current one"};
+    }
+    SYNOD_TRY(machine::verify_chain(std::string(asked["certificates"].as_string()), trusted()));
+    SYNOD_TRY_ASSIGN(const machine::Identity issuer, issuer_of(record, zk_.digest));
+    SYNOD_TRY_ASSIGN(const std::string renewed,
+                     machine::renew_certificate(issuer, own.pem, public_key, record.lifetime_s));
+    lane_.log().info("tls", "renewed the certificate of {}", own.name);
+    return renewed + record.intermediate;
+  }
+
+  void serve_node(const CaRecord& record, const http::Request& request, const Reply& to) {
+    const json::Value asked = json::parse(request.body).value_or({});
+    NodeReport node{machine::certificates_in(std::string(asked["certificates"].as_string())),
+                    asked["revision"].as_int(), std::string(asked["problem"].as_string()),
+                    lane_.now()};
+    if (!request.peer.has_node_certificate || node.certificates.empty() ||
+        node.certificates.front().name !=
+            rights::name_in_subject(request.peer.certificate_subject) ||
+        machine::is_revoked(record.trust.revoked, node.certificates.front())) {
+      to(http::error_response(403, "This needs the node's own, unrevoked certificate"));
+      return;
+    }
+    const machine::CertificateFacts own = node.certificates.front();
+    std::erase_if(nodes_, [this](const auto& one) { return !is_recent(one.second); });
+    const std::string address(asked["address"].as_string());
+    // No node confirms in the place of another one that has reported lately.
+    const auto earlier = nodes_.find(address);
+    if (earlier == nodes_.end() || earlier->second.certificates.front().name == own.name ||
+        machine::is_revoked(record.trust.revoked, earlier->second.certificates.front())) {
+      nodes_[address] = std::move(node);
+    }
+    json::Value answer = json::Value::object(
+        {{"next_ms", std::max(node_poll_ms_min,
+                              node_poll_ms_each * static_cast<std::int64_t>(nodes_.size()))}});
+    if (is_active(record)) {
+      const bool is_due = is_renewal_due(record, own, lane_.wall());
+      answer.set("trust", trust_to_json(record.trust)).set("renew", is_due);
+      if (is_due && asked.find("public_key") != nullptr) {
+        const auto renewed = renew(record, asked, own);
+        if (!renewed.ok()) {
+          to(ca_refusal(renewed.error()));
+          return;
+        }
+        answer.set("certificate", *renewed);
+      }
+    }
+    to(http::json_response(200, json::to_string(answer)));
+  }
+
+  ports::Lane& lane_;
+  ports::Network& network_;
+  const decltype(master::ExtensionHost::read) read_;
+  const decltype(master::ExtensionHost::revoke_tokens) revoke_tokens_;
+  const zkclient::ConnectString zk_;
+  const ports::Tls tls_;
+  std::map<std::string, NodeReport> nodes_;  // by the address of the agent
+  bool has_intermediate_ = false;
+  std::unique_ptr<zkclient::Client> client_;
+  ports::Scope scope_;
+};
+
+}  // namespace
+
+std::shared_ptr<ClusterCa> make_cluster_ca(const master::ExtensionHost& host,
+                                           ports::Network& network, zkclient::ConnectString zk,
+                                           ports::Tls tls) {
+  return std::make_shared<MastersCa>(host, network, std::move(zk), std::move(tls));
+}
+
+}  // namespace synod::cli

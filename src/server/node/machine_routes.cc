@@ -1,0 +1,211 @@
+#include "server/node/machine_routes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/rights/doors.h"
+#include "platform/access/secrets.h"
+#include "platform/machine/crypto/certificate_facts.h"
+#include "server/node/node_requests.h"
+
+namespace synod::cli {
+namespace {
+
+// As for certificates: about 50 requests a second in a large cluster.
+constexpr std::int64_t role_poll_ms_min = 2000;
+constexpr std::int64_t role_poll_ms_each = 20;
+constexpr std::int64_t backup_interval_ms = std::int64_t{3600} * 1000;
+constexpr std::size_t problem_size_max = 300;
+constexpr std::uint16_t node_agent_port = 5051;
+
+http::Response document_response(const json::Value& body) {
+  return http::json_response(200, json::to_string(body));
+}
+
+bool has_agent_at(const master::Picture& picture, const std::string& host) {
+  return std::ranges::any_of(picture.view->agents, [&host](const auto& agent) {
+    return agent->info->ip == host && agent->state == master::core::AgentView::State::connected;
+  });
+}
+
+http::Response begin_leaving(NodeRound& round, const std::string& host, const std::string& name,
+                             bool now) {
+  const NamedNode node = find_node(round, "", host).value_or(NamedNode{"", host, host, ""});
+  return begin_operation(round, node, {.certificate = name, .removes = true, .now = now}, true);
+}
+
+}  // namespace
+
+NodeController::Reply reply_to(http::Responder responder) {
+  return [shared = std::make_shared<http::Responder>(std::move(responder))](
+             http::Response response) { shared->respond(std::move(response)); };
+}
+
+MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& network,
+                             const master::Options& options, NodeController& controller,
+                             ClusterCa& ca)
+    : lane_(host.lane),
+      path_(options.zk.path),
+      login_(options.zk.digest),
+      secret_keys_(options.secret_keys),
+      controller_(controller),
+      ca_(ca),
+      client_(host.lane, network, {.tls = options.tls}) {
+  // Callers show a join token or a node certificate, which the handlers check.
+  const access::Need open{access::Right::see, access::Where::open};
+  const std::string nodes = nodes_route;
+  host.router.add("GET", nodes + "/ca", open, [this](const http::Request&, http::Responder to) {
+    std::string roots;
+    for (const machine::CertificateFacts& one : machine::certificates_in(ca_.trusted())) {
+      roots += one.is_root ? one.pem : "";
+    }
+    to.respond(http::text_response(200, roots));
+  });
+  host.router.add("POST", nodes + "/join", open,
+                  host.on_leader([this](const http::Request& request, http::Responder to) {
+                    join(request, reply_to(std::move(to)));
+                  }));
+  host.router.add("POST", nodes + "/self", open,
+                  host.on_leader([this](const http::Request& request, http::Responder to) {
+                    serve_node(request, reply_to(std::move(to)));
+                  }));
+  host.router.describe("POST", nodes + "/join", [](const http::Request& request) {
+    const json::Value body = json::parse(request.body).value_or({});
+    return http::Action{.subject = parse_join_token(body["token"].as_string()).value_or({}).id};
+  });
+  host.router.describe("POST", nodes + "/self", [](const http::Request& request) {
+    const json::Value body = json::parse(request.body).value_or({});
+    return http::Action{.changes = body["leave"].as_bool() || body["details"].as_bool(),
+                        .subject = std::string(body["host"].as_string())};
+  });
+}
+
+void MachineRoutes::join(const http::Request& request, const Reply& reply) {
+  const json::Value body = json::parse(request.body).value_or({});
+  const auto token = parse_join_token(body["token"].as_string());
+  const std::string host(body["host"].as_string());
+  if (!token.ok() || !request.by_tls) {
+    return reply(http::error_response(400, token.ok() ? "use HTTPS" : token.error().message));
+  }
+  // Otherwise a token would get a certificate for any machine.
+  if (host != request.peer.address.host) {
+    return reply(http::error_response(
+        400, fmt::format("this machine's address is {}, but its packets arrive from {}: nodes must "
+                         "reach each other without NAT",
+                         host, request.peer.address.host)));
+  }
+  const auto admit = [=](NodeRound& round) { return admit_node(round, *token, host); };
+  // Strangers cause no round.
+  if (const NodeRound* last = controller_.last_round();
+      last != nullptr && !last->stored.tokens.contains(token->id)) {
+    NodeRound copy;
+    return reply(admit(copy));
+  }
+  controller_.submit(admit, [=, this](const http::Response& admitted) {
+    if (admitted.status != 200) {
+      return reply(admitted);
+    }
+    ca_.issue(node_certificate_name(token->is_control_plane, host), host,
+              std::string(body["public_key"].as_string()),
+              [=, this](const Result<std::string>& issued) {
+                if (!issued.ok()) {
+                  return reply(http::error_response(500, issued.error().message));
+                }
+                lane_.log().info("nodes", "{} has joined with the token {}", host, token->id);
+                reply(document_response(json::Value::object({{"certificates", *issued}})));
+              });
+  });
+}
+
+void MachineRoutes::serve_node(const http::Request& request, const Reply& reply) {
+  const json::Value body = json::parse(request.body).value_or({});
+  const std::string host(body["host"].as_string());
+  const std::string name = rights::name_in_subject(request.peer.certificate_subject);
+  const NodeRound* round = controller_.last_round();
+  if (round == nullptr || !round->stored.records.is_managed) {
+    return reply(controller_.is_idle()
+                     ? http::error_response(409, "this cluster does not manage its nodes")
+                     : http::error_response(503, "the node controller is starting"));
+  }
+  const bool is_own =
+      name == node_certificate_name(true, host) ||
+      (name == node_certificate_name(false, host) && !round->stored.records.nodes.contains(host));
+  if (!request.peer.has_node_certificate || !is_own) {
+    return reply(http::error_response(403, "This needs the certificate that the node joined with"));
+  }
+  if (body["leave"].as_bool()) {
+    return controller_.submit(
+        [=](NodeRound& now) { return begin_leaving(now, host, name, body["now"].as_bool()); },
+        reply);
+  }
+  if (body["probe"].as_bool()) {
+    return probe(host, reply);
+  }
+  if (const json::Value& report = body["report"]; report.is_object()) {
+    controller_.reports[host] = {
+        lane_.now(), WallTime{report["backup_at_ms"].as_int()},
+        std::string(report["problem"].as_string().substr(0, problem_size_max))};
+  }
+  json::Value role = role_of(*round, host, body["details"].as_bool());
+  if (!body["report"].is_object()) {
+    role.set("registered",
+             controller_.reports.contains(host) && has_agent_at(*round->picture, host));
+  }
+  reply(document_response(role));
+}
+
+json::Value MachineRoutes::role_of(const NodeRound& round, const std::string& host,
+                                   bool with_details) const {
+  const nodes::Records& records = round.stored.records;
+  const nodes::Operation* removal = records.removal_of(host);
+  const bool is_eligible = records.nodes.contains(host);
+  const nodes::Server* server = is_eligible ? nodes::server_at(round.view, host) : nullptr;
+  const bool works = server != nullptr && nodes::works(round.view, host);
+  const auto report = controller_.reports.find(host);
+  const std::int64_t backup_age_ms = report == controller_.reports.end()
+                                         ? 0
+                                         : round.view.wall.millis - report->second.backup_at.millis;
+  json::Value role = json::Value::object(
+      {{"number", server == nullptr ? 0 : server->number},
+       {"eligible", is_eligible},
+       {"needed", is_eligible && round.view.servers.size() < records.size},
+       {"works", works},
+       {"leaving", removal != nullptr},
+       {"removed", removal != nullptr && removal->step >= nodes::Operation::Step::stop_servers},
+       {"backup", works && backup_age_ms >= backup_interval_ms},
+       {"next_ms",
+        is_eligible || removal != nullptr
+            ? role_poll_ms_min
+            : std::max(role_poll_ms_min, role_poll_ms_each * std::ssize(controller_.reports))}});
+  if (!with_details) {
+    return role;
+  }
+  const access::SecretKeys keys = secret_keys_ ? secret_keys_().value_or({}) : access::SecretKeys();
+  json::Value key_ids = json::Value::array();
+  for (const Bytes& key : is_eligible ? keys : access::SecretKeys()) {
+    key_ids.push(access::id_of_secret_key(key));
+  }
+  role.set("members", round.members).set("path", path_).set("overlay", round.stored.overlay);
+  role.set("key_ids", std::move(key_ids));
+  if (server != nullptr) {
+    role.set("login", login_).set("super_digest", round.stored.super_digest);
+    role.set("secrets_keys", access::text_of_secret_keys(keys));
+  }
+  return role;
+}
+
+void MachineRoutes::probe(const std::string& host, const Reply& reply) {
+  http::Request request;
+  request.target = "/health";
+  const std::uint64_t number = ++probes_made_;
+  probes_[number] = client_.request(
+      {host, node_agent_port}, std::move(request), {.timeout = Duration::seconds(3)},
+      [this, number, reply](const Result<http::Response>& answer) {
+        const auto call = probes_.extract(number);
+        reply(document_response(
+            json::Value::object({{"problem", answer.ok() ? "" : answer.error().message}})));
+      });
+}
+
+}  // namespace synod::cli

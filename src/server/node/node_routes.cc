@@ -1,0 +1,243 @@
+#include "server/node/node_routes.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "orchestration/master/views/fence.h"
+#include "platform/http/prometheus.h"
+#include "platform/machine/crypto/certificate_facts.h"
+#include "platform/ports/entropy.h"
+#include "server/node/machine_routes.h"
+#include "server/node/node_requests.h"
+#include "server/node/node_status.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr std::int64_t token_lifetime_s = 86'400;
+constexpr std::int64_t token_lifetime_s_max = std::int64_t{366} * 86'400;
+
+// Mesos' --acls have a rule for each of the orders that an operation gives.
+std::optional<std::string> why_acls_refuse(const access::Pass& pass, const NodeRound& round,
+                                           const std::string& agent, bool removes) {
+  master::core::DrainAgent cordon{{agent}, {}};
+  master::core::DrainAgent drain = cordon;
+  drain.drain.ends_tasks = true;
+  drain.drain.mark_gone = removes;
+  if (!pass.is_fenced()) {
+    return std::nullopt;
+  }
+  const auto why = master::why_fenced(pass, cordon, *round.picture->view);
+  return why ? why : master::why_fenced(pass, drain, *round.picture->view);
+}
+
+class NodeRoutes final : public master::Extension {
+ public:
+  NodeRoutes(const master::ExtensionHost& host, ports::Network& network,
+             const master::Options& options, std::shared_ptr<ClusterCa> ca)
+      : host_(host), ca_(std::move(ca)), controller_(host, network, options.zk, ca_) {
+    using access::Right;
+    const auto on = [&](const char* method, const std::string& path, Right right, Work work) {
+      host.router.add(method, path, {right, access::Where::root},
+                      host.relayed_to_leader(
+                          [this, work](const http::Request& request, http::Responder responder) {
+                            serve(work, request, reply_to(std::move(responder)));
+                          }));
+    };
+    const std::string nodes = nodes_route;
+    on("GET", nodes, Right::see, &NodeRoutes::list);
+    on("POST", nodes, Right::own, &NodeRoutes::configure);
+    on("GET", nodes + "/tokens", Right::own, &NodeRoutes::tokens);
+    on("POST", nodes + "/tokens", Right::own, &NodeRoutes::create_token);
+    on("DELETE", nodes + "/tokens/{id}", Right::own, &NodeRoutes::revoke);
+    on("POST", drains_route, Right::own, &NodeRoutes::drain);
+    on("DELETE", std::string(drains_route) + "/{key}", Right::own, &NodeRoutes::cancel);
+    host.router.describe("POST", drains_route, [](const http::Request& request) {
+      const json::Value body = json::parse(request.body).value_or({});
+      return http::Action{.subject = std::string(body["agent_id"].as_string()) +
+                                     std::string(body["host"].as_string())};
+    });
+    if (ca_ != nullptr) {
+      machines_ = std::make_unique<MachineRoutes>(host, network, options, controller_, *ca_);
+    }
+  }
+
+  std::vector<Warning> warnings() const override {
+    return ca_ == nullptr ? std::vector<Warning>() : ca_->warnings();
+  }
+
+  std::string metrics() const override { return ca_ == nullptr ? "" : ca_->metrics(); }
+
+  std::vector<master::Problem> problems() const override {
+    const NodeRound* round = controller_.last_round();
+    return {{"ControlPlaneDegraded",
+             round == nullptr ? "" : control_plane_problem(controller_, *round)}};
+  }
+
+ private:
+  using Reply = NodeController::Reply;
+  using Work = void (NodeRoutes::*)(const http::Request&, const json::Value&, const Reply&);
+
+  void serve(Work work, const http::Request& request, const Reply& reply) {
+    const auto body = request.body.empty() ? json::Value::object() : json::parse(request.body);
+    if (!body.ok() || !body->is_object()) {
+      reply(http::error_response(400, "the body must be a JSON object"));
+    } else {
+      (this->*work)(request, *body, reply);
+    }
+  }
+
+  void list(const http::Request& /*request*/, const json::Value& /*body*/, const Reply& reply) {
+    const auto document = [this](const NodeRound& round) {
+      return http::json_response(200, json::to_string(nodes_document(controller_, round)));
+    };
+    if (const NodeRound* round = controller_.last_round()) {
+      reply(document(*round));
+    } else if (controller_.is_idle()) {
+      reply(document({}));
+    } else {
+      controller_.submit(document, reply);
+    }
+  }
+
+  void configure(const http::Request& /*request*/, const json::Value& body, const Reply& reply) {
+    if (ca_ == nullptr) {
+      return reply(http::error_response(409, "this needs a cluster with TLS"));
+    }
+    controller_.submit([body](NodeRound& round) { return change_settings(round, body); }, reply);
+  }
+
+  void tokens(const http::Request& /*request*/, const json::Value& /*body*/, const Reply& reply) {
+    controller_.submit(list_tokens, reply);
+  }
+
+  // The root that has signed this master's own certificate.
+  std::string pinned_ca() const {
+    const std::string own = ca_ == nullptr ? "" : ca_->trusted();
+    for (const machine::CertificateFacts& one : machine::certificates_in(own)) {
+      if (one.is_root && machine::verify_chain(own, one.pem).ok()) {
+        return one.key_id.substr(0, JoinToken::ca_size);
+      }
+    }
+    return "";
+  }
+
+  void create_token(const http::Request& /*request*/, const json::Value& body, const Reply& reply) {
+    const std::int64_t lifetime_s = body["lifetime_s"].as_int(token_lifetime_s);
+    if (lifetime_s < 1 || lifetime_s > token_lifetime_s_max) {
+      return reply(http::error_response(400, "a join token lasts from a second to 366 days"));
+    }
+    ports::Entropy& entropy = host_.lane.entropy();
+    const JoinToken token{body["control_plane"].as_bool(), pinned_ca(),
+                          fmt::format("{:08x}", static_cast<std::uint32_t>(entropy.next())),
+                          fmt::format("{:016x}{:016x}", entropy.next(), entropy.next())};
+    controller_.submit(
+        [=](NodeRound& round) { return add_token(round, token, Duration::seconds(lifetime_s)); },
+        reply);
+  }
+
+  void revoke(const http::Request& request, const json::Value& /*body*/, const Reply& reply) {
+    controller_.submit(
+        [id = request.params.at("id")](NodeRound& round) { return revoke_token(round, id); },
+        reply);
+  }
+
+  void cancel(const http::Request& request, const json::Value& /*body*/, const Reply& reply) {
+    const std::string key = request.params.at("key");
+    controller_.submit(
+        [key, pass = request.pass](NodeRound& round) {
+          const auto why = pass.is_fenced()
+                               ? master::why_fenced(pass, master::core::ReactivateAgent{{key}},
+                                                    *round.picture->view)
+                               : std::nullopt;
+          return why ? http::error_response(403, *why) : cancel_operation(round, key);
+        },
+        reply);
+  }
+
+  void drain(const http::Request& request, const json::Value& body, const Reply& reply) {
+    const std::set<std::string> fields = {"agent_id", "host",   "now",      "grace_ms",
+                                          "gone",     "remove", "lose_data"};
+    for (const auto& [name, value] : body.members()) {
+      if (!fields.contains(name) || (name == "grace_ms" && value.as_int(-1) < 0)) {
+        return reply(http::error_response(400, "unknown or invalid field \"" + name + "\""));
+      }
+    }
+    const auto submit = [this, pass = request.pass, body, reply] {
+      controller_.submit([=, this](NodeRound& round) { return begin(round, pass, body); }, reply);
+    };
+    if (!body["remove"].as_bool() || body["lose_data"].as_bool() || body["agent_id"].is_null()) {
+      return submit();
+    }
+    host_.post_to_apps("/synod/v1/leave",
+                       json::to_string(json::Value::object({{"data_on", body["agent_id"]}})),
+                       scope_.wrap([submit, reply](const Result<Bytes>& answer) {
+                         const std::string why = why_data_is_lost(answer);
+                         why.empty() ? submit() : reply(http::error_response(409, why));
+                       }));
+  }
+
+  static std::string why_data_is_lost(const Result<Bytes>& answer) {
+    if (!answer.ok()) {
+      return "the app scheduler did not say whether apps have data there (" +
+             answer.error().message + "); to remove it anyway, pass --lose-data";
+    }
+    const json::Value told = json::parse(*answer).value_or({});
+    std::vector<std::string_view> apps;
+    for (const json::Value& app : told["apps"].items()) {
+      apps.push_back(app.as_string());
+    }
+    return apps.empty() ? ""
+                        : fmt::format(
+                              "these apps have data that exists only there: {}. Move it with "
+                              "`synod volume move APP AGENT`, or pass --lose-data",
+                              fmt::join(apps, ", "));
+  }
+
+  http::Response begin(NodeRound& round, const access::Pass& pass, const json::Value& body) const {
+    const std::string agent(body["agent_id"].as_string());
+    const auto node = find_node(round, agent, std::string(body["host"].as_string()));
+    if (!node || (node->agent.empty() && !body["remove"].as_bool())) {
+      return http::error_response(404, "there is no such node");
+    }
+    if (node->agent != agent) {  // its data has not been checked
+      return http::error_response(400, "this node has an agent: name it in agent_id");
+    }
+    nodes::Operation wanted;
+    wanted.removes = body["gone"].as_bool() || body["remove"].as_bool();
+    wanted.now = body["now"].as_bool();
+    if (!body["grace_ms"].is_null()) {
+      wanted.grace = Duration::millis(body["grace_ms"].as_int());
+    }
+    if (const auto why = why_acls_refuse(pass, round, node->agent, wanted.removes)) {
+      return http::error_response(403, *why);
+    }
+    const nodes::Records& records = round.stored.records;
+    wanted.certificate = ca_ == nullptr ? "" : ca_->revocable_name_at(node->address);
+    if (wanted.certificate.empty() && records.is_managed) {
+      wanted.certificate = node_certificate_name(records.nodes.contains(node->host), node->host);
+    }
+    return begin_operation(round, *node, wanted, body["remove"].as_bool());
+  }
+
+  const master::ExtensionHost host_;
+  const std::shared_ptr<ClusterCa> ca_;  // nullptr without TLS
+  NodeController controller_;
+  std::unique_ptr<MachineRoutes> machines_;
+  ports::Scope scope_;
+};
+
+}  // namespace
+
+void add_node_controller(ports::Network& network, master::Options* options) {
+  options->extensions.emplace_back([&network, copy = std::make_shared<const master::Options>(
+                                                  *options)](const master::ExtensionHost& host) {
+    return std::make_shared<NodeRoutes>(
+        host, network, *copy,
+        copy->tls.enabled() ? make_cluster_ca(host, network, copy->zk, copy->tls) : nullptr);
+  });
+}
+
+}  // namespace synod::cli

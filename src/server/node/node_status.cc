@@ -1,0 +1,126 @@
+#include "server/node/node_status.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/master/views/overview.h"
+
+namespace synod::cli {
+namespace {
+
+const char* role_of(const nodes::View& view, const std::string& host) {
+  const nodes::Server* server = nodes::server_at(view, host);
+  return server == nullptr ? "spare" : server->votes ? "control-plane" : "observer";
+}
+
+std::string problem_of(const NodeController& controller, const nodes::View& view,
+                       const std::string& host) {
+  const auto report = controller.reports.find(host);
+  const nodes::Server* server = nodes::server_at(view, host);
+  if (report != controller.reports.end() && !report->second.problem.empty()) {
+    return report->second.problem;
+  }
+  if (report == controller.reports.end()) {
+    return server != nullptr && server->serves ? "its agent does not report" : "it is down";
+  }
+  if (server == nullptr || nodes::works(view, host)) {
+    return "";
+  }
+  return !server->serves
+             ? "its coordinator does not serve yet; it needs TCP ports 2181 and 2888 open"
+         : !view.masters.contains(host) ? "its master is down"
+                                        : "its app scheduler is down";
+}
+
+std::optional<WallTime> replacement_time(const NodeController& controller, const NodeRound& round,
+                                         const std::string& host) {
+  const auto at = nodes::replaced_at(round.stored.records, controller.timers(), host);
+  return at ? std::optional(WallTime{round.view.wall.millis + (*at - round.view.now).millis()})
+            : std::nullopt;
+}
+
+std::string waits_for(const NodeController& controller, const NodeRound& round,
+                      const std::string& key, const nodes::Operation& operation) {
+  if (operation.step != nodes::Operation::Step::leave_ensemble) {
+    return controller.steps().note_of(key);
+  }
+  if (!controller.reconfiguration_problem().empty()) {
+    return controller.reconfiguration_problem();
+  }
+  const bool is_one_down = std::ranges::any_of(round.view.servers, [&](const nodes::Server& one) {
+    return !one.serves && one.host != operation.host;
+  });
+  return is_one_down ? "waiting until the other coordinators serve" : "";
+}
+
+}  // namespace
+
+json::Value nodes_document(const NodeController& controller, const NodeRound& round) {
+  const nodes::Records& records = round.stored.records;
+  json::Value rows = json::Value::array();
+  for (const auto& [host, node] : records.nodes) {
+    const auto report = controller.reports.find(host);
+    const auto replaced = replacement_time(controller, round, host);
+    rows.push(json::Value::object(
+        {{"host", host},
+         {"role", role_of(round.view, host)},
+         {"works", nodes::works(round.view, host)},
+         {"problem", problem_of(controller, round.view, host)},
+         {"replaced_at_ms", replaced ? replaced->millis : 0},
+         {"backup_at_ms",
+          report == controller.reports.end() ? 0 : report->second.backup_at.millis}}));
+  }
+  json::Value operations = json::Value::array();
+  for (const auto& [key, one] : records.operations) {
+    const std::set<std::string> apps = controller.steps().moving(key);
+    operations.push(json::Value::object({{"key", key},
+                                         {"apps", json::Value::Array(apps.begin(), apps.end())},
+                                         {"name", one.name},
+                                         {"removes", one.removes},
+                                         {"step", name_of(one.step)},
+                                         {"note", waits_for(controller, round, key, one)}}));
+  }
+  json::Value refused = json::Value::object();
+  for (const auto& [key, why] : controller.steps().refusals()) {
+    refused.append_member(key, why);
+  }
+  return json::Value::object({{"managed", records.is_managed},
+                              {"size", records.size},
+                              {"replace_after_s", records.replace_after.millis() / 1000},
+                              {"overlay", round.stored.overlay},
+                              {"nodes", std::move(rows)},
+                              {"operations", std::move(operations)},
+                              {"refused", std::move(refused)}});
+}
+
+std::string control_plane_problem(const NodeController& controller, const NodeRound& round) {
+  const nodes::Records& records = round.stored.records;
+  std::uint32_t working = 0;
+  std::string promoted;
+  std::string next;
+  for (const nodes::Server& server : round.view.servers) {
+    const auto replaced = replacement_time(controller, round, server.host);
+    working += server.votes && nodes::works(round.view, server.host) ? 1 : 0;
+    if (!server.votes && !nodes::works(round.view, server.host)) {
+      promoted = server.host;
+    } else if (replaced && next.empty()) {
+      next = fmt::format("a spare replaces {} at {} if this continues", server.host,
+                         master::exact_clock_text(*replaced));
+    }
+  }
+  if (!records.is_managed || working >= records.voters_max) {
+    return "";
+  }
+  if (!controller.reconfiguration_problem().empty()) {
+    next = controller.reconfiguration_problem();
+  } else if (!promoted.empty()) {
+    next = promoted + " is being promoted";
+  } else if (next.empty() || nodes::best_spare(records, round.view).empty()) {
+    next = "there is no spare: add one with a token of `synod node token --control-plane`";
+  }
+  return fmt::format("{} of {} control plane nodes work, and {}", working, records.voters_max,
+                     next);
+}
+
+}  // namespace synod::cli

@@ -1,0 +1,221 @@
+#include "server/node/node_upkeep.h"
+
+#include <sys/resource.h>
+
+#include <algorithm>
+
+#include "orchestration/agent/master_source.h"
+#include "platform/access/digest.h"
+#include "platform/http/client.h"
+#include "platform/ports/scope.h"
+#include "server/config/content.h"
+#include "server/config/secret_file.h"
+#include "server/node/ca_record.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr Duration renewal_retry = Duration::seconds(2);
+// A master of an earlier release has no such route.
+constexpr Duration renewal_retry_unsupported = Duration::seconds(60);
+
+json::Value machine_document(ports::Lane& lane, const ports::Host& host,
+                             const std::string& work_dir, bool is_root) {
+  rlimit descriptors{};
+  ::getrlimit(RLIMIT_NOFILE, &descriptors);
+  const ports::Space space = host.disk_space(work_dir).value_or({});
+  return json::Value::object({{"version", SYNOD_VERSION},
+                              {"now_at_ms", lane.wall().millis},
+                              {"boot_id", host.boot_id()},
+                              {"is_root", is_root},
+                              {"descriptors_max", std::uint64_t{descriptors.rlim_cur}},
+                              {"disk_total_bytes", space.total_bytes},
+                              {"disk_available_bytes", space.available_bytes}});
+}
+
+// As masters list the agent.
+std::string agent_address(const agent::Options& options, const ports::Network& network) {
+  std::string host = options.advertise_ip.empty() ? options.ip : options.advertise_ip;
+  if (host == "0.0.0.0" || host == "::") {
+    const auto addresses = network.local_addresses();
+    host = addresses.empty() ? "127.0.0.1" : addresses.front().host;
+  }
+  return ports::to_string(
+      ports::Address{host, options.advertise_port != 0 ? options.advertise_port : options.port});
+}
+
+}  // namespace
+
+class NodeUpkeep::Renewal {
+ public:
+  Renewal(ports::Lane& lane, ports::Network& network, const agent::Options& options,
+          RoleFollower* role)
+      : lane_(lane),
+        tls_(options.tls),
+        address_(agent_address(options, network)),
+        client_(lane, network, {.tls = options.tls}) {
+    // If --master is wrong, the agent itself says so.
+    source_ = agent::make_master_source(
+                  {options.master, options.zk_session_timeout, options.coordinators}, lane, network,
+                  [this, role](const std::optional<ports::HostPort>& master) {
+                    if (role != nullptr) {
+                      role->follow(master);
+                    }
+                    named_ = master_ = master;
+                    ask_after(Duration());
+                  })
+                  .value_or(nullptr);
+  }
+  ~Renewal() { lane_.cancel(timer_); }
+  Renewal(const Renewal&) = delete;
+  Renewal& operator=(const Renewal&) = delete;
+
+ private:
+  void ask_after(Duration delay) {
+    lane_.cancel(timer_);
+    timer_ = lane_.after(delay, [this] { ask(); });
+  }
+
+  void ask() {
+    if (!master_) {
+      return;
+    }
+    // Read once: agents of one machine share the file, and another may replace it at any time.
+    const std::string own = read_content(tls_.certificate_path).value_or("");
+    auto chain = machine::certificates_in(own);
+    if (chain.empty()) {  // not PEM
+      chain =
+          machine::read_certificates(tls_.certificate_path, tls_.certificate_password).value_or({});
+    }
+    std::string certificates;
+    for (const auto& one : chain) {
+      certificates += one.pem;
+    }
+    json::Value body = json::Value::object({{"address", address_},
+                                            {"certificates", certificates},
+                                            {"revision", revision_},
+                                            {"problem", problem_}});
+    new_key_.clear();
+    if (std::exchange(is_due_, false)) {
+      const auto pair = machine::make_key();
+      const auto signature = pair.ok() ? machine::sign_text(own, pair->public_key) : pair.error();
+      if (signature.ok()) {
+        new_key_ = pair->key;
+        body.set("public_key", pair->public_key).set("signature", access::to_base64url(*signature));
+      }
+    }
+    http::Request request;
+    request.method = "POST";
+    request.target = std::string(ca_route) + "/node";
+    request.headers.set("content-type", "application/json");
+    request.body = json::to_string(body);
+    call_ =
+        client_.request(*master_, std::move(request), {},
+                        [this](const Result<http::Response>& answer) { ask_after(take(answer)); });
+  }
+
+  // Returns when to ask again.
+  Duration take(const Result<http::Response>& answer) {
+    const int status = answer.ok() ? answer->status : 0;
+    if (status != 200) {
+      const auto leader =
+          http::parse_url(status == 307 ? std::string(answer->headers.get("location")) : "");
+      master_ = leader.ok() ? leader->endpoint : named_;
+      if (status == 0) {
+        source_->refresh();
+      } else if (!new_key_.empty()) {
+        lane_.log().warning("tls", "the certificate was not renewed: {}", answer->body);
+      }
+      return status == 404 || status == 403 ? renewal_retry_unsupported : renewal_retry;
+    }
+    const json::Value body = json::parse(answer->body).value_or({});
+    const Duration usual = std::max(Duration::millis(body["next_ms"].as_int()), renewal_retry);
+    if (body.find("trust") == nullptr) {
+      return usual;
+    }
+    const Trust trust = trust_from_json(body["trust"]);
+    std::optional<machine::Identity> renewed;
+    if (body.find("certificate") != nullptr) {
+      renewed = {std::string(body["certificate"].as_string()), new_key_};
+    }
+    // The file is compared each time: an operator may have installed another one.
+    const Status updated = update(trust, renewed);
+    const std::string problem = updated.ok() ? "" : updated.error().message;
+    if (std::exchange(problem_, problem) != problem && !problem.empty()) {
+      lane_.log().warning("tls", "cannot update the node's certificate: {}", problem);
+    }
+    is_due_ = body["renew"].as_bool() && !renewed;
+    if (!updated.ok()) {
+      return usual;
+    }
+    const bool has_news = std::exchange(revision_, trust.revision) != trust.revision || renewed ||
+                          (is_due_ && new_key_.empty());
+    return has_news ? Duration::millis(100) : usual;
+  }
+
+  Status update(const Trust& trust, const std::optional<machine::Identity>& renewed) {
+    const std::string& path = tls_.certificate_path;
+    if (!tls_.key_path.empty() || tls_.authority_path != path) {
+      return Error{ErrorCode::unsupported, "key, certificate and CA are in separate files"};
+    }
+    SYNOD_TRY_ASSIGN(const std::string before, read_content(path));
+    const auto after = updated_node_file(before, trust, renewed);
+    if (!after.ok()) {
+      return with_context(path, after.error());
+    }
+    if (*after != before) {
+      SYNOD_TRY(replace_private_file(path, *after));
+      lane_.log().info("tls", "{} {}", renewed ? "renewed" : "updated", path);
+    }
+    return {};
+  }
+
+  ports::Lane& lane_;
+  const ports::Tls tls_;
+  const std::string address_;
+  http::Client client_;
+  std::unique_ptr<agent::MasterSource> source_;
+  std::optional<ports::HostPort> named_;   // by the source
+  std::optional<ports::HostPort> master_;  // or by a redirect
+  std::unique_ptr<http::Call> call_;
+  ports::TimerId timer_;
+  std::int64_t revision_ = 0;  // of the trust that the file has
+  bool is_due_ = false;
+  std::string new_key_;  // of the request under way
+  std::string problem_;
+};
+
+NodeUpkeep::NodeUpkeep(machine::Machine& machine, agent::Options* options,
+                       const std::string& node_file)
+    : machine_(machine) {
+  options->also_serves = [others = options->also_serves, &host = machine.host(),
+                          work_dir = options->work_dir, is_root = options->is_root](
+                             ports::Lane& lane, http::Router& router) -> std::shared_ptr<void> {
+    router.add("GET", "/synod/v1/node", {access::Right::see, access::Where::root},
+               [&lane, &host, work_dir, is_root](const http::Request&, http::Responder responder) {
+                 responder.respond(http::json_response(
+                     200, json::to_string(machine_document(lane, host, work_dir, is_root))));
+               });
+    return others ? others(lane, router) : nullptr;
+  };
+  if (options->tls.enabled()) {
+    lane_ = &machine.start_lane("agent-tls");
+    machine.call(*lane_, [&] {
+      if (!node_file.empty()) {
+        role_ = std::make_unique<RoleFollower>(machine, *lane_, *options, node_file);
+      }
+      renewal_ = std::make_unique<Renewal>(*lane_, machine.network(), *options, role_.get());
+    });
+  }
+}
+
+NodeUpkeep::~NodeUpkeep() {
+  if (lane_ != nullptr) {
+    machine_.call(*lane_, [this] {
+      renewal_.reset();
+      role_.reset();
+    });
+  }
+}
+
+}  // namespace synod::cli

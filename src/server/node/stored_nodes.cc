@@ -1,0 +1,113 @@
+#include "server/node/stored_nodes.h"
+
+#include <algorithm>
+#include <array>
+
+#include "platform/json/value.h"
+
+namespace synod::cli {
+namespace {
+
+constexpr std::array<const char*, 6> step_names = {"cordon",         "move_apps",    "stop_tasks",
+                                                   "leave_ensemble", "stop_servers", "forget"};
+
+json::Value encode_operation(const nodes::Operation& one) {
+  return json::Value::object(
+      {{"agent", one.agent},
+       {"name", one.name},
+       {"host", one.host},
+       {"certificate", one.certificate},
+       {"removes", one.removes},
+       {"now", one.now},
+       {"grace_ms", one.grace ? json::Value(one.grace->millis()) : json::Value()},
+       {"step", name_of(one.step)}});
+}
+
+Result<nodes::Operation> decode_operation(const json::Value& json) {
+  const auto text = [&json](const char* name) { return std::string(json[name].as_string()); };
+  const auto* step = std::ranges::find(step_names, text("step"));
+  if (step == step_names.end()) {
+    return Error{ErrorCode::unsupported, "a node operation has an unknown step"};
+  }
+  nodes::Operation one{text("agent"),
+                       text("name"),
+                       text("host"),
+                       text("certificate"),
+                       json["removes"].as_bool(),
+                       json["now"].as_bool()};
+  if (!json["grace_ms"].is_null()) {
+    one.grace = Duration::millis(json["grace_ms"].as_int());
+  }
+  one.step = static_cast<nodes::Operation::Step>(step - step_names.begin());
+  return one;
+}
+
+}  // namespace
+
+const char* name_of(nodes::Operation::Step step) {
+  return step_names.at(static_cast<std::size_t>(step));
+}
+
+std::string encode_nodes(const StoredNodes& stored) {
+  const nodes::Records& records = stored.records;
+  json::Value nodes = json::Value::object();
+  for (const auto& [host, node] : records.nodes) {
+    nodes.append_member(host, json::Value::object({{"number", node.number},
+                                                   {"listed", node.is_listed},
+                                                   {"demoted_at", node.demoted_at.millis}}));
+  }
+  json::Value operations = json::Value::object();
+  for (const auto& [key, operation] : records.operations) {
+    operations.append_member(key, encode_operation(operation));
+  }
+  json::Value tokens = json::Value::object();
+  for (const auto& [id, token] : stored.tokens) {
+    tokens.append_member(id, json::Value::object({{"hash", token.hash},
+                                                  {"control_plane", token.is_control_plane},
+                                                  {"expires", token.expires.millis}}));
+  }
+  return json::to_string(json::Value::object({{"format", 1},
+                                              {"managed", records.is_managed},
+                                              {"size", records.size},
+                                              {"replace_after_ms", records.replace_after.millis()},
+                                              {"voters_max", records.voters_max},
+                                              {"last_number", records.last_number},
+                                              {"super_digest", stored.super_digest},
+                                              {"overlay", stored.overlay},
+                                              {"nodes", std::move(nodes)},
+                                              {"operations", std::move(operations)},
+                                              {"tokens", std::move(tokens)}}));
+}
+
+Result<StoredNodes> decode_nodes(const std::string& text) {
+  SYNOD_TRY_ASSIGN(const json::Value json, json::parse(text));
+  if (json["format"].as_int() != 1) {
+    return Error{ErrorCode::unsupported, "the node records have an unknown format"};
+  }
+  const auto number = [](const json::Value& one) {
+    return static_cast<std::uint32_t>(one.as_int());
+  };
+  StoredNodes stored;
+  nodes::Records& records = stored.records;
+  records.is_managed = json["managed"].as_bool();
+  records.size = number(json["size"]);
+  records.replace_after = Duration::millis(json["replace_after_ms"].as_int());
+  records.voters_max = number(json["voters_max"]);
+  records.last_number = number(json["last_number"]);
+  stored.super_digest = json["super_digest"].as_string();
+  stored.overlay = json["overlay"].as_string();
+  for (const auto& [host, node] : json["nodes"].members()) {
+    records.nodes[host] = {number(node["number"]), node["listed"].as_bool(),
+                           WallTime{node["demoted_at"].as_int()}};
+  }
+  for (const auto& [key, operation] : json["operations"].members()) {
+    SYNOD_TRY_ASSIGN(records.operations[key], decode_operation(operation));
+  }
+  for (const auto& [id, token] : json["tokens"].members()) {
+    stored.tokens[id] = {std::string(token["hash"].as_string()), token["control_plane"].as_bool(),
+                         WallTime{token["expires"].as_int()}};
+  }
+  return stored;
+}
+
+}  // namespace synod::cli
