@@ -69,6 +69,14 @@ enum class PlantedBug {
   early_commit_before_flush,   // P1: a follower acts on a notice before its own copy is durable
   early_commit_not_read,       // P2: the leader's reads do not wait for the slots of its notices
   early_commit_as_chosen,      // P1: beside an older release a notice is sent as Chosen
+  // Stored operations.
+  lock_ignored,                 // an operation acts although another holds its lock
+  suspension_lost_at_failover,  // a new scheduler starts the instances that an operation stopped
+  action_before_store,          // an operation acts before its step is durable
+  deposed_leader_writes,        // P4: an operation's writes do not check that its server leads
+  // Placement.
+  forecast_too_optimistic,   // `plan --lose` promises restarts for which there is no room
+  eviction_ignores_minimum,  // a voluntary stop takes an app below its minAvailable
 };
 
 }  // namespace synod
