@@ -11,6 +11,7 @@ option(SYNOD_PRECOMPILE "precompile standard headers" ON)
 option(SYNOD_PURE_ONLY "build the pure folders only" OFF)
 set(SYNOD_UNITY 0 CACHE STRING "how many sources of a folder are compiled as one (0: each alone)")
 set(SYNOD_OPTIMIZED "" CACHE STRING "folders of src that a quick build optimizes: those that are measured")
+set(SYNOD_UNOPTIMIZED "" CACHE STRING "a pattern of more libraries that the release build does not optimize: while you change them")
 set(SYNOD_SANITIZE "" CACHE STRING "sanitizers, as -fsanitize= takes them")
 
 set(CMAKE_CXX_STANDARD 20)

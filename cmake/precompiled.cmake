@@ -6,11 +6,18 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
 endif()
 
+# Errors are values here, and exception cleanups are a fifth of the compiler's work. These folders wrap libraries that
+# throw. They keep exceptions, and so cannot use the precompiled headers.
+set(SYNOD_THROWING_TARGETS synod_json synod_machine synod_http synod_server_config)
+
 # synod_precompiled_header(NAME [LINKS...]): cmake/NAME.h as the target synod_NAME.
 function(synod_precompiled_header name)
   set(target synod_${name})
   add_library(${target} STATIC "${PROJECT_SOURCE_DIR}/cmake/pch.cc")
   target_link_libraries(${target} PUBLIC synod_options ${SYNOD_FMT} ${ARGN})
+  if(NOT name STREQUAL "test_pch")
+    target_compile_options(${target} PRIVATE -fno-exceptions)
+  endif()
   # In quotes it is included by this name; else by its absolute path, and the compiler cache would know
   # nothing of what another checkout has compiled.
   target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}/cmake")
@@ -62,9 +69,17 @@ function(synod_precompile target)
   if(NOT SYNOD_PRECOMPILE)
     return()
   endif()
+  set(cold OFF)
   if(SYNOD_COLD AND target MATCHES "${SYNOD_COLD_TARGETS}")
-    target_precompile_headers(${target} REUSE_FROM synod_cold_pch)
+    set(cold ON)
     synod_unoptimized(${target})
+  endif()
+  if(target IN_LIST SYNOD_THROWING_TARGETS)
+    return()
+  endif()
+  target_compile_options(${target} PRIVATE -fno-exceptions)
+  if(cold)
+    target_precompile_headers(${target} REUSE_FROM synod_cold_pch)
     return()
   endif()
   set(messages OFF)
