@@ -126,7 +126,7 @@ def shell_files(*programs):
 class Registry:
     """Serves images by name and tag or digest; those in `private` to whoever knows the password."""
 
-    def __init__(self):
+    def __init__(self, address='127.0.0.1'):
         self.images = {}  # (name, reference) -> Image
         self.private = {}  # name -> 'user:password'
         self.asked = []  # paths, in order
@@ -180,8 +180,8 @@ class Registry:
                         self.connection.shutdown(socket.SHUT_RDWR)
                         self.close_connection = True
 
-        self.server = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Handler)
-        self.host = f'127.0.0.1:{self.server.server_port}'
+        self.server = http.server.ThreadingHTTPServer((address, 0), Handler)
+        self.host = f'{address}:{self.server.server_port}'
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def wait_while_still(self):

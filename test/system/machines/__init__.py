@@ -1,0 +1,1 @@
+"""The cluster that the manual recommends, on machines that can fail. See README.md."""
