@@ -18,7 +18,7 @@ CONFIG = 'synod.stateLimit=128M\nsynod.etcd.quota=1G\nmaxClientCnxns=0\nmaxSessi
 CAP_MIB = 300
 WAITS_MAX = 0.5, 0.5, 2  # seconds, of a read of a znode, a sync, and a read of a key
 KEYS, CHILDREN, LARGE = 256_000, 200_000, 1_000_000
-GET_CHILDREN, SYNC, MULTI_READ = 8, 9, 22
+DELETE, GET_CHILDREN, SYNC, MULTI_READ = 2, 8, 9, 22
 ALL = field(1, b'k/') + field(2, b'k0')
 SORTED = ALL + field(5, 2) + field(6, 4)  # by value
 ALL_EXIST = field(1, field(1, 1) + field(3, b'k/') + field(64, b'k0'))
@@ -146,7 +146,7 @@ LONG = [
      lambda s: s.sessions(20, MULTI, multi_body([(SET, set_body('/large', b''))] * 38_000)),
      (0.5, 2, 2)),
     # The end of a session is one step of the state machine, and holds up everything (docs/troubleshooting.md).
-    ('many_ephemerals', lambda s: many_children(s, 1), lambda s: s.owner.close(), (2, 2, 2)),
+    ('many_ephemerals', lambda s: many_children(s, 1), lambda s: s.owner.close(), (0.1, 2, 0.1)),
 ]
 
 
@@ -166,7 +166,31 @@ def check_of(name, prepare, load, waits_max=WAITS_MAX, cap_mib=CAP_MIB):
     return check
 
 
+def a_large_session_ends(synod):
+    """That costs neither the leader nor a short session, and its replay after a crash gives the same tree."""
+    with EtcdServers(synod, 3, CONFIG + 'tickTime=200\nminSessionTimeout=400\n') as servers:
+        server = Server(servers)
+        many_children(server, 1)
+        term = server.gateway.call('maintenance/status')['raftTerm']
+        others = [Raw(f'127.0.0.1:{port}', 1200) for port in servers.zookeeper_ports]
+        with ThreadPoolExecutor() as pool:
+            closed = pool.submit(server.owner.close)
+
+            def work(session):
+                while not closed.done():
+                    assert session.call(GET, text('/q') + b'\0') == 0
+                assert session.call(SET, set_body('/q', b'')) == 0
+            list(pool.map(work, others))
+            closed.result()
+        assert server.gateway.call('maintenance/status')['raftTerm'] == term
+        servers.kill(0)
+        servers.relaunch(0)
+        servers.wait()
+        assert server.session().call(DELETE, text('/q') + struct.pack('>i', -1)) == 0
+
+
 if __name__ == '__main__':
     options = parse_options('--long')
     run_checks(options, options.synod,
-               *(check_of(*row) for row in SHORT + (LONG if options.long or options.only else [])))
+               *(check_of(*row) for row in SHORT + (LONG if options.long or options.only else [])),
+               *([a_large_session_ends] if options.long or options.only else []))

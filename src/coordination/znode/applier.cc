@@ -181,6 +181,17 @@ void Applier::expire_session(const ExpireSession& request) {
   end_session(SessionEffect::Kind::expired);
 }
 
+Effects Applier::remove_ephemerals(std::size_t count) {
+  effects_.outcome.zxid = state_.last_zxid_;
+  take_zxid();
+  state_.last_zxid_ = effects_.outcome.zxid;  // the command itself takes it
+  const std::set<std::string>& ephemerals = state_.sessions_.at(command_.session).ephemerals;
+  for (; count > 0 && !ephemerals.empty(); --count) {
+    remove_node(std::string(*ephemerals.begin()));
+  }
+  return std::move(effects_);
+}
+
 void Applier::end_session(SessionEffect::Kind kind) {
   const auto found = state_.sessions_.find(command_.session);
   // remove_node takes each path out of the set.

@@ -21,6 +21,7 @@ class Applier {
       : state_(state), header_(header), command_(command) {}
 
   Effects run();
+  Effects remove_ephemerals(std::size_t count);
 
  private:
   using Code = zkwire::Code;

@@ -217,6 +217,10 @@ class Duel {
         SessionId(ids_[index]), Generation(1), next_[index], {}, std::move(request)};
     next_[index] = next_[index].next();
     log_.push_back(command);
+    // In slices here, and at once where the log is replayed.
+    while (state_.ephemerals_ended_by(command) > 0) {
+      (void)state_.remove_ephemerals(header(), command, 1);
+    }
     const Outcome outcome = state_.apply(header(), command).outcome;
     RC_ASSERT(outcome.kind == Outcome::Kind::applied);
     // The same again changes nothing.

@@ -69,6 +69,23 @@ Effects State::apply(const BatchHeader& header, const Command& command) {
   return Applier(*this, header, command).run();
 }
 
+std::size_t State::ephemerals_ended_by(const Command& command) const {
+  const auto* expiry = std::get_if<ExpireSession>(&command.request);
+  if (expiry == nullptr && !std::holds_alternative<CloseSession>(command.request)) {
+    return 0;
+  }
+  const Session* session = find_session(command.session);
+  const bool ends =
+      session != nullptr &&
+      (expiry != nullptr ? expiry->generation == session->generation : is_next(command));
+  return ends ? session->ephemerals.size() : 0;
+}
+
+Effects State::remove_ephemerals(const BatchHeader& header, const Command& command,
+                                 std::size_t count) {
+  return Applier(*this, header, command).remove_ephemerals(count);
+}
+
 void State::begin_keys(const Command& command, bool answers) {
   if (keys_ == nullptr) {
     keys_ = std::make_unique<keyspace::Store>();

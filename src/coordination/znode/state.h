@@ -152,6 +152,10 @@ class State {
 
   // --- writing
   Effects apply(const BatchHeader& header, const Command& command);
+  // How many ephemerals the command would remove by ending its session.
+  std::size_t ephemerals_ended_by(const Command& command) const;
+  // Removes some of those ahead of apply(), which comes next and leads to the same state.
+  Effects remove_ephemerals(const BatchHeader& header, const Command& command, std::size_t count);
 
   // True if the command is the next one of its session: a repeat, a gap and one of an older
   // generation are not.

@@ -22,6 +22,9 @@ constexpr Duration hold_max = Duration::micros(200);
 // One turn of applying; then others have theirs.
 constexpr Duration run_max = Duration::millis(2);
 constexpr std::size_t slots_per_run = 256;
+// A session with more ends in slices, so that heartbeats and reads come between.
+constexpr std::size_t ephemerals_at_once_max = 20'000;
+constexpr std::size_t ephemerals_per_hold = 1'000;
 // Beyond it everything waits for the keyspace. Each writer has at most a megabyte under way.
 constexpr std::size_t key_backlog_bytes_max = 64 << 20;
 constexpr Duration slow_apply = Duration::millis(1);
@@ -64,6 +67,13 @@ void Applier::push(const paxos::DeliverFromLog& e) {
 }
 
 void Applier::push(const paxos::InstallSnapshot& e) {
+  if (open_) {  // the snapshot may yet be refused, so the state must be that of a slot
+    while (!apply_commands(*open_)) {
+    }
+    applied_ = open_->ready.slot;
+    open_.reset();
+    wake();
+  }
   // What stands before it is in the snapshot.
   queue_.clear();
   queue_.push_back(Install{e.slot, false, nullptr});
@@ -157,6 +167,9 @@ bool Applier::run() {
 
 bool Applier::run_slots() {
   const Instant began = lane_.now();
+  if (open_ && !apply(*open_)) {
+    return true;
+  }
   for (std::size_t slots = 0; !queue_.empty(); ++slots) {
     if (slots >= slots_per_run || lane_.now() - began > run_max ||
         key_backlog_bytes_ > key_backlog_bytes_max) {
@@ -190,21 +203,28 @@ bool Applier::run_slots() {
     if (!known.ok()) {
       ready.entry = paxos::make_entry(paxos::EntryKind::readmit, paxos::encode(paxos::Readmit{}));
     }
-    apply(ready);
+    if (!apply(open_.emplace(std::move(ready)))) {
+      return true;
+    }
   }
   return false;
 }
 
-void Applier::apply(const Ready& ready) {
-  SYNOD_CHECK(ready.slot == applied_.next());
-  const paxos::EntryKind kind = ready.entry.kind;
-  EntryReader entry(ready.entry);
+bool Applier::apply(OpenSlot& open) {
+  SYNOD_CHECK(open.ready.slot == applied_.next());
+  const paxos::EntryKind kind = open.ready.entry.kind;
   holding_ = kind == paxos::EntryKind::membership;
-  apply_commands(entry, ready.slot);
+  const bool is_whole = apply_commands(open);
   holding_ = false;
   for (const auto& [session, path] : std::exchange(gone_, {})) {
     owner_.ephemeral_gone(session, path);
   }
+  if (!is_whole) {
+    wake();
+    return false;
+  }
+  const Ready ready = std::move(open.ready);
+  open_.reset();
   if (kind == paxos::EntryKind::open || kind == paxos::EntryKind::readmit) {
     const ports::WriteHold hold(shared_.gate);
     give_held();
@@ -215,6 +235,7 @@ void Applier::apply(const Ready& ready) {
   latency_.add(lane_.now() - ready.known);
   wake();
   owner_.applied(ready.slot, ready.entry.value == nullptr ? 0 : ready.entry.value->size());
+  return true;
 }
 
 // Under the gate.
@@ -225,7 +246,12 @@ void Applier::give_held() {
   held_.clear();
 }
 
-void Applier::apply_commands(EntryReader& entry, Slot slot) {
+bool Applier::apply_commands(OpenSlot& open) {
+  if (open.ending != nullptr && !end_large_session(open)) {
+    return false;
+  }
+  EntryReader& entry = open.entry;
+  const Slot slot = open.ready.slot;
   while (!entry.at_end()) {
     const ports::WriteHold hold(shared_.gate);
     // Not left to the periodic update: a backup takes this as the bound of acknowledged writes.
@@ -237,7 +263,11 @@ void Applier::apply_commands(EntryReader& entry, Slot slot) {
       if (!command.ok()) {
         lane_.log().error("engine", "slot {}: {}: the rest of the batch is ignored", slot.value(),
                           command.error().message);
-        return;
+        return true;
+      }
+      if (shared_.state.ephemerals_ended_by(**command) > ephemerals_at_once_max) {
+        open.ending = *command;
+        return false;
       }
       apply_command(entry.header(), **command);
       const Duration took = lane_.now() - began;
@@ -247,6 +277,7 @@ void Applier::apply_commands(EntryReader& entry, Slot slot) {
       }
     }
   }
+  return true;
 }
 
 // Who exceeds a quota does it with every write. Only the leader says so, as in ZooKeeper.
@@ -284,17 +315,49 @@ void Applier::answer_reads(const Expected& expected, const znode::Command& comma
                                                 {command.identities, shared_.switches})});
 }
 
-// Before the end of its session is applied, which may come too late.
-void Applier::note_ephemerals(const znode::Command& command) {
-  const znode::Session* session = shared_.state.find_session(command.session);
-  const auto* expires = std::get_if<znode::ExpireSession>(&command.request);
-  const bool ends =
-      std::holds_alternative<znode::CloseSession>(command.request)
-          ? shared_.state.is_next(command)
-          : expires != nullptr && session != nullptr && expires->generation == session->generation;
-  if (ends && session != nullptr) {
-    for (const std::string& path : session->ephemerals) {
-      gone_.emplace_back(command.session, path);
+void Applier::note_ephemerals(SessionId session, const znode::Effects& effects) {
+  for (const znode::Trigger& trigger : effects.triggers) {
+    if (owner_.ephemeral_gone && trigger.type == zkwire::EventType::node_deleted) {
+      gone_.emplace_back(session, trigger.path);
+    }
+  }
+}
+
+// Readers see the ephemerals go in steps. None sees one again at another server: its attach comes
+// later in the log.
+bool Applier::end_large_session(OpenSlot& open) {
+  const ports::WriteHold hold(shared_.gate);
+  const znode::Command& command = *open.ending;
+  if (const auto expected = find_expected(command);
+      expected != expected_.end() && expected->second.reads != nullptr) {
+    answer_reads(expected->second, command);
+    expected->second.reads = nullptr;
+  }
+  if (shared_.state.ephemerals_ended_by(command) > ephemerals_per_hold) {
+    const znode::Effects effects =
+        shared_.state.remove_ephemerals(open.entry.header(), command, ephemerals_per_hold);
+    note_ephemerals(command.session, effects);
+    fire(effects);
+    return false;
+  }
+  apply_command(open.entry.header(), command);
+  open.ending = nullptr;
+  return true;
+}
+
+// Under the gate.
+void Applier::fire(const znode::Effects& effects) {
+  for (EdgeIndex edge = 0; edge < edges_.size(); ++edge) {
+    const bool deaf = edge > 0 && state_options_.planted == PlantedBug::watch_one_edge_only;
+    if (shared_.inboxes[edge].watched && !deaf) {
+      for (const znode::Trigger& trigger : effects.triggers) {
+        put(edge, Fired{trigger, effects.outcome.zxid});
+      }
+    }
+    for (const znode::SessionEffect& session : effects.sessions) {
+      if (!shared_.inboxes[edge].of_keys) {
+        put(edge, SessionChanged{session});
+      }
     }
   }
 }
@@ -312,10 +375,10 @@ void Applier::apply_command(const znode::BatchHeader& header, const znode::Comma
   if (asks && !late) {
     answer_reads(expected->second, command);
   }
-  if (owner_.ephemeral_gone) {
-    note_ephemerals(command);
-  }
   znode::Effects effects = shared_.state.apply(header, command);
+  if (!effects.sessions.empty()) {
+    note_ephemerals(command.session, effects);
+  }
   if (asks && late) {
     answer_reads(expected->second, command);
   }
@@ -329,19 +392,7 @@ void Applier::apply_command(const znode::BatchHeader& header, const znode::Comma
        quota_exceeded_.count(effects.quota_exceeded) != 0)) {
     ++quota_exceeded_[effects.quota_exceeded];
   }
-  for (EdgeIndex edge = 0; edge < edges_.size(); ++edge) {
-    const bool deaf = edge > 0 && state_options_.planted == PlantedBug::watch_one_edge_only;
-    if (shared_.inboxes[edge].watched && !deaf) {
-      for (const znode::Trigger& trigger : effects.triggers) {
-        put(edge, Fired{trigger, effects.outcome.zxid});
-      }
-    }
-    for (const znode::SessionEffect& session : effects.sessions) {
-      if (!shared_.inboxes[edge].of_keys) {
-        put(edge, SessionChanged{session});
-      }
-    }
-  }
+  fire(effects);
   if (command.session == SessionId()) {
     return;
   }

@@ -6,6 +6,7 @@
 // Invariants  A1 applied() is the last slot whose effects are in the state; slots are applied each
 //                once, in order.
 //                The keyspace alone may be behind it, while a large command runs in slices.
+//                The tree is ahead of it while a large session ends in slices.
 //             A2 triggers and session effects of a command stand before its result in an inbox.
 //             A3 a barrier of etcd's API passes only after the key commands before it.
 // Threads     Confined to the engine's Lane; the only writer of Shared.
@@ -75,7 +76,10 @@ class Applier {
 
   // ---- recovery: nobody looks yet
   // What was pushed is void.
-  void abandon() { queue_.clear(); }
+  void abandon() {
+    queue_.clear();
+    open_.reset();
+  }
   void restore(znode::State state, Slot slot, paxos::Chain chain,
                const paxos::Membership& membership);
 
@@ -90,7 +94,9 @@ class Applier {
   std::uint64_t slow_applies() const { return slow_applies_; }
   // The newest by which anything was proposed that was applied since the start.
   RulesVersion rules_seen() const { return rules_seen_; }
-  std::size_t waiting() const { return queue_.size(); }
+  std::size_t waiting() const { return queue_.size() + (open_ ? 1 : 0); }
+  // A slot is half applied, so there is no snapshot either.
+  bool is_within_slot() const { return open_.has_value(); }
   std::uint64_t ttl_nodes_made() const { return ttl_nodes_made_; }
   std::uint64_t ttl_nodes_removed() const { return ttl_nodes_removed_; }
   // Writes that a quota refused while this server led, by the folder of the root.
@@ -114,6 +120,13 @@ class Applier {
     paxos::Chain chain;
     Instant known;  // as chosen
   };
+  struct OpenSlot {
+    explicit OpenSlot(Ready slot) : ready(std::move(slot)), entry(ready.entry), ending(nullptr) {}
+
+    Ready ready;
+    EntryReader entry;
+    const znode::Command* ending;  // of a large session, while its ephemerals are removed
+  };
   using Item = std::variant<Ready, FromLog, Install>;
   using Key = std::tuple<SessionId, Generation, Sequence, std::uint64_t>;
   struct Expected {
@@ -134,14 +147,17 @@ class Applier {
   };
 
   bool run_slots();
-  void apply(const Ready& ready);
-  void apply_commands(EntryReader& entry, Slot slot);
+  // False: more of the slot is left.
+  bool apply(OpenSlot& open);
+  bool apply_commands(OpenSlot& open);
+  bool end_large_session(OpenSlot& open);
+  void fire(const znode::Effects& effects);
   void give_held();
   void apply_command(const znode::BatchHeader& header, const znode::Command& command);
   ExpectedMap::iterator find_expected(const znode::Command& command);
   void answer_reads(const Expected& expected, const znode::Command& command);
   void warn(const std::string& text);
-  void note_ephemerals(const znode::Command& command);
+  void note_ephemerals(SessionId session, const znode::Effects& effects);
   void put(EdgeIndex edge, InboxItem item);
   void wake();
   void install(znode::State state, Slot slot);
@@ -174,6 +190,7 @@ class Applier {
   std::deque<std::variant<znode::Command, PassedBarrier>> key_backlog_;
   std::size_t key_backlog_bytes_ = 0;
   Instant keys_behind_since_;
+  std::optional<OpenSlot> open_;
   std::vector<std::pair<SessionId, std::string>> gone_;  // ephemerals, to be told of
   std::uint64_t read_ticket_ = 0;
   std::uint64_t slow_applies_ = 0;

@@ -451,7 +451,7 @@ void Engine::apply_some() {
     });
     // Posted slices would fill the whole turn, at whose end other writes are proposed.
     const bool is_slice = shared_.state.keys() != nullptr && shared_.state.keys()->is_busy();
-    if (is_slice || !lane_.try_post(again)) {
+    if (is_slice || applier_.is_within_slot() || !lane_.try_post(again)) {
       lane_.after(Duration(), again);
     }
   }
@@ -499,7 +499,7 @@ void Engine::snapshot_if_quiet() {
 
 // Of the state as it is: `slot` was applied last.
 void Engine::begin_snapshot(Slot slot) {
-  snapshot_waits_ = applier_.keys_behind();
+  snapshot_waits_ = applier_.keys_behind() || applier_.is_within_slot();
   if (snapshot_waits_) {
     return;
   }
