@@ -41,25 +41,30 @@ void Patience::take(http::Request request, http::Responder responder) {
   }
 }
 
-// All that waited are looked at anew, in their order.
+// All that waited are looked at anew, in their order. Large requests would together take long
+// enough to cost the leadership, so after a slow one the rest waits for the next look.
 void Patience::look() {
   std::deque<Held> held = std::exchange(held_, {});
-  const bool over = since_ && lane_.now() - *since_ >= patience_max;
+  const Instant began = lane_.now();
+  const bool over = since_ && began - *since_ >= patience_max;
   bool answered = false;
+  bool is_blocked = false;
   for (Held& one : held) {
-    const std::string why = why_not_(one.request);
-    if (why.empty()) {
+    const bool must_yield = answered && lane_.now() - began > held_look_interval;
+    const std::string why = must_yield ? "" : why_not_(one.request);
+    if (why.empty() && !must_yield) {
       answered = true;
       inner_(std::move(one.request), std::move(one.responder));
-    } else if (over) {
+    } else if (over && !must_yield) {
       one.responder.respond(refusal(503, why));
     } else if (one.responder.is_open()) {
+      is_blocked = is_blocked || !must_yield;
       held_.push_back(std::move(one));
     }
   }
   last_ = lane_.now();
-  if (answered && held_.empty()) {
-    since_.reset();
+  if (answered && !is_blocked) {
+    since_ = held_.empty() ? std::nullopt : std::optional(last_);
   }
   if (!held_.empty()) {
     timer_ = lane_.after(held_look_interval, scope_.wrap([this] { look(); }));
