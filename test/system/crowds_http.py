@@ -14,6 +14,8 @@ from crowd_rig import Bystander, dial, http_request, pour
 from reported import parse_options, run_checks
 
 CAP_MIB, WAIT_MAX, CLIENTS = 800, 1.5, 30
+OK = 200, 201, 202, 204
+RUN = {'cmd': 'true', 'mem': 32}
 with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), '../../docs/limits.md')) as manual:
     LIMITS = {name: int(number.replace(',', '')) << {'KiB': 10, 'MiB': 20}.get(unit, 0)
               for name, number, unit in re.findall(r'^\| `(\w+)` \| ([\d,]+) (\w+)', manual.read(), re.M)}
@@ -42,6 +44,30 @@ def post(path, document, method='POST'):
 def apps(fields_of, clients=CLIENTS):
     return crowd(lambda n, i: post('/v2/apps', {'id': f'a{i}', 'cmd': 'true', 'instances': 0, **fields_of(n)}), 201,
                  clients=clients)
+
+
+def jobs(fields_of, *statuses):
+    return crowd(lambda n, i: post('/v0/scheduled-jobs', {'id': f'j{i}', 'run': RUN, **fields_of(n, i)}),
+                 *statuses or [201])
+
+
+def filled(request_of, *statuses):
+    """As many requests as the limit allows, from all clients."""
+    def load(port, n):
+        with ThreadPoolExecutor(CLIENTS) as pool:
+            answers = list(pool.map(lambda i: status_of(port, request_of(i)), range(n)))
+        assert all(status in statuses for status, _ in answers), max(answers)
+    return load
+
+
+def after(first, then):
+    return lambda port, n: (first(port, n), then(port, n))
+
+
+def reserving(resources_of):
+    call = {'agent_id': {'value': 'none'}}
+    return crowd(lambda n, _: post('/api/v1', {
+        'type': 'RESERVE_RESOURCES', 'reserve_resources': {**call, 'resources': resources_of(n)}}), 400)
 
 
 def names(n):
@@ -93,8 +119,43 @@ ROWS = of_every_server('master', '/api/v1') + of_every_server('services', '/v2/a
     ('services', 'event_listeners', unread_events),
     ('services', 'selector_size',
      crowd(lambda n, _: http_request('GET', '/v2/apps?label=' + 'a,' * (n // 2 - 1) + 'a'), 200)),
-    ('services', 'job_labels',
-     crowd(lambda n, i: post('/v1/jobs', {'id': f'j{i}', 'labels': names(n), 'run': {'cmd': 'true', 'mem': 32}}), 201)),
+    ('services', 'pattern_memory', apps(lambda _: {
+        'instances': 1, 'constraints': [['hostname', 'UNLIKE', 'a{0,1000}' * 20 + str(i)] for i in range(100)]})),
+    ('services', 'app_variable', apps(lambda n: {'env': {f'V{i}': 'x' * (n - 3) for i in range(3)}})),
+    ('services', 'app_values', apps(lambda n: {'acceptedResourceRoles': ['*'] * (n - 10)})),
+    ('services', 'app_routes',
+     crowd(lambda n, i: post('/v2/apps', {'id': f'a{i}', 'cmd': 'true', 'instances': 0, 'labels': {
+         'ingress': ','.join(f'h{j}.a{i}' for j in range(n))}}), 201)),
+    ('services', 'report_rows', crowd(lambda n, i: post('/synod/v1/calls', {'calls': [
+        {'from': f'/a{i}', 'to': f'/b{j}', 'kind': 'connections', 'count': 1, 'failed': 0} for j in range(n)]}), *OK)),
+    ('services', 'job_labels', jobs(lambda n, _: {'labels': names(n)})),
+    ('services', 'job_size', jobs(lambda n, _: {'description': 'x' * (n - 2000)})),
+    ('services', 'job_values', jobs(lambda n, _: {'run': {**RUN, 'networks': [{}] * (n - 10)}}, 201, 422)),
+    ('services', 'schedule_size',
+     jobs(lambda n, _: {'schedules': [{'id': 's', 'cron': '0,' * (n // 2 - 8) + '0 0 29 2 1'}]})),
+    ('services', 'job_dependencies',
+     after(filled(lambda i: post('/v1/jobs', {'id': f'd{i}', 'run': RUN}), 201),
+           jobs(lambda n, _: {'dependencies': [{'id': f'd{i}'} for i in range(n)]}))),
+    ('services', 'job_runs', after(jobs(lambda *_: {'run': {**RUN, 'cpus': 1000}}),
+                                   filled(lambda _: post('/v1/jobs/j0/runs', {}), 201))),
+    ('master', 'rights_names', filled(lambda i: post('/synod/v1/names', {'name': f'u{i}'}), *OK)),
+    ('master', 'rights_groups',
+     crowd(lambda n, i: post('/synod/v1/names', {'name': f'u{i}', 'groups': [f'g{j}' for j in range(n)]}), *OK)),
+    ('master', 'password_size',
+     crowd(lambda n, i: post('/synod/v1/names', {'name': f'u{i}', 'password': os.urandom(n // 2).hex()}), *OK, 429)),
+    ('master', 'rights_grants',
+     filled(lambda i: post('/synod/v1/rights/grant', {'who': f'@g{i}', 'right': 'see', 'place': '/shop'}), *OK)),
+    ('master', 'rights_limits',
+     filled(lambda i: post('/synod/v1/rights/limits', {'place': f'/p{i}', 'root': False}), *OK)),
+    ('master', 'rights_paths', crowd(lambda n, i: post('/synod/v1/rights/limits', {
+        'place': f'/p{i}', 'host_paths': [f'/srv/{j}' for j in range(n)]}), *OK)),
+    ('master', 'secret_size', crowd(lambda n, i: http_request('PUT', f'/synod/v1/secrets/t{i}/s', bytes(n)), *OK)),
+    ('master', 'folder_secrets', filled(lambda i: http_request('PUT', f'/synod/v1/secrets/t/s{i}', bytes(8000)), *OK)),
+    ('master', 'resource_count',
+     reserving(lambda n: [{'name': f'r{i}', 'type': 'SCALAR', 'scalar': {'value': 1}} for i in range(n)])),
+    ('master', 'resource_ranges', reserving(lambda n: [{'name': 'r', 'type': 'RANGES', 'ranges': {
+        'range': [{'begin': 2 * i, 'end': 2 * i} for i in reversed(range(n))]}}])),
+    ('master', 'resource_names', reserving(lambda n: [{'name': 'r', 'type': 'SET', 'set': {'item': list(names(n))}}])),
 ]
 
 

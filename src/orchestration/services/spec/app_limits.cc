@@ -24,12 +24,13 @@ void count_ports(const Json& ports, const std::string& path, Faults* faults) {
 
 void check_patterns(const core::App& app, Faults* faults) {
   using Operator = core::Constraint::Operator;
+  std::size_t work = 0;
   for (std::size_t i = 0; i < app.constraints.size(); ++i) {
     const core::Constraint& constraint = app.constraints[i];
     if (constraint.op != Operator::like && constraint.op != Operator::unlike) {
       continue;
     }
-    if (const auto wrong = Patterns::wrong_with(constraint.value)) {
+    if (const auto wrong = Patterns::wrong_with(constraint.value, &work)) {
       faults->push_back(
           {"/constraints(" + std::to_string(i) + ")",
            std::string(core::to_string(constraint.op)) + " needs a regular expression: " + *wrong});
@@ -41,7 +42,7 @@ void check_patterns(const core::App& app, Faults* faults) {
       const core::Constraint& constraint = volume.constraints[i];
       if (const auto wrong = constraint.op == Operator::is
                                  ? std::nullopt
-                                 : Patterns::wrong_with(constraint.value)) {
+                                 : Patterns::wrong_with(constraint.value, &work)) {
         faults->push_back(
             {"/container/volumes", "have a constraint that needs a regular expression: " + *wrong});
       }

@@ -3,7 +3,9 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <bit>
 #include <string_view>
+#include <utility>
 
 #include "platform/base/input_limits.h"
 #include "platform/base/result.h"
@@ -16,6 +18,9 @@ constexpr std::size_t instructions_kept_max = 1'000'000;  // of all
 constexpr std::size_t answers_kept_max = 10'000;          // of each
 // A value longer than any name of a host, zone or rack is not worth remembering.
 constexpr std::size_t value_kept_size_max = 1'000;
+constexpr std::uint32_t re2_count_max = 1'000;
+// Of one app. Its further patterns are checked for their syntax only.
+constexpr std::size_t instructions_checked_max = 10'000;
 
 Error unusable(const std::string& what) { return Error{ErrorCode::invalid_argument, what}; }
 
@@ -23,7 +28,8 @@ Error unusable(const std::string& what) { return Error{ErrorCode::invalid_argume
 // is refused.
 class JavaReader {
  public:
-  explicit JavaReader(std::string_view text) : left_(text) {}
+  // No value shorter than `count_max` tells a higher count of repetitions from that one.
+  JavaReader(std::string_view text, std::uint32_t count_max) : left_(text), count_max_(count_max) {}
 
   Result<std::string> read() {
     while (!left_.empty()) {
@@ -111,7 +117,12 @@ class JavaReader {
     if (end == left_.npos || !least || !most || *most < *least) {
       return unusable("{ wants one number, or two in order, and }");
     }
-    copy(end + 1);
+    if (*most > count_max_ && *most <= re2_count_max) {
+      out_ += "{" + std::to_string(std::min(*least, count_max_)) + ",}";
+      left_.remove_prefix(end + 1);
+    } else {
+      copy(end + 1);
+    }
     how_greedy();
     return {};
   }
@@ -129,6 +140,7 @@ class JavaReader {
   }
 
   std::string_view left_;
+  std::uint32_t count_max_;
   std::string out_;
   int repetitions_ = 0;
 };
@@ -147,18 +159,23 @@ std::string shortened(std::string text) {
   return text;
 }
 
-Result<std::unique_ptr<re2::RE2>> compiled(const std::string& pattern) {
+// too_large: it is valid, but needs more than `memory_max`.
+Result<std::unique_ptr<re2::RE2>> compiled(
+    const std::string& pattern, std::uint32_t count_max,
+    std::uint64_t memory_max = limits::pattern_memory.value) {
   if (pattern.size() > limits::pattern_size.value) {
     return unusable(limits::past(limits::pattern_size));
   }
-  SYNOD_TRY_ASSIGN(const std::string text, JavaReader(pattern).read());
+  SYNOD_TRY_ASSIGN(const std::string text, JavaReader(pattern, count_max).read());
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_never_capture(true);
-  options.set_max_mem(static_cast<std::int64_t>(limits::pattern_memory.value));
+  options.set_max_mem(static_cast<std::int64_t>(memory_max));
   auto program = std::make_unique<re2::RE2>(text, options);
-  if (program->error_code() == re2::RE2::ErrorPatternTooLarge ||
-      program->error_code() == re2::RE2::ErrorRepeatSize) {
+  if (program->error_code() == re2::RE2::ErrorPatternTooLarge) {
+    return Error{ErrorCode::too_large, limits::past(limits::pattern_memory)};
+  }
+  if (program->error_code() == re2::RE2::ErrorRepeatSize) {
     return unusable(limits::past(limits::pattern_memory));
   }
   if (!program->ok()) {
@@ -171,37 +188,60 @@ Result<std::unique_ptr<re2::RE2>> compiled(const std::string& pattern) {
 
 struct Patterns::Known {
   std::unique_ptr<re2::RE2> program;  // null: it cannot be used
+  std::uint32_t count_max = 0;        // with which it was compiled; 0: it is not
   std::map<std::string, bool> answers;
 };
 
 Patterns::Patterns() = default;
 Patterns::~Patterns() = default;
 
-std::optional<std::string> Patterns::wrong_with(const std::string& pattern) {
-  const auto program = compiled(pattern);
-  return program.ok() ? std::nullopt : std::optional(program.error().message);
+std::optional<std::string> Patterns::wrong_with(const std::string& pattern, std::size_t* work) {
+  const bool is_whole = work == nullptr || *work < instructions_checked_max;
+  const auto program = is_whole ? compiled(pattern, re2_count_max) : compiled(pattern, 1, 1024);
+  if (work != nullptr) {
+    *work += program.ok() ? static_cast<std::size_t>((*program)->ProgramSize())
+                          : instructions_checked_max;
+  }
+  return program.ok() || (!is_whole && program.error().code == ErrorCode::too_large)
+             ? std::nullopt
+             : std::optional(program.error().message);
+}
+
+void Patterns::compile(const std::string& pattern, std::uint32_t count_max, Known* known) {
+  if (instructions_ >= instructions_kept_max) {
+    instructions_ = 0;
+    for (auto& [text, other] : known_) {
+      if (std::exchange(other->program, nullptr) != nullptr) {
+        other->count_max = 0;
+      }
+    }
+  }
+  auto program = compiled(pattern, count_max);
+  known->count_max = count_max;
+  known->program = program.ok() ? std::move(*program) : nullptr;
+  instructions_ += known->program ? static_cast<std::size_t>(known->program->ProgramSize()) : 0;
 }
 
 std::optional<bool> Patterns::match(const std::string& pattern, const std::string& value) {
   auto known = known_.find(pattern);
   if (known == known_.end()) {
-    if (known_.size() >= patterns_kept_max || instructions_ >= instructions_kept_max) {
+    if (known_.size() >= patterns_kept_max) {
       known_.clear();
       instructions_ = 0;
     }
-    auto program = compiled(pattern);
     known = known_.emplace(pattern, std::make_unique<Known>()).first;
-    if (program.ok()) {
-      instructions_ += static_cast<std::size_t>((*program)->ProgramSize());
-      known->second->program = std::move(*program);
-    }
   }
   Known& one = *known->second;
-  if (one.program == nullptr) {
-    return std::nullopt;
-  }
   if (const auto before = one.answers.find(value); before != one.answers.end()) {
     return before->second;
+  }
+  if (const auto needed = static_cast<std::uint32_t>(
+          std::min<std::size_t>(std::bit_ceil(value.size() + 1), re2_count_max));
+      one.count_max < needed) {
+    compile(pattern, needed, &one);
+  }
+  if (one.program == nullptr) {
+    return std::nullopt;
   }
   const bool matches = re2::RE2::FullMatch(value, *one.program);
   if (one.answers.size() >= answers_kept_max) {

@@ -11,6 +11,7 @@
 // Threads  confined to the Lane of its owner.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -23,14 +24,18 @@ class Patterns {
   Patterns();
   ~Patterns();
 
-  // nullopt, or why it cannot be used, for its author.
-  static std::optional<std::string> wrong_with(const std::string& pattern);
+  // nullopt, or why it cannot be used, for its author. `work` adds up the cost of one app's
+  // patterns, and so bounds it.
+  static std::optional<std::string> wrong_with(const std::string& pattern,
+                                               std::size_t* work = nullptr);
 
   // Whether the whole value matches, not a part of it; nullopt if the pattern cannot be used.
   std::optional<bool> match(const std::string& pattern, const std::string& value);
 
  private:
   struct Known;
+  void compile(const std::string& pattern, std::uint32_t count_max, Known* known);
+
   std::map<std::string, std::unique_ptr<Known>> known_;
   std::size_t instructions_ = 0;  // of their programs
 };

@@ -111,6 +111,20 @@ TEST(Patterns, any_text_is_read_or_refused) {
   }
 }
 
+TEST(Patterns, counts_hold_for_values_of_every_length) {
+  Prng prng(4);
+  for (int i = 0; i < 200; ++i) {
+    const std::size_t least = prng.below(40);
+    const std::size_t most = least + prng.below(40);
+    const std::string counts = "{" + std::to_string(least) + "," + std::to_string(most) + "}";
+    Patterns patterns;
+    for (std::string value; value.size() < 90; value += 'a') {
+      ASSERT_EQ(patterns.match("a" + counts, value), value.size() >= least && value.size() <= most);
+      ASSERT_EQ(patterns.match("(a?)" + counts, value), value.size() <= most);
+    }
+  }
+}
+
 // Once a pattern of 50 kB ended the leading scheduler, and one like the first here takes engines
 // that search back and forth for ever.
 TEST(Patterns, none_is_slow) {
