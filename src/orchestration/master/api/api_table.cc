@@ -24,13 +24,13 @@ std::optional<http::Response> refuse_agents_audit(const http::Request& request) 
 constexpr char images_in_use_path[] = "synod/v1/images-in-use";
 
 // Without TLS whoever reaches the app scheduler runs any task, so its machine may handle volumes
-// and say which images are in use.
+// and images.
 bool is_scheduler_at_volumes(const http::Request& request,
                              const std::optional<ports::HostPort>& scheduler) {
   const std::string& path = request.params.at("rest");
   return scheduler && scheduler->host == request.peer.address.host && !request.by_tls &&
          !request.user && !http::caller_of(request).is_browser &&
-         (path == "synod/v1/volumes" || path == images_in_use_path ||
+         (path == "synod/v1/volumes" || path == images_in_use_path || path == "synod/v1/pulls" ||
           path.starts_with("synod/v1/volumes/transfers"));
 }
 
