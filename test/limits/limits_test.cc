@@ -554,6 +554,7 @@ const std::map<std::string, Try>& tries() {
        }},
       {"secret_size", [](std::size_t n) { return secret_of(n, access::Book()); }},
       {"followed_names", following_of},
+      {"app_routes", routes_of},
       {"report_rows", report_of},
       {"secret_variable", secret_in_variable},
       {"folder_secrets",

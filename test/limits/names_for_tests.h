@@ -5,6 +5,7 @@
 #include <string>
 
 #include "network/names/calls/report_json.h"
+#include "network/names/core/exposure.h"
 #include "network/names/table_json.h"
 #include "platform/json/value.h"
 
@@ -17,6 +18,17 @@ inline std::string following_of(std::size_t count) {
   }
   const auto asked = names::names_to_follow(json::to_string(json::Value::object({{"only", only}})));
   return asked.ok() ? "" : asked.error().message;
+}
+
+inline std::string routes_of(std::size_t count) {
+  names::core::App app;
+  app.name = "web";
+  app.ports.emplace_back();
+  for (std::size_t i = 0; i < count; ++i) {
+    app.labels["ingress"] += (i == 0 ? "h" : ",h") + std::to_string(i) + ".example.com";
+  }
+  const auto warnings = names::core::exposure_of(app).warnings;
+  return warnings.empty() ? "" : warnings.front();
 }
 
 inline std::string report_of(std::size_t count) {

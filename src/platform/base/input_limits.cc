@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "platform/base/route_limits.h"
 #include "platform/base/service_limits.h"
 
 namespace synod::limits {
@@ -30,7 +31,7 @@ std::vector<Part> table() {
        {&rights_name, &rights_names, &rights_groups, &rights_place, &rights_levels, &rights_grants,
         &rights_limits, &rights_paths, &rights_tokens, &password_size, &token_life, &audit_lines}},
       {"Secrets", {&secret_size, &secret_variable, &folder_secrets, &app_secrets}},
-      {"Names", {&followed_names, &report_rows}},
+      {"Names", {&followed_names, &report_rows, &app_routes}},
       {"Resources and attributes",
        {&resource_count, &resource_ranges, &resource_names, &attribute_count, &id_size}},
       {"Configuration files",

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "platform/base/route_limits.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::names::core {
@@ -109,17 +110,17 @@ class LabelReader {
     }
   }
 
-  // Each host repeats the paths and groups, so short labels could ask for gigabytes.
-  bool is_full() const { return routes_size_ > std::size_t{2} << 20; }
+  bool is_full() const { return routes_size_ > limits::app_routes.value; }
 
   void add(const std::string& label, const Route& route) {
-    routes_size_ += sizeof(route) + route.host.size() + route.path.size();
+    std::size_t bytes = route.host.size() + route.path.size();
     for (const std::string& group : route.groups) {
-      routes_size_ += sizeof(std::string) + group.size();
+      bytes += sizeof(std::string) + group.size();
     }
+    routes_size_ += 1 + bytes / 256;
     if (is_full()) {
       warn("only the first " + std::to_string(result_.routes.size()) +
-           " routes are served: an app's routes may take 2 MiB");
+           " routes are served: " + limits::past(limits::app_routes));
     } else if (is_route_host(route.host)) {
       result_.routes.emplace_back(route).app = app_.name;
       first_hosts_.try_emplace(std::nullopt, route.host);
