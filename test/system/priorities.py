@@ -14,7 +14,7 @@ import urllib.request
 from cluster import Cluster, Failed, wait_for
 from placement import Checks, expect, expect_in
 
-CHECKS = ['a_namespace_has_a_maximum', 'the_fewest_are_preempted_and_return', 'a_preempted_job_follows_its_policy',
+CHECKS = ['a_namespace_has_a_maximum', 'replicas_are_preempted_and_return', 'a_preempted_job_follows_its_policy',
           'the_label_of_an_ensemble_member_protects_no_app', 'capacity_is_held_through_a_failover']
 
 
@@ -74,18 +74,23 @@ class Priorities(Checks):
         expect('a change of priority restarts nothing', self.tasks('shop/web'), before)
         self.synod('quota', '/shop', 'priority=none')
 
-    def the_fewest_are_preempted_and_return(self):
+    def replicas_are_preempted_and_return(self):
         self.put(self.sized('large', 0.4, priority=10), self.sized('small', 0.2, priority=10, instances=3))
         self.runs('large', 1)
         self.runs('small', 3)
-        small = self.tasks('small')
+        large = self.tasks('large')
+        for fields, outcome in (({}, 'it stops small.'), ({'mode': 'global'}, 'it stops small.'),
+                                ({'cpus': self.cpus}, 'would be DOWN')):
+            plan = self.request('POST', '/synod/v1/plan', [{**self.sized('web', 0.4), **fields}])
+            expect_in(plan['apps'][0].get('where', {}).get('text', ''), outcome)
         self.put(self.sized('huge', 1.5), self.sized('web', 0.4))
         self.runs('web', 1)
-        self.explains('large', 'preempted by web')
-        expect('reason', self.app('large')['status']['reason'], 'Preempted')
+        self.explains('small', 'preempted by web')
+        expect('reason', self.app('small')['status']['reason'], 'Preempted')
+        expect('no more than needed', len(self.tasks('small')), 1)
         self.request('DELETE', '/v2/apps/web?force=true')
-        self.healthy('large')
-        expect('others were left alone', self.tasks('small'), small)
+        self.healthy('small')
+        expect('an only instance was left alone', self.tasks('large'), large)
 
     def the_label_of_an_ensemble_member_protects_no_app(self):
         self.put(self.sized('team/batch', 1, priority=10, labels={'synod.ensemble': 'team'}))
@@ -94,12 +99,12 @@ class Priorities(Checks):
         self.runs('web', 1)
         self.explains('team/batch', 'preempted by web')
 
-    def preempt_job(self, name, policy):
+    def preempt_job(self, name, policy, **restart):
         """Returns its successes, failures and starts. Its second start succeeds."""
         starts = os.path.join(self.cluster.directory, name)
         command = f'trap "exit 0" TERM; echo >> {starts}; [ $(wc -l < {starts}) = 2 ] || {{ sleep 1000 & wait; }}'
         self.request('POST', '/v1/jobs',
-                     self.job(name, cmd=command, cpus=self.cpus, priority=0, restart={'policy': policy}))
+                     self.job(name, cmd=command, cpus=self.cpus, priority=0, restart={'policy': policy, **restart}))
         self.request('POST', f'/v1/jobs/{name}/runs', {})
         wait_for('the run starts', lambda: os.path.exists(starts), 60, 0.1)
         self.put(self.spec('web'))
@@ -115,6 +120,7 @@ class Priorities(Checks):
     def a_preempted_job_follows_its_policy(self):
         expect('ON_FAILURE', self.preempt_job('again', 'ON_FAILURE'), (1, 0, 2))
         expect('NEVER', self.preempt_job('once', 'NEVER'), (0, 1, 1))
+        expect('requeued', self.preempt_job('asks', 'NEVER', requeueOnEviction=True), (1, 0, 2))
 
     def capacity_is_held_through_a_failover(self):
         release = os.path.join(self.cluster.directory, 'release')

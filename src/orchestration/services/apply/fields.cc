@@ -29,7 +29,7 @@ const Json& resetting_values() {
     for (const auto& [name, value] : defaults.members()) {
       all.set(name, value);
     }
-    return all.set("priority", new_app().priority);
+    return all.set("priority", new_app().priority).set("minAvailable", 0);
   }();
   return values;
 }

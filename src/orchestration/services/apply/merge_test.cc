@@ -47,6 +47,7 @@ TEST(Merge, an_omitted_field_returns_to_its_default) {
       R"("healthChecks": [{"path": "/"}], "portDefinitions": [{"name": "http-api"}, {}], "readinessChecks": [{}])",
       R"("ports": [8000], "requirePorts": true)",
       R"("portDefinitions": [])",
+      R"("minAvailable": 2)",
       R"("uris": ["http://a/b"])",
       R"("fetch": [{"uri": "http://a/b"}])",
       R"("files": [{"path": "a", "content": "b"}], "stopSignal": "SIGQUIT", "initSteps": [{"name": "i", "cmd": "true"}])",

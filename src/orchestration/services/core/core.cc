@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/checksum.h"
 
@@ -78,6 +79,18 @@ void restore_entry(const Record& record, Core::Entry& entry) {
   }
 }
 
+Instance restored(const App& app, Instance instance) {
+  // Whether a task ran there, only the leader before knew.
+  instance.home_is_new = instance.home_is_new && instance.task_id.empty();
+  if (instance.eviction == Eviction::storing) {
+    instance.eviction = Eviction::stored;
+  }
+  if (!instance.preempted_by.empty()) {
+    instance.last = preemption_text(app, instance.preempted_by);
+  }
+  return instance;
+}
+
 // All of them, or of many those that have changed.
 void add_instances(Core::Entry& entry, const BlockSizes& sizes, Store* store) {
   const auto add = [store](const Instance& instance) {
@@ -108,6 +121,38 @@ void add_instances(Core::Entry& entry, const BlockSizes& sizes, Store* store) {
     }
   }
   store->blocks = std::move(changed);
+}
+
+std::string display_name(const App& app, const Instance& instance) {
+  return app.name + "." + std::to_string(place_of(instance.index));
+}
+
+bool has_task(Phase phase) {
+  return phase == Phase::storing || phase == Phase::launching || phase == Phase::running ||
+         phase == Phase::leaving || phase == Phase::stopping;
+}
+
+// The invariants of one app.
+std::string check_entry(const Core::Entry& entry, const std::set<Core::Place>& nominees) {
+  const std::string& name = entry.app.name;
+  if (entry.nodes.size() != entry.place_on.size() ||
+      (entry.app.global && !entry.removed && entry.app.instances != entry.nodes.size())) {
+    return "I9 the places of " + name + " are not its agents";
+  }
+  for (const auto& [index, instance] : entry.instances) {
+    const std::string who = display_name(entry.app, instance);
+    if (has_task(instance.phase) == instance.task_id.empty()) {
+      return "I2 " + who + " is " + to_string(instance.phase) + " with task \"" + instance.task_id +
+             "\"";
+    }
+    if ((instance.phase == Phase::waiting) != entry.waiting.contains(index)) {
+      return "index of what waits: " + who;
+    }
+    if (instance.nomination.has_value() != nominees.contains({name, index})) {
+      return "index of nominees: " + who;
+    }
+  }
+  return "";
 }
 
 // In looks at an offer (placement.cc).
@@ -164,7 +209,7 @@ void Core::step(const Event& event, Effects& effects) {
 void Core::on(const Learn& event, Effects& effects) {
   (void)effects;
   if (!learning_) {
-    *this = Core(planted_, *past_, sizes_, matches_, work_max_);
+    plant(std::exchange(*this, Core(planted_, *past_, sizes_, matches_, work_max_)).planted_bug_);
     learning_ = true;
   }
   for (const Record& record : event.records) {
@@ -218,12 +263,10 @@ void Core::take_in(const Record& record, Instant now) {
 void Core::take_in(Entry& entry, const Instance& stored, Instant now,
                    std::set<std::uint32_t>* unsaved) {
   Instance& instance = entry.instances[stored.index];
-  instance = stored;
+  instance = restored(entry.app, stored);
   if (planted_ == PlantedTaskBug::new_leader_launches_again) {
     instance.task_id.clear();
   }
-  // Whether a task ran there, only the leader before knew.
-  instance.home_is_new = stored.home_is_new && stored.task_id.empty();
   if (instance.home.empty() && entry.app.keeps == Keeps::volumes &&
       (stored.generation == 0 || !stored.task_id.empty())) {
     instance.home = stored.agent_id;  // of a task that runs, or of an earlier release
@@ -431,6 +474,12 @@ void Core::on(const Stored& event, Effects& effects) {
     }
     unacknowledged_.erase(told);
   }
+  for (const std::string& task : done.evicted) {
+    if (Instance* one = find_task(task).second; one != nullptr && one->eviction != Eviction::none) {
+      one->eviction = Eviction::stored;
+      unsettled_.insert({done.app, one->index});
+    }
+  }
   withdraw(offers_.stored(event, done.offers, effects), event.now);
   for (const std::uint32_t index : done.nominees) {
     if (event.why_not.empty()) {
@@ -518,6 +567,41 @@ std::uint64_t Core::digest() const {
     }
   }
   return h;
+}
+
+std::string Core::check() const {
+  if (const std::string wrong = check_catalog(); !wrong.empty()) {
+    return wrong;
+  }
+  std::size_t tasks = 0;
+  std::size_t alarms = 0;
+  for (const auto& [name, entry] : apps_) {
+    if (entry.waiting.empty() == queue_.contains(name)) {
+      return "index of hungry apps: " + name;
+    }
+    if (demands_ports(entry.app) && !port_claimers_.contains(name)) {
+      return "index of apps with fixed ports: " + name;
+    }
+    if (std::string wrong = check_entry(entry, nominees_); !wrong.empty()) {
+      return wrong;
+    }
+    for (const auto& [index, instance] : entry.instances) {
+      alarms += instance.alarm != Instant::max() ? 1 : 0;
+      if (instance.task_id.empty()) {
+        continue;
+      }
+      ++tasks;
+      const auto it = tasks_.find(instance.task_id);
+      if (it == tasks_.end() || it->second != Place(name, index) ||
+          !occupancy_.tasks_on(instance.agent_id).contains(instance.task_id)) {
+        return "I2 task " + instance.task_id + " is not found by its id or agent";
+      }
+    }
+  }
+  if (alarms != alarms_.size()) {
+    return "a timer belongs to no instance";
+  }
+  return tasks == tasks_.size() ? "" : "I2 a task belongs to no instance";
 }
 
 }  // namespace synod::services::core

@@ -55,6 +55,7 @@
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/quotas.h"
 #include "orchestration/services/core/types.h"
+#include "platform/base/planted.h"
 #include "platform/base/planted_tasks.h"
 
 namespace synod::services::core {
@@ -87,6 +88,9 @@ class Core {
         work_max_(work_max) {}
 
   void step(const Event& event, Effects& effects);
+
+  void plant(PlantedBug bug) { planted_bug_ = bug; }
+  bool has(PlantedBug bug) const { return planted_bug_ == bug; }
 
   struct Entry {
     App app;
@@ -192,12 +196,6 @@ class Core {
   static const App& ran(const Entry& entry, const Instance& instance);
   // The condition that the app names for this dependency, or for a group that holds it.
   static std::optional<Condition> condition_on(const App& app, const std::string& other);
-  // Whether it is to leave that agent when the agent is drained.
-  static bool leaves(const Entry& entry, const std::string& agent_id);
-  // Whether instances of such an app are ever moved to spread it.
-  static bool is_movable(const App& app);
-  // And it is in no deployment, and all of them are ready.
-  static bool can_move_now(const Entry& entry);
   // Instances are replaced by others of the same definition: for a drain or a move.
   static bool is_relocating(const Entry& entry);
   // Whether its checks, if it has any, say that it serves.
@@ -228,6 +226,7 @@ class Core {
     std::vector<std::string> ends;        // tasks whose ends it tells
     std::vector<std::string> offers;      // that are to run what it names
     std::vector<std::uint32_t> nominees;  // whose victims it names
+    std::vector<std::string> evicted;     // tasks
   };
 
   // What users want is done one after the other.
@@ -367,6 +366,7 @@ class Core {
 
   // rollout.cc: from one version of an app to the next, while it serves
   void take(const Leave& wish, Effects& effects);
+  void evict(Entry& entry, Instance& instance, Instant now, Effects& effects);
   void change(Entry& entry, const App& app, const Deploy& event) const;
   void on(const MoveInstance& event, Effects& effects);
   bool carry_move(Entry& entry, Instant now, Effects& effects);
@@ -454,6 +454,7 @@ class Core {
                       Accept* accept);
 
   PlantedTaskBug planted_;
+  PlantedBug planted_bug_ = PlantedBug::none;
   std::map<std::string, Entry> apps_;
   std::map<std::string, Plan> plans_;  // deployments under way, by id
   // Apps of the same plans that wait for each; some that do not wait any more.
@@ -526,6 +527,11 @@ class Core {
   std::optional<std::string> looked_at_;
   bool subscribed_ = false;
 };
+
+// Whether instances of such an app are ever moved to spread it.
+bool is_movable(const App& app);
+// And it is in no deployment, and all of them are ready.
+bool can_move_now(const Core::Entry& entry);
 
 // Whether users of apps see it: it is wanted, and by them.
 bool is_shown(const Core::Entry& entry);

@@ -145,9 +145,15 @@ struct Wipe {
 // What apps run on the agent is to run elsewhere: each instance ends once another one serves in its
 // place, as in a change. Single runs stay.
 struct Leave {
+  enum class Mode : std::uint8_t {
+    move,
+    force,  // the same, regardless of minAvailable
+    evict,  // only apps with a minAvailable: what they can spare stops at once, the rest moves
+  };
   Instant now;
   std::uint64_t request = 0;
   std::string agent_id;
+  Mode mode = Mode::move;
 };
 // The instance is replaced by one on that agent, unless its app cannot move now. The old one stops
 // only once the new one is ready; otherwise it stays.

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 #include "orchestration/services/core/words.h"
@@ -12,10 +13,6 @@ namespace {
 
 // What fails at its first steps fails within this time; then another one may be ended for it.
 constexpr Duration proven_after = Duration::seconds(5);
-
-std::string display_name(const App& app, const Instance& instance) {
-  return app.name + "." + std::to_string(place_of(instance.index));
-}
 
 // The agent says itself after a minute that an executor has not come. Images and files take as long
 // as the network wants, and are there sooner on the next try.
@@ -29,11 +26,6 @@ constexpr std::uint32_t elsewhere_tries_max = 3;
 constexpr std::int64_t settle_cost = 10;
 constexpr std::int64_t kill_cost = 100;
 
-bool has_task(Phase phase) {
-  return phase == Phase::storing || phase == Phase::launching || phase == Phase::running ||
-         phase == Phase::leaving || phase == Phase::stopping;
-}
-
 // An instance that is stopped returns to its named volumes, also if their agent is away meanwhile.
 bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
   return entry.app.keeps == Keeps::volumes && !entry.removed && !instance.home.empty() &&
@@ -43,15 +35,23 @@ bool keeps_named_volumes(const Core::Entry& entry, const Instance& instance) {
 // Whether the end was ours. A run that has completed before its preemption took effect is done.
 bool settle_preemption(const App& app, const Update& event, Instance* instance) {
   if (instance->preempted_by.empty()) {
-    return instance->phase == Phase::stopping || instance->phase == Phase::leaving;
+    return instance->phase == Phase::stopping || instance->phase == Phase::leaving ||
+           instance->eviction == Eviction::stored;
   }
   if (event.state == TaskState::finished && app.restart != RestartPolicy::always) {
     instance->preempted_by.clear();
     return false;
   }
-  instance->last = "preempted by " + instance->preempted_by;
-  instance->ends_for_good |= runs_once(app);
+  instance->last = preemption_text(app, instance->preempted_by);
+  instance->ends_for_good |= !survives_eviction(app);
   return true;
+}
+
+// A drain or a reboot has ended it, which uses up no retry.
+bool restarts_elsewhere(const App& app, const Update& event) {
+  return is_service(app)
+             ? event.drained || (event.agent_restarted && app.restart == RestartPolicy::never)
+             : event.drained && event.state != TaskState::finished && survives_eviction(app);
 }
 
 // Its result is that of an older version, and the current one may run now.
@@ -209,7 +209,8 @@ void Core::drop_task(Entry& entry, Instance& instance) {
   instance.check_results = {};
   instance.address.clear();
   instance.has_left = false;
-  instance.must_move = false;
+  instance.must_move = instance.is_forced_out = false;
+  instance.eviction = Eviction::none;
 }
 
 std::pair<Core::Entry*, Instance*> Core::find_task(const std::string& task_id) {
@@ -322,7 +323,8 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
     erase(entry, instance.index);
   } else if (alive && instance.next_generation != 0) {
     end(entry, instance, now, effects);
-  } else if (alive && !instance.preempted_by.empty() && !untold_.contains(instance.task_id)) {
+  } else if (alive && is_evicted(instance) && instance.eviction != Eviction::storing &&
+             !untold_.contains(instance.task_id)) {
     stop(entry, instance, now, effects);
   } else if (alive && (surplus || outdated)) {
     if (!stands_in(entry, instance)) {
@@ -560,6 +562,7 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
     blame(entry, instance, event);
   }
   record_end(entry, instance, event, lived);
+  const bool drained = event.drained || (is_evicted(instance) && instance.must_move);
   drop_task(entry, instance);
   instance.is_late = false;
   const bool never_ran = std::exchange(instance.home_is_new, false) && !event.agent_gone;
@@ -581,12 +584,10 @@ void Core::ended(Entry& entry, Instance& instance, const Update& event, Effects&
     return;
   }
   const bool succeeded = event.state == TaskState::finished && entry.app.completes;
-  if (entry.app.global && (event.agent_gone || event.drained) && !succeeded) {
+  if (entry.app.global && (event.agent_gone || drained) && !succeeded) {
     drop_node(entry, instance.index);
   }
-  const bool by_machine =
-      event.drained || (event.agent_restarted && entry.app.restart == RestartPolicy::never);
-  const bool moves = by_machine && is_service(entry.app);
+  const bool moves = restarts_elsewhere(entry.app, event);
   const bool elsewhere = event.never_began && instance.losses <= elsewhere_tries_max &&
                          instance.home.empty() && machines_.has_other(entry.app.name, event.now);
   if (asked && !(event.agent_gone && entry.app.global) && !entry.places.contains(instance.index) &&
@@ -735,53 +736,6 @@ void Core::after_failure(Entry& entry, Instance& instance, Instant now, Effects&
   instance.restarts += 1;
   effects.push_back(Note{entry.app.name, place_of(instance.index), "restarting",
                          restarts_in_words(entry.app, instance.failures), "", ""});
-}
-
-std::string Core::check() const {
-  if (const std::string wrong = check_catalog(); !wrong.empty()) {
-    return wrong;
-  }
-  std::size_t tasks = 0;
-  std::size_t alarms = 0;
-  for (const auto& [name, entry] : apps_) {
-    if (entry.waiting.empty() == queue_.contains(name)) {
-      return "index of hungry apps: " + name;
-    }
-    if (demands_ports(entry.app) && !port_claimers_.contains(name)) {
-      return "index of apps with fixed ports: " + name;
-    }
-    if (entry.nodes.size() != entry.place_on.size() ||
-        (entry.app.global && !entry.removed && entry.app.instances != entry.nodes.size())) {
-      return "I9 the places of " + name + " are not its agents";
-    }
-    for (const auto& [index, instance] : entry.instances) {
-      const std::string who = display_name(entry.app, instance);
-      if (has_task(instance.phase) == instance.task_id.empty()) {
-        return "I2 " + who + " is " + to_string(instance.phase) + " with task \"" +
-               instance.task_id + "\"";
-      }
-      if ((instance.phase == Phase::waiting) != entry.waiting.contains(index)) {
-        return "index of what waits: " + who;
-      }
-      if (instance.nomination.has_value() != nominees_.contains({name, index})) {
-        return "index of nominees: " + who;
-      }
-      alarms += instance.alarm != Instant::max() ? 1 : 0;
-      if (instance.task_id.empty()) {
-        continue;
-      }
-      ++tasks;
-      const auto it = tasks_.find(instance.task_id);
-      if (it == tasks_.end() || it->second != Place(name, index) ||
-          !occupancy_.tasks_on(instance.agent_id).contains(instance.task_id)) {
-        return "I2 task " + instance.task_id + " is not found by its id or agent";
-      }
-    }
-  }
-  if (alarms != alarms_.size()) {
-    return "a timer belongs to no instance";
-  }
-  return tasks == tasks_.size() ? "" : "I2 a task belongs to no instance";
 }
 
 }  // namespace synod::services::core

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
 
 namespace synod::services::core {
@@ -156,15 +157,27 @@ bool is_held_back(const Core::Entry& entry) {
 }
 
 bool is_preemptible(const Core& core, const Core::Entry& entry, const Instance& instance) {
-  return (instance.phase == Phase::running || instance.phase == Phase::launching) &&
-         instance.preempted_by.empty() && !core.ensembles().contains(ensemble_of(entry.app));
+  return is_alive(instance) && !is_evicted(instance) &&
+         !core.ensembles().contains(ensemble_of(entry.app));
 }
 
 bool can_preempt_all(const Core& core, const Core::Entry& preemptor, const Nomination& nomination) {
+  std::map<std::string, Availability> guarded;
   return std::ranges::all_of(nomination.victims, [&](const std::string& task) {
     const auto [entry, victim] = core.look_up(task);
-    return victim != nullptr && is_preemptible(core, *entry, *victim) &&
-           entry->app.priority < preemptor.app.priority;
+    if (victim == nullptr || !is_preemptible(core, *entry, *victim) ||
+        entry->app.priority >= preemptor.app.priority) {
+      return false;
+    }
+    if (entry->app.min_available == 0) {
+      return true;
+    }
+    // The plan has asked too, but a drain may have come between.
+    Availability& left =
+        guarded.try_emplace(entry->app.name, core, *entry, nominated_victims(core)).first->second;
+    const bool may_stop = left.allows(*victim, Purpose::required);
+    left.take(task);
+    return may_stop;
   });
 }
 

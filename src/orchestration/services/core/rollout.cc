@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "orchestration/services/core/core.h"
+#include "orchestration/services/core/eviction/drain.h"
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 
@@ -39,6 +41,9 @@ bool waits_for_port(const Core::Entry& entry, const Instance& next, const Instan
 
 // One of the new version counts once it has proven itself.
 bool serves(const Core::Entry& entry, const Instance& instance) {
+  if (instance.eviction != Eviction::none) {
+    return false;
+  }
   if (instance.phase == Phase::finished && entry.app.keeps_result) {
     return instance.version == entry.app.version;  // or it would hold up the other places for good
   }
@@ -82,6 +87,51 @@ Serving count_serving(const Core::Entry& entry) {
   }
   return serving;
 }
+
+struct Pace {
+  std::uint32_t one_less = 0;  // than are wanted
+  bool in_turn = false;
+  std::uint32_t serving_min = 0;
+  std::uint32_t most = 0;
+};
+
+Pace pace_of(const Core::Entry& entry) {
+  const auto wanted = static_cast<std::uint32_t>(entry.places.size());
+  const std::uint32_t one_less = wanted == 0 ? 0 : wanted - 1;
+  const bool in_turn = replaces_in_turn(entry.app) || entry.former->keeps != Keeps::nothing ||
+                       entry.former->stable_identity || hands_over_files(entry);
+  std::uint32_t serving_min = part_of(wanted, entry.app.serving_min_milli, true);
+  serving_min = entry.app.completes ? 0 : in_turn ? std::min(serving_min, one_less) : serving_min;
+  std::uint32_t most = wanted + part_of(wanted, entry.app.surplus_max_milli, false);
+  if (most == serving_min || (most == wanted && entry.app.min_available >= wanted)) {
+    ++most;  // else nothing could ever change
+  }
+  return {one_less, in_turn, serving_min, most};
+}
+
+// The eviction rule for one look at a rollout. An app without a minAvailable is not counted.
+class Allowance {
+ public:
+  Allowance(const Core& core, const Core::Entry& entry)
+      : purpose_(Core::is_relocating(entry) ? Purpose::required : Purpose::own_update) {
+    if (entry.app.min_available != 0) {
+      left_.emplace(core, entry, nominated_victims(core));
+    }
+  }
+
+  // False: it must keep running.
+  bool take(const Instance& old) {
+    const bool may_stop = !left_ || old.is_forced_out || left_->allows(old, purpose_);
+    if (left_ && may_stop) {
+      left_->take(old.task_id);
+    }
+    return may_stop;
+  }
+
+ private:
+  Purpose purpose_;
+  std::optional<Availability> left_;
+};
 
 void copy_bookkeeping(const App& from, App* to) {
   to->version = from.version;
@@ -128,6 +178,7 @@ bool runs_the_same(App a, const App& b) {
   a.stops_first = b.stops_first;
   a.rebalances = b.rebalances;
   a.priority = b.priority;
+  a.min_available = b.min_available;
   a.role = b.role;
   a.accepted_roles = b.accepted_roles;
   a.serving_min_milli = b.serving_min_milli;
@@ -215,16 +266,17 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   }
 }
 
-// What has its volumes there ends with the drain, and waits. A global app serves until then.
-bool Core::leaves(const Entry& entry, const std::string& agent_id) {
-  return !entry.removed && is_service(entry.app) && !entry.app.global &&
-         entry.app.keeps != Keeps::volumes && entry.tasks_on.contains(agent_id);
-}
-
 // A change to the same, in which what runs elsewhere is of the new version already.
 void Core::take(const Leave& event, Effects& effects) {
   for (auto& [name, entry] : apps_) {
-    if (!leaves(entry, event.agent_id)) {
+    const bool evicts = event.mode == Leave::Mode::evict;
+    for (const std::uint32_t index :
+         evicts ? evictable_on(*this, entry, event.agent_id) : std::vector<std::uint32_t>()) {
+      entry.instances.at(index).must_move = true;
+      evict(entry, entry.instances.at(index), event.now, effects);
+    }
+    if (!leaves(entry, event.agent_id) ||
+        (evicts && (entry.app.min_available == 0 || !has_unmoved(entry, event.agent_id)))) {
       continue;
     }
     const App before = entry.app;
@@ -238,6 +290,7 @@ void Core::take(const Leave& event, Effects& effects) {
       const bool stays = instance.task_id.empty() || instance.agent_id != event.agent_id;
       if (!stays) {
         instance.must_move = true;
+        instance.is_forced_out |= event.mode == Leave::Mode::force;
         mark(entry, index);
       }
       if (instance.version == before.version && stays) {
@@ -258,7 +311,18 @@ void Core::take(const Leave& event, Effects& effects) {
   }
 }
 
-bool Core::is_movable(const App& app) {
+// Precondition: the eviction rule allows it.
+void Core::evict(Entry& entry, Instance& instance, Instant now, Effects& effects) {
+  if (entry.app.min_available == 0) {
+    return stop(entry, instance, now, effects);
+  }
+  instance.eviction = Eviction::storing;
+  mark(entry, instance.index);
+  writes_[store(entry)].evicted.push_back(instance.task_id);
+  unsettled_.insert({entry.app.name, instance.index});
+}
+
+bool is_movable(const App& app) {
   const bool allows_one_more = part_of(app.instances, app.surplus_max_milli, false) > 0 ||
                                part_of(app.instances, app.serving_min_milli, true) == app.instances;
   return app.instances > 1 && app.rebalances && allows_one_more && is_service(app) &&
@@ -266,13 +330,13 @@ bool Core::is_movable(const App& app) {
          !app.name.starts_with(run_prefix) && ensemble_of(app).empty();
 }
 
-bool Core::can_move_now(const Entry& entry) {
+bool can_move_now(const Core::Entry& entry) {
   return is_movable(entry.app) && !entry.removed && !entry.former && !entry.waits() &&
          entry.deployment.empty() && !is_deploying(entry.status) &&
          entry.instances.size() == entry.app.instances &&
          std::ranges::all_of(entry.instances, [&](const auto& one) {
-           return is_good(entry, one.second) && one.second.version == entry.app.version &&
-                  !is_recovering(one.second) &&
+           return Core::is_good(entry, one.second) && !is_evicted(one.second) &&
+                  one.second.version == entry.app.version && !is_recovering(one.second) &&
                   !(one.second.may_have_volumes && entry.app.labels.contains("compose.project"));
          });
 }
@@ -329,7 +393,7 @@ bool Core::carry_move(Entry& entry, Instant now, Effects& effects) {
     }
     return end_move();
   }
-  if (old.phase != Phase::running) {
+  if (old.phase != Phase::running || old.eviction != Eviction::none) {
     return true;  // it is stopping, or no master has reported it yet
   }
   if (!has_next) {
@@ -337,8 +401,9 @@ bool Core::carry_move(Entry& entry, Instant now, Effects& effects) {
     return true;
   }
   const Instance& successor = next->second;
-  if (serves(entry, successor) && count_serving(entry).instances > entry.places.size()) {
-    stop(entry, old, now, effects);
+  if (serves(entry, successor) && count_serving(entry).instances > entry.places.size() &&
+      Availability(*this, entry, nominated_victims(*this)).allows(old, Purpose::surge)) {
+    evict(entry, old, now, effects);
     return true;
   }
   const Instant deadline =
@@ -425,17 +490,9 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
     try_out(entry, now, effects);
     return;
   }
-  const auto wanted = static_cast<std::uint32_t>(entry.places.size());
   auto [serving, twice] = count_serving(entry);
-  const std::uint32_t one_less = wanted == 0 ? 0 : wanted - 1;
-  const bool in_turn = replaces_in_turn(entry.app) || entry.former->keeps != Keeps::nothing ||
-                       entry.former->stable_identity || hands_over_files(entry);
-  std::uint32_t serving_min = part_of(wanted, entry.app.serving_min_milli, true);
-  serving_min = entry.app.completes ? 0 : in_turn ? std::min(serving_min, one_less) : serving_min;
-  std::uint32_t most = wanted + part_of(wanted, entry.app.surplus_max_milli, false);
-  if (most == serving_min) {
-    ++most;  // else nothing could ever change
-  }
+  const auto [one_less, in_turn, serving_min, most] = pace_of(entry);
+  Allowance allowance(*this, entry);
   bool done = true;
   for (const std::uint32_t place : std::set<std::uint32_t>(entry.places)) {
     Instance& old = entry.instances.at(place);
@@ -450,7 +507,7 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
       }
     } else {
       done = false;
-      const bool alive = old.phase == Phase::launching || old.phase == Phase::running;
+      const bool alive = is_alive(old) && old.eviction == Eviction::none;
       const std::uint32_t less = serves(entry, old) ? 1 : 0;
       // What the leader before has left may serve well: nobody has told yet.
       if (!alive || entry.on_hold || untold_.contains(old.task_id)) {
@@ -465,13 +522,13 @@ void Core::roll_out(Entry& entry, Instant now, Effects& effects) {
       if (begins && less != 0) {
         begin_next(entry, place, now);
       } else if ((replaced || next == entry.instances.end() || in_vain(entry, next->second)) &&
-                 (left >= least || (in_turn && less == 0))) {
+                 (left >= least || (in_turn && less == 0)) && allowance.take(old)) {
         if (next != entry.instances.end() && !replaced) {
           erase(entry, next->first);  // it may need what the old one holds: a port, or the room
         }
         serving -= less;
         twice -= replaced ? less : 0;
-        stop(entry, old, now, effects);
+        evict(entry, old, now, effects);
       } else if (begins && old.phase == Phase::running) {
         begin_next(entry, place, now);  // it runs and does not serve: what replaces it may
       }

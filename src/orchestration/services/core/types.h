@@ -135,6 +135,8 @@ struct App {
   bool rebalances = true;        // its instances may move to restore its spread
   bool stops_first = false;      // an old instance ends before its successor starts
   std::uint32_t priority = placement::default_priority;  // the higher one waits less, and preempts
+  std::uint32_t min_available = 0;  // ready instances that no eviction takes (eviction/rule.h)
+  bool requeues = false;            // a single run starts again if it is evicted
   std::map<std::string, std::string> env;
   std::map<std::string, std::string> labels;
   std::string secrets;  // which ones it is given, as text: their names
@@ -227,10 +229,11 @@ bool uses_unreserved(const App& app);
 
 // Whether an instance that its machine ends is started elsewhere: it is no single run.
 bool is_service(const App& app);
-// Whether an instance that has run is not started again, also if it was preempted.
+// Whether an instance that has run is not started again.
 inline bool runs_once(const App& app) {
   return app.restart == RestartPolicy::never && !is_service(app);
 }
+inline bool survives_eviction(const App& app) { return !runs_once(app) || app.requeues; }
 // Whether an old instance ends before its successor starts.
 bool replaces_in_turn(const App& app);
 // Whether an instance with a home starts nowhere else, and not beside a task that was lost there.
@@ -337,6 +340,10 @@ struct Nomination {
   friend bool operator==(const Nomination&, const Nomination&) = default;
 };
 
+// Of an app with a minAvailable. Its task is stopped only once that is stored: the next leader
+// would take a task in its grace period for a ready one.
+enum class Eviction : std::uint8_t { none, storing, stored };
+
 // Place N of an app. The name a user sees is "<app>.<index>"; every launch has its own task id.
 struct Instance {
   std::uint32_t index = 0;  // from 1; of a next one N + next_place
@@ -386,9 +393,19 @@ struct Instance {
   Allotment allotment;                   // storing: for its launch
   std::optional<Nomination> nomination;  // until it runs
   std::string preempted_by;              // an app; until it has its next task
+  Eviction eviction = Eviction::none;
+  bool is_forced_out = false;  // must_move, even below the app's minAvailable
 
   friend bool operator==(const Instance&, const Instance&) = default;
 };
+
+// It is launched, and has not been told to stop.
+inline bool is_alive(const Instance& instance) {
+  return instance.phase == Phase::launching || instance.phase == Phase::running;
+}
+inline bool is_evicted(const Instance& instance) {
+  return instance.eviction != Eviction::none || !instance.preempted_by.empty();
+}
 
 // Its task was lost with its agent and may still run. It has a home only to wait for that agent.
 inline bool is_in_doubt(const App& app, const Instance& instance) {

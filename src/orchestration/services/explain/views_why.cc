@@ -475,8 +475,12 @@ std::optional<Why> why_of(const Entry& entry, const core::Instance& instance,
                           const Surroundings& around) {
   if ((!instance.preempted_by.empty() && instance.phase != Phase::resting) ||
       (instance.nomination && instance.task_id.empty())) {
+    const std::string& by = instance.preempted_by;
     return Why{instance.nomination ? "no_offer" : "no_room", !instance.nomination,
-               core::placement_cause(entry, instance).message, "starts once there is capacity"};
+               !by.empty() && around.sees && around.sees(by)
+                   ? name_of(entry, instance) + " was preempted by " + by
+                   : core::placement_cause(entry, instance).message,
+               "starts once there is capacity"};
   }
   std::optional<Why> why;
   switch (instance.phase) {

@@ -77,6 +77,8 @@ struct Surroundings {
   // The names of those that the app is tried on only where nothing else has room.
   std::vector<std::string> avoided_by(const std::string& app) const;
   std::int64_t wall_of(Instant at) const { return at.millis() + wall_ahead_ms; }
+  // Set while an answer is made for one caller: whether they may see this app or job.
+  std::function<bool(const std::string&)> sees = {};
   std::string store_trouble = {};  // why no record can be written; empty: they can
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
 
@@ -22,7 +23,7 @@ bool may_stop_early(const core::App& app, const core::Instance& old) {
 
 ChangeForecast::ChangeForecast(const core::Core& core, const Snapshot& snapshot,
                                std::vector<core::App> apps)
-    : core_(core), run_(dry_run_of(core, snapshot)) {
+    : core_(core), run_(dry_run_of(core, snapshot)), budget_(core) {
   std::ranges::sort(apps, {}, &core::App::name);
   apps_.reserve(apps.size());
   for (core::App& app : apps) {
@@ -32,6 +33,20 @@ ChangeForecast::ChangeForecast(const core::Core& core, const Snapshot& snapshot,
   for (const auto& [name, entry] : core.apps()) {
     lowest_ = std::min(lowest_, entry.app.priority);
   }
+}
+
+ChangeForecast ChangeForecast::of_drain(const core::Core& core, Snapshot snapshot,
+                                        const std::string& agent_id) {
+  std::erase_if(snapshot.nodes, [&](const placement::Node& node) { return node.id == agent_id; });
+  std::vector<core::App> apps;
+  for (const auto& [name, entry] : core.apps()) {
+    if (core::leaves(entry, agent_id)) {
+      apps.push_back(entry.app);
+    }
+  }
+  ChangeForecast forecast(core, snapshot, std::move(apps));
+  forecast.drained_ = agent_id;
+  return forecast;
 }
 
 const AppForecast* ChangeForecast::of(const std::string& app) const {
@@ -91,7 +106,7 @@ void ChangeForecast::prepare(Changed* changed) {
       places.insert(index);
       const placement::Node* node =
           instance.task_id.empty() ? nullptr : run_.find(instance.agent_id);
-      if (!runs_on) {
+      if (!runs_on || (!instance.task_id.empty() && instance.agent_id == drained_)) {
         changed->starts.push_back({index, ""});
       }
       if (node != nullptr && runs_on) {
@@ -136,6 +151,9 @@ placement::Request ChangeForecast::request_of(const Changed& changed,
     request.required_agent = chosen != group_agents_.end()
                                  ? chosen->second
                                  : core::agent_of_group(core_.apps(), group).agent_id;
+    if (request.required_agent == drained_) {
+      request.required_agent.clear();
+    }
   }
   if (core::needs_own_agent(app) && instance.home.empty()) {
     for (const auto* agents : {&changed.peers.by_agent, &changed.peers.outdated_by_agent}) {
@@ -175,9 +193,9 @@ void ChangeForecast::start_next(Changed* changed) {
   }
   if (node == nullptr && changed->may_preempt && app.priority > lowest_) {
     search_ = Search{changed, start.index, request};
-    if (replaces && !in_turn && !may_stop_early(app, instance) &&
+    if (replaces && drained_.empty() && !in_turn && !may_stop_early(app, instance) &&
         core::Core::is_good(*entry, instance)) {
-      search_->budget.emplace();
+      search_->purpose = core::Purpose::surge;
     }
   } else {
     record(changed, request, node);
@@ -202,14 +220,14 @@ const std::vector<placement::Candidate>& ChangeForecast::candidates_on(
 void ChangeForecast::continue_search(Search* search) {
   const placement::Node& node = run_.nodes()[search->next++];
   std::optional<placement::Preemption>& best = search->best;
-  const std::vector<placement::Candidate>& all = candidates_on(node.id);
+  std::vector<placement::Candidate> left = candidates_on(node.id);
+  std::erase_if(left, [&](const auto& one) { return !run_.has_task(one.task, node); });
   auto here = run_.preempt_on(search->request, search->changed->peers, node,
-                              search->budget ? search->budget->limit(core_, victims_, all) : all,
-                              best ? best->cost.victims : SIZE_MAX);
+                              budget_.rate(std::move(left), search->request, search->purpose));
   if (here && (!best || here->cost < best->cost)) {
     best = std::move(here);
   }
-  if (best && best->cost <= placement::Preemption::Cost{1, lowest_, {}}) {
+  if (best && best->cost <= placement::Preemption::Cost::least(lowest_)) {
     search->next = SIZE_MAX;  // no other node can be cheaper
   }
 }
@@ -223,8 +241,16 @@ void ChangeForecast::end_search(const Search& search) {
   }
   for (const placement::Candidate& victim : search.best->victims) {
     run_.release(victim.task, search.best->agent_id, victim.allocation);
-    ++changed->forecast.victims;
-    victims_.insert(victim.task);
+    budget_.take(victim.task);
+    if (const auto [entry, instance] = core_.look_up(victim.task); entry != nullptr) {
+      const core::App& app = entry->app;
+      changed->forecast.victims.push_back(
+          {app.name,
+           app.name.starts_with(core::run_prefix)
+               ? "a run of " + core::shown_name(app)
+               : app.name + "." + std::to_string(core::place_of(instance->index)),
+           instance->agent_name, victim.harm});
+    }
   }
   record(changed, search.request, run_.place(search.request, &changed->peers));
   const core::Core::Entry* entry = entry_of(*changed);
@@ -265,9 +291,9 @@ std::string to_text(const AppForecast& forecast) {
     text += " and " + std::to_string(agents - named_max) + " more";
   }
   // Their apps are not named: the caller may not be allowed to see them.
-  if (forecast.victims != 0) {
-    text += ", by preempting " + std::to_string(forecast.victims) +
-            (forecast.victims == 1 ? " instance" : " instances") + " of lower priority";
+  if (!forecast.victims.empty()) {
+    text += ", by preempting " + std::to_string(forecast.victims.size()) +
+            (forecast.victims.size() == 1 ? " instance" : " instances") + " of lower priority";
   }
   if (forecast.unplaced != 0) {
     return text + ", for " + std::to_string(placed) + " of " +

@@ -13,22 +13,33 @@
 #include <string>
 #include <vector>
 
-#include "orchestration/services/forecast/preemption_limits.h"
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/forecast/snapshot.h"
 
 namespace synod::services::forecast {
 
+// An instance of another app that would be preempted.
+struct Victim {
+  std::string app;
+  std::string name;  // "web.2", or "a run of report"
+  std::string agent_name;
+  placement::Harm harm = placement::Harm::none;
+};
+
 struct AppForecast {
   std::map<std::string, std::uint32_t> placed;  // by the agent's name
   std::uint32_t unplaced = 0;
-  std::uint32_t victims = 0;  // instances of other apps that it preempts
-  std::string reason;         // of the first that fits nowhere
-  bool stops_early = false;   // an old instance must stop to make room for its replacement
+  std::vector<Victim> victims;
+  std::string reason;        // of the first that fits nowhere
+  bool stops_early = false;  // an old instance must stop to make room for its replacement
 };
 
 class ChangeForecast {
  public:
   ChangeForecast(const core::Core& core, const Snapshot& snapshot, std::vector<core::App> apps);
+  // Of the apps that a drain moves off this agent.
+  static ChangeForecast of_drain(const core::Core& core, Snapshot snapshot,
+                                 const std::string& agent_id);
 
   // Does a little. False: it is complete.
   bool step();
@@ -54,7 +65,7 @@ class ChangeForecast {
     placement::Request request;
     std::size_t next = 0;  // node
     std::optional<placement::Preemption> best = {};
-    std::optional<SurgeBudget> budget = {};
+    core::Purpose purpose = core::Purpose::required;
   };
 
   // Null if there is none of that name.
@@ -77,8 +88,9 @@ class ChangeForecast {
   std::size_t prepared_ = 0;
   std::multimap<std::uint32_t, std::size_t, std::greater<>> line_;  // by priority
   std::uint32_t lowest_ = UINT32_MAX;                               // priority of all apps
+  std::string drained_;                                             // an agent
   std::optional<Search> search_;
-  std::set<std::string> victims_;
+  core::EvictionBudget budget_;
   std::map<std::string, std::vector<placement::Candidate>> candidates_;  // by agent
   std::map<std::string, std::string> group_agents_;                      // of colocated apps
 };

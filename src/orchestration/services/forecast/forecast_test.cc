@@ -168,6 +168,15 @@ class Forecasts : public testing::Test {
     return harm;
   }
 
+  void crash_all_on(const std::string& agent) {
+    for (const auto& [id, task] : std::map(tasks_)) {
+      if (task.agent == agent && now_ - core_.look_up(id).second->since > Duration::seconds(12)) {
+        tasks_.erase(id);
+        step(core::Update{now_, id, agent, core::TaskState::failed, "u", "", "", wall()});
+      }
+    }
+  }
+
   using Counts = std::map<std::string, std::uint32_t>;
   Counts spread(const std::string& app) const { return core_.apps().at(app).tasks_on; }
   // Loses the agent: each instance must then be where the forecast has put it.
@@ -291,7 +300,7 @@ TEST_P(Surges, leave_a_lower_priority_its_availability) {
   ChangeForecast forecast(core_, *snapshot(), {web});
   while (forecast.step()) {
   }
-  EXPECT_EQ(forecast.of("web")->victims, count == 1 ? 0U : 1U);
+  EXPECT_EQ(forecast.of("web")->victims.size(), count == 1 ? 0U : 1U);
   deploy({web});
   const int kept = minimum == 1000 ? count - 1 : (count * minimum + 999) / 1000;
   EXPECT_GE(preempt_for(90, "search").fewest, static_cast<std::size_t>(std::max(1, kept)));
@@ -314,6 +323,42 @@ TEST_F(Forecasts, a_crash_loop_preempts_rarely_but_is_not_locked_out) {
   deploy({db});
   EXPECT_EQ(preempt_for(60, "batch").victims, 2U);
   EXPECT_EQ(preempt_for(100, "batch").victims, 1U);
+}
+
+TEST_F(Forecasts, replicas_go_first_then_runs_then_last_instances_and_never_the_minimum) {
+  join_three();
+  std::vector<App> apps = {service("db", 1, 1000), service("run", 1, 1000),
+                           service("workers", 4, 1000)};
+  apps[0].priority = apps[1].priority = 20;
+  apps[1].restart = core::RestartPolicy::never;
+  apps[2].priority = 20;
+  apps[2].min_available = 2;
+  deploy(apps);
+  std::uint32_t instances = 0;
+  for (const std::string victim : {"workers", "workers", "run", "db", ""}) {
+    const App web = service("web", ++instances, 1000);
+    ChangeForecast forecast(core_, *snapshot(), {web});
+    while (forecast.step()) {
+    }
+    const std::vector<Victim>& foreseen = forecast.of("web")->victims;
+    EXPECT_EQ(foreseen.empty() ? "" : foreseen.front().app, victim);
+    deploy({web});
+    const Harm harm = preempt_for(1, victim);
+    EXPECT_EQ(harm.victims, victim.empty() ? 0U : 1U);
+    EXPECT_EQ(harm.fewest, victim == "workers" ? 4 - instances : 0U);
+  }
+}
+
+TEST_F(Forecasts, a_node_where_moved_instances_crash_is_tried_ever_more_rarely) {
+  join("a1");
+  deploy({service("web", 2)});
+  join("a2");
+  std::size_t moves = 0;
+  for (int seconds = 0; seconds < 3600; seconds += 5) {
+    moves += rebalance_for(5);
+    crash_all_on("a2");
+  }
+  EXPECT_EQ(moves, 3U);  // ten and twenty minutes apart
 }
 
 TEST_F(Forecasts, a_volume_moves_only_where_its_app_may_run) {

@@ -47,7 +47,8 @@ LossForecast::LossForecast(const core::Core& core, SnapshotPtr snapshot, std::ve
     : core_(core),
       snapshot_(std::move(snapshot)),
       lost_(std::move(lost)),
-      occupancy_(core.occupancy()) {}
+      occupancy_(core.occupancy()),
+      budget_(core) {}
 
 bool LossForecast::step() {
   if (indexed_) {
@@ -122,6 +123,7 @@ void LossForecast::copy_nodes() {
 
 void LossForecast::begin_loss() {
   losses_.emplace_back();
+  budget_ = core::EvictionBudget(core_);
   for (const std::string& agent : lost()) {
     if (const auto apps = apps_on_.find(agent); apps != apps_on_.end()) {
       touched_.insert(apps->second.begin(), apps->second.end());
@@ -159,6 +161,7 @@ void LossForecast::displace(const Entry& entry) {
       }
       continue;
     }
+    budget_.take(instance.task_id);
     // Agents of one machine share its published ports.
     occupancy_.remove(instance.task_id, instance.agent_id, instance.host);
     ended_.push_back({instance.task_id, instance.agent_id, instance.host, instance.ports,
@@ -218,9 +221,10 @@ std::optional<LossForecast::Verdict> LossForecast::without_placement(
     const Entry& entry, const core::Instance& instance, const std::string& required) const {
   const core::App& app = entry.app;
   if (!lost().contains(instance.agent_id)) {  // it is preempted
-    return core::runs_once(app) ? std::optional(Verdict{Fate::no_capacity,
-                                                        "its restart policy allows no second run"})
-                                : std::nullopt;
+    return !core::survives_eviction(app)
+               ? std::optional(
+                     Verdict{Fate::no_capacity, "its restart policy allows no second run"})
+               : std::nullopt;
   }
   if (app.global) {
     return Verdict{Fate::dropped, ""};
@@ -350,9 +354,14 @@ void LossForecast::occupy(const Entry& entry, const Waiter& who, std::size_t ind
   if (entry.app.colocated) {
     group_agents_.emplace(core::group_of(entry.app.name), node.id);
   }
-  if (!candidates_.empty()) {  // the youngest are preempted first
+  // The youngest are preempted first. One that its app needs may be ready, and safe, by then.
+  if (!candidates_.empty() && budget_.of(entry).ready() >= entry.app.min_available) {
+    const placement::Harm harm = !core::survives_eviction(entry.app) ? placement::Harm::lost_run
+                                 : core::is_service(entry.app) && entry.places.size() == 1
+                                     ? placement::Harm::outage
+                                     : placement::Harm::none;
     candidates_[index].insert(candidates_[index].begin(),
-                              {placed.task, entry.app.priority, placed.allocation});
+                              {placed.task, entry.app.priority, placed.allocation, harm});
   }
 }
 
@@ -361,7 +370,8 @@ std::optional<std::size_t> LossForecast::preempt(const Entry& entry, const place
   if (candidates_.empty() || query.request.priority <= *priorities_.begin()) {
     return std::nullopt;
   }
-  const placement::Preemption::Cost least{1, *priorities_.begin(), {}};
+  const placement::Preemption::Cost least =
+      placement::Preemption::Cost::least(*priorities_.begin());
   std::optional<placement::Preemption> best;
   std::size_t where = 0;
   for (std::size_t i = 0; i < candidates_.size() && (!best || least < best->cost); ++i) {
@@ -375,8 +385,9 @@ std::optional<std::size_t> LossForecast::preempt(const Entry& entry, const place
     }
     auto here = left.empty() || avoidance.avoids(node)
                     ? std::nullopt
-                    : placement::preempt_on(query, node, std::move(left),
-                                            best ? best->cost.victims : SIZE_MAX);
+                    : placement::preempt_on(
+                          query, node,
+                          budget_.rate(std::move(left), query.request, core::Purpose::required));
     if (here && (!best || here->cost < best->cost)) {
       best = std::move(here);
       where = i;
@@ -397,6 +408,7 @@ void LossForecast::evict(std::size_t node, const placement::Candidate& victim,
   has_preempted_ = needs_round_ = true;
   hopeless_.clear();
   futile_.clear();
+  budget_.take(victim.task);
   nodes_.release(node, victim.allocation);
   const placement::Node& agent = nodes_.nodes()[node];
   occupancy_.remove(victim.task, agent.id, agent.host);

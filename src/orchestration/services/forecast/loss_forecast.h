@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/forecast/snapshot.h"
 #include "orchestration/services/placement/preemption.h"
 
@@ -158,6 +159,7 @@ class LossForecast {
   std::set<std::uint32_t> priorities_;
   std::vector<std::vector<placement::Candidate>> candidates_;  // by node, if priorities differ
   // Of the loss under way.
+  core::EvictionBudget budget_;
   bool has_preempted_ = false;
   bool needs_round_ = false;     // for instances that are displaced, or for what a victim has left
   std::set<Waiter> preemptors_;  // that have fitted nowhere in this round

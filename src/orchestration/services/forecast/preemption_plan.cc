@@ -43,13 +43,9 @@ PreemptionPlan::PreemptionPlan(const core::Core& core, SnapshotPtr snapshot, std
       snapshot_(std::move(snapshot)),
       revision_(revision),
       may_defer_(may_defer),
+      budget_(core),
       unreviewed_(core::nominees_by_priority(core)) {
   std::ranges::reverse(unreviewed_);
-  for (const auto& [app, index] : unreviewed_) {
-    if (const auto& nomination = core.apps().at(app).instances.at(index).nomination) {
-      victims_.insert(nomination->victims.begin(), nomination->victims.end());
-    }
-  }
 }
 
 bool PreemptionPlan::step(Instant now, std::optional<core::Preempt>* decided) {
@@ -77,7 +73,7 @@ bool PreemptionPlan::step(Instant now, std::optional<core::Preempt>* decided) {
     ++index_;
     return true;
   }
-  if (const Instant from = preempts_from(entry, instance); now < from) {
+  if (const Instant from = core::preempts_from(entry, instance); now < from) {
     retry_at_ = std::min(retry_at_, from);
     search_.reset();
     ++index_;
@@ -112,7 +108,7 @@ void PreemptionPlan::add_node() {
     const auto [entry, instance] = core_.look_up(task);
     agent.is_stale = agent.is_stale || may_be_unknown(*instance, snapshot_->asked_at);
     if (instance->phase == core::Phase::stopping || instance->phase == core::Phase::leaving ||
-        !instance->preempted_by.empty() || victims_.contains(task)) {
+        core::is_evicted(*instance) || budget_.has_taken(task)) {
       node.release(core::allocation_of(*entry, *instance));
     } else {
       occupancy_.add(task, node.id, node.host, ports,
@@ -120,7 +116,7 @@ void PreemptionPlan::add_node() {
     }
   }
   agent.candidates = core::candidates_on(core_, node.id);
-  std::erase_if(agent.candidates, [this](const auto& one) { return victims_.contains(one.task); });
+  std::erase_if(agent.candidates, [this](const auto& one) { return budget_.has_taken(one.task); });
   for (const placement::Candidate& candidate : agent.candidates) {
     lowest_ = std::min(lowest_, candidate.priority);
   }
@@ -202,10 +198,8 @@ bool PreemptionPlan::begin_search(const placement::Query& query) {
     }
   }
   const core::Core::Entry& entry = core_.apps().at(position_.app);
-  search_ = Search{entry.app.version, 0, std::nullopt};
-  if (is_surge(entry, entry.instances.at(index_))) {
-    search_->budget.emplace();
-  }
+  search_ = Search{entry.app.version, 0, std::nullopt,
+                   core::purpose_of(entry, entry.instances.at(index_))};
   return true;
 }
 
@@ -216,13 +210,10 @@ bool PreemptionPlan::continue_search(const placement::Query& query) {
        ++search.next) {
     const Agent& agent = agents_[search.next];
     work += 1 + agent.candidates.size();
-    auto here = agent.is_stale
-                    ? std::nullopt
-                    : placement::preempt_on(
-                          query, nodes_[search.next],
-                          search.budget ? search.budget->limit(core_, victims_, agent.candidates)
-                                        : agent.candidates,
-                          search.best ? search.best->cost.victims : SIZE_MAX);
+    auto here = agent.is_stale ? std::nullopt
+                               : placement::preempt_on(
+                                     query, nodes_[search.next],
+                                     budget_.rate(agent.candidates, query.request, search.purpose));
     if (here && (!search.best || here->cost < search.best->cost)) {
       search.best = std::move(here);
     }
@@ -237,7 +228,7 @@ core::Nomination PreemptionPlan::nominate(const placement::Preemption& chosen,
   core::Nomination nomination{node.id, node.name, {}};
   for (const placement::Candidate& victim : chosen.victims) {
     nomination.victims.push_back(victim.task);
-    victims_.insert(victim.task);
+    budget_.take(victim.task);
     node.release(victim.allocation);
     occupancy_.remove(victim.task, node.id, node.host);
     std::erase_if(agents_[index].candidates,

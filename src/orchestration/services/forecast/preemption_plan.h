@@ -8,11 +8,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "orchestration/services/forecast/preemption_limits.h"
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/forecast/snapshot.h"
 #include "orchestration/services/placement/preemption.h"
 
@@ -44,7 +43,7 @@ class PreemptionPlan {
     std::uint64_t version = 0;
     std::size_t next = 0;  // node
     std::optional<placement::Preemption> best;
-    std::optional<SurgeBudget> budget = {};
+    core::Purpose purpose = core::Purpose::required;
   };
 
   void add_node();
@@ -61,7 +60,7 @@ class PreemptionPlan {
   bool may_defer_;
   bool is_incomplete_ = false;
   Instant retry_at_ = Instant::max();
-  std::set<std::string> victims_;  // of the nominations that there were, and of ours
+  core::EvictionBudget budget_;  // less the victims of the nominations that there were, and of ours
   std::vector<core::Core::Place> unreviewed_;
   std::uint32_t lowest_ = UINT32_MAX;  // priority of all candidates
 

@@ -44,7 +44,7 @@ bool RebalancePlan::step() {
 
 // False: it stays as it is.
 bool RebalancePlan::load(const core::Core::Entry& entry) {
-  if (!core::Core::can_move_now(entry) || limits_.skipped_apps.contains(app_)) {
+  if (!core::can_move_now(entry) || limits_.skipped_apps.contains(app_)) {
     return false;
   }
   peers_ = {};
@@ -87,7 +87,8 @@ std::vector<const placement::Node*> RebalancePlan::sources() const {
 
 bool RebalancePlan::move_one(const core::Core::Entry& entry) {
   const auto is_skipped = [this](const placement::Node& node) {
-    return limits_.skipped_agents.contains(node.id);
+    return limits_.skipped_agents.contains(node.id) ||
+           limits_.skipped_targets.contains({app_, node.id});
   };
   for (const placement::Node* source : sources()) {
     std::vector<std::uint32_t>& there = unmoved_.at(source->id);

@@ -30,6 +30,7 @@ struct RebalanceLimits {
   std::size_t moves_per_app_max = 1000;
   std::set<std::string> skipped_agents = {};  // as targets, by ID
   std::set<std::string> skipped_apps = {};
+  std::set<std::pair<std::string, std::string>> skipped_targets = {};  // app, agent
 
   friend bool operator==(const RebalanceLimits&, const RebalanceLimits&) = default;
 };

@@ -24,6 +24,8 @@ bool shares_a_failure(const core::Core::Entry& entry, const core::Machines& mach
 void Rebalancer::request() {
   if (!std::exchange(is_requested_, true)) {
     paused_.clear();
+    probations_.clear();
+    avoided_.clear();
     outcomes_.clear();
   }
 }
@@ -32,6 +34,35 @@ void Rebalancer::hear_agents(const std::string& digest) {
   if (std::exchange(agents_digest_, digest) != digest || digest.empty()) {
     reviewed_ = at_rest_ = std::nullopt;
   }
+}
+
+void Rebalancer::avoid_target(const PlannedMove& move, Instant now) {
+  Backoff& backoff = avoided_[{move.app, move.to_id}];
+  if (backoff.until <= now) {  // else several moves have failed together
+    backoff.pause = std::clamp(backoff.pause * 2, retry_pause, avoidance_max);
+    backoff.until = now + backoff.pause;
+  }
+}
+
+// A moved instance begins with no restarts.
+void Rebalancer::review_probations(const core::Core& core, Instant now) {
+  std::erase_if(avoided_,
+                [now](const auto& one) { return one.second.until + avoidance_max <= now; });
+  std::erase_if(probations_, [&](const Probation& one) {
+    const auto app = core.apps().find(one.move.app);
+    if (one.until < now || app == core.apps().end() ||
+        !app->second.instances.contains(one.move.index)) {
+      return true;
+    }
+    if (app->second.instances.at(one.move.index).restarts == 0) {
+      return false;
+    }
+    avoid_target(one.move, now);
+    for (Outcome& outcome : outcomes_) {
+      outcome.succeeded &= outcome.move.app != one.move.app || outcome.move.index != one.move.index;
+    }
+    return true;
+  });
 }
 
 bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) {
@@ -49,7 +80,10 @@ bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) 
     const auto instance = entry.instances.find(move.index);
     const bool succeeded =
         instance != entry.instances.end() && instance->second.agent_id == move.to_id;
-    if (!succeeded) {
+    if (succeeded) {
+      probations_.push_back({move, now + probation_time});
+    } else {
+      avoid_target(move, now);
       paused_[move.app] = now + retry_pause;
     }
     if (is_requested_) {
@@ -57,6 +91,7 @@ bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) 
     }
     return true;
   });
+  review_probations(core, now);
   if (!is_automatic && !is_requested_) {
     active_.clear();
     at_rest_.reset();
@@ -70,8 +105,8 @@ bool Rebalancer::review(const core::Core& core, bool is_automatic, Instant now) 
   bool may_be_crowded = false;
   for (const auto& [name, entry] : core.apps()) {
     moving_ += entry.move || started_.contains(name) ? 1 : 0;
-    may_be_crowded = may_be_crowded || (core::Core::is_movable(entry.app) &&
-                                        shares_a_failure(entry, core.machines()));
+    may_be_crowded =
+        may_be_crowded || (core::is_movable(entry.app) && shares_a_failure(entry, core.machines()));
   }
   if (!may_be_crowded && !is_requested_) {
     active_.clear();  // unwatched nodes are not known to be steady
@@ -104,7 +139,13 @@ RebalanceLimits Rebalancer::limits(const Snapshot& snapshot, Instant now) {
   for (const auto& [app, move] : started_) {
     limits.skipped_apps.insert(app);
   }
-  if (is_requested_ || moving_ != 0 || !limits.skipped_agents.empty() || !paused_.empty()) {
+  for (const auto& [target, backoff] : avoided_) {
+    if (now < backoff.until) {
+      limits.skipped_targets.insert(target);
+    }
+  }
+  if (is_requested_ || moving_ != 0 || !limits.skipped_targets.empty() ||
+      !limits.skipped_agents.empty() || !paused_.empty()) {
     reviewed_.reset();  // time alone may make a move possible
   }
   return limits;

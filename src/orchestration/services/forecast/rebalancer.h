@@ -20,6 +20,9 @@ class Rebalancer {
  public:
   static constexpr Duration steady_time = Duration::seconds(60);
   static constexpr Duration retry_pause = Duration::seconds(600);
+  // A crash within this time after a move fails that move.
+  static constexpr Duration probation_time = Duration::seconds(600);
+  static constexpr Duration avoidance_max = Duration::seconds(86'400);
   static constexpr std::size_t concurrent_max = 4;
 
   struct Outcome {
@@ -50,6 +53,20 @@ class Rebalancer {
     Instant since;
   };
 
+  struct Probation {
+    PlannedMove move;
+    Instant until;
+  };
+  struct Backoff {
+    Duration pause;
+    Instant until;
+  };
+
+  void review_probations(const core::Core& core, Instant now);
+  void avoid_target(const PlannedMove& move, Instant now);
+
+  std::vector<Probation> probations_;
+  std::map<std::pair<std::string, std::string>, Backoff> avoided_;  // by app and agent
   bool is_requested_ = false;
   std::size_t moving_ = 0;                      // apps, at the last review
   std::map<std::string, PlannedMove> started_;  // by app

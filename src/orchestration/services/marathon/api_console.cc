@@ -24,6 +24,12 @@ constexpr Duration rows_patience = Duration::millis(200);
 // A clock that is set, and no more than that, moves the times that are told.
 constexpr std::int64_t clock_set_min_ms = 1000;
 
+bool sees_app_or_job(const core::Core& core, Reach& reach, const std::string& name) {
+  return core.apps().contains(name) || name.find('/') != std::string::npos
+             ? reach.sees(name)
+             : reach.pass().may(access::Right::see, access::place_of_job(name));
+}
+
 }  // namespace
 
 void Api::look_around(std::function<void()> then, bool needs_snapshot) {
@@ -112,7 +118,7 @@ Json Api::whole_app(const Entry& entry, bool is_alone) const {
       }
     }
     if (const std::string node = forecast::only_node_of(entry);
-        !node.empty() && diagnoses_.active_agents() > 1 && core::Core::can_move_now(entry)) {
+        !node.empty() && diagnoses_.active_agents() > 1 && core::can_move_now(entry)) {
       warnings.push("all instances of " + entry.app.name + " run on one node, " + node +
                     "; `synod rebalance` spreads them where they fit");
     }
@@ -133,7 +139,9 @@ void Api::services(const http::Request& request, http::Responder responder) {
       if (!reach.sees(entry)) {
         return std::string();
       }
+      around_.sees = [&](const std::string& other) { return sees_app_or_job(core_, reach, other); };
       const Json app = whole_app(entry, is_alone);
+      around_.sees = nullptr;
       return json::to_string(reach.reads(entry) ? with_output(app) : without_output(app));
     };
     std::string head =

@@ -2,7 +2,9 @@
 // serve. /synod/v1/volumes: which agent has the volumes of an instance.
 #include <algorithm>
 
+#include "orchestration/services/core/eviction/drain.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/explain/forecast_view.h"
 #include "orchestration/services/forecast/volume_forecast.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
@@ -21,8 +23,7 @@ bool has_data_on(const core::Core::Entry& entry, const std::string& agent) {
 
 // Why a drain does not move the app's tasks; empty if it does.
 const char* why_it_stays(const core::Core::Entry& entry, const std::string& agent) {
-  return entry.removed || !core::ensemble_of(entry.app).empty() || core::Core::leaves(entry, agent)
-             ? ""
+  return entry.removed || !core::ensemble_of(entry.app).empty() || core::leaves(entry, agent) ? ""
          : entry.app.global                        ? "is global"
          : entry.app.keeps == core::Keeps::volumes ? "has its volumes there"
                                                    : "runs to completion";
@@ -82,6 +83,57 @@ json::Value relocation_row(const forecast::RelocationForecast& one) {
     row.set("reason", has(placement::ConstraintUnmet()) ? "constraint" : "capacity");
   }
   return row;
+}
+
+json::Value leaving_apps(const core::Core& core, const std::string& agent, bool with_data) {
+  json::Value apps = json::Value::array();
+  for (const auto& [name, entry] : core.apps()) {
+    // The app of an ensemble's member is deleted once another member votes in its place.
+    const bool is_member = !core::ensemble_of(entry.app).empty() && entry.tasks_on.contains(agent);
+    if (with_data ? has_data_on(entry, agent) : is_member || core::leaves(entry, agent)) {
+      apps.push(name);
+    }
+  }
+  return apps;
+}
+
+// The answer to a request with "data_on".
+json::Value drain_view(const core::Core& core, const std::string& agent, const json::Value& asked) {
+  const auto with = [](json::Value rows, const std::vector<core::DrainWait>& waits) {
+    for (const core::DrainWait& one : waits) {
+      rows.push(
+          json::Value::object({{"app", one.app}, {"why", one.why}, {"blocked", one.is_blocked}}));
+    }
+    return rows;
+  };
+  const json::Value guarded = with(json::Value::array(), core::guarded_apps_on(core, agent));
+  const json::Value waiting = asked["evict"].as_bool() ? guarded : json::Value::array();
+  return json::Value::object(
+      {{"apps", leaving_apps(core, agent, true)},
+       {"staying", staying_rows(core, agent)},
+       {"guarded", guarded},
+       {"waiting",
+        asked["await_runs"].as_bool() ? with(waiting, core::runs_on(core, agent)) : waiting}});
+}
+
+void forecast_drain(const core::Core& core, const forecast::SnapshotSource& snapshots,
+                    ports::Turns& turns, const std::string& agent, http::Responder responder) {
+  const auto to = std::make_shared<http::Responder>(std::move(responder));
+  snapshots(forecast::Freshness::current, [&core, &turns, agent, to](const auto& snapshot) {
+    using forecast::ChangeForecast;
+    const auto run =
+        snapshot == nullptr
+            ? nullptr
+            : std::make_shared<ChangeForecast>(ChangeForecast::of_drain(core, *snapshot, agent));
+    turns.run([&core, agent, to, run] {
+      if (run != nullptr && run->step()) {
+        return true;
+      }
+      to->respond(answer(
+          200, drain_view(core, agent, {}).set("moves", moves_view(core, agent, run.get()))));
+      return false;
+    });
+  });
 }
 
 }  // namespace
@@ -171,7 +223,8 @@ void Api::place_volumes(const http::Request& request, http::Responder responder)
 }
 
 // Answers which apps do. The agent is expected to be kept free of new tasks. {"data_on": AGENT}
-// changes nothing, and answers which apps have data there, and which a drain does not move.
+// answers which apps have data there, and which a drain does not move or waits for. It changes
+// nothing without "evict", which release 0.6.0 ignores.
 void Api::leave(const http::Request& request, http::Responder responder) {
   http::Response refused;
   const auto json = body_of(request, &refused);
@@ -185,26 +238,21 @@ void Api::leave(const http::Request& request, http::Responder responder) {
     responder.respond(refusal(Faults{{"/agent_id", "error.path.missing", true}}));
     return;
   }
-  if (!only_asks && turn_away(responder)) {
-    return;
+  const json::Value told = only_asks
+                               ? drain_view(core_, agent, *json)
+                               : json::Value::object({{"apps", leaving_apps(core_, agent, false)}});
+  if (only_asks && (*json)["forecast"].as_bool()) {
+    forecast_drain(core_, snapshots_, turns_, agent, std::move(responder));
+  } else if (only_asks && (!(*json)["evict"].as_bool() || told["guarded"].items().empty())) {
+    responder.respond(answer(200, told));
+  } else if (!turn_away(responder)) {
+    using Mode = core::Leave::Mode;
+    const Mode mode = only_asks                    ? Mode::evict
+                      : (*json)["force"].as_bool() ? Mode::force
+                                                   : Mode::move;
+    const std::uint64_t kept = keep(std::move(responder), [told] { return answer(200, told); });
+    submit_(core::Leave{lane_.now(), kept, agent, mode});
   }
-  json::Value apps = json::Value::array();
-  for (const auto& [name, entry] : core_.apps()) {
-    // The app of an ensemble's member is deleted once another member votes in its place.
-    const bool is_member = !core::ensemble_of(entry.app).empty() && entry.tasks_on.contains(agent);
-    if (only_asks ? has_data_on(entry, agent) : is_member || core::Core::leaves(entry, agent)) {
-      apps.push(name);
-    }
-  }
-  if (only_asks) {
-    responder.respond(answer(
-        200, json::Value::object({{"apps", apps}, {"staying", staying_rows(core_, agent)}})));
-    return;
-  }
-  const std::uint64_t kept = keep(std::move(responder), [apps] {
-    return answer(200, json::Value::object({{"apps", apps}}));
-  });
-  submit_(core::Leave{lane_.now(), kept, agent});
 }
 
 }  // namespace synod::services

@@ -9,6 +9,7 @@
 #include "orchestration/services/apply/fields.h"
 #include "orchestration/services/apply/merge.h"
 #include "orchestration/services/explain/differences.h"
+#include "orchestration/services/explain/forecast_view.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
 #include "orchestration/services/records/record_json.h"
@@ -40,6 +41,9 @@ Json compared_form(const core::App& app) {
   }
   if (app.priority != placement::default_priority) {
     json.set("priority", app.priority);
+  }
+  if (app.min_available != 0) {
+    json.set("minAvailable", app.min_available);
   }
   return json.set("upgradeStrategy", app_to_json(app)["upgradeStrategy"]);
 }
@@ -98,20 +102,6 @@ Json planned(const core::Core::Entry* there, const core::App& app) {
                               {"fixed_ports", fixed_ports}})}});
 }
 
-// `forecast`: null if no master has answered.
-Json where_of(const forecast::AppForecast* forecast) {
-  Json rooms = Json::array();
-  if (forecast == nullptr) {
-    return Json::object(
-        {{"text", "capacity was not checked: no master has answered"}, {"rooms", rooms}});
-  }
-  for (const auto& [agent, count] : forecast->placed) {
-    rooms.push(Json::object({{"agent", agent}, {"instances", count}}));
-  }
-  return Json::object(
-      {{"text", to_text(*forecast)}, {"rooms", rooms}, {"unplaced", forecast->unplaced}});
-}
-
 // The texts of `files` that change, by path.
 Json changed_files(const core::App* before, const core::App& after) {
   std::map<std::string, Json> files;
@@ -137,10 +127,12 @@ Json list_of_texts(const std::vector<std::string>& texts) {
 
 // `file`: null unless it is applied.
 Json planned_in_full(const core::Core::Entry* there, const core::App& app, const Json* file,
-                     const forecast::ChangeForecast* forecast) {
+                     const forecast::ChangeForecast* forecast, const SeesApp& sees) {
   Json one = planned(there, app);
-  if (one["started"].as_int() > 0 && (!app.global || one["action"].as_string() != "scale")) {
-    one.set("where", where_of(forecast != nullptr ? forecast->of(app.name) : nullptr));
+  // A global app has no count of its own.
+  if (app.global ? there == nullptr || !core::runs_the_same(app, there->app)
+                 : one["started"].as_int() > 0) {
+    one.set("where", placement_view(forecast != nullptr ? forecast->of(app.name) : nullptr, sees));
   }
   if (file != nullptr) {
     if (Json files = changed_files(there == nullptr ? nullptr : &there->app, app);
@@ -243,7 +235,10 @@ void Api::answer_plan(const std::shared_ptr<Reading>& reading, const std::string
     if (next < apps.size()) {
       const core::App& app = apps[next];
       const Json* file = are_files ? &reading->json.items()[next] : nullptr;
-      Json one = planned_in_full(find(app.name), app, file, forecast.get());
+      Json one =
+          planned_in_full(find(app.name), app, file, forecast.get(), [&](const std::string& other) {
+            return reading->request.pass.may(access::Right::see, place_of(core_, other));
+          });
       one.set("warnings", list_of_texts(warnings_of(app)));
       text += (next++ == 0 ? "" : ",") + json::to_string(one);
     }

@@ -152,6 +152,11 @@ void read_restart(const Json& run, jobs::Job* job, JobFaults* faults) {
   JobReader restart(said == nullptr ? none : *said, "/run/restart", faults);
   job->retries = restart.choice("policy", "NEVER", "ON_FAILURE");
   job->active_deadline = restart.seconds("activeDeadlineSeconds", 0);
+  if (says_nothing_at_all(run["restart"]["requeueOnEviction"])) {
+    restart.ignore({"requeueOnEviction"});
+  } else {
+    (void)restart.take("requeueOnEviction", Json::Kind::boolean, "true or false");
+  }
   restart.refuse_others();
 }
 

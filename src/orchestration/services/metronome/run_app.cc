@@ -130,6 +130,7 @@ core::App app_of_run(const Json& run, const std::string& name, JobFaults* faults
   }
   const bool retries = run["restart"]["policy"].as_string() == "ON_FAILURE";
   read.restart = retries ? core::RestartPolicy::on_failure : core::RestartPolicy::never;
+  read.requeues = run["restart"]["requeueOnEviction"].as_bool();
   read.restarts_max = tries_max;
   return read;
 }

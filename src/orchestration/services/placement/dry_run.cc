@@ -61,13 +61,9 @@ void DryRun::release(const std::string& task, const std::string& agent_id,
 }
 
 std::optional<Preemption> DryRun::preempt_on(const Request& request, const Peers& peers,
-                                             const Node& node, std::vector<Candidate> candidates,
-                                             std::size_t victims_max) const {
-  std::erase_if(candidates, [&](const Candidate& one) {
-    return !occupancy_.tasks_on(node.id).contains(one.task);
-  });
-  return placement::preempt_on({request, peers, occupancy_, matches_}, node, std::move(candidates),
-                               victims_max);
+                                             const Node& node,
+                                             std::vector<Candidate> candidates) const {
+  return placement::preempt_on({request, peers, occupancy_, matches_}, node, std::move(candidates));
 }
 
 std::vector<RejectedNode> DryRun::rejections(const Request& request, const Peers& peers) const {

@@ -32,10 +32,12 @@ class DryRun {
   const Node* place(const Request& request, Peers* peers, const Avoidance& avoidance = {});
   // A task of the real cluster ends.
   void release(const std::string& task, const std::string& agent_id, const Allocation& allocation);
-  // As placement::preempt_on(), with those of the candidates that have not been released.
+  // Precondition: none of the candidates has been released.
   std::optional<Preemption> preempt_on(const Request& request, const Peers& peers, const Node& node,
-                                       std::vector<Candidate> candidates,
-                                       std::size_t victims_max) const;
+                                       std::vector<Candidate> candidates) const;
+  bool has_task(const std::string& task, const Node& node) const {
+    return occupancy_.tasks_on(node.id).contains(task);
+  }
   // Empty if a node fits.
   std::vector<RejectedNode> rejections(const Request& request, const Peers& peers) const;
 

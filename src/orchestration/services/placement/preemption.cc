@@ -14,11 +14,39 @@ constexpr std::int64_t trial_cost = 25;
 using Indices = std::vector<std::size_t>;
 using Amounts = std::vector<Milli>;  // in the order of Request::resources
 
+// A node without some of its tasks.
+class Vacated {
+ public:
+  Vacated(const Query& query, Node node) : query_(query), node_(std::move(node)) {
+    if (std::ranges::any_of(query.request.ports, &HostPort::published)) {
+      occupancy_ = query.occupancy.around(node_.id, node_.host);
+    }
+  }
+
+  Vacated& release(std::span<const Candidate> victims) {
+    for (const Candidate& victim : victims) {
+      node_.release(victim.allocation);
+      occupancy_.remove(victim.task, node_.id, node_.host);
+    }
+    return *this;
+  }
+  const Node& node() const { return node_; }
+  Query query() const { return {query_.request, query_.peers, occupancy_, query_.matches}; }
+  bool fits() const { return !check(query(), node_); }
+
+ private:
+  const Query& query_;
+  Node node_;
+  Occupancy occupancy_;
+};
+
+std::pair<Harm, std::uint32_t> level_of(const Candidate& one) { return {one.harm, one.priority}; }
+
 // Sums only rule sets of victims out. Whether one suffices is decided by the filters.
 class VictimSearch {
  public:
   // `candidates`: the preferred victims first.
-  VictimSearch(const Query& query, const Node& node, const std::vector<Candidate>& candidates)
+  VictimSearch(const Query& query, const Node& node, std::span<const Candidate> candidates)
       : query_(query), node_(node), candidates_(candidates) {
     const Request& request = query.request;
     for (const resources::Quantity& resource : request.resources) {
@@ -36,34 +64,25 @@ class VictimSearch {
     }
   }
 
-  std::optional<Indices> fewest(std::size_t victims_max) {
-    Indices all(candidates_.size());
-    std::iota(all.begin(), all.end(), 0);
-    if (!fits_without(all)) {
-      return std::nullopt;
-    }
-    for (std::size_t count = 1; count <= victims_max && budget_ > 0; ++count) {
-      if (choose(count, all.size())) {
+  // Precondition: it fits without all candidates.
+  Indices fewest() {
+    for (std::size_t count = 0; count <= candidates_.size() && budget_ > 0; ++count) {
+      if (choose(count, candidates_.size())) {
         return chosen_;
       }
     }
-    if (budget_ > 0) {
-      return std::nullopt;
-    }
-    Indices victims = largest_first(std::move(all));
-    return victims.size() <= victims_max ? std::optional(victims) : std::nullopt;
+    Indices all(candidates_.size());
+    std::iota(all.begin(), all.end(), 0);
+    return largest_first(std::move(all));
   }
 
  private:
   bool fits_without(std::span<const std::size_t> victims) const {
-    Node node = node_;
-    const bool publishes = std::ranges::any_of(query_.request.ports, &HostPort::published);
-    Occupancy occupancy = publishes ? query_.occupancy.around(node.id, node.host) : Occupancy();
+    Vacated trial(query_, node_);
     for (const std::size_t victim : victims) {
-      node.release(candidates_[victim].allocation);
-      occupancy.remove(candidates_[victim].task, node.id, node.host);
+      trial.release(candidates_.subspan(victim, 1));
     }
-    return !check({query_.request, query_.peers, occupancy, query_.matches}, node);
+    return trial.fits();
   }
 
   void count_in(std::size_t candidate, Milli sign) {
@@ -83,7 +102,7 @@ class VictimSearch {
     return true;
   }
 
-  // Adds `count` of the candidates before `end`. The first set found has the lowest priorities.
+  // Adds `count` of the candidates before `end`. The earlier are preferred.
   // NOLINTNEXTLINE(misc-no-recursion): as deep as there are victims
   bool choose(std::size_t count, std::size_t end) {
     if (count == 0) {
@@ -137,7 +156,7 @@ class VictimSearch {
 
   const Query& query_;
   const Node& node_;
-  const std::vector<Candidate>& candidates_;
+  std::span<const Candidate> candidates_;
   Amounts deficit_;  // that `chosen_` leaves
   std::vector<Amounts> gains_;
   std::vector<Amounts> largest_;  // gains of the candidates up to each
@@ -148,27 +167,41 @@ class VictimSearch {
 }  // namespace
 
 std::optional<Preemption> preempt_on(const Query& query, const Node& node,
-                                     std::vector<Candidate> candidates, std::size_t victims_max) {
-  Preemption preemption{node.id, {}, {0, 0, crowding_on(node, query.peers)}};
+                                     std::vector<Candidate> candidates) {
+  Preemption preemption{node.id, {}, {.crowding = crowding_on(node, query.peers)}};
   if (!check(query, node)) {
     return preemption;
   }
   std::erase_if(candidates,
                 [&](const Candidate& one) { return one.priority >= query.request.priority; });
-  if (candidates.empty() || victims_max == 0) {
+  if (candidates.empty() || !Vacated(query, node).release(candidates).fits()) {
     return std::nullopt;
   }
-  std::ranges::stable_sort(candidates, {}, &Candidate::priority);
-  std::optional<Indices> victims = VictimSearch(query, node, candidates).fewest(victims_max);
-  if (!victims) {
-    return std::nullopt;
+  // From the worst level down, each gives only what all lower ones together cannot.
+  std::ranges::stable_sort(candidates, {}, level_of);
+  std::vector<Candidate>& victims = preemption.victims;
+  for (std::span<const Candidate> rest = candidates; !rest.empty();) {
+    const std::span level(std::ranges::lower_bound(rest, level_of(rest.back()), {}, level_of),
+                          rest.end());
+    rest = rest.first(rest.size() - level.size());
+    Vacated base(query, node);
+    const Query remaining = base.release(victims).release(rest).query();
+    Indices needed = VictimSearch(remaining, base.node(), level).fewest();
+    std::ranges::sort(needed, std::greater());
+    for (const std::size_t index : needed) {
+      victims.push_back(level[index]);
+    }
   }
-  std::ranges::sort(*victims);
-  for (const std::size_t victim : *victims) {
-    preemption.victims.push_back(std::move(candidates[victim]));
+  std::ranges::reverse(victims);
+  Preemption::Cost& cost = preemption.cost;
+  for (const Candidate& victim : victims) {
+    cost = {true,
+            victim.harm,
+            victim.priority,
+            cost.crowding,
+            cost.harmed + (victim.harm == Harm::none ? 0 : 1),
+            victims.size()};
   }
-  preemption.cost.victims = victims->size();
-  preemption.cost.highest_priority = preemption.victims.back().priority;
   return preemption;
 }
 
@@ -176,8 +209,7 @@ std::optional<Preemption> find_preemption(const Query& query, std::span<const No
                                           const CandidatesOn& candidates_on) {
   std::optional<Preemption> best;
   for (const Node& node : nodes) {
-    std::optional<Preemption> here =
-        preempt_on(query, node, candidates_on(node), best ? best->cost.victims : SIZE_MAX);
+    std::optional<Preemption> here = preempt_on(query, node, candidates_on(node));
     if (here && (!best || here->cost < best->cost)) {
       best = std::move(here);
     }

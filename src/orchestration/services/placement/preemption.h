@@ -1,4 +1,5 @@
-// Which tasks must stop so that an instance fits: the fewest of lower priority, on one node.
+// Which tasks of lower priority must stop so that an instance fits, on one node: those of the least
+// harm, then of the lowest priority, then where the instance is spread best, and then the fewest.
 //
 // Purity  Functions of their arguments.
 // Cost    The search on a node is exact within a fixed budget, which covers about a dozen
@@ -18,19 +19,29 @@
 
 namespace synod::services::placement {
 
+// What stopping a task costs its app, beyond a restart.
+enum class Harm : std::uint8_t { none, lost_run, outage };
+
 // A task that may be preempted.
 struct Candidate {
   std::string task;
   std::uint32_t priority = default_priority;
   Allocation allocation;  // what its end releases
+  Harm harm = Harm::none;
 };
 
 struct Preemption {
   // Less is better.
   struct Cost {
+    bool has_victims = false;
+    Harm harm = Harm::none;      // the worst
+    std::uint32_t priority = 0;  // the highest with that harm
+    Crowding crowding = {};
+    std::size_t harmed = 0;
     std::size_t victims = 0;
-    std::uint32_t highest_priority = 0;
-    Crowding crowding;
+
+    // No preemption is cheaper, where no task has a lower priority than this.
+    static Cost least(std::uint32_t priority) { return {true, Harm::none, priority, {}, 0, 1}; }
 
     friend auto operator<=>(const Cost&, const Cost&) = default;
   };
@@ -41,10 +52,9 @@ struct Preemption {
 };
 
 // Only candidates below Request::priority are considered; among those of one priority the earlier
-// are preferred. nullopt: it would not fit without all of them, or without `victims_max`.
+// are preferred. nullopt: it would not fit without all of them.
 std::optional<Preemption> preempt_on(const Query& query, const Node& node,
-                                     std::vector<Candidate> candidates,
-                                     std::size_t victims_max = SIZE_MAX);
+                                     std::vector<Candidate> candidates);
 
 // The cheapest of all nodes; among equals the first. nullopt: preemption helps nowhere.
 using CandidatesOn = std::function<std::vector<Candidate>(const Node&)>;

@@ -52,7 +52,7 @@ class Preempting : public testing::Test {
   std::map<std::string, std::vector<Candidate>> running_;
 };
 
-TEST_F(Preempting, the_fewest_victims_are_chosen_and_of_these_the_lowest) {
+TEST_F(Preempting, victims_go_by_harm_then_priority_then_spread_then_number) {
   request_.resources = {{"cpus", 2000}};
   add_node("a");
   run("small1", 0, 1000);
@@ -60,9 +60,16 @@ TEST_F(Preempting, the_fewest_victims_are_chosen_and_of_these_the_lowest) {
   EXPECT_EQ(victims(), "a: small1 small2");
   add_node("b");
   run("large", 40, 2000);
+  EXPECT_EQ(victims(), "a: small1 small2");
+  run("low", 0, 2000);
+  EXPECT_EQ(victims(), "b: low");
+  peers_.add({}, nodes_.back());
+  EXPECT_EQ(victims(), "a: small1 small2");
+  running_["a"].back().harm = Harm::outage;
+  running_["b"].back().harm = Harm::lost_run;
   EXPECT_EQ(victims(), "b: large");
-  run("lower", 30, 2000);
-  EXPECT_EQ(victims(), "b: lower");
+  running_["b"].front().harm = Harm::outage;
+  EXPECT_EQ(victims(), "b: low");
   add_node("c", 2000);
   EXPECT_EQ(victims(), "c:");
 }
@@ -120,7 +127,7 @@ TEST_F(Preempting, capacity_is_not_held_against_a_higher_priority) {
   EXPECT_TRUE(check(query(), node));
 }
 
-TEST_F(Preempting, no_smaller_set_of_victims_would_do) {
+TEST_F(Preempting, no_set_of_victims_would_do_less_harm_and_none_can_be_spared) {
   std::size_t several = 0;
   for (unsigned seed = 1; seed <= 300; ++seed) {
     SCOPED_TRACE(seed);
@@ -131,23 +138,40 @@ TEST_F(Preempting, no_smaller_set_of_victims_would_do) {
     add_node("a");
     const unsigned count = 9;
     for (unsigned i = 0; i < count; ++i) {
-      run(std::to_string(i), static_cast<std::uint32_t>(upto(60)), upto(100), upto(100));
+      run(std::to_string(i), static_cast<std::uint32_t>(upto(seed % 2 == 0 ? 1 : 5) * 10),
+          upto(100), upto(100))
+          .harm = static_cast<Harm>(upto(1 + (seed % 3)) - 1);
     }
     request_.resources = {{"cpus", upto(400)}, {"mem", upto(400)}};
     const resources::Quantities needed = {request_.resources[0], request_.resources[1]};
-    std::size_t fewest = SIZE_MAX;
-    for (unsigned set = 1; set < 1U << count; ++set) {
+    // The worst level of a set, and how many it takes from that; nullopt: it does not suffice.
+    using Worst = std::pair<std::pair<Harm, std::uint32_t>, int>;
+    const auto worst_of = [&](unsigned set) -> std::optional<Worst> {
       resources::Quantities freed;
+      std::map<Worst::first_type, int> levels;
       for (unsigned i = 0; i < count; ++i) {
-        if (((set >> i) & 1U) != 0 && running_["a"][i].priority < 50) {
-          freed.add(running_["a"][i].allocation.unreserved);
+        if (const Candidate& one = running_["a"][i]; ((set >> i) & 1U) != 0 && one.priority < 50) {
+          freed.add(one.allocation.unreserved);
+          ++levels[{one.harm, one.priority}];
         }
       }
-      fewest = freed.contains(needed) ? std::min<std::size_t>(fewest, std::popcount(set)) : fewest;
+      return freed.contains(needed) ? std::optional<Worst>(*levels.rbegin()) : std::nullopt;
+    };
+    std::optional<Worst> least;
+    for (unsigned set = 1; set < 1U << count; ++set) {
+      const auto worst = worst_of(set);
+      least = worst && (!least || worst < least) ? worst : least;
     }
-    const std::optional<Preemption> found = find();
-    EXPECT_EQ(found ? found->victims.size() : SIZE_MAX, fewest);
-    several += found && fewest > 2 ? 1 : 0;
+    const Preemption found = find().value_or(Preemption());
+    unsigned chosen = 0;
+    for (const Candidate& victim : found.victims) {
+      chosen |= 1U << std::stoul(victim.task);
+    }
+    EXPECT_EQ(worst_of(chosen), least);
+    for (const Candidate& victim : found.victims) {
+      EXPECT_FALSE(worst_of(chosen ^ (1U << std::stoul(victim.task))));
+    }
+    several += std::popcount(chosen) > 2 ? 1 : 0;
   }
   EXPECT_GT(several, 50U);
 }

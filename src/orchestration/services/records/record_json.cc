@@ -82,6 +82,26 @@ std::set<std::string> words(const Json& array) {
   return found;
 }
 
+void write_eviction(const core::Instance& instance, Json& json) {
+  if (instance.must_move) {
+    json.set("must_move", true);
+  }
+  if (instance.is_forced_out) {
+    json.set("forced_out", true);
+  }
+  if (instance.eviction != core::Eviction::none) {
+    json.set("evicted", true);
+  }
+  if (const auto& held = instance.nomination) {
+    json.set("nomination", Json::object({{"agent_id", held->agent_id},
+                                         {"agent", held->agent_name},
+                                         {"victims", list(held->victims)}}));
+  }
+  if (!instance.preempted_by.empty()) {
+    json.set("preempted_by", instance.preempted_by);
+  }
+}
+
 Json instance_to_json(const core::Instance& instance) {
   Json ports = Json::array();
   for (std::uint32_t port : instance.ports) {
@@ -127,17 +147,7 @@ Json instance_to_json(const core::Instance& instance) {
   if (!instance.wiped.empty()) {
     json.set("wiped", wiped_to_json(instance.wiped));
   }
-  if (instance.must_move) {
-    json.set("must_move", true);
-  }
-  if (const auto& held = instance.nomination) {
-    json.set("nomination", Json::object({{"agent_id", held->agent_id},
-                                         {"agent", held->agent_name},
-                                         {"victims", list(held->victims)}}));
-  }
-  if (!instance.preempted_by.empty()) {
-    json.set("preempted_by", instance.preempted_by);
-  }
+  write_eviction(instance, json);
   if (instance.failures != 0) {
     json.set("failures", instance.failures);
   }
@@ -186,8 +196,9 @@ core::Instance instance_from_json(const Json& json) {
   instance.failures = static_cast<std::uint32_t>(json["failures"].as_int());
   instance.crashes = crashes_from_json(json["crashes"]);
   instance.preempted_by = std::string(json["preempted_by"].as_string());
-  instance.last = instance.preempted_by.empty() ? instance.crashes.cause
-                                                : "preempted by " + instance.preempted_by;
+  instance.last = instance.crashes.cause;
+  instance.is_forced_out = json["forced_out"].as_bool();
+  instance.eviction = json["evicted"].as_bool() ? core::Eviction::stored : core::Eviction::none;
   if (const Json* held = json.find("nomination")) {
     const std::set<std::string> victims = words((*held)["victims"]);
     instance.nomination = {std::string((*held)["agent_id"].as_string()),
@@ -240,6 +251,12 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
   if (app.priority != placement::default_priority) {
     json->set(prefix + "priority", app.priority);
   }
+  if (app.min_available != 0) {
+    json->set(prefix + "min_available", app.min_available);
+  }
+  if (app.requeues) {
+    json->set(prefix + "requeues", true);
+  }
   if (!app.applied_fields.empty()) {
     json->set(prefix + "applied_fields", list(app.applied_fields));
   }
@@ -266,6 +283,8 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
   read_canary(json[prefix + "canary"], app, &ignored);
   read_upgrade_policy(json[prefix + "upgrade"], app, &ignored);
   app->priority = static_cast<std::uint32_t>(json[prefix + "priority"].as_int(app->priority));
+  app->min_available = static_cast<std::uint32_t>(json[prefix + "min_available"].as_int());
+  app->requeues = json[prefix + "requeues"].as_bool();
   const std::set<std::string> fields = words(json[prefix + "applied_fields"]);
   app->applied_fields.assign(fields.begin(), fields.end());
   const Json& set = json[prefix + "apply_set"];
@@ -282,8 +301,9 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
 }
 
 Json stored_app(const core::App& app) {
-  if (app.priority != placement::default_priority) {  // it is stored beside the app
-    core::App plain = app;
+  if (app.priority != placement::default_priority || app.min_available != 0) {
+    core::App plain = app;  // these are stored beside the app
+    plain.min_available = 0;
     plain.priority = placement::default_priority;
     return stored_app(plain);
   }

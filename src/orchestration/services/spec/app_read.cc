@@ -57,8 +57,8 @@ class AppReader {
     read_setup({given("files"), given("initSteps"), given("stopSignal"), given("check")}, &app_,
                &faults_);
     read_workload({given("mode"), given("restart"), given("stableIdentity"), given("colocate"),
-                   given("rebalance"), given("priority"), json_.find("restartPolicy") != nullptr,
-                   json_.find("restartsMax") != nullptr},
+                   given("rebalance"), given("priority"), given("minAvailable"),
+                   json_.find("restartPolicy") != nullptr, json_.find("restartsMax") != nullptr},
                   &app_, &faults_);
     refuse_others();
     read_kept_data();

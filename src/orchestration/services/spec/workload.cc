@@ -40,6 +40,18 @@ void read_priority(const Json* value, core::App* app, Faults* faults) {
   }
 }
 
+void read_min_available(const Json* value, core::App* app, Faults* faults) {
+  if (value == nullptr || (!value->is_number() && says_nothing(*value))) {
+    return;
+  }
+  const std::int64_t count = value->as_int(-1);
+  if (count < 0 || count > 1'000'000) {
+    faults->push_back({"/minAvailable", "must be a whole number from 0 to 1000000"});
+  } else {
+    app->min_available = static_cast<std::uint32_t>(count);
+  }
+}
+
 void read_restart(const WorkloadFields& fields, core::App* app, Faults* faults) {
   const Json& restart = *fields.restart;
   if (!restart.is_object()) {
@@ -127,6 +139,7 @@ void read_workload(const WorkloadFields& fields, core::App* app, Faults* faults)
   read_switch(fields.colocate, "/colocate", &app->colocated, faults);
   read_switch(fields.rebalance, "/rebalance", &app->rebalances, faults);
   read_priority(fields.priority, app, faults);
+  read_min_available(fields.min_available, app, faults);
   if (fields.restart != nullptr && !says_nothing(*fields.restart)) {
     read_restart(fields, app, faults);
   } else if (fields.has_restart_policy) {
@@ -171,6 +184,9 @@ void check_workload(const core::App& app, Faults* faults) {
   if (app.completes && app.restart == RestartPolicy::always) {
     faults->push_back({"/restart/runToCompletion", "needs the policy on-failure or never"});
   }
+  if (app.min_available != 0 && !core::is_service(app)) {
+    faults->push_back({"/minAvailable", "cannot be set for an app that runs to completion"});
+  }
   if (app.completes && app.auto_revert) {
     faults->push_back(
         {"/upgradeStrategy/autoRevert",
@@ -214,6 +230,9 @@ void write_workload(const core::App& app, Json* json) {
   }
   if (app.priority != placement::default_priority) {
     json->set("priority", app.priority);
+  }
+  if (app.min_available != 0) {
+    json->set("minAvailable", app.min_available);
   }
   const bool gives_up = app.restarts_max != core::restarts_without_end;
   if (app.keeps_result) {

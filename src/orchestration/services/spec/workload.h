@@ -20,6 +20,7 @@ struct WorkloadFields {
   const json::Value* colocate = nullptr;
   const json::Value* rebalance = nullptr;
   const json::Value* priority = nullptr;
+  const json::Value* min_available = nullptr;
   // The older form of `restart`; already read.
   bool has_restart_policy = false;
   bool has_restarts_max = false;
