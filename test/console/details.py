@@ -108,10 +108,10 @@ def plan(rows, wanted):
     was, is_wanted = before.get('instances', 0), after.get('instances', 1)
     replaced = min(was, is_wanted) if row and set(names) - {'instances'} else 0
     action = 'create' if not row else 'replace' if replaced else 'scale' if names else 'none'
-    each = {'cpus': after.get('cpus', 0.1), 'mem': after.get('mem', 128), 'disk': 0, 'ports': 0, 'fixed_ports': []}
     return {'name': wanted['id'].strip('/'), 'action': action, 'instances': {'before': was, 'after': is_wanted},
             'fields': [{'path': name, 'before': before.get(name), 'after': after.get(name)} for name in names],
-            'replaced': replaced, 'ends_first': False, 'holds_ports': False, 'constraints': 0, 'each': each}
+            'replaced': replaced, 'ends_first': False,
+            **({'where': {'text': 'capacity on a1, a2'}} if replaced or is_wanted > was else {})}
 
 
 def details(rows, name):

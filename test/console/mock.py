@@ -307,6 +307,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return self.answer(403, 'another page may not', 'text/plain')
         if self.mock.line != 'live':
             return self.answer(503, 'No leader elected', 'text/plain')
+        if self.path == '/synod/v1/leave':
+            return self.answer(200, {'staying': []})
         if self.path.startswith('/synod/v1/plan'):
             apps = [plan(self.mock.rows, wanted) for wanted in json.loads(body)]
             return self.answer(200, {'steps': [], 'apps': apps})

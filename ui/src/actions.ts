@@ -1,10 +1,10 @@
 // What can be done, and how it is taken back (docs/formats/console.md, "Everything else of the scheduler of apps").
 import { act, ask, pathOf, Refused } from './data/ask';
-import { Drained } from './data/drain';
+import { drainPreview } from './data/drain';
 import { isCompleted } from './data/kinds';
-import { leavingSaid, roomSaid, roomsFor } from './data/room';
 import { Agent, App, Job, Task, Version } from './data/shapes';
 import { Done, Question } from './parts/page';
+import { scalePreview } from './plan';
 import { goOn, to } from './route';
 import { lastOf, plural, stop } from './words';
 
@@ -66,8 +66,7 @@ export function setInstances(name: string, from: number, instances: number): Pro
   }));
 }
 
-export function scaling(app: App, agents: Iterable<Agent>): Question {
-  const rooms = roomsFor(app, agents);
+export function scaling(app: App): Question {
   const words = (value: string) => {
     const more = Number(value) - app.instances;
     const of = `${plural(Math.abs(more), 'instance')} of ${app.cpus} CPUs and ${app.mem} MiB`;
@@ -76,7 +75,7 @@ export function scaling(app: App, agents: Iterable<Agent>): Question {
       : value === '' || more === 0
         ? 'No change'
         : more > 0
-          ? `Starts ${of}. ${roomSaid(more, rooms)}`
+          ? `Starts ${of}`
           : `Stops ${of}`;
   };
   return {
@@ -86,6 +85,8 @@ export function scaling(app: App, agents: Iterable<Agent>): Question {
     fields: [
       { name: 'instances', label: 'Instances', kind: 'number', min: 0, value: String(app.instances), hint: words },
     ],
+    preview: ({ instances }) =>
+      Number(instances) > app.instances ? scalePreview(app.name, Number(instances)) : Promise.resolve(''),
     run: ({ instances }) => setInstances(app.name, app.instances, Number(instances)),
   };
 }
@@ -160,14 +161,17 @@ async function drain(agent: Agent, hasApps: boolean): Promise<Done> {
   };
 }
 
-export function draining(agent: Agent, { moving, staying }: Drained, others: Agent[]): Question {
-  const more = staying.length > 8 ? [`So do ${staying.length - 8} more.`] : [];
-  const rest = staying.length > 0 ? [...staying.slice(0, 8), ...more, `To keep these running: synod drain --keep ${agent.name}`] : [];
+export function draining(agent: Agent, tasks: Task[]): Question {
+  const foreign = tasks.filter((task) => task.framework !== 'synod-services');
+  const hasApps = foreign.length < tasks.length;
+  const names = `${foreign.slice(0, 8).map((task) => task.name).join(', ')}${foreign.length > 8 ? ' and others' : ''}`;
+  const others = foreign.length > 0 ? ` Tasks of other frameworks are stopped last: ${names}.` : '';
   return {
     title: `Drain ${agent.name}`,
-    text: [`${agent.name} accepts no new tasks.`, ...leavingSaid(moving, others), ...rest].join(' '),
+    text: `${agent.name} accepts no new tasks.${others} To only cordon it: synod drain --keep ${agent.name}`,
     go: `Drain ${agent.name}`,
-    run: () => drain(agent, moving.length > 0),
+    preview: hasApps ? () => drainPreview(agent.id) : undefined,
+    run: () => drain(agent, hasApps),
   };
 }
 
@@ -177,11 +181,11 @@ export function stoppingTasks(agent: Agent, tasks: Task[]): Question {
     title: `Stop the tasks on ${agent.name}`,
     text:
       `${names.join(', ')}${tasks.length > names.length ? ' and others' : ''}: stopped without waiting for a replacement. ` +
-      `What cannot run elsewhere is down until ${agent.name} is uncordoned.`,
+      `What cannot run elsewhere is down until ${agent.name} is uncordoned. Apps keep their minAvailable.`,
     go: `Stop ${plural(tasks.length, 'task')}`,
     danger: true,
     run: async () => {
-      await agentCall('DRAIN_AGENT', 'drain_agent', agent);
+      await act('POST', '/synod/v1/drains', { agent_id: agent.id, now: true });
       return { text: `Stopping the tasks on ${agent.name}` };
     },
   };

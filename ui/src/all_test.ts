@@ -8,7 +8,6 @@ import './data/lines_test';
 import './data/listed_test';
 import './data/measures_test';
 import './data/rights_test';
-import './data/room_test';
 import './data/trial_test';
 import './data/volumes_test';
 import './definitions_test';

@@ -49,7 +49,7 @@ function View({ store, place }: { store: Store; place: Place }) {
     case 'change':
       return <Change key={place.id} store={store} name={place.id} />;
     case 'new':
-      return <NewApp store={store} />;
+      return <NewApp />;
     case 'volumes':
       return <Volumes store={store} />;
     case 'you':

@@ -1,10 +1,9 @@
 // What would come of a definition, before anything is done: what differs, what follows, and what the button says.
-import { act, inWords, Refused } from './data/ask';
+import { act, inWords } from './data/ask';
 import { Definition } from './data/draft';
 import { isCompleted } from './data/kinds';
-import { Each, Rooms, roomSaid, roomsFor } from './data/room';
-import { Agent, Version, WholeApp } from './data/shapes';
-import { plural } from './words';
+import { Version, WholeApp } from './data/shapes';
+import { capital, plural, stop } from './words';
 
 export interface Planned {
   action: 'create' | 'replace' | 'scale' | 'update' | 'none';
@@ -14,12 +13,10 @@ export interface Planned {
   ends_first: boolean;
   // It ends first for another reason than a volume.
   stops_first?: boolean;
-  // The old instances have the ports that the new ones demand.
-  holds_ports?: boolean;
-  constraints?: number;
   // An earlier change of it is still under way.
   changing?: boolean;
-  each: Each;
+  // The server's dry run; absent if no instance would start.
+  where?: { text: string };
 }
 
 export interface Outcome {
@@ -97,54 +94,27 @@ export function againSaid(field: { path: string; after: unknown }, versions: Ver
   return `${fieldSaid(field.path)} is the same as in v${then.number}${well ? ', which never failed' : ''}.`;
 }
 
-function roomOf(plan: Planned, rooms: Rooms): string {
-  const more = Math.max(0, plan.instances.after - plan.instances.before);
-  const hasPorts = plan.holds_ports && (plan.each.fixed_ports ?? []).length > 0;
-  if (more === 0 && (plan.replaced === 0 || plan.ends_first || hasPorts)) {
-    return '';
-  }
-  if (more === 0 && rooms.count === 0) {
-    return 'No agent has capacity for another instance now: the old ones keep serving until one has.';
-  }
-  const chosen = plan.constraints && rooms.count >= more ? ' Its constraints may exclude some of them.' : '';
-  return roomSaid(Math.max(more, 1), rooms) + chosen;
+const placementSaid = (plan: Planned) => (plan.where ? stop(capital(plan.where.text)) : '');
+
+async function planOf(wanted: object, query = ''): Promise<Planned> {
+  return (JSON.parse(await act('POST', `/synod/v1/plan${query}`, [wanted])) as { apps: Planned[] }).apps[0];
 }
 
-const numberIn = (draft: Definition, name: string, otherwise: number) =>
-  typeof draft[name] === 'number' ? draft[name] : otherwise;
-
-// Also of a draft that the scheduler refuses it is known whether there is room for so many.
-function roomOfRefused(draft: Definition, app: WholeApp | undefined, agents: Agent[]): string[] {
-  const each = {
-    cpus: numberIn(draft, 'cpus', 0.1),
-    mem: numberIn(draft, 'mem', 128),
-    disk: numberIn(draft, 'disk', 0),
-    ports: Array.isArray(draft.portDefinitions) ? draft.portDefinitions.length : 0,
-  };
-  const more = numberIn(draft, 'instances', 1) - (app?.instances ?? 0);
-  const rooms = roomsFor(each, agents);
-  return more > rooms.count ? [roomSaid(more, rooms)] : [];
-}
+export const scalePreview = async (name: string, instances: number): Promise<string> =>
+  placementSaid(await planOf({ id: `/${name}`, instances }));
 
 // `name`: "" for a new app, whose definition has its own.
-export async function outcomeOf(
-  name: string,
-  draft: Definition,
-  app: WholeApp | undefined,
-  agents: Agent[],
-): Promise<Outcome> {
+export async function outcomeOf(name: string, draft: Definition, app: WholeApp | undefined): Promise<Outcome> {
   const none = { differs: [], follows: [], refused: '', go: '' };
   if (!name && (!draft.id || !(draft.cmd || draft.args || draft.container))) {
     return { ...none, follows: ['Enter a name, and a command or an image.'] };
   }
   try {
     const wanted = name ? { ...draft, id: `/${name}` } : draft;
-    const answer = await act('POST', `/synod/v1/plan${whole}`, [wanted]);
-    const plan = (JSON.parse(answer) as { apps: Planned[] }).apps[0];
+    const plan = await planOf(wanted, whole);
     if (!name && plan.action !== 'create') {
       return { ...none, refused: 'An app with this name already exists.' };
     }
-    const room = roomOf(plan, roomsFor(plan.each, agents));
     const again = plan.fields.map((field) => againSaid(field, app?.versions ?? []));
     return {
       differs: plan.fields.map(({ path, before, after }) => ({
@@ -152,12 +122,11 @@ export async function outcomeOf(
         before: plan.action === 'create' ? '' : said(before),
         after: said(after),
       })),
-      follows: [...followsOf(plan, app && isCompleted(app)), room, ...again].filter(Boolean),
+      follows: [...followsOf(plan, app && isCompleted(app)), placementSaid(plan), ...again].filter(Boolean),
       refused: '',
       go: goSaid(plan),
     };
   } catch (error) {
-    const follows = error instanceof Refused && error.status === 422 ? roomOfRefused(draft, app, agents) : [];
-    return { ...none, follows, refused: inWords(error) };
+    return { ...none, refused: inWords(error) };
   }
 }

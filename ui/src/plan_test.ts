@@ -4,14 +4,12 @@ import { Version } from './data/shapes';
 import { againSaid, followsOf, goSaid, Planned } from './plan';
 import { faredSaid } from './parts/versions';
 
-const each = { cpus: 1, mem: 64, disk: 0, ports: 0 };
 const planned = (before: number, after: number, replaced: number, more: Partial<Planned> = {}): Planned => ({
   action: replaced ? 'replace' : 'scale',
   fields: [],
   instances: { before, after },
   replaced,
   ends_first: false,
-  each,
   ...more,
 });
 

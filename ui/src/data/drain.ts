@@ -1,27 +1,21 @@
-// Which tasks a drain moves off an agent, by the rules of the app scheduler's /synod/v1/leave.
-import { App, Task } from './shapes';
-import { appOf } from './store';
+// What a drain would do to apps, by the app scheduler's dry run.
+import { act } from './ask';
 
-export interface Drained {
-  moving: Task[];
-  // A sentence for each task that cannot move.
-  staying: string[];
+interface DrainPlan {
+  // Both are absent from the answers of release 0.6.0.
+  moves?: { app: string; where: { text: string } }[];
+  guarded?: { app: string; why: string; blocked: boolean }[];
+  staying: { app: string; why: string }[];
 }
 
-function whyItStays(task: Task, app: App | undefined): string {
-  if (task.framework !== 'synod-services') {
-    return `belongs to ${task.framework}`;
-  }
-  if (!app) {
-    return 'is not an instance of an app';
-  }
-  return app.ensemble ? '' : app.global ? 'is global' : app.keeps_volumes ? 'has its volumes here' : '';
-}
-
-export function drainedOf(tasks: Task[], appNamed: (name: string) => App | undefined): Drained {
-  const reasons = tasks.map((task) => ({ task, why: whyItStays(task, appNamed(appOf(task.name))) }));
-  return {
-    moving: reasons.filter(({ why }) => !why).map(({ task }) => task),
-    staying: reasons.filter(({ why }) => why).map(({ task, why }) => `${task.name} ${why}, so it is stopped last.`),
-  };
+export async function drainPreview(agentId: string): Promise<string> {
+  const answer = await act('POST', '/synod/v1/leave', { data_on: agentId, forecast: true });
+  const { moves = [], guarded = [], staying } = JSON.parse(answer) as DrainPlan;
+  return [
+    ...guarded
+      .filter(({ app, blocked }) => blocked && staying.some((one) => one.app === app))
+      .map(({ why }) => `The drain waits, because ${why}.`),
+    ...staying.map(({ app, why }) => `${app} ${why}, so it is stopped last.`),
+    ...moves.map(({ app, where }) => `${app} must move: ${where.text}.`),
+  ].join(' ');
 }

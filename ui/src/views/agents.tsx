@@ -1,7 +1,6 @@
 // Agents, the troubled first; what is promised and used; frameworks with their shares.
 import { Fragment, h } from 'preact';
 import { draining, endDrain, forgetting, stoppingTasks } from '../actions';
-import { drainedOf } from '../data/drain';
 import { Agent, Framework, Task } from '../data/shapes';
 import { lives, Store } from '../data/store';
 import { Act, Bar, Because, Hand, Instances, Name, Share } from '../parts/marks';
@@ -37,10 +36,7 @@ function Actions({ agent, store, small }: { agent: Agent; store: Store; small?: 
       label="Drain"
       right="change_cluster"
       text={`Its apps move to other agents, and ${agent.name} accepts no new tasks`}
-      question={() => {
-        const others = [...store.rows.agents.values()].filter((other) => other !== agent);
-        return draining(agent, drainedOf(tasks(), (name) => store.rows.apps.get(name)), others);
-      }}
+      question={() => draining(agent, tasks())}
     />
   );
   if (agent.state === 'draining' || agent.state === 'deactivated') {

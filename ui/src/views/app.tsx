@@ -236,7 +236,7 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
 
 type ActionsOf = { app: WholeApp; store: Store; users: string[]; keeps: boolean };
 
-function Actions({ app, store, users, keeps }: ActionsOf) {
+function Actions({ app, users, keeps }: ActionsOf) {
   const before = stoppedAt(app);
   const tries = app.tasks.some((task) => (task.next_try_at_ms ?? 0) > 0) || app.why?.kind === 'fails';
   return (
@@ -263,7 +263,7 @@ function Actions({ app, store, users, keeps }: ActionsOf) {
           right="change_apps"
           at={placeOfApp(app.name)}
           text={`Change the number of instances (now ${app.instances})`}
-          question={() => scaling(app, store.rows.agents.values())}
+          question={() => scaling(app)}
         />
       )}
       {app.instances > 0 ? (
@@ -377,7 +377,7 @@ export function AppView({ store, name }: { store: Store; name: string }) {
           <DeploymentOutcome app={app} />
           <LastChange app={app} now={now} />
         </div>
-        <Actions app={app} store={store} users={usersOf(name, store)} keeps={keepsData(more.value?.app ?? null)} />
+        <Actions app={app} users={usersOf(name, store)} keeps={keepsData(more.value?.app ?? null)} />
       </div>
       <TrialPanel app={app} now={now}>
         <a class="link" href={to.deployment(name)}>

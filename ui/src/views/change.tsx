@@ -20,12 +20,12 @@ import { lastOf, when } from '../words';
 const look_after_ms = 250;
 
 // What would come of the draft, asked for once typing pauses. The last answer stays until the next.
-function useOutcome(name: string, draft: Definition, app: WholeApp | undefined, store: Store): Outcome | null {
+function useOutcome(name: string, draft: Definition, app: WholeApp | undefined): Outcome | null {
   const [told, setTold] = useState<Outcome | null>(null);
   useEffect(() => {
     let over = false;
     const timer = setTimeout(() => {
-      void outcomeOf(name, draft, app, [...store.rows.agents.values()]).then((outcome) => over || setTold(outcome));
+      void outcomeOf(name, draft, app).then((outcome) => over || setTold(outcome));
     }, look_after_ms);
     return () => {
       over = true;
@@ -227,7 +227,7 @@ export function Change({ store, name }: { store: Store; name: string }) {
   const app = asked.value?.apps.find((one) => one.name === name);
   const { base, draft, setDraft, merge, take, trouble } = useDraft(name, row);
   const [unread, setUnread] = useState(false);
-  const outcome = useOutcome(name, draft, app, store);
+  const outcome = useOutcome(name, draft, app);
   const last = app?.versions?.[0];
   const by = last ? `, by ${whoSaid(last.by)} at ${when(last.at_ms, store.now())}` : '';
   const go = async () => {
@@ -258,10 +258,10 @@ export function Change({ store, name }: { store: Store; name: string }) {
   );
 }
 
-export function NewApp({ store }: { store: Store }) {
+export function NewApp() {
   const [draft, setDraft] = useState<Definition>(example);
   const [unread, setUnread] = useState(false);
-  const outcome = useOutcome('', draft, undefined, store);
+  const outcome = useOutcome('', draft, undefined);
   const go = async () => desk.say(await start(draft));
   return (
     <Fragment>
