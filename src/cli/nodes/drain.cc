@@ -1,6 +1,7 @@
 // `synod drain`: an agent is emptied, or kept free of new tasks, so that its machine can be worked
 // on; and taken back into service.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -29,6 +30,9 @@ struct DrainOptions {
   TargetOptions target;
   std::vector<std::string> agents;
   std::string grace;
+  std::string deadline;
+  bool force = false;
+  bool no_wait = false;
   bool keep = false;
   bool gone = false;
   bool off = false;
@@ -169,15 +173,43 @@ int not_drained(const Session& session, const ClusterView& view, const Error& er
 
 // --- apps go first
 
-// Apps whose instances there are being replaced elsewhere; none where there is no scheduler.
-Result<std::set<std::string>> apps_that_leave(Session& session, const Target& target,
-                                              const Json& agent) {
+Result<http::Response> post_leave(Session& session, const Target& target, const Json& body) {
   http::Request request;
   request.method = "POST";
   request.target = "/synod/v1/leave";
   request.headers.set("content-type", "application/json");
-  request.body = json::to_string(Json::object({{"agent_id", agent["id"]}}));
-  const auto answer = call_services(session, target, std::move(request));
+  request.body = json::to_string(body);
+  return call_services(session, target, std::move(request));
+}
+
+// The apps there that have a minAvailable; with `evicts`, what they can spare is stopped. nullopt:
+// no app scheduler has answered.
+std::optional<Json::Array> guarded_apps(Session& session, const Target& target, const Json& agent,
+                                        bool evicts = false) {
+  const auto answer =
+      post_leave(session, target, Json::object({{"data_on", agent["id"]}, {"evict", evicts}}));
+  if (!answer.ok() || answer->status / 100 == 5) {
+    return std::nullopt;
+  }
+  return json::parse(answer->body).value_or({})["guarded"].items();
+}
+
+// False if no app's minAvailable is in the way.
+bool tell_of_minimum(const Json::Array& guarded, const std::string& name, Waiting& waiting) {
+  const auto app =
+      std::ranges::find_if(guarded, [](const Json& one) { return one["blocked"].as_bool(); });
+  if (app != guarded.end()) {
+    waiting.tell(name, (*app)["app"].as_string(),
+                 fmt::format("{}; {}", (*app)["why"].as_string(),
+                             as_typed("to stop it anyway: synod drain --force " + name)));
+  }
+  return app != guarded.end();
+}
+
+// Apps whose instances there are being replaced elsewhere; none where there is no scheduler.
+Result<std::set<std::string>> apps_that_leave(Session& session, const Target& target,
+                                              const Json& agent) {
+  const auto answer = post_leave(session, target, Json::object({{"agent_id", agent["id"]}}));
   const bool is_denied = !answer.ok() && answer.error().code == ErrorCode::permission_denied;
   // 404: a scheduler from before this route.
   if (is_denied || (answer.ok() && answer->status != 200 && answer->status != 404)) {
@@ -236,9 +268,12 @@ bool let_apps_leave(Session& session, const Target& target, const Json& agent, W
   std::set<std::string> apps = std::move(leaving).value_or({});
   std::erase_if(apps, [&](const std::string& app) { return bound_apps.count(app) > 0; });
   MoveProgress progress(session, target, agent);
-  while (!apps.empty()) {
+  Json::Array guarded = guarded_apps(session, target, agent).value_or(Json::Array());
+  while (!apps.empty() || !guarded.empty()) {
     apps = progress.tell(apps);
-    if (!apps.empty() && !waiting.goes_on()) {
+    guarded = guarded_apps(session, target, agent, apps.empty()).value_or(guarded);
+    tell_of_minimum(guarded, name, waiting);
+    if ((!apps.empty() || !guarded.empty()) && !waiting.goes_on()) {
       std::printf("%s %s: %s; apps continue to move off it, and nothing else was stopped: %s\n",
                   session.interrupted() ? "\n" : "", name.c_str(), waiting.how_it_ended().c_str(),
                   as_typed("synod drain " + name).c_str());
@@ -267,22 +302,48 @@ bool stays_away(Session& session, const Target& target, const Json& agent) {
   return false;
 }
 
+// Masters of release 0.6.0 reject fields that they do not know.
+Json drain_request(const DrainOptions& options, const Json& agent) {
+  Json body =
+      Json::object({{"agent_id", agent["id"]}, {"gone", options.gone}, {"now", options.now}});
+  if (!options.grace.empty()) {
+    body.set("grace_ms", parse_duration(options.grace)->millis());
+  }
+  if (!options.deadline.empty()) {
+    body.set("deadline_ms", parse_duration(options.deadline)->millis());
+  }
+  return options.force ? body.set("force", true) : body;
+}
+
+// The master's own order stops everything, and knows no minAvailable.
+bool needs_controller(Session& session, const Target& target, const ClusterView& view,
+                      const DrainOptions& options, const Json& agent) {
+  if (!options.now || options.force || !view.subscribed("synod-services")) {
+    return !options.now;
+  }
+  const auto guarded = guarded_apps(session, target, agent);
+  return !guarded || !guarded->empty();
+}
+
 // nullopt: the leading master is of release 0.5.0 or earlier, as during an upgrade.
 std::optional<int> drain_by_controller(Session& session, const Target& target,
                                        const ClusterView& view, const DrainOptions& options,
                                        const Json& agent, Waiting& waiting) {
-  Json body = Json::object({{"agent_id", agent["id"]}, {"gone", options.gone}});
-  if (!options.grace.empty()) {
-    body.set("grace_ms", parse_duration(options.grace)->millis());
-  }
-  if (view.subscribed("synod-services")) {
+  const Json body = drain_request(options, agent);
+  const std::string name(agent["name"].as_string());
+  if (!options.now && view.subscribed("synod-services")) {
     print_what_stays(session, target, agent);
   }
   const auto begun = ask_rights(session, target, "POST", drains_route, body);
   if (!begun.ok()) {
-    return begun.error().code == ErrorCode::not_found
+    return begun.error().code == ErrorCode::not_found && options.deadline.empty() &&
+                   (options.now || !options.no_wait)
                ? std::nullopt
                : std::optional(not_drained(session, view, begun.error()));
+  }
+  if (options.no_wait) {
+    std::puts(as_typed(" " + name + " is being drained; to follow that: synod nodes").c_str());
+    return exit_success;
   }
   const std::string key(agent["id"].as_string());
   MoveProgress progress(session, target, agent);
@@ -300,15 +361,19 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
       for (const Json& app : (*own)["apps"].items()) {
         apps.emplace(app.as_string().substr(1));
       }
-      progress.tell(apps);
+      const bool have_moved = progress.tell(apps).empty();
+      const auto guarded = options.force ? std::nullopt : guarded_apps(session, target, agent);
+      const std::string note((*own)["note"].as_string());
+      if (!(guarded && tell_of_minimum(*guarded, name, waiting)) && have_moved && !note.empty()) {
+        waiting.tell(name, note, note);
+      }
     } else if (step != "cordon" && !state.is_null()) {
       return follow(session, target, agent, options.gone, waiting);
     }
   } while (waiting.goes_on());
   std::printf("%s %s: %s; the drain continues. %s\n", session.interrupted() ? "\n" : "",
-              std::string(agent["name"].as_string()).c_str(), waiting.how_it_ended().c_str(),
-              as_typed("To cancel it: synod drain --off " + std::string(agent["name"].as_string()))
-                  .c_str());
+              name.c_str(), waiting.how_it_ended().c_str(),
+              as_typed("To cancel it: synod drain --off " + name).c_str());
   return waiting.exit_code();
 }
 
@@ -324,19 +389,19 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
     return fail("drain", agent.error(), "synod status --output json");
   }
   const std::string_view id = (*agent)["id"].as_string();
-  const bool is_graceful = !options.off && !options.keep && !options.now && !options.detach;
+  const bool is_graceful = !options.off && !options.keep && !options.now;
   if (options.off) {
     const auto cancelled =
         ask_rights(session, target, "DELETE", fmt::format("{}/{}", drains_route, id));
     if (!cancelled.ok() && cancelled.error().code == ErrorCode::already_exists) {
       return fail("drain", cancelled.error());
     }
-  } else if (is_graceful) {
+  } else if (!options.keep && needs_controller(session, target, *view, options, *agent)) {
     if (const auto code = drain_by_controller(session, target, *view, options, *agent, waiting)) {
       return *code;
     }
   }
-  if (options.gone && !options.detach && stays_away(session, target, *agent)) {
+  if (options.gone && !options.no_wait && stays_away(session, target, *agent)) {
     const Status forgotten = forget_unreachable(session, *view, (*agent)["id"]);
     return forgotten.ok() ? follow(session, target, *agent, true, waiting)
                           : not_drained(session, *view, forgotten.error());
@@ -359,7 +424,41 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
                             : "is cordoned: it gets no new tasks, and its tasks keep running");
     return exit_success;
   }
-  return options.detach ? exit_success : follow(session, target, *agent, options.gone, waiting);
+  return options.no_wait ? exit_success : follow(session, target, *agent, options.gone, waiting);
+}
+
+int drain_all(Session& session, const Target& target, const DrainOptions& options) {
+  for (const std::string& agent : options.agents) {
+    if (const int exit = drain(session, target, options, agent); exit != exit_success) {
+      return exit;
+    }
+  }
+  return exit_success;
+}
+
+// Progress goes to standard error; standard output gets the state that the agents have reached.
+int drain_all_as_json(Session& session, const Target& target, const DrainOptions& options) {
+  const int output = ::dup(STDOUT_FILENO);
+  ::dup2(STDERR_FILENO, STDOUT_FILENO);
+  const int exit = drain_all(session, target, options);
+  std::fflush(stdout);
+  ::dup2(output, STDOUT_FILENO);
+  ::close(output);
+  const auto view = read_cluster_view(session, target);
+  Json rows = Json::array();
+  for (const std::string& which : options.agents) {
+    if (const auto agent = view.ok() ? find_agent(*view, which) : view.error(); agent.ok()) {
+      const std::vector<std::string> tasks = tasks_on(*view, (*agent)["id"].as_string());
+      rows.push(Json::object({{"id", (*agent)["id"]},
+                              {"name", (*agent)["name"]},
+                              {"state", (*agent)["state"]},
+                              {"tasks", Json::Array(tasks.begin(), tasks.end())}}));
+    }
+  }
+  std::puts(
+      json::to_pretty_string(Json::object({{"succeeded", exit == exit_success}, {"agents", rows}}))
+          .c_str());
+  return exit;
 }
 
 }  // namespace
@@ -369,14 +468,18 @@ int drain_main(const std::vector<std::string>& arguments) {
   Flags flags("drain");
   add_target_flags(flags, &options.target);
   flags.text("grace=DURATION", &options.grace,
-             "the longest time that a task gets to stop; overrides its own grace period");
+             "how long job runs get to finish, and then the longest that a task gets to stop");
+  flags.text("deadline=DURATION", &options.deadline,
+             "after this time, continue as with --now --force");
+  flags.toggle("force", &options.force, "stop instances even below their app's minAvailable");
   flags.toggle("keep", &options.keep, "only cordon the agent: its tasks keep running");
   flags.toggle("gone", &options.gone, "remove the agent for good once it is drained");
   flags.toggle("off", &options.off, "uncordon the agent: it accepts tasks again");
   flags.toggle("now", &options.now,
                "stop app instances at once, without waiting for their replacements");
   add_timeout_flag(flags, &options.limit);
-  flags.toggle("detach", &options.detach, "as --now, and do not wait until it is drained");
+  flags.toggle("no-wait", &options.no_wait, "return once the drain has begun");
+  flags.toggle("detach", &options.detach, "the same as --now --no-wait");
   flags.rest("AGENT", &options.agents, "its name, ID, host or address");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -388,22 +491,31 @@ int drain_main(const std::vector<std::string>& arguments) {
     return fail("drain", Error{ErrorCode::invalid_argument,
                                "--off, --keep and --gone or --grace exclude one another"});
   }
-  if (!options.grace.empty()) {
-    if (const auto grace = parse_duration(options.grace); !grace.ok()) {
-      return fail("drain", with_context("--grace", grace.error()));
+  if ((options.off || options.keep) && (options.force || !options.deadline.empty())) {
+    return fail("drain", Error{ErrorCode::invalid_argument,
+                               "--force and --deadline cannot be combined with --off or --keep"});
+  }
+  for (const auto& [flag, text] :
+       {std::pair("--grace", options.grace), {"--deadline", options.deadline}}) {
+    if (const auto span = parse_duration(text); !text.empty() && !span.ok()) {
+      return fail("drain", with_context(flag, span.error()));
     }
   }
+  if (options.detach && !options.now && !options.off && !options.keep) {
+    std::fputs(
+        " warning: --detach stops apps before their replacements start, as --now --no-wait does. "
+        "To move them first, use --no-wait instead\n",
+        stderr);
+  }
+  options.now |= options.detach;
+  options.no_wait |= options.detach;
   Session session;
   const auto target = find_target(session, options.target);
   if (!target.ok()) {
     return fail("drain", target.error());
   }
-  for (const std::string& agent : options.agents) {
-    if (const int exit = drain(session, *target, options, agent); exit != exit_success) {
-      return exit;
-    }
-  }
-  return exit_success;
+  return (options.target.output == "json" ? drain_all_as_json : drain_all)(session, *target,
+                                                                           options);
 }
 
 }  // namespace synod::cli
