@@ -21,7 +21,13 @@ std::set<std::string> instances_in(const json::Value& app,
 }
 
 std::set<std::string> instances_down(const json::Value& app) {
-  return instances_in(app, {"finished", "failed", "restarting"});
+  std::set<std::string> names = instances_in(app, {"finished", "failed", "restarting"});
+  for (const json::Value& instance : app["tasks"].items()) {
+    if (instance["suspension"].as_string() == "half_done") {
+      names.emplace(instance["name"].as_string());
+    }
+  }
+  return names;
 }
 
 // True once each of `names` is ready or has completed.

@@ -1,2 +1,2 @@
 synod_folder(services/core LINKS synod_base synod_resources synod_services_placement)
-target_sources(synod_services_core PRIVATE eviction/drain.cc eviction/rule.cc images/digests.cc)
+target_sources(synod_services_core PRIVATE eviction/drain.cc eviction/rule.cc images/digests.cc suspensions/suspensions.cc)

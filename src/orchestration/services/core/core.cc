@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/checksum.h"
 
@@ -23,15 +24,17 @@ std::tuple<bool, int, std::int64_t, std::uint32_t> expendable(const App& app,
   if (app.stable_identity) {  // the highest numbers go, so that the others stay 1 to N
     return {instance != nullptr && chosen.contains(instance->task_id), 0, 0, place};
   }
-  if (instance == nullptr || instance->task_id.empty()) {
+  // One that rests in a wanted place was suspended, which must not make it the first to go.
+  const bool was_suspended = instance != nullptr && instance->phase == Phase::resting;
+  if (instance == nullptr || (instance->task_id.empty() && !was_suspended)) {
     const bool is_done =
         app.keeps_result && instance != nullptr && instance->phase == Phase::finished;
     return {false, is_done && app.completes ? -1 : 4, 0, place};
   }
-  const int rank = instance->phase == Phase::running     ? 0
-                   : instance->phase == Phase::launching ? 1
-                   : instance->phase == Phase::storing   ? 2
-                                                         : 3;
+  const int rank = instance->phase == Phase::running || was_suspended ? 0
+                   : instance->phase == Phase::launching              ? 1
+                   : instance->phase == Phase::storing                ? 2
+                                                                      : 3;
   const std::int64_t age = instance->staged_ms;
   return {chosen.contains(instance->task_id), rank, app.oldest_end_first ? -age : age, place};
 }
@@ -42,6 +45,7 @@ Record record_of(const Core::Entry& entry) {
   record.app = entry.app;
   record.former = entry.former;
   record.move = entry.move;
+  record.suspensions = entry.suspensions;
   for (const auto& [version, app] : entry.overtaken) {
     record.overtaken.push_back(app);
   }
@@ -62,6 +66,7 @@ void restore_entry(const Record& record, Core::Entry& entry) {
   entry.app = record.app;
   entry.former = record.former;
   entry.move = record.move;
+  entry.suspensions = record.suspensions;
   for (const App& app : record.overtaken) {
     entry.overtaken.emplace(app.version, app);
   }
@@ -330,7 +335,7 @@ void choose_places(Core::Entry& entry, const std::set<std::string>& chosen) {
     }
     return;
   }
-  const std::size_t wanted = entry.removed ? 0 : !entry.waits() ? entry.app.instances : entry.held;
+  const std::size_t wanted = desired_count(entry);
   if (entry.places.size() > wanted) {
     using Rank = std::tuple<bool, int, std::int64_t, std::uint32_t>;
     std::vector<Rank> ranks;

@@ -99,6 +99,7 @@ class Core {
     // Other versions that still run, since changes came before the last one was done.
     std::map<std::uint64_t, App> overtaken;
     std::optional<Move> move;
+    std::map<std::string, Suspension> suspensions;  // by operation
     bool removed = false;
     // The change waits until these apps are there; so many instances run on meanwhile.
     std::set<std::string> after;
@@ -385,6 +386,9 @@ class Core {
   void overtake(Entry& entry, const App& before) const;
   void go_back(Entry& entry, const App& before) const;
   bool stands_in(Entry& entry, Instance& next);
+
+  // suspensions.cc
+  void on(const Suspend& event, Effects& effects);
 
   // images.cc
   void on(const ImageReport& event, Effects& effects);

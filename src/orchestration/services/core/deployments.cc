@@ -7,6 +7,7 @@
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -207,6 +208,7 @@ void Core::put(const App& app, const Deploy& event, Instant now, Effects& effect
   await_image(is_new ? nullptr : &before, &entry);
   entry.home = event.home;
   give_first_home(is_new, &entry);
+  review_suspensions(is_new ? nullptr : &before, entry);
   entry.failed_dependency.clear();
   has_reserved_roles_ = has_reserved_roles_ || !reserved_role(app).empty();
   if (app.global && entry.app.version != before.version) {
@@ -527,6 +529,7 @@ bool is_there(Core::Entry& entry) {
                            ? 0
                            : std::count_if(entry.instances.begin(), entry.instances.end(), rests);
   if (entry.removed || entry.waits() || entry.former || entry.discovers_until ||
+      suspended_health(entry) ||
       entry.instances.size() != entry.places.size() + static_cast<std::size_t>(resting)) {
     return false;
   }

@@ -142,6 +142,14 @@ struct Wipe {
   // With `home`: its persistent volumes on another agent stay there, and are not destroyed.
   bool sets_aside = false;
 };
+// Sets or ends the suspension of an operation. Without an operation, the half-done ones end.
+struct Suspend {
+  Instant now;
+  std::uint64_t request = 0;
+  std::string app;
+  std::string operation = {};
+  std::optional<Suspension> suspension = {};
+};
 // What apps run on the agent is to run elsewhere: each instance ends once another one serves in its
 // place, as in a change. Single runs stay.
 struct Leave {
@@ -220,7 +228,7 @@ struct GoOn {
 
 SYNOD_ONE_OF(Event, Learn, Lead, Subscribed, Disconnected, Offers, Rescind, Update, AgentLost,
              Deploy, Abandon, Hold, Retry, EndTask, Wipe, Leave, SetQuotas, Answered, Stored, Tick,
-             GoOn, MoveInstance, Preempt, SetEnsembles, ImageReport);
+             GoOn, MoveInstance, Preempt, SetEnsembles, Suspend, ImageReport);
 
 // --- effects
 

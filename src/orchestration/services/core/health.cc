@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -122,6 +124,9 @@ Health observed_health(const Core::Entry& entry, const Census& census) {
   if (entry.removed) {
     return {HealthState::progressing, waiting_for(entry, census)};
   }
+  if (auto suspended = suspended_health(entry)) {
+    return *suspended;
+  }
   if (has_failed_pull(entry)) {
     return {census.ready == 0 ? HealthState::failed : HealthState::degraded, *entry.tracking.pull};
   }
@@ -233,7 +238,7 @@ Cause placement_cause(const Core::Entry& entry, const Instance& instance) {
                                         ", which was lost, and is not started a second time"};
   }
   if (!instance.preempted_by.empty()) {
-    return {reasons::preempted, name + " was preempted by " + instance.preempted_by};
+    return {reasons::preempted, name + " was " + preemption_text(entry.app, instance.preempted_by)};
   }
   if (instance.nomination) {
     return {reasons::waiting_for_offer, name +
@@ -262,6 +267,9 @@ Cause waiting_for(const Core::Entry& entry, const Census& census) {
   if (entry.removed) {
     return {reasons::deleting,
             "being deleted: " + std::to_string(entry.instances.size()) + " instances left"};
+  }
+  if (auto suspended = suspended_health(entry)) {
+    return suspended->cause;
   }
   const auto share = Core::canary_share(entry);
   if (entry.on_hold) {

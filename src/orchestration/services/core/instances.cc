@@ -5,6 +5,7 @@
 #include "orchestration/services/core/eviction/rule.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 #include "platform/base/check.h"
 
@@ -74,6 +75,7 @@ bool others_serve(const Core::Entry& entry, const Instance& instance) {
 }  // namespace
 
 void Core::set_phase(Entry& entry, Instance& instance, Phase phase, Instant now) {
+  phase = phase == Phase::waiting && is_suspended(entry, instance.index) ? Phase::resting : phase;
   instance.phase = phase;
   const bool goes_on = phase == Phase::launching || phase == Phase::running ||
                        phase == Phase::leaving || phase == Phase::stopping;
@@ -269,7 +271,8 @@ bool Core::settle(Entry& entry, Instant now, Effects& effects) {
   }
   const bool is_moving = entry.move && carry_move(entry, now, effects);
   // While it is in the line nobody knows yet what it waits for in vain.
-  if (entry.former && !is_moving && !entry.in_line && !rolls_out_later(entry, now)) {
+  if (entry.former && !is_moving && active_suspension(entry) == nullptr && !entry.in_line &&
+      !rolls_out_later(entry, now)) {
     work_left_ -= static_cast<std::int64_t>(entry.instances.size());
     roll_out(entry, now, effects);
   }
@@ -313,8 +316,9 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   if (entry.app.min_healthy > Duration() && proof_due(entry, instance)) {
     watch(entry, instance);  // the setting may be newer than the instance
   }
+  const bool suspended = is_suspended(entry, instance.index);
   const bool surplus = !entry.places.contains(place_of(instance.index)) ||
-                       (is_next(instance.index) && (!entry.former || entry.waits()));
+                       (is_next(instance.index) && (!entry.former || entry.waits() || suspended));
   const bool outdated =
       instance.version != entry.app.version && (is_next(instance.index) || !entry.former);
   const bool alive = instance.phase == Phase::launching || instance.phase == Phase::running;
@@ -326,8 +330,8 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
   } else if (alive && is_evicted(instance) && instance.eviction != Eviction::storing &&
              !untold_.contains(instance.task_id)) {
     stop(entry, instance, now, effects);
-  } else if (alive && (surplus || outdated)) {
-    if (!stands_in(entry, instance)) {
+  } else if (alive && (surplus || outdated || suspended)) {
+    if (suspended || !stands_in(entry, instance)) {
       stop(entry, instance, now, effects);
     }
   } else if (surplus && instance.task_id.empty()) {
@@ -336,7 +340,8 @@ void Core::settle(Entry& entry, Instance& instance, Instant now, Effects& effect
     } else {
       erase(entry, instance.index);
     }
-  } else if (has_outdated_result(entry, instance)) {
+  } else if (has_outdated_result(entry, instance) ||
+             (suspended && instance.task_id.empty() && instance.phase != Phase::resting)) {
     instance.failures = instance.losses = 0;
     set_phase(entry, instance, Phase::waiting, now);
   } else if (is_next(instance.index) && outdated && instance.task_id.empty()) {

@@ -10,6 +10,7 @@
 #include "orchestration/services/core/images/digests.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/core/words.h"
 
 namespace synod::services::core {
@@ -125,7 +126,7 @@ bool counts_towards_deadline(const Core::Entry& entry, const Census& census) {
   const bool only_stops = census.stopping != 0 && census.unready == 0;
   const bool works = entry.app.completes && census.unready == 0;
   return !entry.removed && !entry.on_hold && !entry.waits() && !in_canary_step && !works &&
-         census.pulling == nullptr && !only_stops;
+         census.pulling == nullptr && !only_stops && !suspended_health(entry);
 }
 
 // A new instance has failed, and the app asks to be rolled back without waiting for the deadline.

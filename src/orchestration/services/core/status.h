@@ -39,6 +39,7 @@ inline constexpr char rolling_update[] = "RollingUpdate";
 inline constexpr char scaling[] = "Scaling";
 inline constexpr char draining[] = "Draining";
 inline constexpr char rebalancing[] = "Rebalancing";
+inline constexpr char suspended[] = "Suspended";
 inline constexpr char deleting[] = "Deleting";
 inline constexpr char pulling_image[] = "PullingImage";
 inline constexpr char image_pull_failed[] = "ImagePullFailed";

@@ -434,6 +434,14 @@ struct Move {
   std::uint64_t version = 0;  // that it leads to; a later one makes it void
 };
 
+// Instances that an operation keeps stopped.
+struct Suspension {
+  std::set<std::uint32_t> instances;  // empty: all
+  std::string reason;                 // "volume move by ann"
+  bool is_half_done = false;          // its operation has failed, and a user has to end it
+  std::uint32_t count = 0;            // of the app's places when it began
+};
+
 // What is stored of an app: enough for the next leader to take over without a second launch.
 struct Record {
   App app;
@@ -454,6 +462,7 @@ struct Record {
   AppStatus status;
   bool in_blocks = false;  // these are stored in blocks, each as it stands (BlockSizes)
   std::optional<Move> move = {};
+  std::map<std::string, Suspension> suspensions = {};  // by operation
 };
 
 // What is reserved for one instance on an agent, as an offer brings it.

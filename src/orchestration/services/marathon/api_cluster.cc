@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/explain/app_metrics.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/api.h"
@@ -193,12 +194,13 @@ void Api::end_delay(const http::Request& request, http::Responder responder) {
   const std::string name = core::group_of(path);
   const Entry* entry = find(request, name);
   const bool also_exited = flag(request, "exited");
+  const bool resumes = also_exited && entry != nullptr && core::has_half_done_suspension(*entry);
   const bool waits =
       core::last_of(path) == "delay" && entry != nullptr &&
       std::any_of(entry->instances.begin(), entry->instances.end(), [&](const auto& one) {
         return one.second.phase == core::Phase::waiting ||
                one.second.phase == core::Phase::restarting ||
-               (also_exited && core::is_over(one.second.phase));
+               (also_exited && core::is_over(one.second.phase)) || resumes;
       });
   if (!waits) {
     responder.respond(refusal(404, "Application /" + name + " not found in tasks queue."));
@@ -209,6 +211,9 @@ void Api::end_delay(const http::Request& request, http::Responder responder) {
     return;
   }
   const std::uint64_t kept = keep(std::move(responder), [] { return http::Response{204, {}, ""}; });
+  if (resumes) {
+    submit_(core::Suspend{lane_.now(), 0, name});
+  }
   submit_(core::Retry{lane_.now(), kept, name});
 }
 

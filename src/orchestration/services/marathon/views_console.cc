@@ -7,6 +7,7 @@
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 #include "orchestration/services/explain/differences.h"
 #include "orchestration/services/explain/status_view.h"
 #include "orchestration/services/records/rollback.h"
@@ -37,10 +38,17 @@ const char* state_in_console(const Entry& entry, const core::Instance& instance)
     case Phase::failed: return "failed";
     case Phase::leaving:
     case Phase::stopping: return "stopping";
-    case Phase::resting:
+    case Phase::resting: return entry.places.contains(instance.index) ? "waiting" : "finished";
     case Phase::finished: return "finished";
   }
   return "waiting";
+}
+
+const char* suspension_state(const Entry& entry, const core::Instance& instance) {
+  const core::Suspension* one = core::suspension_of(entry, instance.index);
+  return one == nullptr || !entry.places.contains(instance.index) ? ""
+         : one->is_half_done                                      ? "half_done"
+                                                                  : "active";
 }
 
 bool is_old(const Entry& entry, const core::Instance& instance) {
@@ -290,6 +298,7 @@ Json instance_row(const Entry& entry, const core::Instance& instance, const Surr
                     {"phase", core::to_string(has_begun ? Phase::running : instance.phase)},
                     {"state", state_in_console(entry, instance)},
                     {"old", is_old(entry, instance)},
+                    {"suspension", suspension_state(entry, instance)},
                     {"task_id", instance.task_id},
                     {"agent_id", instance.agent_id},
                     {"agent", instance.agent_name},

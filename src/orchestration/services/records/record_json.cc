@@ -4,6 +4,7 @@
 
 #include "orchestration/services/records/rollback.h"
 #include "orchestration/services/records/status_json.h"
+#include "orchestration/services/records/suspension_json.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/canary.h"
 #include "orchestration/services/spec/pods.h"
@@ -359,6 +360,7 @@ std::string record_to_json(const core::Record& record, const std::vector<std::st
                                    {"agent", move->agent_name},
                                    {"version", move->version}}));
   }
+  write_suspensions(record, &json);
   write_upgrade_beside(record.app, "", &json);
   if (!record.app.canary.empty()) {
     json.set("canary_step", record.canary_step).set("canary_passed", record.canary_passed);
@@ -460,6 +462,7 @@ Result<core::Record> record_from_json(const std::string& text, std::vector<std::
                    std::string((*move)["agent_id"].as_string()),
                    std::string((*move)["agent"].as_string()), (*move)["version"].as_unsigned()};
   }
+  read_suspensions(json, &record);
   record.removed = json["removed"].as_bool();
   record.after = words(json["after"]);
   record.held = static_cast<std::uint32_t>(json["held"].as_int());

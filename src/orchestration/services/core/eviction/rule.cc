@@ -5,6 +5,7 @@
 
 #include "orchestration/services/core/health.h"
 #include "orchestration/services/core/requests.h"
+#include "orchestration/services/core/suspensions/suspensions.h"
 
 namespace synod::services::core {
 namespace {
@@ -50,7 +51,7 @@ Availability::Availability(const Core& core, const Core::Entry& entry, const Tas
       is_unconfirmed_(entry.tracking.is_unconfirmed) {
   for (const auto& [index, one] : entry.instances) {
     if (Core::is_good(entry, one) && !is_evicted(one) && !gone.contains(one.task_id) &&
-        entry.places.contains(place_of(index))) {
+        entry.places.contains(place_of(index)) && !is_suspended(entry, index)) {
       tasks_[one.task_id] = place_of(index);
       ++places_[place_of(index)];
     }
