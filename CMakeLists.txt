@@ -123,7 +123,7 @@ set(SYNOD_PURE_FOLDERS
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
   network/names/xds coordination/keyspace orchestration/services/placement
-  orchestration/services/forecast orchestration/controllers/nodes/core)
+  orchestration/services/forecast orchestration/controllers/nodes/core orchestration/operations/core)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -131,6 +131,7 @@ set(SYNOD_FOLDERS
   coordination/keyspace coordination/etcdwire
   orchestration/translate orchestration/allocator coordination/zkclient
   platform/http platform/grpc orchestration/mesosclient orchestration/containerizer coordination/election
+  orchestration/operations/core orchestration/operations
   orchestration/rights orchestration/master/core orchestration/controllers/nodes/core
   orchestration/services/placement
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/controllers/ensembles/core
@@ -140,6 +141,7 @@ set(SYNOD_FOLDERS
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/apply
   orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
+  orchestration/controllers/ensembles
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane
   orchestration/jvm

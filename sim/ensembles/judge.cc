@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "coordination/coordinator/node.h"
-#include "orchestration/services/ensemble_json.h"
+#include "orchestration/controllers/ensembles/ensemble_json.h"
 
 namespace synod::sim::ensembles {
 namespace {

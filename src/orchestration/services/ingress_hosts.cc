@@ -224,16 +224,7 @@ std::vector<std::string> IngressHosts::obstacles(const core::App& app) const {
 // --- assignments
 
 http::Handler IngressHosts::at_leader(Work work) {
-  return [this, work](const http::Request& request, http::Responder responder) {
-    const Api::LeaderStatus status = leader_();
-    if (status.leads) {
-      (this->*work)(request, std::move(responder));
-    } else if (status.leader.empty()) {
-      responder.respond(refusal(503, "no app scheduler is the leader at the moment"));
-    } else {
-      responder.respond(http::redirect_response(status.scheme + status.leader + request.target));
-    }
-  };
+  return operations::leader_route(leader_, std::bind_front(work, this));
 }
 
 void IngressHosts::serve(http::Router& router) {

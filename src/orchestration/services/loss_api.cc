@@ -53,10 +53,7 @@ void LossApi::serve(http::Router& router, access::Voucher vouch) {
       [this](const http::Request& request, http::Responder responder) {
         const Api::LeaderStatus now = leader_status_();
         if (!now.leads) {
-          responder.respond(
-              now.leader.empty()
-                  ? refusal(503, "no app scheduler is the leader at the moment")
-                  : http::redirect_response(now.scheme + now.leader + request.target));
+          responder.respond(operations::refer_to_leader(now, request));
           return;
         }
         const auto to = std::make_shared<http::Responder>(std::move(responder));

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "coordination/election/address.h"
+#include "orchestration/operations/listing.h"
 #include "orchestration/services/beyond.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/known_secrets.h"
@@ -94,12 +95,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
             {[this](const core::Event& event) { submit(event); },
              [this](const jobs::Reply& reply) { job_api_.on_reply(reply); }}),
       job_api_(
-          lane, jobs_,
-          [this]() -> std::string {
-            const Api::LeaderStatus now = leader_status();
-            return now.leads ? "" : now.leader.empty() ? "?" : now.scheme + now.leader;
-          },
-          author_of),
+          lane, jobs_, [this] { return leader_status(); }, author_of),
       names_(
           lane, network, options_.tls, core_, [this] { return master_address_; },
           [this] { return leader_status().leader; }),
@@ -135,12 +131,11 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
   job_api_.look_for_secrets_by(why_no);
 }
 
-EnsembleKeeper::Callbacks Node::ensemble_callbacks() {
+EnsembleController::Callbacks Node::ensemble_callbacks() {
   return {[this](const core::Event& event) { submit(event); },
           [this](const std::string& agent, const std::string& data) {
             link_->order_member(agent, data);
           },
-          [this] { return leader_status().leads; },
           options_.digest_of,
           {options_.zk, [this]() -> zkclient::Client& { return election_->client(); }},
           options_.own_user,
@@ -268,6 +263,7 @@ void Node::on_leader(const std::optional<election::Leader>& leader) {
 
 void Node::on_elected(const election::Leadership& leadership) {
   api_.on_store("");  // whatever the election was refused before, it no longer is
+  candidate_path_ = leadership.candidate_path;
   RecordStore::Callbacks callbacks;
   callbacks.stored = [this](std::uint64_t serial) {
     if (!jobs_.on_stored(serial)) {

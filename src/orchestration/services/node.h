@@ -19,14 +19,15 @@
 #include "coordination/election/detector.h"
 #include "coordination/election/election.h"
 #include "coordination/election/sentinel.h"
+#include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/volumes/api.h"
+#include "orchestration/operations/znode_store.h"
 #include "orchestration/rights/api.h"
 #include "orchestration/rights/doors.h"
 #include "orchestration/rights/keeper.h"
 #include "orchestration/services/agent_snapshots.h"
 #include "orchestration/services/call_counts.h"
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/ensemble_api.h"
 #include "orchestration/services/image_puller.h"
 #include "orchestration/services/ingress_hosts.h"
 #include "orchestration/services/loss_api.h"
@@ -78,6 +79,7 @@ struct NodeOptions {
   ports::Lane* passwords = nullptr;
   bool new_clusters_rebalance = false;
   PlantedTaskBug planted = PlantedTaskBug::none;
+  PlantedBug planted_in_operations = PlantedBug::none;
 };
 
 class Node : public election::ElectionHandler {
@@ -94,6 +96,8 @@ class Node : public election::ElectionHandler {
   ports::Address address() const;
   // Of the HTTP server.
   const http::Router& routes() const { return router_; }
+  // For the simulator's checks.
+  const core::Core& apps() const { return core_; }
   // What runs where, as far as this one knows.
   names::Directory& directory() { return names_.directory(); }
   // Gives leadership up at once; `done` within a second.
@@ -108,7 +112,7 @@ class Node : public election::ElectionHandler {
 
  private:
   void add_routes();
-  EnsembleKeeper::Callbacks ensemble_callbacks();
+  EnsembleController::Callbacks ensemble_callbacks();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
   void on_master(const std::optional<election::Leader>& leader);
@@ -146,6 +150,14 @@ class Node : public election::ElectionHandler {
        [this](const core::Event& event) { submit(event); }, [this] { return leader_status(); }}};
   LossApi losses_{lane_, network_,   options_.tls,
                   core_, snapshots_, [this] { return leader_status(); }};
+  std::string candidate_path_;  // once it is elected
+  operations::ZnodeStore locks_{
+      lane_,
+      [this](const operations::SessionWork& work) { work(election_->client(), candidate_path_); },
+      {options_.zk.path + rights::records_path, election::private_acl_for(options_.zk),
+       options_.planted_in_operations}};
+  const operations::Host operations_{lane_, locks_, [this] { return leader_status().leads; },
+                                     options_.planted_in_operations};
   volume_ops::Agents volume_agents_{lane_, network_, options_.tls,
                                     [this] { return master_address_; }};
   volume_ops::Keeper volume_keeper_{lane_,
@@ -158,7 +170,7 @@ class Node : public election::ElectionHandler {
                                     [this] { return leader_status(); }};
   JobKeeper jobs_;
   JobApi job_api_;
-  EnsembleKeeper ensembles_{lane_, network_, core_, ensemble_callbacks()};
+  EnsembleController ensembles_{operations_, network_, core_, ensemble_callbacks()};
   EnsembleApi ensemble_api_{lane_, ensembles_, core_, [this] { return leader_status(); },
                             options_.make_peer_pem};
   NamesFeed names_;

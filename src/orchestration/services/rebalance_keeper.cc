@@ -19,18 +19,8 @@ json::Value move_row(const forecast::PlannedMove& move) {
 
 void RebalanceKeeper::serve(http::Router& router) {
   const auto add = [&](const char* method, access::Right right, Work work) {
-    router.add(
-        method, "/synod/v1/rebalance", {right, access::Where::root},
-        [this, work](const http::Request& request, http::Responder responder) {
-          const Api::LeaderStatus now = callbacks_.leader_status();
-          if (now.leads) {
-            (this->*work)(request, std::move(responder));
-          } else if (now.leader.empty()) {
-            responder.respond(refusal(503, "no app scheduler is the leader at the moment"));
-          } else {
-            responder.respond(http::redirect_response(now.scheme + now.leader + request.target));
-          }
-        });
+    router.add(method, "/synod/v1/rebalance", {right, access::Where::root},
+               operations::leader_route(callbacks_.leader_status, std::bind_front(work, this)));
   };
   add("GET", access::Right::read, &RebalanceKeeper::report);
   add("POST", access::Right::change, &RebalanceKeeper::start);

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "network/names/core/exposure.h"
+#include "orchestration/controllers/ensembles/ensemble_json.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/ensemble_json.h"
 #include "orchestration/services/marathon/group_json.h"
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/names_feed.h"

@@ -80,17 +80,10 @@ http::Action operation_action(const http::Request& request) {
 void VolumeApi::serve(http::Router& router) {
   const auto on = [&](const char* method, const std::string& path, access::Right right, Work work) {
     router.add(method, path, {right, access::Where::behind},
-               [this, work](const http::Request& request, http::Responder responder) {
-                 const Api::LeaderStatus now = leader_status_();
-                 if (now.leads) {
-                   (this->*work)(request, std::make_shared<http::Responder>(std::move(responder)));
-                 } else {
-                   responder.respond(
-                       now.leader.empty()
-                           ? refusal(503, "no app scheduler is the leader at the moment")
-                           : http::redirect_response(now.scheme + now.leader + request.target));
-                 }
-               });
+               operations::leader_route(
+                   leader_status_, [this, work](const http::Request& request, http::Responder to) {
+                     (this->*work)(request, std::make_shared<http::Responder>(std::move(to)));
+                   }));
   };
   using access::Right;
   const std::string volumes = "/synod/v1/stored-volumes";

@@ -154,8 +154,7 @@ http::Handler Api::leader_only(Work work, Elsewhere elsewhere) {
     } else if (elsewhere == Elsewhere::redirect_if_alive) {
       forward_.point_to(leader_status.leader, request, std::move(responder));
     } else {
-      responder.respond(
-          http::redirect_response(leader_status.scheme + leader_status.leader + request.target));
+      responder.respond(operations::refer_to_leader(leader_status, request));
     }
   };
 }

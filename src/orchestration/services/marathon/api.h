@@ -28,6 +28,7 @@
 #include <memory>
 #include <string>
 
+#include "orchestration/operations/leader_route.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/core/draft.h"
 #include "orchestration/services/explain/api_rooms.h"
@@ -59,10 +60,7 @@ namespace synod::services {
 
 class Api {
  public:
-  struct LeaderStatus {
-    bool leads = false;
-    std::string leader;  // host:port; empty if nobody is known
-    std::string scheme;  // that stands before it: "http://"
+  struct LeaderStatus : operations::Leader {
     bool subscribed = false;
     std::string framework_id;
     std::string zk;      // without credentials

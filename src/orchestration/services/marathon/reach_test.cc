@@ -22,7 +22,9 @@ class ReachTest : public testing::Test {
       ports::Network& network = real_.machine().network();
       api_ = std::make_unique<Api>(
           real_.lane(), network, ports::Tls(), core_,
-          [] { return Api::LeaderStatus{true, "127.0.0.1:1", "http://", true, "", "", "", 0}; },
+          [] {
+            return Api::LeaderStatus{{true, "127.0.0.1:1", "http://"}, true, "", "", "", 0};
+          },
           [this](const core::Event& event) { submit(event); }, [] {});
       router_ = std::make_unique<http::Router>(test::Callers::guard());
       api_->serve(*router_, [](const std::string&) { return std::string(); });

@@ -1,3 +1,3 @@
-synod_folder(services/metronome LINKS synod_base synod_services_core synod_services_jobs synod_services_spec synod_services_records
+synod_folder(services/metronome LINKS synod_base synod_operations synod_services_core synod_services_jobs synod_services_spec synod_services_records
   synod_services_apply synod_services_explain synod_translate synod_access synod_http synod_json synod_ports
   TEST_LINKS synod_machine)

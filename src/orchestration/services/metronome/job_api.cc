@@ -78,16 +78,7 @@ void JobApi::serve(http::Router& router) {
     const access::Right right = method == std::string_view("GET") ? access::Right::see
                                 : may_only_read                   ? access::Right::read
                                                                   : access::Right::change;
-    const auto handler = [this, work](const http::Request& request, http::Responder to) {
-      const std::string elsewhere = elsewhere_();
-      if (elsewhere.empty()) {
-        (this->*work)(request, std::move(to));
-      } else if (elsewhere != "?") {
-        to.respond(http::redirect_response(elsewhere + request.target));
-      } else {
-        to.respond(refused(503, "no app scheduler is the leader at the moment"));
-      }
-    };
+    const auto handler = operations::leader_route(leader_, std::bind_front(work, this));
     router.add(method, pattern, {right, access::Where::behind}, handler);
   };
   on("GET", "/v1/jobs", &JobApi::list_jobs);

@@ -11,6 +11,7 @@
 #include <map>
 #include <string>
 
+#include "orchestration/operations/leader_route.h"
 #include "orchestration/services/metronome/job_keeper.h"
 #include "platform/http/router.h"
 #include "platform/http/server.h"
@@ -22,14 +23,11 @@ namespace synod::services {
 
 class JobApi {
  public:
-  // "" while this process leads; else host:port of who does, or "?" if nobody is known.
-  using Elsewhere = std::function<std::string()>;
-
-  JobApi(ports::Lane& lane, JobKeeper& keeper, Elsewhere elsewhere,
+  JobApi(ports::Lane& lane, JobKeeper& keeper, operations::FindLeader leader,
          std::function<std::string(const http::Request&)> author_of)
       : lane_(lane),
         keeper_(keeper),
-        elsewhere_(std::move(elsewhere)),
+        leader_(std::move(leader)),
         author_of_(std::move(author_of)) {}
 
   void serve(http::Router& router);
@@ -107,7 +105,7 @@ class JobApi {
 
   ports::Lane& lane_;
   JobKeeper& keeper_;
-  Elsewhere elsewhere_;
+  operations::FindLeader leader_;
   std::function<std::string(const http::Request&)> author_of_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::string trouble_;

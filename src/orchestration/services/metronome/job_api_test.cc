@@ -34,7 +34,10 @@ class JobApiTest : public testing::Test {
           real_.lane(), apps_, [](const std::string&) { return std::optional<Bytes>(); },
           JobKeeper::Callbacks{[](const core::Event&) {}, [](const jobs::Reply&) {}});
       api_ = std::make_unique<JobApi>(
-          real_.lane(), *keeper_, [] { return std::string(); },
+          real_.lane(), *keeper_,
+          [] {
+            return operations::Leader{true, "", ""};
+          },
           [](const http::Request& request) { return request.pass.who().name; });
       api_->serve(router_);
       callers_.serve(router_);

@@ -207,15 +207,11 @@ void RecordStore::erase_job(const std::string& job, std::uint64_t serial) {
   remove(std::string(job_prefix) + job, serial);
 }
 
-void RecordStore::store_ensemble(const std::string& name, Bytes record,
-                                 std::function<void()> done) {
-  queue_.push_back({path_of(std::string(ensemble_prefix) + core::as_word(name)), nullptr,
-                    std::move(record), false, 0, std::move(done)});
+void RecordStore::put(operations::Write write, std::function<void(Status)> done) {
+  const bool removes = !write.data;
+  queue_.push_back({path_of(write.name), nullptr, std::move(write.data).value_or(""), removes, 0,
+                    [done = std::move(done)] { done({}); }});
   write_next();
-}
-
-void RecordStore::erase_ensemble(const std::string& name) {
-  remove(std::string(ensemble_prefix) + core::as_word(name), 0);
 }
 
 void RecordStore::set_framework_id(const std::string& id, std::function<void()> done) {

@@ -27,6 +27,7 @@
 
 #include "coordination/election/node_closer.h"
 #include "coordination/zkclient/client.h"
+#include "orchestration/operations/store.h"
 #include "orchestration/services/core/core.h"
 #include "orchestration/services/records/intent_json.h"
 #include "platform/base/backoff.h"
@@ -63,7 +64,7 @@ struct RecordStoreOptions {
   PlantedTaskBug planted = PlantedTaskBug::none;
 };
 
-class RecordStore {
+class RecordStore final : public operations::Store {
  public:
   struct Callbacks {
     std::function<void(std::uint64_t serial)> stored;
@@ -100,8 +101,7 @@ class RecordStore {
                          std::function<void()> done);
   void store_rebalancing(bool is_automatic, std::function<void()> done);
   void store_volume_operations(Bytes record, std::function<void()> done);
-  void store_ensemble(const std::string& name, Bytes record, std::function<void()> done);
-  void erase_ensemble(const std::string& name);
+  void put(operations::Write write, std::function<void(Status)> done) override;
   // In one order with those of apps.
   void store_job(const std::string& job, std::function<Bytes()> record, std::uint64_t serial);
   void erase_job(const std::string& job, std::uint64_t serial);

@@ -1,1 +1,1 @@
-synod_folder(controllers/ensembles/core LINKS synod_base)
+synod_folder(controllers/ensembles/core LINKS synod_base synod_operations_core)

@@ -1,4 +1,5 @@
 #include "orchestration/controllers/ensembles/core/decide.h"
+#include "orchestration/operations/core/voters.h"
 
 #include <algorithm>
 #include <tuple>
@@ -53,8 +54,15 @@ class Decider {
   }
   // One that was ordered to restart may go down at any moment.
   bool is_healthy(MemberId id) const { return answers_well(id) && id != stored_.restarting; }
+  operations::Voters census(const std::set<MemberId>& ids) const {
+    operations::Voters voters;
+    for (const MemberId id : ids) {
+      voters.add(is_healthy(id));
+    }
+    return voters;
+  }
   bool all_healthy(const std::set<MemberId>& ids) const {
-    return std::ranges::all_of(ids, [this](MemberId id) { return is_healthy(id); });
+    return census(ids).healthy == ids.size();
   }
 
   Decision store(std::string message) const {
@@ -198,11 +206,8 @@ class Decider {
       removes_healthy = removes_healthy || is_healthy(extras[i]);
       voters.erase(extras[i]);
     }
-    const auto healthy = static_cast<std::size_t>(
-        std::ranges::count_if(voters, [this](MemberId id) { return is_healthy(id); }));
-    const bool is_safe = removes_healthy && planted_ != PlantedBug::removes_without_gate
-                             ? healthy == voters.size()
-                             : 2 * healthy > voters.size();
+    const bool is_gated = removes_healthy && planted_ != PlantedBug::removes_without_gate;
+    const bool is_safe = risk_of_change(census(voters), is_gated) == operations::VoterRisk::none;
     return is_safe && voters.size() % 2 == 1 ? voters : membership_.voters;
   }
 
@@ -314,7 +319,9 @@ class Decider {
     }
     std::set<MemberId> others = membership_.voters;
     others.erase(first->id);
-    return all_healthy(others) || planted_ == PlantedBug::restarts_without_gate ? &*first : nullptr;
+    return may_restart_voter(census(others)) || planted_ == PlantedBug::restarts_without_gate
+               ? &*first
+               : nullptr;
   }
 
   Decision waiting() const {

@@ -6,7 +6,7 @@
 
 #include <functional>
 
-#include "orchestration/services/ensemble_keeper.h"
+#include "orchestration/controllers/ensembles/ensemble_controller.h"
 #include "orchestration/services/marathon/api.h"
 #include "platform/http/server.h"
 
@@ -17,10 +17,10 @@ using MakePeerPem = std::function<Result<std::string>()>;
 
 class EnsembleApi {
  public:
-  EnsembleApi(ports::Lane& lane, EnsembleKeeper& keeper, const core::Core& apps,
+  EnsembleApi(ports::Lane& lane, EnsembleController& controller, const core::Core& apps,
               std::function<Api::LeaderStatus()> leader, MakePeerPem make_peer_pem)
       : lane_(lane),
-        keeper_(keeper),
+        controller_(controller),
         apps_(apps),
         leader_(std::move(leader)),
         make_peer_pem_(std::move(make_peer_pem)) {}
@@ -45,14 +45,14 @@ class EnsembleApi {
                       std::function<void(http::Responder)> then);
   void remove(const std::string& name, const http::Request& request, http::Responder responder);
   // nullptr, and 404 was answered.
-  const EnsembleKeeper::Kept* find(const std::string& name, http::Responder& responder) const;
+  const EnsembleController::Kept* find(const std::string& name, http::Responder& responder) const;
   std::string why_taken(const std::string& name) const;
   // Empty if it fits into the quotas.
   std::string quota_excess(const ensembles::Ensemble& changed) const;
   void store(const ensembles::Ensemble& ensemble, int status, http::Responder responder);
 
   ports::Lane& lane_;
-  EnsembleKeeper& keeper_;
+  EnsembleController& controller_;
   const core::Core& apps_;
   std::function<Api::LeaderStatus()> leader_;
   MakePeerPem make_peer_pem_;

@@ -1,13 +1,13 @@
-#include "orchestration/services/ensemble_member.h"
+#include "orchestration/controllers/ensembles/ensemble_member.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "orchestration/controllers/ensembles/ensemble_json.h"
 #include "orchestration/mesos/check_address.h"
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/ensemble_json.h"
 #include "platform/ports/address.h"
 
 namespace synod::services {

@@ -1,6 +1,6 @@
-// Runs the managed ensembles: observes each, asks ensembles::decide(), and carries that out.
+// The managed ensembles, each a subject of the runner.
 //
-//   EnsembleWatch --> decide() --> RecordStore --> reservations (apps), orders (agents)
+//   EnsembleWatch --> decide() --> its record --> reservations (apps), orders (agents)
 //                             \--> reconfig
 //
 // Reservations and orders follow only the record that is durable.
@@ -15,19 +15,18 @@
 #include <string>
 
 #include "orchestration/controllers/ensembles/core/decide.h"
+#include "orchestration/controllers/ensembles/ensemble_member.h"
+#include "orchestration/controllers/ensembles/ensemble_watch.h"
+#include "orchestration/operations/runner.h"
 #include "orchestration/services/core/core.h"
-#include "orchestration/services/ensemble_member.h"
-#include "orchestration/services/ensemble_watch.h"
-#include "orchestration/services/records/record_store.h"
 
 namespace synod::services {
 
-class EnsembleKeeper {
+class EnsembleController final : public operations::Controller {
  public:
   struct Callbacks {
     std::function<void(const core::Event&)> submit;  // to the core of apps
     std::function<void(const std::string& agent_id, const std::string& data)> send;
-    std::function<bool()> leads;  // confirmed at this moment
     // "super:HASH" of "super:PASSWORD", as zoo.cfg has it.
     std::function<std::string(const std::string&)> digest_of;
     OwnEnsemble own;
@@ -49,25 +48,22 @@ class EnsembleKeeper {
   };
   struct Kept {
     ensembles::Ensemble record;  // the newest
-    int writes = 0;              // of it, under way
     Instant stored_at;
     ensembles::State state = ensembles::State::progressing;
     std::string message = "its members have not been asked yet";
     ensembles::View view;
     std::map<ensembles::MemberId, MemberNews> news;
     std::unique_ptr<EnsembleWatch> watch;
-    bool is_busy = false;  // it is being looked at or reconfigured
-    int looks = 0;         // by this leader
+    int looks = 0;  // by this leader
     std::vector<std::function<void()>> after_next_look;
     std::vector<std::function<void()>> after_this_look;
-    ports::Scope wait;
   };
 
-  EnsembleKeeper(ports::Lane& lane, ports::Network& network, const core::Core& apps,
-                 Callbacks callbacks);
+  EnsembleController(const operations::Host& host, ports::Network& network, const core::Core& apps,
+                     Callbacks callbacks);
 
   // Once the core of apps leads.
-  void lead(RecordStore& store, const std::vector<Bytes>& records);
+  void lead(operations::Store& store, const std::vector<Bytes>& records);
   const std::map<std::string, Kept>& all() const { return all_; }
   // `done` once it is durable.
   void store(const ensembles::Ensemble& ensemble, std::function<void()> done = {});
@@ -85,6 +81,8 @@ class EnsembleKeeper {
   void on_reply(const core::Reply& reply);
   void on_message(const std::string& agent_id, const std::string& data);
 
+  std::vector<operations::Summary> summaries() const override;
+
  private:
   struct AgentFacts {
     std::string address;
@@ -92,9 +90,14 @@ class EnsembleKeeper {
   };
 
   void announce_names();
-  void look_later(Kept& kept, Duration delay);
-  void look(Kept& kept);
-  void act(Kept& kept, const ensembles::Ensemble& seen, const ensembles::View& view);
+  void observe(const std::string& name, ports::Scope& scope,
+               const std::function<void(Status)>& done) override;
+  operations::Decision decide(const std::string& name,
+                              const operations::Progress& progress) override;
+  operations::Write change(const ensembles::Ensemble& ensemble);
+  operations::Decision erase(const std::string& name);
+  operations::Action reconfiguration(Kept& kept, const ensembles::Membership& from,
+                                     const std::set<ensembles::MemberId>& voters);
   const core::Instance* running_reservation(const Kept& kept, ensembles::MemberId id) const;
   std::optional<ensembles::Site> site_of(const Kept& kept, ensembles::MemberId id) const;
   void reserve(Kept& kept);
@@ -108,12 +111,11 @@ class EnsembleKeeper {
   ports::Network& network_;
   const core::Core& apps_;
   Callbacks callbacks_;
-  RecordStore* store_ = nullptr;
   std::map<std::string, Kept> all_;
   std::map<std::string, AgentFacts> agents_;  // by id, from offers
   std::map<std::uint64_t, std::pair<std::string, ensembles::MemberId>> requests_;
   std::uint64_t next_request_ = 0;
-  ports::Scope scope_;
+  operations::Runner runner_;
 };
 
 }  // namespace synod::services

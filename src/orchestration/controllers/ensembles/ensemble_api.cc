@@ -1,9 +1,9 @@
-#include "orchestration/services/ensemble_api.h"
+#include "orchestration/controllers/ensembles/ensemble_api.h"
 
 #include <utility>
 
+#include "orchestration/controllers/ensembles/ensemble_json.h"
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/ensemble_json.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/reach.h"
 #include "platform/ports/entropy.h"
@@ -29,7 +29,7 @@ const char* role_of_member(const ensembles::Member& member, const ensembles::Vie
 }
 
 // Null for a team's ensemble.
-json::Value adoption_view(const EnsembleKeeper::Kept& kept) {
+json::Value adoption_view(const EnsembleController::Kept& kept) {
   if (!kept.record.adoption) {
     return {};
   }
@@ -81,7 +81,7 @@ ensembles::Adoption adoption_from(ensembles::Adoption adoption, const json::Valu
   return adoption;
 }
 
-json::Value ensemble_view(const EnsembleKeeper::Kept& kept) {
+json::Value ensemble_view(const EnsembleController::Kept& kept) {
   using Json = json::Value;
   const ensembles::Ensemble& ensemble = kept.record;
   Json members = Json::array();
@@ -146,28 +146,26 @@ http::Handler EnsembleApi::at_leader(access::Right right, Work work) {
     const auto id = request.params.find("id");
     const std::string name = id == request.params.end() ? "" : core::absolute_name(id->second, "");
     const Api::LeaderStatus status = leader_();
-    const auto known = keeper_.all().find(name);
-    const bool changes_cluster =
-        right == access::Right::change &&
-        (flag(request, "adopt") || (known != keeper_.all().end() && known->second.record.adoption));
+    const auto known = controller_.all().find(name);
+    const bool changes_cluster = right == access::Right::change &&
+                                 (flag(request, "adopt") || (known != controller_.all().end() &&
+                                                             known->second.record.adoption));
     if (auto no = work == &EnsembleApi::list ? std::nullopt
                   : changes_cluster          ? forbidden(request.pass, access::Right::own, "/")
                                              : forbidden(request.pass, right, "/" + name)) {
       responder.respond(std::move(*no));
     } else if (status.leads) {
       (this->*work)(name, request, std::move(responder));
-    } else if (status.leader.empty()) {
-      responder.respond(refusal(503, "no app scheduler is the leader at the moment"));
     } else {
-      responder.respond(http::redirect_response(status.scheme + status.leader + request.target));
+      responder.respond(operations::refer_to_leader(status, request));
     }
   };
 }
 
-const EnsembleKeeper::Kept* EnsembleApi::find(const std::string& name,
-                                              http::Responder& responder) const {
-  const auto found = keeper_.all().find(name);
-  if (found == keeper_.all().end()) {
+const EnsembleController::Kept* EnsembleApi::find(const std::string& name,
+                                                  http::Responder& responder) const {
+  const auto found = controller_.all().find(name);
+  if (found == controller_.all().end()) {
     responder.respond(refusal(404, "there is no ensemble " + name));
     return nullptr;
   }
@@ -177,7 +175,7 @@ const EnsembleKeeper::Kept* EnsembleApi::find(const std::string& name,
 void EnsembleApi::list(const std::string& /*name*/, const http::Request& request,
                        http::Responder responder) {
   json::Value all = json::Value::array();
-  for (const auto& [name, kept] : keeper_.all()) {
+  for (const auto& [name, kept] : controller_.all()) {
     if (request.pass.may(access::Right::see, "/" + name)) {
       all.push(ensemble_view(kept));
     }
@@ -187,19 +185,19 @@ void EnsembleApi::list(const std::string& /*name*/, const http::Request& request
 
 void EnsembleApi::show(const std::string& name, const http::Request& /*request*/,
                        http::Responder responder) {
-  if (const EnsembleKeeper::Kept* kept = find(name, responder)) {
+  if (const EnsembleController::Kept* kept = find(name, responder)) {
     responder.respond(answer(200, ensemble_view(*kept)));
   }
 }
 
 // Its members' apps lie below its name, which is also its name in DNS.
 std::string EnsembleApi::why_taken(const std::string& name) const {
-  if (keeper_.all().size() >= ensembles_max) {
+  if (controller_.all().size() >= ensembles_max) {
     return "a cluster has at most " + std::to_string(ensembles_max) + " ensembles";
   }
   const std::string top = name.substr(0, name.find('/'));
   std::size_t neighbours = 0;
-  for (const auto& [other, kept] : keeper_.all()) {
+  for (const auto& [other, kept] : controller_.all()) {
     if (core::is_within(other, top) && ++neighbours == ensembles_in_namespace_max) {
       return "a top-level namespace has at most " + std::to_string(neighbours) + " ensembles";
     }
@@ -239,11 +237,11 @@ std::string EnsembleApi::quota_excess(const ensembles::Ensemble& changed) const 
           sign * static_cast<std::int64_t>(spec.members));
   };
   count_desired(changed, 1);
-  if (const auto known = keeper_.all().find(changed.name); known != keeper_.all().end()) {
+  if (const auto known = controller_.all().find(changed.name); known != controller_.all().end()) {
     count_desired(known->second.record, -1);
   }
   const std::map<std::string, Amounts> growth = more;
-  for (const auto& [name, kept] : keeper_.all()) {
+  for (const auto& [name, kept] : controller_.all()) {
     count_desired(kept.record, kept.record.removed ? 0 : 1);
     for (const ensembles::Member& member : kept.record.members) {
       const auto app = apps_.apps().find(app_of_member(name, member.id));
@@ -275,8 +273,8 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
   if (is_partial && find(name, responder) == nullptr) {
     return;
   }
-  const auto known = keeper_.all().find(name);
-  const bool is_new = known == keeper_.all().end();
+  const auto known = controller_.all().find(name);
+  const bool is_new = known == controller_.all().end();
   ensembles::Ensemble ensemble = is_new ? ensembles::Ensemble() : known->second.record;
   Faults faults;
   check_ensemble_name(name, &faults);
@@ -321,10 +319,10 @@ void EnsembleApi::put(const std::string& name, const http::Request& request,
 
 void EnsembleApi::when_refreshed(const std::string& name, http::Responder responder,
                                  std::function<void(http::Responder)> then) {
-  if (!keeper_.all().contains(name)) {
+  if (!controller_.all().contains(name)) {
     return then(std::move(responder));
   }
-  keeper_.refresh(
+  controller_.refresh(
       name, [then = std::move(then), to = std::make_shared<http::Responder>(std::move(responder))] {
         then(std::move(*to));
       });
@@ -343,16 +341,16 @@ void EnsembleApi::adopt(const std::string& name, const http::Request& request,
 }
 
 std::string EnsembleApi::why_not_adopted(const std::string& name) const {
-  for (const auto& [other, kept] : keeper_.all()) {
+  for (const auto& [other, kept] : controller_.all()) {
     if (kept.record.adoption && other != name) {
       return "the ensemble " + other + " is adopted already; release it first";
     }
   }
-  const auto known = keeper_.all().find(name);
-  if (known == keeper_.all().end()) {
+  const auto known = controller_.all().find(name);
+  if (known == controller_.all().end()) {
     return why_taken(name);
   }
-  const EnsembleKeeper::Kept& kept = known->second;
+  const EnsembleController::Kept& kept = known->second;
   return kept.record.adoption    ? ""
          : kept.record.removed   ? "an ensemble of that name is being deleted"
          : !kept.view.membership ? "it has no quorum, so it may hold data of its own"
@@ -363,8 +361,8 @@ std::string EnsembleApi::why_not_adopted(const std::string& name) const {
 // Asked again, it also cancels a release.
 void EnsembleApi::adopt_now(const std::string& name, const json::Value& body,
                             http::Responder responder) {
-  const auto known = keeper_.all().find(name);
-  const bool is_new = known == keeper_.all().end();
+  const auto known = controller_.all().find(name);
+  const bool is_new = known == controller_.all().end();
   ensembles::Ensemble ensemble = is_new ? ensembles::Ensemble() : known->second.record;
   Faults faults;
   check_ensemble_name(name, &faults);
@@ -375,7 +373,7 @@ void EnsembleApi::adopt_now(const std::string& name, const json::Value& body,
     faults.push_back({"/ensemble/members", too_few_adopted});
   }
   ensembles::Adoption adoption =
-      adoption_from(ensemble.adoption.value_or(keeper_.new_adoption()), body, &faults);
+      adoption_from(ensemble.adoption.value_or(controller_.new_adoption()), body, &faults);
   if (!faults.empty()) {
     return responder.respond(refusal(faults));
   }
@@ -398,7 +396,7 @@ void EnsembleApi::adopt_now(const std::string& name, const json::Value& body,
 }
 
 void EnsembleApi::release(const std::string& name, http::Responder responder) {
-  const EnsembleKeeper::Kept* kept = find(name, responder);
+  const EnsembleController::Kept* kept = find(name, responder);
   if (kept == nullptr) {
     return;
   }
@@ -428,8 +426,8 @@ void EnsembleApi::post(const std::string& name, const http::Request& request,
   }
   if (flag(request, "release")) {
     // Its owner was checked only if it is adopted now.
-    const auto known = keeper_.all().find(name);
-    return known == keeper_.all().end() || !known->second.record.adoption
+    const auto known = controller_.all().find(name);
+    return known == controller_.all().end() || !known->second.record.adoption
                ? release(name, std::move(responder))
                : when_refreshed(name, std::move(responder),
                                 [this, name](http::Responder to) { release(name, std::move(to)); });
@@ -438,7 +436,7 @@ void EnsembleApi::post(const std::string& name, const http::Request& request,
     return responder.respond(
         refusal(400, "POST needs ?restart=true, adopt or release; PUT creates an ensemble"));
   }
-  if (const EnsembleKeeper::Kept* kept = find(name, responder)) {
+  if (const EnsembleController::Kept* kept = find(name, responder)) {
     ensembles::Ensemble ensemble = kept->record;
     ++ensemble.restart;
     store(ensemble, 200, std::move(responder));
@@ -447,7 +445,7 @@ void EnsembleApi::post(const std::string& name, const http::Request& request,
 
 void EnsembleApi::remove(const std::string& name, const http::Request& request,
                          http::Responder responder) {
-  const EnsembleKeeper::Kept* kept = find(name, responder);
+  const EnsembleController::Kept* kept = find(name, responder);
   if (kept == nullptr) {
     return;
   }
@@ -471,9 +469,9 @@ void EnsembleApi::remove(const std::string& name, const http::Request& request,
 
 void EnsembleApi::store(const ensembles::Ensemble& ensemble, int status,
                         http::Responder responder) {
-  keeper_.store(ensemble, [this, status, name = ensemble.name,
-                           to = std::make_shared<http::Responder>(std::move(responder))] {
-    to->respond(answer(status, ensemble_view(keeper_.all().at(name))));
+  controller_.store(ensemble, [this, status, name = ensemble.name,
+                               to = std::make_shared<http::Responder>(std::move(responder))] {
+    to->respond(answer(status, ensemble_view(controller_.all().at(name))));
   });
 }
 

@@ -1,11 +1,11 @@
-#include "orchestration/services/ensemble_watch.h"
+#include "orchestration/controllers/ensembles/ensemble_watch.h"
 
 #include <algorithm>
 #include <charconv>
 #include <utility>
 
 #include "orchestration/controllers/ensembles/core/decide.h"
-#include "orchestration/services/ensemble_member.h"
+#include "orchestration/controllers/ensembles/ensemble_member.h"
 #include "platform/base/text/strings.h"
 
 #include "platform/base/backoff.h"
@@ -83,6 +83,8 @@ std::map<ensembles::MemberId, ports::HostPort> servers_to_ask(const ensembles::E
 
 void EnsembleWatch::look(const ensembles::Ensemble& ensemble, ensembles::View view,
                          std::function<void(const ensembles::View&)> done) {
+  look_scope_.reset();  // of a look that was abandoned
+  questions_.clear();
   view_ = std::move(view);
   done_ = std::move(done);
   applied_before_ = std::exchange(applied_, std::nullopt);

@@ -1,4 +1,4 @@
-#include "orchestration/services/ensemble_json.h"
+#include "orchestration/controllers/ensembles/ensemble_json.h"
 
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/spec/unknown_fields.h"

@@ -1,9 +1,11 @@
-#include "orchestration/services/ensemble_keeper.h"
+#include "orchestration/controllers/ensembles/ensemble_controller.h"
 
 #include <algorithm>
 
+#include "orchestration/controllers/ensembles/core/claims.h"
+#include "orchestration/controllers/ensembles/ensemble_json.h"
 #include "orchestration/services/core/names.h"
-#include "orchestration/services/ensemble_json.h"
+#include "orchestration/services/records/record_nodes.h"
 #include "platform/ports/entropy.h"
 
 namespace synod::services {
@@ -24,14 +26,22 @@ std::vector<std::uint32_t> ports_of_site(const ensembles::Site& site) {
   return {site.client_port, site.peer_port, site.http_port};
 }
 
+std::string record_name(const std::string& ensemble) {
+  return std::string(ensemble_prefix) + core::as_word(ensemble);
+}
+
 }  // namespace
 
-EnsembleKeeper::EnsembleKeeper(ports::Lane& lane, ports::Network& network, const core::Core& apps,
-                               Callbacks callbacks)
-    : lane_(lane), network_(network), apps_(apps), callbacks_(std::move(callbacks)) {}
+EnsembleController::EnsembleController(const operations::Host& host, ports::Network& network,
+                                       const core::Core& apps, Callbacks callbacks)
+    : lane_(host.lane),
+      network_(network),
+      apps_(apps),
+      callbacks_(std::move(callbacks)),
+      runner_(host, "ensembles", *this) {}
 
-void EnsembleKeeper::lead(RecordStore& store, const std::vector<Bytes>& records) {
-  store_ = &store;
+void EnsembleController::lead(operations::Store& store, const std::vector<Bytes>& records) {
+  std::vector<std::string> names;
   for (const Bytes& record : records) {
     auto ensemble = ensemble_from_record(record);
     if (!ensemble.ok()) {
@@ -41,12 +51,13 @@ void EnsembleKeeper::lead(RecordStore& store, const std::vector<Bytes>& records)
     }
     Kept& kept = all_[ensemble->name];
     kept.record = std::move(*ensemble);
-    look_later(kept, Duration());
+    names.push_back(kept.record.name);
   }
+  runner_.lead(store, names);
   announce_names();
 }
 
-void EnsembleKeeper::announce_names() {
+void EnsembleController::announce_names() {
   core::SetEnsembles event{lane_.now(), {}};
   for (const auto& [name, kept] : all_) {
     event.names.insert(name);
@@ -56,30 +67,26 @@ void EnsembleKeeper::announce_names() {
   }
 }
 
-void EnsembleKeeper::store(const ensembles::Ensemble& ensemble, std::function<void()> done) {
+operations::Write EnsembleController::change(const ensembles::Ensemble& ensemble) {
   Kept& kept = all_[ensemble.name];
   kept.record = ensemble;
   announce_names();
   kept.state = kept.state == ensembles::State::healthy ? ensembles::State::progressing : kept.state;
   kept.stored_at = lane_.now();
-  ++kept.writes;
-  store_->store_ensemble(ensemble.name, ensemble_to_record(ensemble),
-                         scope_.wrap([this, &kept, done = std::move(done)] {
-                           --kept.writes;
-                           look_later(kept, Duration());
-                           if (done) {
-                             done();
-                           }
-                         }));
+  return {record_name(ensemble.name), ensemble_to_record(ensemble)};
 }
 
-void EnsembleKeeper::refresh(const std::string& name, std::function<void()> then) {
+void EnsembleController::store(const ensembles::Ensemble& ensemble, std::function<void()> done) {
+  runner_.store(ensemble.name, change(ensemble), std::move(done));
+}
+
+void EnsembleController::refresh(const std::string& name, std::function<void()> then) {
   Kept& kept = all_.at(name);
   kept.after_next_look.push_back(std::move(then));
-  look_later(kept, Duration());
+  runner_.wake(name);
 }
 
-ensembles::Adoption EnsembleKeeper::new_adoption() const {
+ensembles::Adoption EnsembleController::new_adoption() const {
   ensembles::Adoption adoption;
   adoption.path = callbacks_.own.connect.path;
   adoption.tls = callbacks_.own.connect.tls.enabled();
@@ -87,28 +94,15 @@ ensembles::Adoption EnsembleKeeper::new_adoption() const {
   return adoption;
 }
 
-void EnsembleKeeper::look_later(Kept& kept, Duration delay) {
-  kept.wait.reset();
-  lane_.after(delay, kept.wait.wrap([this, &kept] { look(kept); }));
-}
-
-void EnsembleKeeper::look(Kept& kept) {
-  if (kept.is_busy || kept.writes > 0) {
-    return;  // their ends look again
+// Orders come first, so that a member that is slow to answer does not delay them.
+void EnsembleController::observe(const std::string& name, ports::Scope& scope,
+                                 const std::function<void(Status)>& done) {
+  if (!all_.contains(name)) {
+    return done({});
   }
-  if (!callbacks_.leads()) {
-    return look_later(kept, look_interval_changing);
-  }
+  Kept& kept = all_.at(name);
   reserve(kept);
   send_orders(kept);
-  if (kept.record.removed && ensembles::decide(kept.record, {}).erase) {
-    const std::string name = kept.record.name;
-    lane_.log().info("services", "ensemble {}: it is deleted", name);
-    store_->erase_ensemble(name);
-    all_.erase(name);
-    announce_names();
-    return;
-  }
   ensembles::View view;
   for (const auto& [id, news] : kept.news) {
     view.members[id] = {{},
@@ -122,51 +116,105 @@ void EnsembleKeeper::look(Kept& kept) {
   if (kept.watch == nullptr) {
     kept.watch = std::make_unique<EnsembleWatch>(lane_, network_, callbacks_.own);
   }
-  kept.after_this_look = std::exchange(kept.after_next_look, {});
-  kept.is_busy = true;
-  kept.watch->look(
-      kept.record, std::move(view),
-      [this, &kept, seen = kept.record](const ensembles::View& found) { act(kept, seen, found); });
+  std::ranges::move(kept.after_next_look, std::back_inserter(kept.after_this_look));
+  kept.after_next_look.clear();
+  kept.watch->look(kept.record, std::move(view),
+                   scope.wrap([&kept, done](const ensembles::View& found) {
+                     kept.view = found;
+                     for (const auto& then : std::exchange(kept.after_this_look, {})) {
+                       then();
+                     }
+                     done({});
+                   }));
 }
 
-void EnsembleKeeper::act(Kept& kept, const ensembles::Ensemble& seen, const ensembles::View& view) {
-  kept.is_busy = false;
-  kept.view = view;
-  for (const auto& then : std::exchange(kept.after_this_look, {})) {
-    then();
+operations::Decision EnsembleController::decide(const std::string& name,
+                                                const operations::Progress& progress) {
+  if (!all_.contains(name)) {
+    return {.has_ended = true};
   }
+  Kept& kept = all_.at(name);
   // Who has caught up is known from the second look on.
-  if (kept.writes > 0 || kept.record != seen || !callbacks_.leads() || ++kept.looks == 1 ||
-      kept.watch->doubts_quorum()) {
-    return look_later(kept, Duration());
+  const bool is_unsure = ++kept.looks == 1 || kept.watch->doubts_quorum();
+  ensembles::Decision step = is_unsure
+                                 ? ensembles::Decision{kept.state, kept.message}
+                                 : ensembles::decide(kept.record, kept.view, callbacks_.planted);
+  if (step.erase) {
+    return erase(name);
   }
-  const ensembles::Decision decision = ensembles::decide(seen, view, callbacks_.planted);
-  if (decision.message != kept.message) {
-    lane_.log().info("services", "ensemble {}: {}", seen.name, decision.message);
+  operations::Decision decision;
+  const ensembles::LockNeed need = ensembles::lock_need(kept.record, kept.view, step);
+  if (!need.claim.locks.empty()) {
+    decision.claims = {need.claim};
   }
-  kept.state = decision.state;
-  kept.message = decision.message;
-  if (decision.store) {
-    return store(*decision.store);
+  if (need.must_wait && !progress.holds(need.claim)) {
+    const std::string wait = runner_.lock_wait(name);
+    step = {.message = wait.empty() ? step.message : wait};
   }
-  if (!decision.reconfigure || !view.membership) {
-    const bool changes =
-        kept.state != ensembles::State::healthy && lane_.now() - kept.stored_at < quick_looks_for;
-    return look_later(kept, changes ? look_interval_changing : look_interval_at_rest);
+  if (step.message != kept.message) {
+    lane_.log().info("services", "ensemble {}: {}", name, step.message);
   }
-  kept.is_busy = true;
-  kept.watch->reconfigure(
-      seen, *view.membership, *decision.reconfigure, [this, &kept](const std::string& error) {
-        if (!error.empty()) {
-          lane_.log().info("services", "ensemble {}: reconfig failed: {}", kept.record.name, error);
-        }
-        kept.is_busy = false;
-        look_later(kept, error.empty() ? Duration() : order_retry);
-      });
+  kept.state = step.state;
+  kept.message = step.message;
+  if (step.store) {
+    decision.store = change(*step.store);
+  } else if (step.reconfigure && kept.view.membership) {
+    decision.actions = {reconfiguration(kept, *kept.view.membership, *step.reconfigure)};
+  }
+  const bool changes =
+      kept.state != ensembles::State::healthy && lane_.now() - kept.stored_at < quick_looks_for;
+  decision.again = is_unsure ? Duration()
+                   : changes ? look_interval_changing
+                             : look_interval_at_rest;
+  return decision;
 }
 
-const core::Instance* EnsembleKeeper::running_reservation(const Kept& kept,
-                                                          ensembles::MemberId id) const {
+operations::Decision EnsembleController::erase(const std::string& name) {
+  lane_.log().info("services", "ensemble {}: it is deleted", name);
+  all_.erase(name);
+  announce_names();
+  return {.store = operations::Write{record_name(name), std::nullopt}, .has_ended = true};
+}
+
+operations::Action EnsembleController::reconfiguration(
+    Kept& kept, const ensembles::Membership& from, const std::set<ensembles::MemberId>& voters) {
+  const auto run = [this, &kept, from, voters](ports::Scope&,
+                                               const operations::Action::Done& done) {
+    kept.watch->reconfigure(kept.record, from, voters, [this, &kept, done](const std::string& why) {
+      if (why.empty()) {
+        return done(Bytes());
+      }
+      lane_.log().info("services", "ensemble {}: reconfig failed: {}", kept.record.name, why);
+      done(Error{ErrorCode::refused, why});
+    });
+  };
+  return {.name = "reconfigure", .run = run, .is_blocking = true};
+}
+
+std::vector<operations::Summary> EnsembleController::summaries() const {
+  std::vector<operations::Summary> all;
+  for (const auto& [name, kept] : all_) {
+    const ensembles::Ensemble& ensemble = kept.record;
+    const bool restarts =
+        ensemble.restarting != 0 || std::ranges::any_of(ensemble.members, [&](const auto& one) {
+          return one.restart != ensemble.restart;
+        });
+    if (restarts || kept.state == ensembles::State::progressing ||
+        kept.state == ensembles::State::pending) {
+      const char* kind = ensemble.removed    ? "ensemble deletion"
+                         : !ensemble.founded ? "ensemble creation"
+                         : restarts          ? "ensemble restart"
+                                             : "ensemble change";
+      const std::string wait = runner_.lock_wait(name);
+      all.push_back({name, kind, name, "/" + name, "",
+                     wait == kept.message ? "locking" : kept.message, wait});
+    }
+  }
+  return all;
+}
+
+const core::Instance* EnsembleController::running_reservation(const Kept& kept,
+                                                              ensembles::MemberId id) const {
   const auto app = apps_.apps().find(app_of_member(kept.record.name, id));
   if (app == apps_.apps().end() || app->second.removed || app->second.instances.size() != 1) {
     return nullptr;
@@ -175,8 +223,8 @@ const core::Instance* EnsembleKeeper::running_reservation(const Kept& kept,
   return instance.phase == core::Phase::running && instance.ports.size() == 3 ? &instance : nullptr;
 }
 
-std::optional<ensembles::Site> EnsembleKeeper::site_of(const Kept& kept,
-                                                       ensembles::MemberId id) const {
+std::optional<ensembles::Site> EnsembleController::site_of(const Kept& kept,
+                                                           ensembles::MemberId id) const {
   const core::Instance* instance = running_reservation(kept, id);
   if (instance == nullptr) {
     return std::nullopt;
@@ -197,7 +245,7 @@ std::optional<ensembles::Site> EnsembleKeeper::site_of(const Kept& kept,
 }
 
 // New members are placed one after the other, each apart from those before.
-void EnsembleKeeper::reserve(Kept& kept) {
+void EnsembleController::reserve(Kept& kept) {
   const ensembles::Ensemble& ensemble = kept.record;
   std::set<std::string> wanted;
   bool places_one = false;
@@ -221,7 +269,7 @@ void EnsembleKeeper::reserve(Kept& kept) {
   }
 }
 
-void EnsembleKeeper::reserve(Kept& kept, const ensembles::Member& member) {
+void EnsembleController::reserve(Kept& kept, const ensembles::Member& member) {
   MemberNews& news = kept.news[member.id];
   const Instant now = lane_.now();
   news.unplaced_since = news.unplaced_since.value_or(now);
@@ -270,7 +318,7 @@ void EnsembleKeeper::reserve(Kept& kept, const ensembles::Member& member) {
   deploy(std::move(change));
 }
 
-void EnsembleKeeper::deploy(core::Deploy change) {
+void EnsembleController::deploy(core::Deploy change) {
   change.now = lane_.now();
   change.request = ++next_request_ | of_ensembles;
   change.id = to_string(lane_.entropy().uuid());
@@ -280,7 +328,7 @@ void EnsembleKeeper::deploy(core::Deploy change) {
   callbacks_.submit(change);
 }
 
-void EnsembleKeeper::on_reply(const core::Reply& reply) {
+void EnsembleController::on_reply(const core::Reply& reply) {
   const auto request = requests_.extract(reply.request);
   const auto kept = request ? all_.find(request.mapped().first) : all_.end();
   if (kept != all_.end()) {
@@ -288,7 +336,7 @@ void EnsembleKeeper::on_reply(const core::Reply& reply) {
   }
 }
 
-void EnsembleKeeper::send_orders(Kept& kept) {
+void EnsembleController::send_orders(Kept& kept) {
   const ensembles::Ensemble& ensemble = kept.record;
   const auto send = [&](const ensembles::Member& member, const mesos::MemberOrder& order) {
     MemberNews& news = kept.news[member.id];
@@ -326,8 +374,8 @@ void EnsembleKeeper::send_orders(Kept& kept) {
 }
 
 // Its agent may have come back under a new id. Without a task an order starts no new member.
-void EnsembleKeeper::send_to_neighbours(const ensembles::Member& member,
-                                        const mesos::MemberOrder& order) {
+void EnsembleController::send_to_neighbours(const ensembles::Member& member,
+                                            const mesos::MemberOrder& order) {
   for (const auto& [id, facts] : agents_) {
     if (id != member.site.agent_id && facts.address == member.site.address) {
       callbacks_.send(id, mesos::to_text(order));
@@ -335,7 +383,7 @@ void EnsembleKeeper::send_to_neighbours(const ensembles::Member& member,
   }
 }
 
-void EnsembleKeeper::on_message(const std::string& agent_id, const std::string& data) {
+void EnsembleController::on_message(const std::string& agent_id, const std::string& data) {
   const auto answer = mesos::member_answer_from(data);
   if (!answer) {
     return;
@@ -356,7 +404,8 @@ void EnsembleKeeper::on_message(const std::string& agent_id, const std::string& 
   }
 }
 
-std::optional<core::Event> EnsembleKeeper::without_members_ports(const core::Event& event) const {
+std::optional<core::Event> EnsembleController::without_members_ports(
+    const core::Event& event) const {
   const auto* offers = std::get_if<core::Offers>(&event);
   if (offers == nullptr || all_.empty()) {
     return std::nullopt;
@@ -382,7 +431,7 @@ std::optional<core::Event> EnsembleKeeper::without_members_ports(const core::Eve
   return rest;
 }
 
-void EnsembleKeeper::hear(const core::Event& event) {
+void EnsembleController::hear(const core::Event& event) {
   if (const auto* offers = std::get_if<core::Offers>(&event)) {
     for (const core::Offer& offer : offers->offers) {
       const auto zone = offer.traits.find("@zone");
@@ -397,7 +446,7 @@ void EnsembleKeeper::hear(const core::Event& event) {
   }
 }
 
-void EnsembleKeeper::note_agent(const std::string& agent_id, bool draining) {
+void EnsembleController::note_agent(const std::string& agent_id, bool draining) {
   for (auto& [name, kept] : all_) {
     for (const ensembles::Member& member : kept.record.members) {
       if (member.site.agent_id != agent_id) {
@@ -406,7 +455,7 @@ void EnsembleKeeper::note_agent(const std::string& agent_id, bool draining) {
       MemberNews& news = kept.news[member.id];
       if (draining) {
         news.draining_since = lane_.now();
-        look_later(kept, Duration());
+        runner_.wake(name);
       }
       if (draining || lane_.now() - news.draining_since > offer_delay_max) {
         news.draining = draining;

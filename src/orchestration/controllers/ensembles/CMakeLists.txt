@@ -1,0 +1,3 @@
+synod_folder(controllers/ensembles LINKS synod_base synod_json synod_ports synod_access synod_http synod_zkclient
+  synod_mesos synod_operations synod_controllers_ensembles_core synod_services_core synod_services_spec
+  synod_services_records synod_services_marathon)

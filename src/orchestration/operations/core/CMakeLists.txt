@@ -1,0 +1,1 @@
+synod_folder(operations/core LINKS synod_base)
