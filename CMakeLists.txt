@@ -141,7 +141,7 @@ set(SYNOD_FOLDERS
   orchestration/services/spec orchestration/services/records orchestration/services/explain
   orchestration/services/apply
   orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
-  orchestration/controllers/ensembles
+  orchestration/controllers/ensembles orchestration/controllers/nodes
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane
   orchestration/jvm

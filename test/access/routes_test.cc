@@ -12,7 +12,7 @@
 #include "orchestration/master/api/api_server.h"
 #include "orchestration/services/node.h"
 #include "platform/http/client.h"
-#include "server/node/node_routes.h"
+#include "server/node/machine_routes.h"
 #include "test/real/real.h"
 #include "test/script/script.h"
 

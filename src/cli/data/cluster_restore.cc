@@ -16,6 +16,7 @@
 #include "cli/data/recover.h"
 #include "cli/nodes/join.h"
 #include "cli/nodes/join_start.h"
+#include "orchestration/controllers/nodes/stored_nodes.h"
 #include "orchestration/rights/keeper.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/ports/entropy.h"
@@ -24,7 +25,6 @@
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
 #include "server/config/typed.h"
-#include "server/node/stored_nodes.h"
 
 namespace synod::cli {
 namespace {
@@ -189,10 +189,10 @@ class ClusterRestore {
 
   Result<RestoredStart> restore_joined() {
     const std::string tls = own_tls(disk_);
-    const std::string nodes_path = masters_path() + rights::records_path + "/" + nodes_node;
+    const std::string nodes_path = masters_path() + rights::records_path + "/" + nodes::nodes_node;
     const znode::Node* records = backup_.state.tree().find(nodes_path);
-    StoredNodes nodes =
-        decode_nodes(records == nullptr ? "" : std::string(records->data())).value_or({});
+    nodes::StoredNodes nodes =
+        nodes::decode_nodes(records == nullptr ? "" : std::string(records->data())).value_or({});
     if (backup_.manifest["tls"].as_bool() && tls.empty() && !nodes.records.is_managed) {
       return Error{ErrorCode::invalid_argument,
                    "this cluster uses TLS: set SYNOD_TLS to a node certificate of this machine. To "
@@ -202,8 +202,8 @@ class ClusterRestore {
     // The removal of an earlier node at this address would take the restored one.
     if (std::erase_if(nodes.records.operations,
                       [&address](const auto& one) { return one.second.host == address; }) != 0) {
-      SYNOD_TRY(
-          replace_data(backup_.state, nodes_path, encode_nodes(nodes), session_.lane().wall()));
+      SYNOD_TRY(replace_data(backup_.state, nodes_path, nodes::encode_nodes(nodes),
+                             session_.lane().wall()));
     }
     const std::string data = units_ ? installed_data_dir : directory_ + "/c1";
     SYNOD_TRY(write_data({data}));

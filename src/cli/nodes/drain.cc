@@ -14,10 +14,10 @@
 #include "cli/nodes/drain.h"
 #include "cli/nodes/move_progress.h"
 #include "cli/nodes/node_operation.h"
+#include "orchestration/controllers/nodes/join_token.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/typed.h"
-#include "server/node/join_token.h"
 #include "server/session/cluster_view.h"
 #include "server/session/session.h"
 
@@ -334,7 +334,7 @@ std::optional<int> drain_by_controller(Session& session, const Target& target,
   if (!options.now && view.subscribed("synod-services")) {
     print_what_stays(session, target, agent);
   }
-  const auto begun = ask_rights(session, target, "POST", drains_route, body);
+  const auto begun = ask_rights(session, target, "POST", nodes::drains_route, body);
   if (!begun.ok()) {
     return begun.error().code == ErrorCode::not_found && options.deadline.empty() &&
                    (options.now || !options.no_wait)
@@ -392,7 +392,7 @@ int drain(Session& session, const Target& target, const DrainOptions& options,
   const bool is_graceful = !options.off && !options.keep && !options.now;
   if (options.off) {
     const auto cancelled =
-        ask_rights(session, target, "DELETE", fmt::format("{}/{}", drains_route, id));
+        ask_rights(session, target, "DELETE", fmt::format("{}/{}", nodes::drains_route, id));
     if (!cancelled.ok() && cancelled.error().code == ErrorCode::already_exists) {
       return fail("drain", cancelled.error());
     }

@@ -8,12 +8,12 @@
 #include "cli/nodes/join.h"
 #include "cli/nodes/node_checks.h"
 #include "cli/nodes/node_role.h"
+#include "orchestration/controllers/nodes/join_token.h"
 #include "platform/machine/crypto/authority.h"
 #include "platform/machine/crypto/certificate_facts.h"
 #include "platform/machine/posix/socket_address.h"
 #include "server/config/installed.h"
 #include "server/config/secret_file.h"
-#include "server/node/join_token.h"
 
 namespace synod::cli {
 namespace {
@@ -28,7 +28,7 @@ class TokenJoin {
 
   Status run() {
     if (!flags_.token.empty()) {
-      SYNOD_TRY_ASSIGN(token_, parse_join_token(flags_.token));
+      SYNOD_TRY_ASSIGN(token_, nodes::parse_join_token(flags_.token));
     }
     SYNOD_TRY(find_addresses());
     session_.show({});
@@ -77,8 +77,8 @@ class TokenJoin {
       SYNOD_TRY(resume_node(session_, paths_));
       session_.reach_members_by(paths_.certificate);
       const bool is_valid = machine::verify_chain(own_certificates(), own_certificates()).ok();
-      const bool may_become_eligible =
-          token_ && token_->is_control_plane && !is_named(node_certificate_name(true, host_));
+      const bool may_become_eligible = token_ && token_->is_control_plane &&
+                                       !is_named(nodes::node_certificate_name(true, host_));
       if (is_valid && !may_become_eligible && is_accepted()) {
         return {};
       }
@@ -153,7 +153,7 @@ class TokenJoin {
     http::Client client(session_.lane(), session_.machine().network(),
                         {.tls = {.authority_path = "*"}});
     http::Request request;
-    request.target = std::string(nodes_route) + "/ca";
+    request.target = std::string(nodes::nodes_route) + "/ca";
     Result<http::Response> answer = Error{ErrorCode::closed, "interrupted"};
     const auto call = client.request(master_, request, {}, [&](Result<http::Response> result) {
       answer = std::move(result);
@@ -232,7 +232,7 @@ class TokenJoin {
   ports::Disk& disk_;
   const JoinFlags& flags_;
   const NodePaths& paths_;
-  std::optional<JoinToken> token_;
+  std::optional<nodes::JoinToken> token_;
   std::string host_;
   ports::HostPort master_;
   Target target_;

@@ -14,6 +14,7 @@
 #include "cli/nodes/node_role.h"
 #include "coordination/coordinator/journal/offline.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
+#include "orchestration/controllers/nodes/join_token.h"
 #include "orchestration/rights/keeper.h"
 #include "server/config/certificates.h"
 #include "server/config/content.h"
@@ -21,7 +22,6 @@
 #include "server/config/secret_file.h"
 #include "server/config/typed.h"
 #include "server/node/ca_record.h"
-#include "server/node/join_token.h"
 
 namespace synod::cli {
 namespace {
@@ -102,7 +102,7 @@ class SecureCluster {
   }
 
   Status write_certificate() {
-    const std::string name = node_certificate_name(true, host_);
+    const std::string name = nodes::node_certificate_name(true, host_);
     const auto there = machine::read_certificates(paths_.certificate).value_or({});
     if (!there.empty() && there.front().name == name) {
       return {};
@@ -195,13 +195,13 @@ class SecureCluster {
     if (flags_.replace_after != Duration()) {
       body.set("replace_after_s", flags_.replace_after.millis() / 1000);
     }
-    SYNOD_TRY(ask(nodes_route, body));
+    SYNOD_TRY(ask(nodes::nodes_route, body));
     return {};
   }
 
   Result<std::string> command_with_token(bool is_control_plane) {
     SYNOD_TRY_ASSIGN(const json::Value answer,
-                     ask(std::string(nodes_route) + "/tokens",
+                     ask(std::string(nodes::nodes_route) + "/tokens",
                          json::Value::object({{"control_plane", is_control_plane}})));
     return fmt::format("synod join {} --token {}", host_, answer["token"].as_string());
   }

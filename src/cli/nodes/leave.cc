@@ -30,6 +30,7 @@
 #include "cli/nodes/local_volumes.h"
 #include "cli/nodes/managed_leave.h"
 #include "orchestration/agent/meter.h"
+#include "orchestration/operations/core/voters.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/installed.h"
@@ -177,7 +178,12 @@ class Leave {
       const auto said = ask_word(session_, server, "srvr", srvr_patience);
       answer += said.ok() && said->find("Mode:") != std::string::npos ? 1 : 0;
     }
-    if (2 * answer <= voters_left_) {
+    const operations::VoterRisk risk = operations::risk_of_change({voters_left_, answer}, true);
+    if (risk == operations::VoterRisk::another_is_down) {
+      fmt::print(stderr, " warning: only {} of the other {} coordinators respond\n", answer,
+                 voters_left_);
+    }
+    if (risk == operations::VoterRisk::no_quorum) {
       return Error{ErrorCode::permission_denied,
                    fmt::format("without this machine {} of {} coordinators would respond, which is "
                                "not a quorum; start the others first",

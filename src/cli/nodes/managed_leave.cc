@@ -75,8 +75,10 @@ Result<bool> request_own_removal(Session& session, const NodePaths& paths, bool 
   session.show({});
   const auto begun =
       target.ok()
-          ? ask_controller(session, *target, "self",
-                           json::Value::object({{"host", own.host}, {"leave", true}, {"now", now}}))
+          ? ask_controller(
+                session, *target, "self",
+                json::Value::object(
+                    {{"host", own.host}, {"leave", true}, {"now", now}, {"lose_data", lose_data}}))
           : target.error();
   if (begun.ok()) {
     return await_own_removal(session, paths, *target, own.host, waiting);

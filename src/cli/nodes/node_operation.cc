@@ -12,9 +12,9 @@
 #include "cli/cluster/join_plan.h"
 #include "cli/nodes/drain.h"
 #include "coordination/coordinator/zookeeper/authentication.h"
+#include "orchestration/controllers/nodes/join_token.h"
 #include "server/config/commands.h"
 #include "server/config/typed.h"
-#include "server/node/join_token.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
@@ -124,7 +124,7 @@ Result<bool> follow_removal(Session& session, const Target& target, const json::
 }  // namespace
 
 json::Value read_node_controller(Session& session, const Target& target) {
-  return ask_rights(session, target, "GET", nodes_route).value_or({});
+  return ask_rights(session, target, "GET", nodes::nodes_route).value_or({});
 }
 
 void print_what_stays(Session& session, const Target& target, const json::Value& agent) {
@@ -159,7 +159,7 @@ int remove_node(Session& session, const Target& target, const RemovalFlags& flag
     return fail("nodes", allowed.error());
   }
   body->set("remove", true).set("now", flags.now).set("lose_data", flags.lose_data);
-  const auto begun = ask_rights(session, target, "POST", drains_route, *body);
+  const auto begun = ask_rights(session, target, "POST", nodes::drains_route, *body);
   if (!begun.ok()) {
     return fail("nodes", with_context(which, begun.error()));
   }

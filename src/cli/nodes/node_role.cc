@@ -9,12 +9,12 @@
 #include "cli/cluster/set_aside.h"
 #include "cli/nodes/join_start.h"
 #include "cli/nodes/local_node.h"
+#include "orchestration/controllers/nodes/join_token.h"
 #include "server/config/commands.h"
 #include "server/config/content.h"
 #include "server/config/flags.h"
 #include "server/config/secret_file.h"
 #include "server/config/secrets_key.h"
-#include "server/node/join_token.h"
 
 namespace synod::cli {
 namespace {
@@ -124,7 +124,8 @@ Result<json::Value> ask_controller(Session& session, const Target& target, const
                                    const json::Value& body) {
   Deadline deadline = session.deadline(controller_timeout);
   for (;;) {
-    auto answer = ask_rights(session, target, "POST", std::string(nodes_route) + "/" + what, body);
+    auto answer =
+        ask_rights(session, target, "POST", std::string(nodes::nodes_route) + "/" + what, body);
     const bool may_pass = !answer.ok() && (answer.error().code == ErrorCode::unreachable ||
                                            answer.error().code == ErrorCode::timed_out);
     if (!may_pass || deadline.has_passed() || !session.wait(node_retry_delay)) {

@@ -6,13 +6,13 @@
 
 #include "cli/client/rights_client.h"
 #include "cli/nodes/node_operation.h"
-#include "server/node/join_token.h"
+#include "orchestration/controllers/nodes/join_token.h"
 #include "server/session/cluster_view.h"
 
 namespace synod::cli {
 namespace {
 
-std::string tokens_route() { return std::string(nodes_route) + "/tokens"; }
+std::string tokens_route() { return std::string(nodes::nodes_route) + "/tokens"; }
 
 Result<json::Value> submit_change(Session& session, const Target& target,
                                   const NodeSettingFlags& flags,
@@ -27,7 +27,7 @@ Result<json::Value> submit_change(Session& session, const Target& target,
     return ask_rights(session, target, "GET", tokens_route());
   }
   if (verb == "revoke") {
-    const std::string id = parse_join_token(words[1]).value_or({.id = words[1]}).id;
+    const std::string id = nodes::parse_join_token(words[1]).value_or({.id = words[1]}).id;
     if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos) {
       return Error{ErrorCode::invalid_argument, "this is no ID of `synod node tokens`"};
     }
@@ -40,8 +40,8 @@ Result<json::Value> submit_change(Session& session, const Target& target,
   if (flags.replace_after != Duration()) {
     body.set("replace_after_s", flags.replace_after.millis() / 1000);
   }
-  SYNOD_TRY(ask_rights(session, target, "POST", nodes_route, body));
-  return ask_rights(session, target, "GET", nodes_route);
+  SYNOD_TRY(ask_rights(session, target, "POST", nodes::nodes_route, body));
+  return ask_rights(session, target, "GET", nodes::nodes_route);
 }
 
 void print_join_tokens(const json::Value& answer) {

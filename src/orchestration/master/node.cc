@@ -84,10 +84,11 @@ void Node::start() {
     this->listened(std::move(status), identity);
   });
   auto open = [holder = api_server_, ports = ports_, identity = identity_, to_controller, listened,
-               change = change_rights(), read = read_secret()]() mutable {
+               change = change_rights(), read = read_secret(),
+               session = leader_session()]() mutable {
     holder->api_server = std::make_unique<ApiServer>(
         ports.api_server, ports.network, *holder->options, identity, std::move(to_controller),
-        ports.readers, std::move(change), std::move(read));
+        ports.readers, std::move(change), std::move(read), session);
     holder->api_server->belong_to_cluster();
     Status status = holder->api_server->listen();
     const Identity known = holder->api_server->identity();
@@ -146,6 +147,14 @@ rights::Secrets::Read Node::read_secret() {
     if (!reader.try_send(Question{node, done})) {
       done(Error{ErrorCode::unreachable, "The master is overloaded"});
     }
+  };
+}
+
+operations::LeaderSession Node::leader_session() {
+  auto run = scope_.wrap(
+      [this](const operations::SessionWork& work) { work(election_->client(), candidate_path_); });
+  return [&lane = ports_.controller, run](operations::SessionWork work) {
+    lane.post([run = run, work = std::move(work)]() mutable { run(work); });
   };
 }
 
@@ -297,6 +306,7 @@ void Node::ask_predecessor(const Identity& before) {
 }
 
 void Node::on_elected(const election::Leadership& leadership) {
+  candidate_path_ = leadership.candidate_path;
   controller_->lead({leadership.lineage, leadership.epoch}, leadership.candidate_path, loss_);
   if (!options_->zk.digest.empty()) {
     ports_.controller.after(close_nodes_after, scope_.wrap([this] { close_nodes(); }));

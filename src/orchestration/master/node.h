@@ -71,6 +71,7 @@ class Node : private election::ElectionHandler {
   rights::Api::Change change_rights();
   // The same for what lies sealed beside the rights.
   rights::Secrets::Read read_secret();
+  operations::LeaderSession leader_session();
   void listened(Status status, const Identity& identity);
   void send_rights(const ports::Sender<ToApiServer>& to);
   void tick();
@@ -86,6 +87,7 @@ class Node : private election::ElectionHandler {
   NodeHandlers handlers_;
   Identity identity_;
   Bytes candidate_;
+  std::string candidate_path_;  // once it is elected
   bool ended_ = false;
   std::shared_ptr<ApiServerHolder>
       api_server_;  // shared with messages on their way to the ApiServer

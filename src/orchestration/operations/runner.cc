@@ -191,7 +191,9 @@ void Runner::start(Subject& subject, const Action& action) {
     if (result.ok()) {
       attempt.outcome = attempt.is_blocking ? Outcome() : Outcome{*std::move(result)};
     } else {
-      attempt.first_failed_at = attempt.outcome.error ? attempt.first_failed_at : now;
+      if (!attempt.outcome.error || attempt.outcome.error->code != result.error().code) {
+        attempt.first_failed_at = now;
+      }
       attempt.outcome = {std::nullopt, result.error(), now - attempt.first_failed_at};
       attempt.not_before = now + attempt.backoff.next(host_.lane.entropy().next());
     }

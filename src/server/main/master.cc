@@ -33,7 +33,7 @@
 #include "server/main/page.h"
 #include "server/main/recovery_fence.h"
 #include "server/node/backup_route.h"
-#include "server/node/node_routes.h"
+#include "server/node/machine_routes.h"
 #include "server/session/session.h"
 
 namespace synod::cli {

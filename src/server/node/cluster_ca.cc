@@ -43,7 +43,7 @@ json::Value certificate_row(const machine::CertificateFacts& one) {
                               {"automatic", is_automatic(one)}});
 }
 
-class MastersCa final : public ClusterCa {
+class MastersCa final : public nodes::ClusterCa {
  public:
   MastersCa(const master::ExtensionHost& host, ports::Network& network, zkclient::ConnectString zk,
             ports::Tls tls)
@@ -109,6 +109,16 @@ class MastersCa final : public ClusterCa {
                  second);
     }
     return out.take();
+  }
+
+  std::string root_key_id() const override {
+    const std::string own = trusted();
+    for (const machine::CertificateFacts& one : machine::certificates_in(own)) {
+      if (one.is_root && machine::verify_chain(own, one.pem).ok()) {
+        return one.key_id;
+      }
+    }
+    return "";
   }
 
   std::string trusted() const override {
@@ -417,9 +427,9 @@ class MastersCa final : public ClusterCa {
 
 }  // namespace
 
-std::shared_ptr<ClusterCa> make_cluster_ca(const master::ExtensionHost& host,
-                                           ports::Network& network, zkclient::ConnectString zk,
-                                           ports::Tls tls) {
+std::shared_ptr<nodes::ClusterCa> make_cluster_ca(const master::ExtensionHost& host,
+                                                  ports::Network& network,
+                                                  zkclient::ConnectString zk, ports::Tls tls) {
   return std::make_shared<MastersCa>(host, network, std::move(zk), std::move(tls));
 }
 

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/nodes/node_requests.h"
+#include "orchestration/controllers/nodes/node_routes.h"
 #include "orchestration/rights/doors.h"
 #include "platform/access/secrets.h"
 #include "platform/machine/crypto/certificate_facts.h"
-#include "server/node/node_requests.h"
+#include "server/node/cluster_ca.h"
 
 namespace synod::cli {
 namespace {
@@ -29,23 +31,35 @@ bool has_agent_at(const master::Picture& picture, const std::string& host) {
   });
 }
 
-http::Response begin_leaving(NodeRound& round, const std::string& host, const std::string& name,
-                             bool now) {
-  const NamedNode node = find_node(round, "", host).value_or(NamedNode{"", host, host, ""});
-  return begin_operation(round, node, {.certificate = name, .removes = true, .now = now}, true);
+http::Response begin_leaving(nodes::NodeRound& round, const std::string& host,
+                             const std::string& name, bool now, bool keeps_data) {
+  const nodes::NamedNode node =
+      nodes::find_node(round, "", host).value_or(nodes::NamedNode{"", host, host, ""});
+  return nodes::begin_operation(
+      round, node, {.certificate = name, .removes = true, .now = now, .keeps_data = keeps_data},
+      true);
 }
 
 }  // namespace
 
-NodeController::Reply reply_to(http::Responder responder) {
-  return [shared = std::make_shared<http::Responder>(std::move(responder))](
-             http::Response response) { shared->respond(std::move(response)); };
+void add_node_controller(ports::Network& network, master::Options* options) {
+  const auto copy = std::make_shared<const master::Options>(*options);
+  options->extensions.emplace_back([&network, copy](const master::ExtensionHost& host) {
+    if (!copy->tls.enabled()) {
+      return nodes::make_routes(host, network, *copy);
+    }
+    const auto ca = make_cluster_ca(host, network, copy->zk, copy->tls);
+    return nodes::make_routes(host, network, *copy, ca, [&](nodes::Controller& controller) {
+      return std::make_shared<MachineRoutes>(host, network, *copy, controller, *ca);
+    });
+  });
 }
 
 MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& network,
-                             const master::Options& options, NodeController& controller,
-                             ClusterCa& ca)
-    : lane_(host.lane),
+                             const master::Options& options, nodes::Controller& controller,
+                             nodes::ClusterCa& ca)
+    : master_(host),
+      lane_(host.lane),
       path_(options.zk.path),
       login_(options.zk.digest),
       secret_keys_(options.secret_keys),
@@ -54,7 +68,7 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
       client_(host.lane, network, {.tls = options.tls}) {
   // Callers show a join token or a node certificate, which the handlers check.
   const access::Need open{access::Right::see, access::Where::open};
-  const std::string nodes = nodes_route;
+  const std::string nodes = nodes::nodes_route;
   host.router.add("GET", nodes + "/ca", open, [this](const http::Request&, http::Responder to) {
     std::string roots;
     for (const machine::CertificateFacts& one : machine::certificates_in(ca_.trusted())) {
@@ -64,15 +78,16 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
   });
   host.router.add("POST", nodes + "/join", open,
                   host.on_leader([this](const http::Request& request, http::Responder to) {
-                    join(request, reply_to(std::move(to)));
+                    join(request, nodes::reply_to(std::move(to)));
                   }));
   host.router.add("POST", nodes + "/self", open,
                   host.on_leader([this](const http::Request& request, http::Responder to) {
-                    serve_node(request, reply_to(std::move(to)));
+                    serve_node(request, nodes::reply_to(std::move(to)));
                   }));
   host.router.describe("POST", nodes + "/join", [](const http::Request& request) {
     const json::Value body = json::parse(request.body).value_or({});
-    return http::Action{.subject = parse_join_token(body["token"].as_string()).value_or({}).id};
+    return http::Action{.subject =
+                            nodes::parse_join_token(body["token"].as_string()).value_or({}).id};
   });
   host.router.describe("POST", nodes + "/self", [](const http::Request& request) {
     const json::Value body = json::parse(request.body).value_or({});
@@ -83,7 +98,7 @@ MachineRoutes::MachineRoutes(const master::ExtensionHost& host, ports::Network& 
 
 void MachineRoutes::join(const http::Request& request, const Reply& reply) {
   const json::Value body = json::parse(request.body).value_or({});
-  const auto token = parse_join_token(body["token"].as_string());
+  const auto token = nodes::parse_join_token(body["token"].as_string());
   const std::string host(body["host"].as_string());
   if (!token.ok() || !request.by_tls) {
     return reply(http::error_response(400, token.ok() ? "use HTTPS" : token.error().message));
@@ -95,18 +110,20 @@ void MachineRoutes::join(const http::Request& request, const Reply& reply) {
                          "reach each other without NAT",
                          host, request.peer.address.host)));
   }
-  const auto admit = [=](NodeRound& round) { return admit_node(round, *token, host); };
+  const auto admit = [=](nodes::NodeRound& round) {
+    return nodes::admit_node(round, *token, host);
+  };
   // Strangers cause no round.
-  if (const NodeRound* last = controller_.last_round();
+  if (const nodes::NodeRound* last = controller_.last_round();
       last != nullptr && !last->stored.tokens.contains(token->id)) {
-    NodeRound copy;
+    nodes::NodeRound copy;
     return reply(admit(copy));
   }
   controller_.submit(admit, [=, this](const http::Response& admitted) {
     if (admitted.status != 200) {
       return reply(admitted);
     }
-    ca_.issue(node_certificate_name(token->is_control_plane, host), host,
+    ca_.issue(nodes::node_certificate_name(token->is_control_plane, host), host,
               std::string(body["public_key"].as_string()),
               [=, this](const Result<std::string>& issued) {
                 if (!issued.ok()) {
@@ -122,22 +139,20 @@ void MachineRoutes::serve_node(const http::Request& request, const Reply& reply)
   const json::Value body = json::parse(request.body).value_or({});
   const std::string host(body["host"].as_string());
   const std::string name = rights::name_in_subject(request.peer.certificate_subject);
-  const NodeRound* round = controller_.last_round();
+  const nodes::NodeRound* round = controller_.last_round();
   if (round == nullptr || !round->stored.records.is_managed) {
     return reply(controller_.is_idle()
                      ? http::error_response(409, "this cluster does not manage its nodes")
                      : http::error_response(503, "the node controller is starting"));
   }
-  const bool is_own =
-      name == node_certificate_name(true, host) ||
-      (name == node_certificate_name(false, host) && !round->stored.records.nodes.contains(host));
+  const bool is_own = name == nodes::node_certificate_name(true, host) ||
+                      (name == nodes::node_certificate_name(false, host) &&
+                       !round->stored.records.nodes.contains(host));
   if (!request.peer.has_node_certificate || !is_own) {
     return reply(http::error_response(403, "This needs the certificate that the node joined with"));
   }
   if (body["leave"].as_bool()) {
-    return controller_.submit(
-        [=](NodeRound& now) { return begin_leaving(now, host, name, body["now"].as_bool()); },
-        reply);
+    return leave(*round, name, body, reply);
   }
   if (body["probe"].as_bool()) {
     return probe(host, reply);
@@ -155,7 +170,24 @@ void MachineRoutes::serve_node(const http::Request& request, const Reply& reply)
   reply(document_response(role));
 }
 
-json::Value MachineRoutes::role_of(const NodeRound& round, const std::string& host,
+// The machine has looked for data itself, but a volume may be on its way there.
+void MachineRoutes::leave(const nodes::NodeRound& last, const std::string& name,
+                          const json::Value& body, const Reply& reply) {
+  const std::string host(body["host"].as_string());
+  const auto submit = [=, this, now = body["now"].as_bool()](bool keeps_data) {
+    controller_.submit(
+        [=](nodes::NodeRound& round) { return begin_leaving(round, host, name, now, keeps_data); },
+        reply);
+  };
+  const auto node = nodes::find_node(last, "", host);
+  if (!node || node->agent.empty() || body["lose_data"].as_bool()) {
+    return submit(false);
+  }
+  nodes::check_data(master_, node->agent,
+                    [submit](const Result<Bytes>& why) { submit(why.ok() && why->empty()); });
+}
+
+json::Value MachineRoutes::role_of(const nodes::NodeRound& round, const std::string& host,
                                    bool with_details) const {
   const nodes::Records& records = round.stored.records;
   const nodes::Operation* removal = records.removal_of(host);

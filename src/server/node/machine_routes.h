@@ -9,34 +9,40 @@
 #include <memory>
 #include <string>
 
+#include "orchestration/controllers/nodes/node_controller.h"
 #include "orchestration/master/model/options.h"
 #include "platform/http/client.h"
 #include "platform/json/value.h"
-#include "server/node/node_controller.h"
 
 namespace synod::cli {
 
-NodeController::Reply reply_to(http::Responder responder);
+// With TLS also the cluster's CA. Precondition: the options have their final `zk` and `tls`.
+void add_node_controller(ports::Network& network, master::Options* options);
 
 class MachineRoutes {
  public:
   MachineRoutes(const master::ExtensionHost& host, ports::Network& network,
-                const master::Options& options, NodeController& controller, ClusterCa& ca);
+                const master::Options& options, nodes::Controller& controller,
+                nodes::ClusterCa& ca);
 
  private:
-  using Reply = NodeController::Reply;
+  using Reply = nodes::Controller::Reply;
 
   void join(const http::Request& request, const Reply& reply);
   void serve_node(const http::Request& request, const Reply& reply);
-  json::Value role_of(const NodeRound& round, const std::string& host, bool with_details) const;
+  void leave(const nodes::NodeRound& last, const std::string& name, const json::Value& body,
+             const Reply& reply);
+  json::Value role_of(const nodes::NodeRound& round, const std::string& host,
+                      bool with_details) const;
   void probe(const std::string& host, const Reply& reply);
 
+  const master::ExtensionHost master_;
   ports::Lane& lane_;
   const std::string path_;
   const std::string login_;
   const decltype(master::Options::secret_keys) secret_keys_;
-  NodeController& controller_;
-  ClusterCa& ca_;
+  nodes::Controller& controller_;
+  nodes::ClusterCa& ca_;
   http::Client client_;
   std::map<std::uint64_t, std::unique_ptr<http::Call>> probes_;
   std::uint64_t probes_made_ = 0;

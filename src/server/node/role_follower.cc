@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "orchestration/controllers/nodes/join_token.h"
 #include "platform/base/text/strings.h"
 #include "server/config/content.h"
-#include "server/node/join_token.h"
 #include "server/session/session.h"
 
 namespace synod::cli {
@@ -61,7 +61,7 @@ void RoleFollower::ask() {
       {{"problem", problem_}, {"backup_at_ms", own->number == 0 ? 0 : last_backup().millis}});
   http::Request request;
   request.method = "POST";
-  request.target = std::string(nodes_route) + "/self";
+  request.target = std::string(nodes::nodes_route) + "/self";
   request.headers.set("content-type", "application/json");
   request.body = json::to_string(json::Value::object({{"host", own->host}, {"report", report}}));
   call_ = client_.request(

@@ -6,7 +6,8 @@
 
 namespace synod::master {
 
-void ApiServer::add_extensions(const rights::Secrets::Read& read) {
+void ApiServer::add_extensions(const rights::Secrets::Read& read,
+                               const operations::LeaderSession& session) {
   const auto look = [this](const std::function<void(std::shared_ptr<const Picture>)>& then) {
     with_exact_picture([this, then] { then(picture_); });
   };
@@ -28,7 +29,7 @@ void ApiServer::add_extensions(const rights::Secrets::Read& read) {
        std::bind_front(&rights::Api::revoke_certificates, &rights_),
        std::bind_front(&ApiServer::by_way_to_leader, this),
        [this] { return leader_status_.role == LeaderStatus::Role::leading && is_fresh(); }, look,
-       obey, post});
+       obey, post, session});
   notice_sources_.emplace_back(std::bind_front(&Extensions::notices, &extensions_));
 }
 

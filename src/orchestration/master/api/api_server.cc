@@ -63,7 +63,8 @@ access::Rules with_own_addresses(access::Rules rules, const ports::Network& netw
 ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& options,
                      Identity identity, ports::Sender<ToController> controller,
                      ports::Lane* readers, rights::Api::Change change_rights,
-                     const rights::Secrets::Read& read_secret)
+                     const rights::Secrets::Read& read_secret,
+                     const operations::LeaderSession& session)
     : lane_(lane),
       options_(options),
       identity_(std::move(identity)),
@@ -112,7 +113,7 @@ ApiServer::ApiServer(ports::Lane& lane, ports::Network& network, const Options& 
   audit_.serve(router_);
   describe_routes();
   notice_sources_ = {secrets_key_notices, agent_credential_notices, task_notices};
-  add_extensions(read_secret);
+  add_extensions(read_secret, session);
   rights_.give_users_of(options.task_users);
   rights_.asks_for_provider([this] { return people_.why_no_provider(); });
   rights_.also_asks([this] { return why_no_rights(); });

@@ -69,7 +69,8 @@ class ApiServer {
   ApiServer(ports::Lane& lane, ports::Network& network, const Options& options, Identity identity,
             ports::Sender<ToController> controller, ports::Lane* readers = nullptr,
             rights::Api::Change change_rights = nullptr,
-            const rights::Secrets::Read& read_secret = nullptr);
+            const rights::Secrets::Read& read_secret = nullptr,
+            const operations::LeaderSession& session = nullptr);
   ~ApiServer() { lane_.cancel(framework_check_); }
   ApiServer(const ApiServer&) = delete;
   ApiServer& operator=(const ApiServer&) = delete;
@@ -270,7 +271,7 @@ class ApiServer {
   void tell_history(const http::Request& request, http::Responder responder);
 
   // api_notices.cc
-  void add_extensions(const rights::Secrets::Read& read);
+  void add_extensions(const rights::Secrets::Read& read, const operations::LeaderSession& session);
   void tell_notices(const http::Request& request, http::Responder responder);
 
   // api_pages.cc

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "orchestration/master/model/messages.h"
+#include "orchestration/operations/znode_store.h"
 #include "platform/base/bytes.h"
 #include "platform/base/result.h"
 #include "platform/http/router.h"
@@ -34,9 +35,10 @@ struct ExtensionHost {
   // The rest is for a leader. One that loses its leadership may never call back.
   std::function<void(std::function<void(std::shared_ptr<const Picture>)>)> look;
   std::function<void(core::EventBody order, std::function<void(Answer)> done)> obey;
-  // not_found: the app scheduler lacks the route.
+  // not_found: the app scheduler lacks the route. Without a body it is a GET.
   std::function<void(std::string path, Bytes body, std::function<void(Result<Bytes>)> done)>
       post_to_apps;
+  operations::LeaderSession session;
 };
 
 // Why the cluster is Degraded.

@@ -31,7 +31,7 @@ struct Summary {
 struct Outcome {
   std::optional<Bytes> result = {};
   std::optional<Error> error = {};  // of the last attempt
-  Duration failing_for = {};        // from the first failure to the last
+  Duration failing_for = {};        // with errors of that code
 };
 using Outcomes = std::map<std::string, Outcome>;  // by the action's name
 

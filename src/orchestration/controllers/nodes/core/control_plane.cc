@@ -1,4 +1,5 @@
 #include "orchestration/controllers/nodes/core/control_plane.h"
+#include "orchestration/operations/core/voters.h"
 
 #include <algorithm>
 #include <utility>
@@ -96,18 +97,17 @@ class ControlPlane {
 
   // I1.
   bool change(std::vector<Server> joining, const Server* leaving) {
-    std::size_t voters = 0;
-    std::size_t serving = 0;
+    operations::Voters after{joining.size(), joining.size()};
     for (const Server* voter : voters_) {
-      voters += voter != leaving ? 1 : 0;
-      serving += voter != leaving && voter->serves ? 1 : 0;
+      if (voter != leaving) {
+        after.add(voter->serves);
+      }
     }
     for (Server& server : joining) {
       server.votes = true;
     }
-    voters += joining.size();
-    serving += joining.size();
-    if (2 * serving <= voters || (leaving != nullptr && leaving->serves && serving < voters)) {
+    if (risk_of_change(after, leaving != nullptr && leaving->serves) !=
+        operations::VoterRisk::none) {
       return false;
     }
     decision_.reconfiguration = {std::move(joining), {}};

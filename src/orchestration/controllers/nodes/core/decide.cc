@@ -18,7 +18,7 @@ constexpr Duration view_lag_max = Duration::seconds(2);
 enum class Next : std::uint8_t { wait, carry_out, advance, end };
 
 Next next_of_drain(const Operation& operation, const Agent* agent, bool is_dead,
-                   std::optional<Duration> uncordoned_for, bool is_confirmed) {
+                   std::optional<Duration> uncordoned_for, bool is_confirmed, WallTime wall) {
   if (agent == nullptr || (is_dead && operation.removes)) {
     return Next::advance;
   }
@@ -26,7 +26,9 @@ Next next_of_drain(const Operation& operation, const Agent* agent, bool is_dead,
   if (uncordoned_for) {
     return *uncordoned_for >= view_lag_max ? Next::end : Next::wait;
   }
-  if (operation.step == Step::move_apps && (operation.now || is_dead)) {
+  const bool is_overdue = operation.deadline != WallTime() && wall >= operation.deadline;
+  if (operation.step == Step::move_apps &&
+      ((operation.now && operation.force) || is_overdue || is_dead)) {
     return Next::advance;
   }
   if (!is_confirmed) {
@@ -61,8 +63,12 @@ Next next_of(const std::string& key, const Operation& operation, const View& vie
     }
     case Step::forget: return is_confirmed ? Next::advance : Next::carry_out;
     default:
+      if (view.unchecked.contains(key) && agent != nullptr && (operation.keeps_data || !is_dead)) {
+        return Next::wait;
+      }
       return next_of_drain(operation, agent, is_dead,
-                           is_open ? std::optional(open_for) : std::nullopt, is_confirmed);
+                           is_open ? std::optional(open_for) : std::nullopt, is_confirmed,
+                           view.wall);
   }
 }
 

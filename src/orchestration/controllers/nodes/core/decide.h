@@ -5,6 +5,8 @@
 //             I2 A node's number is dropped, and so its coordinator stopped, only after the
 //                ensemble has dropped it.
 //             I3 Every step may be repeated, so a new leader needs only the records.
+//             I4 A removal stops nothing before it holds its node, unless the node is dead and its
+//                data is given up.
 // Purity      Functions of their arguments.
 #pragma once
 
@@ -43,6 +45,8 @@ struct View {
   std::map<std::string, Agent> agents;  // of operations, by id; gone ones are absent
   // Operations whose current step has been carried out.
   std::set<std::string> confirmed;
+  // Removals that lack the lock of their node, or the check for data under that lock.
+  std::set<std::string> unchecked;
 };
 
 // Since when conditions have held. A new leader starts afresh, which only delays a step.

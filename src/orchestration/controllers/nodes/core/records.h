@@ -40,6 +40,11 @@ struct Operation {
   bool now = false;  // apps stop without waiting for their replacements
   std::optional<Duration> grace = {};
   Step step = Step::cordon;
+  bool keeps_data = false;   // the removal is refused if an app has data there
+  bool force = false;        // apps may go below their minAvailable
+  WallTime deadline = {};    // then it stops waiting for apps; 0: never
+  WallTime runs_until = {};  // so long it waits for the runs of jobs
+  std::string by = {};
 
   friend bool operator==(const Operation&, const Operation&) = default;
 };

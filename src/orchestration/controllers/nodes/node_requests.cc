@@ -1,10 +1,10 @@
-#include "server/node/node_requests.h"
+#include "orchestration/controllers/nodes/node_requests.h"
 
 #include <algorithm>
 
 #include "platform/access/digest.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 namespace {
 
 constexpr std::size_t join_tokens_max = 1000;
@@ -28,7 +28,7 @@ void drop_expired_tokens(NodeRound& round) {
 
 http::Response change_settings(NodeRound& round, const json::Value& body) {
   StoredNodes stored = round.stored;
-  nodes::Records& records = stored.records;
+  Records& records = stored.records;
   for (const auto& [name, value] : body.members()) {
     const std::int64_t number = value.as_int();
     if (name == "size") {
@@ -43,7 +43,7 @@ http::Response change_settings(NodeRound& round, const json::Value& body) {
       records.replace_after = Duration::seconds(number);
     } else if (name == "first") {
       const std::string host(value["host"].as_string());
-      if (nodes::server_at(round.view, host) == nullptr) {
+      if (server_at(round.view, host) == nullptr) {
         return http::error_response(400, "the first node must have a coordinator");
       }
       records.is_managed = true;
@@ -93,7 +93,7 @@ http::Response revoke_token(NodeRound& round, const std::string& id) {
 }
 
 http::Response admit_node(NodeRound& round, const JoinToken& token, const std::string& host) {
-  nodes::Records& records = round.stored.records;
+  Records& records = round.stored.records;
   const auto known = round.stored.tokens.find(token.id);
   if (known == round.stored.tokens.end() || known->second.expires < round.view.wall ||
       !access::is_same_secret(known->second.hash, hash_of(token))) {
@@ -105,7 +105,7 @@ http::Response admit_node(NodeRound& round, const JoinToken& token, const std::s
   }
   // A certificate for this address would pass as that coordinator's.
   const bool is_control_plane =
-      records.nodes.contains(host) || nodes::server_at(round.view, host) != nullptr;
+      records.nodes.contains(host) || server_at(round.view, host) != nullptr;
   if (is_control_plane && !token.is_control_plane) {
     return http::error_response(409, host + " is the address of a control plane node: use a " +
                                          "control plane token, or first run: synod node remove " +
@@ -140,7 +140,7 @@ std::optional<NamedNode> find_node(const NodeRound& round, const std::string& ag
   });
   if (found == all.end()) {
     const bool is_known =
-        round.stored.records.nodes.contains(host) || nodes::server_at(round.view, host) != nullptr;
+        round.stored.records.nodes.contains(host) || server_at(round.view, host) != nullptr;
     return agent.empty() && is_known ? std::optional(NamedNode{"", host, host, ""}) : std::nullopt;
   }
   // Such as the agents of `synod up`, or the one that a machine had before it was reinstalled.
@@ -153,16 +153,16 @@ std::optional<NamedNode> find_node(const NodeRound& round, const std::string& ag
   return *found;
 }
 
-http::Response begin_operation(NodeRound& round, const NamedNode& node, nodes::Operation wanted,
+http::Response begin_operation(NodeRound& round, const NamedNode& node, Operation wanted,
                                bool takes_machine) {
-  nodes::Records& records = round.stored.records;
+  Records& records = round.stored.records;
   const std::string key = node.agent.empty() ? node.host : node.agent;
   wanted.agent = node.agent;
   wanted.name = node.name;
   wanted.host = takes_machine && node.is_machine ? node.host : "";
   if (wanted.host.empty()) {
     wanted.certificate.clear();
-  } else if (const std::string why = nodes::why_needed(records, round.view, node.host);
+  } else if (const std::string why = why_needed(records, round.view, node.host);
              !why.empty() && records.removal_of(node.host) == nullptr) {
     return http::error_response(409, node.name + " cannot be removed: " + why);
   }
@@ -172,8 +172,15 @@ http::Response begin_operation(NodeRound& round, const NamedNode& node, nodes::O
   }
   // A second request never weakens the first.
   if (earlier != records.operations.end()) {
-    const nodes::Operation& before = earlier->second;
-    wanted.step = std::min(before.step, nodes::Operation::Step::leave_ensemble);
+    const Operation& before = earlier->second;
+    wanted.step = std::min(before.step, Operation::Step::leave_ensemble);
+    wanted.keeps_data = wanted.removes ? wanted.keeps_data : before.keeps_data;
+    wanted.force = wanted.force || before.force;
+    if (before.deadline != WallTime() &&
+        (wanted.deadline == WallTime() || before.deadline < wanted.deadline)) {
+      wanted.deadline = before.deadline;
+    }
+    wanted.runs_until = wanted.grace ? wanted.runs_until : before.runs_until;
     wanted.removes = wanted.removes || before.removes;
     wanted.now = wanted.now || before.now;
     wanted.grace = wanted.grace ? wanted.grace : before.grace;
@@ -184,20 +191,20 @@ http::Response begin_operation(NodeRound& round, const NamedNode& node, nodes::O
     }
   }
   records.operations[key] = wanted;
-  return accepted(json::Value::object(
-      {{"key", key},
-       {"host", wanted.host},
-       {"has_coordinator", nodes::server_at(round.view, wanted.host) != nullptr},
-       {"certificate", wanted.certificate}}));
+  return accepted(
+      json::Value::object({{"key", key},
+                           {"host", wanted.host},
+                           {"has_coordinator", server_at(round.view, wanted.host) != nullptr},
+                           {"certificate", wanted.certificate}}));
 }
 
 http::Response cancel_operation(NodeRound& round, const std::string& key) {
   auto& operations = round.stored.records.operations;
   const auto found = operations.find(key);
-  if (found != operations.end() && found->second.step > nodes::Operation::Step::leave_ensemble) {
+  if (found != operations.end() && found->second.step > Operation::Step::leave_ensemble) {
     return http::error_response(409, "it is too late to cancel the removal of this node");
   }
   return accepted(json::Value::object({{"cancelled", operations.erase(key) != 0}}));
 }
 
-}  // namespace synod::cli
+}  // namespace synod::nodes

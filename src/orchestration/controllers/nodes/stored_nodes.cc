@@ -1,18 +1,18 @@
-#include "server/node/stored_nodes.h"
+#include "orchestration/controllers/nodes/stored_nodes.h"
 
 #include <algorithm>
 #include <array>
 
 #include "platform/json/value.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 namespace {
 
 constexpr std::array<const char*, 6> step_names = {"cordon",         "move_apps",    "stop_tasks",
                                                    "leave_ensemble", "stop_servers", "forget"};
 
-json::Value encode_operation(const nodes::Operation& one) {
-  return json::Value::object(
+json::Value encode_operation(const Operation& one) {
+  json::Value json = json::Value::object(
       {{"agent", one.agent},
        {"name", one.name},
        {"host", one.host},
@@ -21,35 +21,50 @@ json::Value encode_operation(const nodes::Operation& one) {
        {"now", one.now},
        {"grace_ms", one.grace ? json::Value(one.grace->millis()) : json::Value()},
        {"step", name_of(one.step)}});
+  // Since 0.7.0; absent unless they are set.
+  const auto add = [&json](const char* name, const auto& value) {
+    if (value != std::remove_cvref_t<decltype(value)>()) {
+      json.set(name, value);
+    }
+  };
+  add("keeps_data", one.keeps_data);
+  add("force", one.force);
+  add("deadline", one.deadline.millis);
+  add("runs_until", one.runs_until.millis);
+  add("by", one.by);
+  return json;
 }
 
-Result<nodes::Operation> decode_operation(const json::Value& json) {
+Result<Operation> decode_operation(const json::Value& json) {
   const auto text = [&json](const char* name) { return std::string(json[name].as_string()); };
   const auto* step = std::ranges::find(step_names, text("step"));
   if (step == step_names.end()) {
     return Error{ErrorCode::unsupported, "a node operation has an unknown step"};
   }
-  nodes::Operation one{text("agent"),
-                       text("name"),
-                       text("host"),
-                       text("certificate"),
-                       json["removes"].as_bool(),
-                       json["now"].as_bool()};
+  Operation one{text("agent"),
+                text("name"),
+                text("host"),
+                text("certificate"),
+                json["removes"].as_bool(),
+                json["now"].as_bool()};
   if (!json["grace_ms"].is_null()) {
     one.grace = Duration::millis(json["grace_ms"].as_int());
   }
-  one.step = static_cast<nodes::Operation::Step>(step - step_names.begin());
+  one.step = static_cast<Operation::Step>(step - step_names.begin());
+  one.keeps_data = json["keeps_data"].as_bool();
+  one.force = json["force"].as_bool();
+  one.deadline = WallTime{json["deadline"].as_int()};
+  one.runs_until = WallTime{json["runs_until"].as_int()};
+  one.by = text("by");
   return one;
 }
 
 }  // namespace
 
-const char* name_of(nodes::Operation::Step step) {
-  return step_names.at(static_cast<std::size_t>(step));
-}
+const char* name_of(Operation::Step step) { return step_names.at(static_cast<std::size_t>(step)); }
 
 std::string encode_nodes(const StoredNodes& stored) {
-  const nodes::Records& records = stored.records;
+  const Records& records = stored.records;
   json::Value nodes = json::Value::object();
   for (const auto& [host, node] : records.nodes) {
     nodes.append_member(host, json::Value::object({{"number", node.number},
@@ -88,7 +103,7 @@ Result<StoredNodes> decode_nodes(const std::string& text) {
     return static_cast<std::uint32_t>(one.as_int());
   };
   StoredNodes stored;
-  nodes::Records& records = stored.records;
+  Records& records = stored.records;
   records.is_managed = json["managed"].as_bool();
   records.size = number(json["size"]);
   records.replace_after = Duration::millis(json["replace_after_ms"].as_int());
@@ -110,4 +125,4 @@ Result<StoredNodes> decode_nodes(const std::string& text) {
   return stored;
 }
 
-}  // namespace synod::cli
+}  // namespace synod::nodes

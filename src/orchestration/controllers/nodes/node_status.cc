@@ -1,4 +1,4 @@
-#include "server/node/node_status.h"
+#include "orchestration/controllers/nodes/node_status.h"
 
 #include <fmt/format.h>
 
@@ -6,25 +6,24 @@
 
 #include "orchestration/master/views/overview.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 namespace {
 
-const char* role_of(const nodes::View& view, const std::string& host) {
-  const nodes::Server* server = nodes::server_at(view, host);
+const char* role_of(const View& view, const std::string& host) {
+  const Server* server = server_at(view, host);
   return server == nullptr ? "spare" : server->votes ? "control-plane" : "observer";
 }
 
-std::string problem_of(const NodeController& controller, const nodes::View& view,
-                       const std::string& host) {
+std::string problem_of(const Controller& controller, const View& view, const std::string& host) {
   const auto report = controller.reports.find(host);
-  const nodes::Server* server = nodes::server_at(view, host);
+  const Server* server = server_at(view, host);
   if (report != controller.reports.end() && !report->second.problem.empty()) {
     return report->second.problem;
   }
   if (report == controller.reports.end()) {
     return server != nullptr && server->serves ? "its agent does not report" : "it is down";
   }
-  if (server == nullptr || nodes::works(view, host)) {
+  if (server == nullptr || works(view, host)) {
     return "";
   }
   return !server->serves
@@ -33,31 +32,31 @@ std::string problem_of(const NodeController& controller, const nodes::View& view
                                         : "its app scheduler is down";
 }
 
-std::optional<WallTime> replacement_time(const NodeController& controller, const NodeRound& round,
+std::optional<WallTime> replacement_time(const Controller& controller, const NodeRound& round,
                                          const std::string& host) {
-  const auto at = nodes::replaced_at(round.stored.records, controller.timers(), host);
+  const auto at = replaced_at(round.stored.records, controller.timers(), host);
   return at ? std::optional(WallTime{round.view.wall.millis + (*at - round.view.now).millis()})
             : std::nullopt;
 }
 
-std::string waits_for(const NodeController& controller, const NodeRound& round,
-                      const std::string& key, const nodes::Operation& operation) {
-  if (operation.step != nodes::Operation::Step::leave_ensemble) {
-    return controller.steps().note_of(key);
+std::string waits_for(const Controller& controller, const NodeRound& round, const std::string& key,
+                      const Operation& operation) {
+  if (operation.step != Operation::Step::leave_ensemble) {
+    return controller.note_of(key);
   }
   if (!controller.reconfiguration_problem().empty()) {
     return controller.reconfiguration_problem();
   }
-  const bool is_one_down = std::ranges::any_of(round.view.servers, [&](const nodes::Server& one) {
+  const bool is_one_down = std::ranges::any_of(round.view.servers, [&](const Server& one) {
     return !one.serves && one.host != operation.host;
   });
-  return is_one_down ? "waiting until the other coordinators serve" : "";
+  return is_one_down ? "waiting until the other coordinators serve" : controller.note_of(key);
 }
 
 }  // namespace
 
-json::Value nodes_document(const NodeController& controller, const NodeRound& round) {
-  const nodes::Records& records = round.stored.records;
+json::Value nodes_document(const Controller& controller, const NodeRound& round) {
+  const Records& records = round.stored.records;
   json::Value rows = json::Value::array();
   for (const auto& [host, node] : records.nodes) {
     const auto report = controller.reports.find(host);
@@ -65,7 +64,7 @@ json::Value nodes_document(const NodeController& controller, const NodeRound& ro
     rows.push(json::Value::object(
         {{"host", host},
          {"role", role_of(round.view, host)},
-         {"works", nodes::works(round.view, host)},
+         {"works", works(round.view, host)},
          {"problem", problem_of(controller, round.view, host)},
          {"replaced_at_ms", replaced ? replaced->millis : 0},
          {"backup_at_ms",
@@ -73,7 +72,7 @@ json::Value nodes_document(const NodeController& controller, const NodeRound& ro
   }
   json::Value operations = json::Value::array();
   for (const auto& [key, one] : records.operations) {
-    const std::set<std::string> apps = controller.steps().moving(key);
+    const std::set<std::string> apps = controller.moving(key);
     operations.push(json::Value::object({{"key", key},
                                          {"apps", json::Value::Array(apps.begin(), apps.end())},
                                          {"name", one.name},
@@ -82,7 +81,7 @@ json::Value nodes_document(const NodeController& controller, const NodeRound& ro
                                          {"note", waits_for(controller, round, key, one)}}));
   }
   json::Value refused = json::Value::object();
-  for (const auto& [key, why] : controller.steps().refusals()) {
+  for (const auto& [key, why] : controller.refusals()) {
     refused.append_member(key, why);
   }
   return json::Value::object({{"managed", records.is_managed},
@@ -94,15 +93,25 @@ json::Value nodes_document(const NodeController& controller, const NodeRound& ro
                               {"refused", std::move(refused)}});
 }
 
-std::string control_plane_problem(const NodeController& controller, const NodeRound& round) {
-  const nodes::Records& records = round.stored.records;
+std::vector<operations::Summary> summaries_of(const Controller& controller,
+                                              const NodeRound& round) {
+  std::vector<operations::Summary> all;
+  for (const auto& [key, one] : round.stored.records.operations) {
+    all.push_back({key, one.removes ? "node removal" : "drain", one.name, "/", one.by,
+                   name_of(one.step), waits_for(controller, round, key, one)});
+  }
+  return all;
+}
+
+std::string control_plane_problem(const Controller& controller, const NodeRound& round) {
+  const Records& records = round.stored.records;
   std::uint32_t working = 0;
   std::string promoted;
   std::string next;
-  for (const nodes::Server& server : round.view.servers) {
+  for (const Server& server : round.view.servers) {
     const auto replaced = replacement_time(controller, round, server.host);
-    working += server.votes && nodes::works(round.view, server.host) ? 1 : 0;
-    if (!server.votes && !nodes::works(round.view, server.host)) {
+    working += server.votes && works(round.view, server.host) ? 1 : 0;
+    if (!server.votes && !works(round.view, server.host)) {
       promoted = server.host;
     } else if (replaced && next.empty()) {
       next = fmt::format("a spare replaces {} at {} if this continues", server.host,
@@ -116,11 +125,11 @@ std::string control_plane_problem(const NodeController& controller, const NodeRo
     next = controller.reconfiguration_problem();
   } else if (!promoted.empty()) {
     next = promoted + " is being promoted";
-  } else if (next.empty() || nodes::best_spare(records, round.view).empty()) {
+  } else if (next.empty() || best_spare(records, round.view).empty()) {
     next = "there is no spare: add one with a token of `synod node token --control-plane`";
   }
   return fmt::format("{} of {} control plane nodes work, and {}", working, records.voters_max,
                      next);
 }
 
-}  // namespace synod::cli
+}  // namespace synod::nodes

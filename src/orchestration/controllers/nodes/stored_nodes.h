@@ -10,7 +10,7 @@
 #include "orchestration/controllers/nodes/core/records.h"
 #include "platform/base/result.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 
 inline constexpr char nodes_node[] = "nodes";  // beside the access control records
 
@@ -23,7 +23,7 @@ struct StoredNodes {
     friend bool operator==(const Token&, const Token&) = default;
   };
 
-  nodes::Records records;
+  Records records;
   std::string super_digest;             // for the zoo.cfg of a promoted node
   std::string overlay;                  // empty: none
   std::map<std::string, Token> tokens;  // by id
@@ -35,6 +35,6 @@ struct StoredNodes {
 
 std::string encode_nodes(const StoredNodes& stored);
 Result<StoredNodes> decode_nodes(const std::string& text);
-const char* name_of(nodes::Operation::Step step);
+const char* name_of(Operation::Step step);
 
-}  // namespace synod::cli
+}  // namespace synod::nodes

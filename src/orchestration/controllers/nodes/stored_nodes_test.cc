@@ -1,11 +1,11 @@
-#include "server/node/stored_nodes.h"
+#include "orchestration/controllers/nodes/stored_nodes.h"
 
 #include <gtest/gtest.h>
 
+#include "orchestration/controllers/nodes/join_token.h"
 #include "platform/base/prng.h"
-#include "server/node/join_token.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 namespace {
 
 TEST(StoredNodes, Format1StaysReadable) {
@@ -18,7 +18,7 @@ TEST(StoredNodes, Format1StaysReadable) {
       R"("tokens":{"ab":{"hash":"h","control_plane":true,"expires":99}}})";
   const StoredNodes stored = decode_nodes(text).value();
   EXPECT_EQ(stored.records.nodes.at("10.0.0.1").number, 7U);
-  EXPECT_EQ(stored.records.removal_of("10.0.0.1")->step, nodes::Operation::Step::stop_servers);
+  EXPECT_EQ(stored.records.removal_of("10.0.0.1")->step, Operation::Step::stop_servers);
   EXPECT_EQ(encode_nodes(stored), text);
   EXPECT_FALSE(decode_nodes(R"({"format":2})").ok());
 }
@@ -42,4 +42,4 @@ TEST(JoinToken, NoChangedTextPassesAsTheSameToken) {
 }
 
 }  // namespace
-}  // namespace synod::cli
+}  // namespace synod::nodes

@@ -1,4 +1,4 @@
-#include "server/node/join_token.h"
+#include "orchestration/controllers/nodes/join_token.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include "platform/base/saved_text.h"
 #include "platform/base/text/strings.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 
 std::string to_string(const JoinToken& token) {
   return fmt::format("synod-{}-{}-{}-{}", token.is_control_plane ? "control" : "worker", token.ca,
@@ -40,4 +40,4 @@ std::string node_certificate_name(bool is_control_plane, const std::string& host
   return (is_control_plane ? "control-" : "node-") + host;
 }
 
-}  // namespace synod::cli
+}  // namespace synod::nodes

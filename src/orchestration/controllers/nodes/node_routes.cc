@@ -1,19 +1,17 @@
-#include "server/node/node_routes.h"
+#include "orchestration/controllers/nodes/node_routes.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "orchestration/controllers/nodes/node_requests.h"
+#include "orchestration/controllers/nodes/node_status.h"
 #include "orchestration/master/views/fence.h"
+#include "orchestration/operations/listing.h"
 #include "platform/http/prometheus.h"
-#include "platform/machine/crypto/certificate_facts.h"
 #include "platform/ports/entropy.h"
-#include "server/node/machine_routes.h"
-#include "server/node/node_requests.h"
-#include "server/node/node_status.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 namespace {
 
 constexpr std::int64_t token_lifetime_s = 86'400;
@@ -33,11 +31,30 @@ std::optional<std::string> why_acls_refuse(const access::Pass& pass, const NodeR
   return why ? why : master::why_fenced(pass, drain, *round.picture->view);
 }
 
+Operation operation_of(const json::Value& body, WallTime now) {
+  const auto after = [&](const char* field) {
+    return body[field].is_null()
+               ? WallTime()
+               : WallTime{now.millis + std::min(body[field].as_int(), INT64_MAX / 2)};
+  };
+  Operation wanted;
+  wanted.removes = body["gone"].as_bool() || body["remove"].as_bool();
+  wanted.now = body["now"].as_bool();
+  wanted.force = body["force"].as_bool();
+  wanted.deadline = after("deadline_ms");
+  wanted.runs_until = after("grace_ms");
+  if (!body["grace_ms"].is_null()) {
+    wanted.grace = Duration::millis(body["grace_ms"].as_int());
+  }
+  return wanted;
+}
+
 class NodeRoutes final : public master::Extension {
  public:
   NodeRoutes(const master::ExtensionHost& host, ports::Network& network,
-             const master::Options& options, std::shared_ptr<ClusterCa> ca)
-      : host_(host), ca_(std::move(ca)), controller_(host, network, options.zk, ca_) {
+             const master::Options& options, std::shared_ptr<ClusterCa> ca,
+             const Companion& companion)
+      : host_(host), ca_(std::move(ca)), controller_(host, network, options, ca_) {
     using access::Right;
     const auto on = [&](const char* method, const std::string& path, Right right, Work work) {
       host.router.add(method, path, {right, access::Where::root},
@@ -59,9 +76,9 @@ class NodeRoutes final : public master::Extension {
       return http::Action{.subject = std::string(body["agent_id"].as_string()) +
                                      std::string(body["host"].as_string())};
     });
-    if (ca_ != nullptr) {
-      machines_ = std::make_unique<MachineRoutes>(host, network, options, controller_, *ca_);
-    }
+    host.router.add("GET", operations::listing_route, {Right::see, access::Where::behind},
+                    host.relayed_to_leader(std::bind_front(&NodeRoutes::list_operations, this)));
+    companion_ = companion ? companion(controller_) : nullptr;
   }
 
   std::vector<Warning> warnings() const override {
@@ -77,7 +94,7 @@ class NodeRoutes final : public master::Extension {
   }
 
  private:
-  using Reply = NodeController::Reply;
+  using Reply = Controller::Reply;
   using Work = void (NodeRoutes::*)(const http::Request&, const json::Value&, const Reply&);
 
   void serve(Work work, const http::Request& request, const Reply& reply) {
@@ -102,6 +119,21 @@ class NodeRoutes final : public master::Extension {
     }
   }
 
+  void list_operations(const http::Request& request, http::Responder responder) {
+    const auto answer = [this, pass = request.pass,
+                         reply = reply_to(std::move(responder))](const Result<Bytes>& of_apps) {
+      if (controller_.last_round() != nullptr || controller_.is_idle()) {
+        return reply(operations::listing(controller_.summaries(), of_apps, pass));
+      }
+      controller_.submit(
+          [=, this](const NodeRound& round) {
+            return operations::listing(summaries_of(controller_, round), of_apps, pass);
+          },
+          reply);
+    };
+    host_.post_to_apps(operations::listing_route, {}, scope_.wrap(answer));
+  }
+
   void configure(const http::Request& /*request*/, const json::Value& body, const Reply& reply) {
     if (ca_ == nullptr) {
       return reply(http::error_response(409, "this needs a cluster with TLS"));
@@ -113,24 +145,14 @@ class NodeRoutes final : public master::Extension {
     controller_.submit(list_tokens, reply);
   }
 
-  // The root that has signed this master's own certificate.
-  std::string pinned_ca() const {
-    const std::string own = ca_ == nullptr ? "" : ca_->trusted();
-    for (const machine::CertificateFacts& one : machine::certificates_in(own)) {
-      if (one.is_root && machine::verify_chain(own, one.pem).ok()) {
-        return one.key_id.substr(0, JoinToken::ca_size);
-      }
-    }
-    return "";
-  }
-
   void create_token(const http::Request& /*request*/, const json::Value& body, const Reply& reply) {
     const std::int64_t lifetime_s = body["lifetime_s"].as_int(token_lifetime_s);
     if (lifetime_s < 1 || lifetime_s > token_lifetime_s_max) {
       return reply(http::error_response(400, "a join token lasts from a second to 366 days"));
     }
     ports::Entropy& entropy = host_.lane.entropy();
-    const JoinToken token{body["control_plane"].as_bool(), pinned_ca(),
+    const JoinToken token{body["control_plane"].as_bool(),
+                          ca_ == nullptr ? "" : ca_->root_key_id().substr(0, JoinToken::ca_size),
                           fmt::format("{:08x}", static_cast<std::uint32_t>(entropy.next())),
                           fmt::format("{:016x}{:016x}", entropy.next(), entropy.next())};
     controller_.submit(
@@ -158,45 +180,33 @@ class NodeRoutes final : public master::Extension {
   }
 
   void drain(const http::Request& request, const json::Value& body, const Reply& reply) {
-    const std::set<std::string> fields = {"agent_id", "host",   "now",      "grace_ms",
-                                          "gone",     "remove", "lose_data"};
+    const std::set<std::string> fields = {"agent_id", "host",      "now",   "grace_ms",   "gone",
+                                          "remove",   "lose_data", "force", "deadline_ms"};
     for (const auto& [name, value] : body.members()) {
-      if (!fields.contains(name) || (name == "grace_ms" && value.as_int(-1) < 0)) {
+      if (!fields.contains(name) || (name.ends_with("_ms") && value.as_int(-1) < 0)) {
         return reply(http::error_response(400, "unknown or invalid field \"" + name + "\""));
       }
     }
-    const auto submit = [this, pass = request.pass, body, reply] {
-      controller_.submit([=, this](NodeRound& round) { return begin(round, pass, body); }, reply);
+    const auto submit = [this, pass = request.pass, body, reply](bool keeps_data) {
+      controller_.submit(
+          [=, this](NodeRound& round) { return begin(round, pass, body, keeps_data); }, reply);
     };
-    if (!body["remove"].as_bool() || body["lose_data"].as_bool() || body["agent_id"].is_null()) {
-      return submit();
+    const bool removes = body["remove"].as_bool();
+    if (!(removes || body["gone"].as_bool()) || body["lose_data"].as_bool() ||
+        body["agent_id"].is_null()) {
+      return submit(false);
     }
-    host_.post_to_apps("/synod/v1/leave",
-                       json::to_string(json::Value::object({{"data_on", body["agent_id"]}})),
-                       scope_.wrap([submit, reply](const Result<Bytes>& answer) {
-                         const std::string why = why_data_is_lost(answer);
-                         why.empty() ? submit() : reply(http::error_response(409, why));
-                       }));
+    // "gone" gives up the data that is there, but is no consent for a node that has none yet.
+    check_data(host_, std::string(body["agent_id"].as_string()),
+               scope_.wrap([=](const Result<Bytes>& answer) {
+                 const std::string why = answer.ok() ? *answer : answer.error().message;
+                 why.empty() || !removes ? submit(why.empty())
+                                         : reply(http::error_response(409, why));
+               }));
   }
 
-  static std::string why_data_is_lost(const Result<Bytes>& answer) {
-    if (!answer.ok()) {
-      return "the app scheduler did not say whether apps have data there (" +
-             answer.error().message + "); to remove it anyway, pass --lose-data";
-    }
-    const json::Value told = json::parse(*answer).value_or({});
-    std::vector<std::string_view> apps;
-    for (const json::Value& app : told["apps"].items()) {
-      apps.push_back(app.as_string());
-    }
-    return apps.empty() ? ""
-                        : fmt::format(
-                              "these apps have data that exists only there: {}. Move it with "
-                              "`synod volume move APP AGENT`, or pass --lose-data",
-                              fmt::join(apps, ", "));
-  }
-
-  http::Response begin(NodeRound& round, const access::Pass& pass, const json::Value& body) const {
+  http::Response begin(NodeRound& round, const access::Pass& pass, const json::Value& body,
+                       bool keeps_data) const {
     const std::string agent(body["agent_id"].as_string());
     const auto node = find_node(round, agent, std::string(body["host"].as_string()));
     if (!node || (node->agent.empty() && !body["remove"].as_bool())) {
@@ -205,16 +215,13 @@ class NodeRoutes final : public master::Extension {
     if (node->agent != agent) {  // its data has not been checked
       return http::error_response(400, "this node has an agent: name it in agent_id");
     }
-    nodes::Operation wanted;
-    wanted.removes = body["gone"].as_bool() || body["remove"].as_bool();
-    wanted.now = body["now"].as_bool();
-    if (!body["grace_ms"].is_null()) {
-      wanted.grace = Duration::millis(body["grace_ms"].as_int());
-    }
+    Operation wanted = operation_of(body, round.view.wall);
+    wanted.keeps_data = keeps_data;
+    wanted.by = pass.who().name;
     if (const auto why = why_acls_refuse(pass, round, node->agent, wanted.removes)) {
       return http::error_response(403, *why);
     }
-    const nodes::Records& records = round.stored.records;
+    const Records& records = round.stored.records;
     wanted.certificate = ca_ == nullptr ? "" : ca_->revocable_name_at(node->address);
     if (wanted.certificate.empty() && records.is_managed) {
       wanted.certificate = node_certificate_name(records.nodes.contains(node->host), node->host);
@@ -224,20 +231,24 @@ class NodeRoutes final : public master::Extension {
 
   const master::ExtensionHost host_;
   const std::shared_ptr<ClusterCa> ca_;  // nullptr without TLS
-  NodeController controller_;
-  std::unique_ptr<MachineRoutes> machines_;
+  Controller controller_;
+  std::shared_ptr<void> companion_;
   ports::Scope scope_;
 };
 
 }  // namespace
 
-void add_node_controller(ports::Network& network, master::Options* options) {
-  options->extensions.emplace_back([&network, copy = std::make_shared<const master::Options>(
-                                                  *options)](const master::ExtensionHost& host) {
-    return std::make_shared<NodeRoutes>(
-        host, network, *copy,
-        copy->tls.enabled() ? make_cluster_ca(host, network, copy->zk, copy->tls) : nullptr);
-  });
+Controller::Reply reply_to(http::Responder responder) {
+  return [shared = std::make_shared<http::Responder>(std::move(responder))](
+             http::Response response) { shared->respond(std::move(response)); };
 }
 
-}  // namespace synod::cli
+std::shared_ptr<master::Extension> make_routes(const master::ExtensionHost& host,
+                                               ports::Network& network,
+                                               const master::Options& options,
+                                               std::shared_ptr<ClusterCa> ca,
+                                               const Companion& companion) {
+  return std::make_shared<NodeRoutes>(host, network, options, std::move(ca), companion);
+}
+
+}  // namespace synod::nodes

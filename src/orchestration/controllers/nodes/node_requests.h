@@ -6,11 +6,11 @@
 
 #include <string>
 
+#include "orchestration/controllers/nodes/join_token.h"
+#include "orchestration/controllers/nodes/node_controller.h"
 #include "platform/json/value.h"
-#include "server/node/join_token.h"
-#include "server/node/node_controller.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 
 http::Response change_settings(NodeRound& round, const json::Value& body);
 
@@ -32,8 +32,8 @@ std::optional<NamedNode> find_node(const NodeRound& round, const std::string& ag
                                    const std::string& host);
 
 // `takes_machine`: also its coordinator and its certificate, which is `wanted.certificate`.
-http::Response begin_operation(NodeRound& round, const NamedNode& node, nodes::Operation wanted,
+http::Response begin_operation(NodeRound& round, const NamedNode& node, Operation wanted,
                                bool takes_machine);
 http::Response cancel_operation(NodeRound& round, const std::string& key);
 
-}  // namespace synod::cli
+}  // namespace synod::nodes

@@ -12,7 +12,7 @@
 
 #include "platform/base/result.h"
 
-namespace synod::cli {
+namespace synod::nodes {
 
 inline constexpr char nodes_route[] = "/synod/v1/nodes";
 inline constexpr char drains_route[] = "/synod/v1/drains";
@@ -39,4 +39,4 @@ std::string hash_of(const JoinToken& token);
 // The common name says which kind of token a node has shown, and renewals keep it.
 std::string node_certificate_name(bool is_control_plane, const std::string& host);
 
-}  // namespace synod::cli
+}  // namespace synod::nodes

@@ -1,0 +1,222 @@
+#include "orchestration/controllers/nodes/node_steps.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "orchestration/master/views/visible.h"
+#include "platform/json/value.h"
+
+namespace synod::nodes {
+namespace {
+
+// An urgent drain must work without an app scheduler.
+constexpr Duration scheduler_wait_max = Duration::seconds(15);
+constexpr char leave_route[] = "/synod/v1/leave";
+
+// Paths of the apps that have a task on the agent.
+std::set<std::string> apps_on(const master::core::View& view, const std::string& id) {
+  const master::Places places(view);
+  std::set<std::string> apps;
+  for (const auto& agent : view.agents) {
+    if (agent->id.value != id) {
+      continue;
+    }
+    for (const master::core::TaskView& task : agent->tasks) {
+      if (places.has_apps(task.framework) && !master::core::is_terminal(task.state)) {
+        apps.insert(places.of(task));
+      }
+    }
+  }
+  return apps;
+}
+
+class Sequencer {
+ public:
+  Sequencer(const Operation& operation, const StepContext& context)
+      : operation_(operation), context_(context) {}
+
+  // Again before its tasks stop: an app may have been placed there just before the cordon.
+  Sequence checks() {
+    const Step step = operation_.step;
+    sequence_.is_done =
+        !operation_.keeps_data || (step != Step::cordon && step != Step::stop_tasks);
+    const auto check = [&host = context_.host, agent = operation_.agent](const Done& done) {
+      check_data(host, agent, done);
+    };
+    if (const auto why = sequence_.is_done ? std::nullopt : then("check", check).result) {
+      sequence_.is_done = why->empty();
+      sequence_.refusal =
+          why->empty() || step == Step::cordon ? *why : *why + ". The node stays cordoned";
+    }
+    return sequence_;
+  }
+
+  Sequence step() {
+    switch (operation_.step) {
+      case Step::cordon:
+      case Step::stop_tasks: sequence_.is_done = drain(); break;
+      case Step::move_apps: sequence_.is_done = (operation_.now || move_apps()) && evict(); break;
+      case Step::forget: sequence_.is_done = mark_gone() && revoke(); break;
+      default: break;
+    }
+    return sequence_;
+  }
+
+ private:
+  using Step = Operation::Step;
+  using Done = operations::Action::Done;
+
+  // A second request that changes what the step does begins it anew.
+  operations::Outcome then(const char* what, const std::function<void(const Done&)>& run) {
+    const std::string name =
+        fmt::format("{} {}{} {} {} {} {}", what, operation_.agent, operation_.host,
+                    static_cast<int>(operation_.step), operation_.now, operation_.force,
+                    operation_.grace.value_or(Duration::millis(-1)).millis());
+    sequence_.actions.push_back({name, [run](ports::Scope&, const Done& done) { run(done); }});
+    const auto found = context_.outcomes.find(name);
+    operations::Outcome outcome =
+        found == context_.outcomes.end() ? operations::Outcome() : found->second;
+    sequence_.note = outcome.error ? outcome.error->message : "";
+    return outcome;
+  }
+
+  bool drain() {
+    master::core::DrainAgent order{{operation_.agent}, {}};
+    order.drain.ends_tasks = operation_.step == Step::stop_tasks;
+    order.drain.grace_max = order.drain.ends_tasks ? operation_.grace : std::nullopt;
+    const operations::Outcome outcome =
+        then("drain", [&host = context_.host, order](const Done& done) {
+          host.obey(order, [done](const master::Answer& answer) {
+            const ErrorCode code = answer.status / 100 == 4 ? ErrorCode::refused : ErrorCode::busy;
+            done(answer.status / 100 == 2 ? Result<Bytes>(Bytes()) : Error{code, answer.body});
+          });
+        });
+    if (outcome.error && outcome.error->code == ErrorCode::refused) {
+      sequence_.refusal = outcome.error->message;
+    }
+    return outcome.result.has_value();
+  }
+
+  // An app scheduler that lacks the route has nothing to say.
+  std::function<void(const Done&)> post(const json::Value& body) const {
+    return [&host = context_.host, text = json::to_string(body)](const Done& done) {
+      host.post_to_apps(leave_route, text, [done](const Result<Bytes>& answer) {
+        done(answer.ok() ? answer
+             : answer.error().code == ErrorCode::not_found
+                 ? Result<Bytes>(Bytes())
+                 : Error{ErrorCode::unreachable, "the app scheduler: " + answer.error().message});
+      });
+    };
+  }
+
+  json::Value leave_body() const {
+    return json::Value::object({{"agent_id", operation_.agent}, {"force", operation_.force}});
+  }
+
+  // The app scheduler stores the moves, so it is asked once.
+  bool move_apps() {
+    std::set<std::string> left = apps_on(*context_.picture.view, operation_.agent);
+    if (left.empty()) {
+      return true;
+    }
+    const auto answer = then("leave", post(leave_body())).result;
+    if (!answer) {
+      return false;
+    }
+    const json::Value told = json::parse(*answer).value_or({});
+    for (const json::Value& app : told["apps"].items()) {
+      sequence_.moving.insert("/" + std::string(app.as_string()));
+    }
+    std::erase_if(left, [this](const std::string& app) { return !sequence_.moving.contains(app); });
+    if (!left.empty()) {
+      sequence_.note =
+          fmt::format("waiting for replacements of {}{}", *left.begin(),
+                      left.size() == 1 ? "" : fmt::format(" and {} more", left.size() - 1));
+    }
+    return left.empty();
+  }
+
+  // The app scheduler stops what cannot move, as far as the eviction rule allows.
+  bool evict() {
+    if (apps_on(*context_.picture.view, operation_.agent).empty()) {
+      return true;
+    }
+    const bool awaits_runs = !operation_.now && context_.host.lane.wall() < operation_.runs_until;
+    const auto ask = post(json::Value::object({{"data_on", operation_.agent},
+                                               {"evict", !operation_.force},
+                                               {"await_runs", awaits_runs}}));
+    const operations::Outcome outcome = then("evict", [ask](const Done& done) {
+      ask([done](const Result<Bytes>& answer) {
+        const json::Value told = json::parse(answer.ok() ? *answer : "").value_or({});
+        const auto& waiting = told["waiting"].items();
+        done(waiting.empty()
+                 ? answer
+                 : Error{ErrorCode::busy, std::string(waiting.front()["why"].as_string())});
+      });
+    });
+    return outcome.result ||
+           (operation_.now && outcome.error && outcome.error->code == ErrorCode::unreachable &&
+            outcome.failing_for >= scheduler_wait_max);
+  }
+
+  bool mark_gone() {
+    // A dead node has skipped move_apps, so its ensemble members still count as only silent. If the
+    // app scheduler does not hear this, it replaces them after their timeout.
+    const auto leave = [ask = post(leave_body())](const Done& done) {
+      ask([done](const Result<Bytes>&) { done(Bytes()); });
+    };
+    const auto mark = [&host = context_.host, agent = operation_.agent](const Done& done) {
+      host.obey(master::core::MarkAgentGone{{agent}}, [done](const master::Answer& answer) {
+        const bool is_gone = answer.status / 100 == 2 || answer.status == 404;
+        done(is_gone ? Result<Bytes>(Bytes()) : Error{ErrorCode::busy, answer.body});
+      });
+    };
+    return operation_.agent.empty() || (then("leave", leave).result && then("gone", mark).result);
+  }
+
+  bool revoke() {
+    const auto run = [ca = context_.ca, name = operation_.certificate](const Done& done) {
+      ca->revoke(name, [done](const Status& revoked) {
+        done(revoked.ok() ? Result<Bytes>(Bytes()) : revoked.error());
+      });
+    };
+    return context_.ca == nullptr || operation_.certificate.empty() || then("revoke", run).result;
+  }
+
+  const Operation& operation_;
+  const StepContext& context_;
+  Sequence sequence_;
+};
+
+}  // namespace
+
+Sequence checks_of(const Operation& operation, const StepContext& context) {
+  return Sequencer(operation, context).checks();
+}
+
+Sequence step_of(const Operation& operation, const StepContext& context) {
+  return Sequencer(operation, context).step();
+}
+
+void check_data(const master::ExtensionHost& host, const std::string& agent,
+                const operations::Action::Done& done) {
+  const Bytes body = json::to_string(json::Value::object({{"data_on", agent}}));
+  host.post_to_apps(leave_route, body, [done](const Result<Bytes>& answer) {
+    if (!answer.ok()) {
+      return done(Error{ErrorCode::unreachable,
+                        "the app scheduler did not say whether apps have data there (" +
+                            answer.error().message + "); to remove it anyway, pass --lose-data"});
+    }
+    const json::Value told = json::parse(*answer).value_or({});
+    std::vector<std::string_view> apps;
+    for (const json::Value& app : told["apps"].items()) {
+      apps.push_back(app.as_string());
+    }
+    done(apps.empty() ? Bytes()
+                      : fmt::format("these apps have data that exists only there: {}. Move it with "
+                                    "`synod volume move APP AGENT`, or pass --lose-data",
+                                    fmt::join(apps, ", ")));
+  });
+}
+
+}  // namespace synod::nodes
