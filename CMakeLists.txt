@@ -123,7 +123,8 @@ set(SYNOD_PURE_FOLDERS
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
   network/names/xds coordination/keyspace orchestration/services/placement
-  orchestration/services/forecast orchestration/controllers/nodes/core orchestration/operations/core)
+  orchestration/services/forecast orchestration/controllers/nodes/core orchestration/operations/core
+  orchestration/controllers/volumes/core)
 set(SYNOD_FOLDERS
   platform/base platform/json platform/yaml platform/ports
   coordination/paxos coordination/zkwire orchestration/mesos orchestration/resources
@@ -131,7 +132,7 @@ set(SYNOD_FOLDERS
   coordination/keyspace coordination/etcdwire
   orchestration/translate orchestration/allocator coordination/zkclient
   platform/http platform/grpc orchestration/mesosclient orchestration/containerizer coordination/election
-  orchestration/operations/core orchestration/operations
+  orchestration/operations/core orchestration/operations orchestration/controllers/volumes/core
   orchestration/rights orchestration/master/core orchestration/controllers/nodes/core
   orchestration/services/placement
   orchestration/agent/core orchestration/services/core orchestration/services/jobs orchestration/controllers/ensembles/core

@@ -25,6 +25,7 @@ struct VolumeFlags {
   std::string owner;
   bool live = false;
   bool yes = false;
+  bool force = false;
   Duration limit;
 };
 
@@ -132,6 +133,9 @@ Status run_volume_verb(Session& session, const VolumeFlags& flags,
     SYNOD_TRY_ASSIGN(const std::string id, agent_id_of(session, target, agent));
     request.set("agent_id", id);
   }
+  if (flags.force) {  // 0.6.0 rejects the field
+    request.set("force", true);
+  }
   VolumeOperation operation(session, target, flags.limit);
   if (verb == "import") {
     request.set("volume", words[1]).set("path", flags.owner);
@@ -161,6 +165,7 @@ int volume_main(const std::vector<std::string>& arguments) {
   flags.text("agent=AGENT", &given.agent,
              "restore, import, rm: the agent that gets the data, or that has the volume of no app");
   flags.text("for=PATH", &given.owner, "import: the project or namespace that owns the volume");
+  flags.toggle("force", &given.force, "stop instances even below the app's minAvailable");
   flags.toggle("yes", &given.yes, "restore, import, move, rm: replace or delete existing data");
   add_timeout_flag(flags, &given.limit);
   if (const auto exit = flags.parse(arguments)) {
@@ -171,6 +176,7 @@ int volume_main(const std::vector<std::string>& arguments) {
        {std::pair{"live", verb == "backup"},
         {"agent", verb == "restore" || verb == "rm" || verb == "import"},
         {"for", verb == "import"},
+        {"force", verb != "ls"},
         {"yes", verb != "ls" && verb != "backup"},
         {"output", verb == "ls"}}) {
     if (!applies && flags.given().contains(flag)) {

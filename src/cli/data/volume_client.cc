@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cstdio>
+#include <set>
 
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
@@ -49,6 +50,18 @@ Result<json::Value> as_json(const Result<Bytes>& answer) {
   return answer.ok()
              ? json::parse(*answer, {.size_bytes_max = answer->size(), .values_max = SIZE_MAX})
              : answer.error();
+}
+
+// "db", or "db.2" if its other instances keep running.
+std::string stopped_by(const json::Value& operation) {
+  std::set<std::int64_t> instances;
+  for (const json::Value& part : operation["parts"].items()) {
+    instances.insert(part["instance"].as_int());
+  }
+  const bool is_one = operation["suspends"].as_bool() && instances.size() == 1 &&
+                      operation["instances"].as_int() > 1;
+  return std::string(operation["app"].as_string()) +
+         (is_one ? "." + std::to_string(*instances.begin()) : "");
 }
 
 void print_step(const std::string& line) {
@@ -98,12 +111,14 @@ Status VolumeOperation::await(const std::string& step) {
     const std::string_view now = state_["step"].as_string();
     if (now != "uploading" && state_["stops"].as_bool() && state_["instances"].as_int() != 0 &&
         !std::exchange(has_told_of_stop_, true)) {
-      print_step("stopping " + app);
+      print_step("stopping " + stopped_by(state_));
     }
     if (now == step || now == "done") {
       return state_["failure"].is_null() ? Status() : failure_of(state_["failure"]);
     }
-    if (now == "stopping") {
+    if (const std::string wait(state_["waits_for"].as_string()); !wait.empty()) {
+      waiting.tell(app, wait, wait);
+    } else if (now == "stopping") {
       waiting.tell(app, "stopping", "its tasks may use their whole grace period");
     } else {
       waiting.moved();

@@ -33,7 +33,8 @@ access::Rules rules_of(const NodeOptions& options) {
 Bytes candidate_of(const ports::HostPort& advertised) {
   return json::to_string(json::Value::object(
       {{"address", json::Value::object({{"ip", advertised.host},
-                                        {"port", static_cast<std::int64_t>(advertised.port)}})}}));
+                                        {"port", static_cast<std::int64_t>(advertised.port)}})},
+       {"features", json::Value::Array{volume_ops::suspensions_feature}}}));
 }
 
 // What the core does in one step of what can wait, in looks at an offer: about two milliseconds.
@@ -153,6 +154,7 @@ void Node::add_routes() {
   hosts_.serve(router_);
   rebalancing_.serve(router_);
   volume_api_.serve(router_);
+  operations::serve_listing(router_, [this] { return leader_status(); }, {&volumes_, &ensembles_});
   losses_.serve(router_, doors_.voucher());
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
@@ -363,6 +365,9 @@ void Node::loaded(const election::Leadership& leadership, StoreContent content) 
       while (!content.records.empty() && some.records.size() < records_max) {
         some.records.push_back(std::move(content.records.back()));
         content.records.pop_back();
+        if (options_.planted_in_operations == PlantedBug::suspension_lost_at_failover) {
+          some.records.back().suspensions.clear();
+        }
         ++learnt_;
       }
       core::Effects none;
@@ -429,7 +434,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
   rebalancing_.lead(
       *store_, content.rebalances,
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
-  volume_keeper_.lead(*store_, content.volume_operations);
+  volumes_.lead(*store_, content.volume_operations);
   calls_.lead();
   images_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,
@@ -460,6 +465,11 @@ void Node::follow_master() {
   if (link_ != nullptr) {
     link_->set_master(silent_ ? std::nullopt : master_address_);
   }
+}
+
+void Node::all_know(const char* feature, const operations::FeatureKnown& done) {
+  operations::all_candidates_know(election_->client(), options_.zk.path + election_path, feature,
+                                  done);
 }
 
 void Node::on_may_speak(bool may_speak) {
@@ -525,7 +535,6 @@ void Node::take_role() {
 void Node::perform(const core::Effect& effect) {
   api_.see(effect);
   names_.see(effect);
-  volume_keeper_.see(effect);
   images_.see(effect);
   if (const auto* store = std::get_if<core::Store>(&effect)) {
     store_->store(*store);
@@ -556,6 +565,7 @@ void Node::perform(const core::Effect& effect) {
   } else if (const auto* reply = std::get_if<core::Reply>(&effect)) {
     jobs_.on_reply(*reply);
     ensembles_.on_reply(*reply);
+    volumes_.on_reply(*reply);
   } else if (const auto* note = std::get_if<core::Note>(&effect)) {
     lane_.log().info("services", "{}{} {}", note->app,
                      note->index == 0 ? "" : "." + std::to_string(note->index), note->text);

@@ -117,6 +117,7 @@ class Node : public election::ElectionHandler {
   void lead(const election::Leadership& leadership, StoreContent content);
   void on_master(const std::optional<election::Leader>& leader);
   void follow_master();
+  void all_know(const char* feature, const operations::FeatureKnown& done);
   void take_role();
   void submit(const core::Event& event);
   void hear_master(const core::Event& event);
@@ -160,14 +161,14 @@ class Node : public election::ElectionHandler {
                                      options_.planted_in_operations};
   volume_ops::Agents volume_agents_{lane_, network_, options_.tls,
                                     [this] { return master_address_; }};
-  volume_ops::Keeper volume_keeper_{lane_,
-                                    core_,
+  volume_ops::Controller volumes_{operations_, core_, volume_agents_,
+                                  [this](const core::Event& event) { submit(event); }};
+  volume_ops::VolumeApi volume_api_{core_,
                                     volume_agents_,
-                                    {[this](const core::Event& event) { submit(event); },
-                                     [this] { return leader_status().leads; }}};
-  volume_ops::VolumeApi volume_api_{core_, volume_agents_, volume_keeper_,
+                                    volumes_,
                                     std::bind_front(&AgentSnapshots::get, &snapshots_),
-                                    [this] { return leader_status(); }};
+                                    [this] { return leader_status(); },
+                                    std::bind_front(&Node::all_know, this)};
   JobKeeper jobs_;
   JobApi job_api_;
   EnsembleController ensembles_{operations_, network_, core_, ensemble_callbacks()};

@@ -1,2 +1,2 @@
-synod_folder(controllers/volumes LINKS synod_base synod_operations synod_json synod_ports synod_access synod_http synod_containerizer
+synod_folder(controllers/volumes LINKS synod_base synod_controllers_volumes_core synod_operations synod_json synod_ports synod_access synod_http synod_containerizer
   synod_services_core synod_services_forecast synod_services_spec synod_services_records synod_services_marathon)

@@ -38,7 +38,7 @@ bool is_volume_name(const std::string& name) {
 
 Result<Request> request_of(const json::Value& body) {
   const std::set<std::string> fields = {"kind", "app",  "instance", "agent_id", "volume",
-                                        "path", "live", "yes",      "manifest"};
+                                        "path", "live", "yes",      "manifest", "force"};
   for (const auto& [name, value] : body.members()) {
     if (!fields.contains(name)) {
       return Error{ErrorCode::invalid_argument, "unknown field \"" + name + "\""};
@@ -51,6 +51,7 @@ Result<Request> request_of(const json::Value& body) {
   request.volume = body["volume"].as_string();
   request.is_live = body["live"].as_bool();
   request.has_consent = body["yes"].as_bool();
+  request.force = body["force"].as_bool();
   request.manifest = body["manifest"];
   if (!body["instance"].is_null()) {
     request.instance = static_cast<std::uint32_t>(
@@ -122,7 +123,7 @@ void VolumeApi::list_volumes(const http::Request& request, const Reply& to) {
     }
     agents_.list(*std::move(facts), ids, [=, this](const Facts& listed) {
       to->respond(answer(
-          200, volumes_document(stateful_apps(core_), listed, keeper_.records(), pass, only)));
+          200, volumes_document(stateful_apps(core_), listed, controller_.records(), pass, only)));
     });
   });
 }
@@ -175,7 +176,7 @@ void VolumeApi::remove_volume(const http::Request& request, const Reply& to) {
 
 void VolumeApi::list_operations(const http::Request& request, const Reply& to) {
   json::Value rows = json::Value::array();
-  for (const auto& [id, operation] : keeper_.records().operations) {
+  for (const auto& [id, operation] : controller_.records().operations) {
     if (request.pass.may(access::Right::see, operation.place)) {
       rows.push(operation_document(operation));
     }
@@ -210,6 +211,11 @@ Result<Situation> VolumeApi::situation_of(const http::Request& request,
   }
   SYNOD_TRY(may_change(request.pass, wanted.place));
   wanted.is_restricted = !request.pass.may_everywhere(access::Right::own);
+  for (const StatefulApp& one : situation.apps) {
+    if (!request.pass.may(access::Right::see, "/" + one.name)) {
+      wanted.hidden_apps.insert(one.name);
+    }
+  }
   wanted.limits = request.pass.walls_at(wanted.place);
   if (wanted.is_restricted && wanted.place == "/") {
     return Error{ErrorCode::invalid_argument,
@@ -261,7 +267,10 @@ void VolumeApi::choose_agents(const std::shared_ptr<Planning>& planning) {
     }
     agents_.list(planning->situation.facts, ids, [this, planning](Facts facts) {
       planning->situation.facts = std::move(facts);
-      finish_plan(planning);
+      all_know_(suspensions_feature, [this, planning](const Result<bool>& known) {
+        known.ok() ? finish_plan(planning, *known)
+                   : planning->to->respond(refusal(503, known.error().message));
+      });
     });
   });
 }
@@ -301,7 +310,7 @@ Status VolumeApi::forecast_sites(const forecast::SnapshotPtr& snapshot, Planning
   return {};
 }
 
-void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning) {
+void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning, bool suspends) {
   const StatefulApp& planned = planning->situation.app;
   auto operation = plan(planning->situation, planning->sites);
   // Another operation may have ended while the agents were asked.
@@ -317,13 +326,14 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning) {
   }
   if (operation.ok()) {
     operation->by = planning->by;
+    operation->suspends = suspends;
   }
-  const Status begun = operation.ok()
-                           ? keeper_.begin(*std::move(operation),
-                                           [to = planning->to](const Operation& stored) {
-                                             to->respond(answer(200, operation_document(stored)));
-                                           })
-                           : operation.error();
+  const Status begun =
+      operation.ok() ? controller_.begin(*std::move(operation),
+                                         [to = planning->to](const Operation& stored) {
+                                           to->respond(answer(200, operation_document(stored)));
+                                         })
+                     : operation.error();
   if (!begun.ok()) {
     planning->to->respond(failure_response(begun.error()));
   }
@@ -331,20 +341,21 @@ void VolumeApi::finish_plan(const std::shared_ptr<Planning>& planning) {
 
 // Its data is for callers who are trusted as far as the one who has begun it.
 const Operation* VolumeApi::find(const http::Request& request, const Reply& to) {
-  const auto& all = keeper_.records().operations;
+  const auto& all = controller_.records().operations;
   const auto found = all.find(request.params.at("id"));
   if (found == all.end() || !request.pass.may(access::Right::change, found->second.place) ||
       (!found->second.is_restricted && !request.pass.may_everywhere(access::Right::own))) {
     to->respond(failure_response({ErrorCode::not_found, "there is no such volume operation"}));
     return nullptr;
   }
-  keeper_.touch(found->first);
+  controller_.touch(found->first);
   return &found->second;
 }
 
 void VolumeApi::show(const http::Request& request, const Reply& to) {
   if (const Operation* operation = find(request, to)) {
-    to->respond(answer(200, operation_document(*operation)));
+    json::Value shown = operation_document(*operation);
+    to->respond(answer(200, shown.set("waits_for", controller_.waits_for(operation->id))));
   }
 }
 
@@ -353,7 +364,7 @@ void VolumeApi::exchange(const http::Request& request, const Reply& to) {
   std::uint64_t number = UINT64_MAX;
   std::from_chars(text.data(), text.data() + text.size(), number);
   if (const Operation* operation = find(request, to)) {
-    keeper_.exchange(operation->id, number, request.body, [to](Result<Bytes> piece) {
+    controller_.exchange(operation->id, number, request.body, [to](Result<Bytes> piece) {
       to->respond(piece.ok() ? http::Response{200,
                                               {{"Content-Type", "application/octet-stream"}},
                                               *std::move(piece)}
@@ -364,7 +375,7 @@ void VolumeApi::exchange(const http::Request& request, const Reply& to) {
 
 void VolumeApi::cancel(const http::Request& request, const Reply& to) {
   if (const Operation* operation = find(request, to)) {
-    const Status cancelled = keeper_.cancel(operation->id);
+    const Status cancelled = controller_.cancel(operation->id);
     to->respond(cancelled.ok() ? answer(200, operation_document(*operation))
                                : failure_response(cancelled.error()));
   }

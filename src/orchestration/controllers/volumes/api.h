@@ -7,8 +7,9 @@
 #include <functional>
 #include <memory>
 
-#include "orchestration/controllers/volumes/keeper.h"
+#include "orchestration/controllers/volumes/controller.h"
 #include "orchestration/controllers/volumes/plan.h"
+#include "orchestration/operations/features.h"
 #include "orchestration/services/forecast/snapshot.h"
 #include "orchestration/services/marathon/api.h"
 
@@ -16,13 +17,18 @@ namespace synod::services::volume_ops {
 
 class VolumeApi {
  public:
-  VolumeApi(const core::Core& core, Agents& agents, Keeper& keeper,
-            forecast::SnapshotSource snapshots, std::function<Api::LeaderStatus()> leader_status)
+  // Whether all app schedulers know this feature.
+  using AllKnow = std::function<void(const char* feature, const operations::FeatureKnown&)>;
+
+  VolumeApi(const core::Core& core, Agents& agents, Controller& controller,
+            forecast::SnapshotSource snapshots, std::function<Api::LeaderStatus()> leader_status,
+            AllKnow all_know)
       : core_(core),
         agents_(agents),
-        keeper_(keeper),
+        controller_(controller),
         snapshots_(std::move(snapshots)),
-        leader_status_(std::move(leader_status)) {}
+        leader_status_(std::move(leader_status)),
+        all_know_(std::move(all_know)) {}
 
   void serve(http::Router& router);
 
@@ -47,15 +53,16 @@ class VolumeApi {
   Result<Situation> situation_of(const http::Request& request, const json::Value& body) const;
   void choose_agents(const std::shared_ptr<Planning>& planning);
   Status forecast_sites(const forecast::SnapshotPtr& snapshot, Planning& planning) const;
-  void finish_plan(const std::shared_ptr<Planning>& planning);
+  void finish_plan(const std::shared_ptr<Planning>& planning, bool suspends);
   // nullptr: the request was answered.
   const Operation* find(const http::Request& request, const Reply& to);
 
   const core::Core& core_;
   Agents& agents_;
-  Keeper& keeper_;
+  Controller& controller_;
   const forecast::SnapshotSource snapshots_;
   const std::function<Api::LeaderStatus()> leader_status_;
+  const AllKnow all_know_;
 };
 
 }  // namespace synod::services::volume_ops

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "orchestration/controllers/volumes/facts.h"
-#include "orchestration/controllers/volumes/operation.h"
+#include "orchestration/controllers/volumes/operation_json.h"
 #include "platform/access/pass.h"
 
 namespace synod::services::volume_ops {

@@ -76,6 +76,7 @@ class Planner {
         kind == Kind::restore || kind == Kind::import ? Step::uploading : Step::stopping;
     operation_.app = app_.name;
     operation_.place = request_.place;
+    operation_.force = request_.force;
     operation_.is_live = request_.is_live;
     operation_.is_restricted = request_.is_restricted;
     operation_.after = kind == Kind::backup ? std::vector<Site>() : sites_;
@@ -129,6 +130,11 @@ class Planner {
                : std::optional<StoredVolume>();
   }
 
+  std::string shown_name(const StatefulApp& other, std::uint32_t instance) const {
+    return request_.hidden_apps.contains(other.name) ? "an app of another namespace"
+                                                     : other.name_of(instance);
+  }
+
   // A named volume belongs to all instances that mount it on its agent.
   Status check_unshared() const {
     // What leaves the volume in its place only needs its users stopped, as the app itself will be.
@@ -148,11 +154,12 @@ class Planner {
             });
         if (shared != app_.volumes.end() && !is_chosen && is_beside &&
             facts_.is_reachable(home.agent_id) && (!stays || home.has_task)) {
-          return Error{
-              ErrorCode::busy,
-              fmt::format("{} also uses the volume {} on {}{}", other.name_of(number), shared->name,
-                          home.agent_name,
-                          stays ? ". Nothing was changed; first: synod stop " + other.name : "")};
+          return Error{ErrorCode::busy,
+                       fmt::format("{} also uses the volume {} on {}{}", shown_name(other, number),
+                                   shared->name, home.agent_name,
+                                   stays && !request_.hidden_apps.contains(other.name)
+                                       ? ". Nothing was changed; first: synod stop " + other.name
+                                       : "")};
         }
       }
     }
@@ -167,7 +174,7 @@ class Planner {
             other.mounts(volume.name)) {
           return Error{ErrorCode::busy,
                        fmt::format("{} has a volume named {} on {}: choose another agent",
-                                   other.name_of(number), volume.name, site.agent_name)};
+                                   shown_name(other, number), volume.name, site.agent_name)};
         }
       }
     }

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "orchestration/controllers/volumes/facts.h"
-#include "orchestration/controllers/volumes/operation.h"
+#include "orchestration/controllers/volumes/operation_json.h"
 #include "platform/access/limits.h"
 
 namespace synod::services::volume_ops {
@@ -24,7 +24,9 @@ struct Request {
   std::string place;
   bool is_live = false;
   bool has_consent = false;
-  json::Value manifest;  // of a restore
+  bool force = false;
+  std::set<std::string> hidden_apps;  // from its caller
+  json::Value manifest;               // of a restore
   bool is_restricted = false;
   std::optional<access::Walls> limits;  // of the place's tasks, with access control on
 };

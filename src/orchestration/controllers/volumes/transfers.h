@@ -9,7 +9,7 @@
 #include <string>
 
 #include "orchestration/controllers/volumes/facts.h"
-#include "orchestration/controllers/volumes/operation.h"
+#include "orchestration/controllers/volumes/operation_json.h"
 
 namespace synod::services::volume_ops {
 

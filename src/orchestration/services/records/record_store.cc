@@ -232,12 +232,6 @@ void RecordStore::store_host_owners(const std::map<std::string, std::string>& ow
   write_next();
 }
 
-void RecordStore::store_volume_operations(Bytes record, std::function<void()> done) {
-  queue_.push_back(
-      {path_of(std::string(volumes_node)), nullptr, std::move(record), false, 0, std::move(done)});
-  write_next();
-}
-
 void RecordStore::store_rebalancing(bool is_automatic, std::function<void()> done) {
   Bytes text = json::to_string(json::Value::object({{"format", 1}, {"automatic", is_automatic}}));
   queue_.push_back({path_of(std::string(rebalancing_node)), nullptr, std::move(text), false, 0,

@@ -100,7 +100,6 @@ class RecordStore final : public operations::Store {
   void store_host_owners(const std::map<std::string, std::string>& owners,
                          std::function<void()> done);
   void store_rebalancing(bool is_automatic, std::function<void()> done);
-  void store_volume_operations(Bytes record, std::function<void()> done);
   void put(operations::Write write, std::function<void(Status)> done) override;
   // In one order with those of apps.
   void store_job(const std::string& job, std::function<Bytes()> record, std::uint64_t serial);

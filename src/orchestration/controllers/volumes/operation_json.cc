@@ -1,4 +1,4 @@
-#include "orchestration/controllers/volumes/operation.h"
+#include "orchestration/controllers/volumes/operation_json.h"
 
 #include <algorithm>
 #include <array>
@@ -97,6 +97,8 @@ Result<Operation> decode_operation(const json::Value& json) {
   operation.by = text("by");
   operation.is_live = json["live"].as_bool();
   operation.is_restricted = json["restricted"].as_bool();
+  operation.suspends = json["suspends"].as_bool();
+  operation.force = json["force"].as_bool();
   operation.stops = json["stops"].as_bool();
   operation.instances = static_cast<std::uint32_t>(json["instances"].as_int());
   operation.stopped_ms = json["stopped_ms"].as_int();
@@ -128,21 +130,6 @@ std::optional<Kind> kind_named(std::string_view name) {
   const auto* found = std::ranges::find(kind_names, name);
   return found == kind_names.end() ? std::nullopt
                                    : std::optional(static_cast<Kind>(found - kind_names.begin()));
-}
-
-Step next_step(const Operation& operation) {
-  const Kind kind = operation.kind;
-  switch (operation.step) {
-    case Step::uploading: return Step::stopping;
-    case Step::stopping:
-      return kind == Kind::backup || kind == Kind::move ? Step::copying
-             : kind == Kind::remove                     ? Step::cleaning
-                                                        : Step::committing;
-    case Step::copying: return kind == Kind::move ? Step::committing : Step::resuming;
-    case Step::committing: return kind == Kind::move ? Step::cleaning : Step::resuming;
-    case Step::cleaning: return kind == Kind::remove ? Step::committing : Step::resuming;
-    default: return Step::done;
-  }
 }
 
 Bytes encode(const Records& records) {
@@ -199,6 +186,8 @@ json::Value operation_document(const Operation& operation) {
        {"by", operation.by},
        {"live", operation.is_live},
        {"stops", operation.stops},
+       {"suspends", operation.suspends},
+       {"force", operation.force},
        {"instances", operation.instances},
        {"parts", std::move(parts)},
        {"after", encode_sites(operation.after)},

@@ -6,7 +6,7 @@
 //   remove           stopping, cleaning, committing, resuming
 //
 // Invariants  W1 Nothing is replaced or deleted before all new data is flushed on its agent.
-//             W2 An app that was stopped for it is started again, also after a failure or without
+//             W2 An instance that was suspended for it is resumed, also after a failure or without
 //                its client, unless only part of its volumes was replaced.
 // Source      docs/formats/volumes.md.
 #pragma once
@@ -18,7 +18,6 @@
 #include <vector>
 
 #include "platform/base/result.h"
-#include "platform/json/value.h"
 
 namespace synod::services::volume_ops {
 
@@ -69,9 +68,11 @@ struct Operation {
   std::string by;
   bool is_live = false;
   bool is_restricted = false;   // its caller is not trusted with root on the agents
-  bool stops = false;           // the app must have no task
-  std::uint32_t instances = 0;  // to start again
-  std::int64_t stopped_ms = 0;  // names the app's stopped version
+  bool stops = false;           // its instances must have no task
+  bool suspends = false;        // else it scales the app to 0, which schedulers of 0.6.0 understand
+  bool force = false;           // the app may go below its minAvailable
+  std::uint32_t instances = 0;  // that run afterwards
+  std::int64_t stopped_ms = 0;  // names the version that was scaled to 0
   std::vector<Part> parts;
   std::vector<Site> after;
   std::vector<std::string> notes;  // for its caller, once it has succeeded
@@ -85,19 +86,5 @@ struct Records {
   std::map<std::string, Operation> operations;  // by id
   std::map<std::string, std::int64_t> backups;  // by instance, "shop/db.1": when the last was made
 };
-
-const char* name_of(Kind kind);
-const char* name_of(Step step);
-std::optional<Kind> kind_named(std::string_view name);
-// The step after its current one, if that has succeeded.
-Step next_step(const Operation& operation);
-
-Bytes encode(const Records& records);
-Result<Records> decode_records(const Bytes& text);
-
-// {"message", "kind"}: the kind decides a command's exit code.
-json::Value failure_document(const Error& error);
-// As the API shows it.
-json::Value operation_document(const Operation& operation);
 
 }  // namespace synod::services::volume_ops

@@ -1,0 +1,47 @@
+// Carries out what the core decides: at the agents, and in the core of apps.
+//
+// Threads  Confined to its Lane.
+// Memory   Borrows the core and the agents.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "orchestration/controllers/volumes/core/decide.h"
+#include "orchestration/controllers/volumes/transfers.h"
+
+namespace synod::services::volume_ops {
+
+AppView app_view_of(const core::Core& core, const Operation& operation);
+
+class Actions {
+ public:
+  using Submit = std::function<void(const core::Event&)>;
+
+  Actions(ports::Lane& lane, const core::Core& core, Agents& agents, Submit submit)
+      : lane_(lane), core_(core), agents_(agents), submit_(std::move(submit)) {}
+
+  void run(const Action& action, const Operation& operation, Transfers& transfers,
+           const Agents::Answered& done);
+  void on_reply(const core::Reply& reply);
+  // A leader of 0.6.0 may have ended their operations.
+  void end_orphaned_suspensions(const Records& records);
+
+ private:
+  std::uint64_t request(const Agents::Answered& done);
+  void check_agents(const Operation& operation, const Agents::Answered& done);
+  void suspend(const Operation& operation, const Agents::Answered& done);
+  void scale(const Operation& operation, std::uint32_t instances, const Agents::Answered& done);
+  void commit(const Operation& operation, const Part& part, const Agents::Answered& done);
+  void place(const Operation& operation, const Site& site, const Agents::Answered& done);
+  void discard(const Operation& operation);
+
+  ports::Lane& lane_;
+  const core::Core& core_;
+  Agents& agents_;
+  const Submit submit_;
+  std::map<std::uint64_t, Agents::Answered> requests_;     // to the core
+  std::uint64_t requests_made_ = std::uint64_t{1} << 60U;  // apart from the numbers of the API's
+};
+
+}  // namespace synod::services::volume_ops

@@ -1,0 +1,238 @@
+#include "orchestration/controllers/volumes/controller.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "orchestration/services/core/eviction/rule.h"
+#include "orchestration/services/records/record_nodes.h"
+#include "platform/ports/entropy.h"
+
+namespace synod::services::volume_ops {
+namespace {
+
+constexpr Duration round_interval = Duration::millis(100);
+constexpr std::size_t running_operations_max = 100;
+constexpr std::size_t ended_operations_max = 50;
+
+std::string target_of(const Operation& operation) {
+  return operation.app.empty() && !operation.parts.empty() ? operation.parts.front().name
+                                                           : operation.app;
+}
+
+operations::Claim claim_of(const Operation& operation) {
+  return {operation.id,
+          fmt::format("the volume {} of {}", name_of(operation.kind), target_of(operation)),
+          locks_of(operation)};
+}
+
+bool shares_data(const Operation& a, const Operation& b) {
+  return (!a.app.empty() && a.app == b.app) || std::ranges::any_of(a.parts, [&b](const Part& one) {
+           return one.kind == "named" && std::ranges::any_of(b.parts, [&one](const Part& other) {
+                    return other.kind == one.kind && other.name == one.name;
+                  });
+         });
+}
+
+}  // namespace
+
+void Controller::lead(operations::Store& store, const Bytes& stored) {
+  auto records = stored.empty() ? Records() : decode_records(stored);
+  if (!records.ok()) {
+    unreadable_ = records.error();
+    return;
+  }
+  records_ = *std::move(records);
+  std::vector<std::string> running;
+  for (const auto& [id, operation] : records_.operations) {
+    if (operation.step != Step::done) {
+      running.push_back(id);
+      runs_[id] = std::make_unique<Run>(agents_, operation, lane_.now());
+    }
+  }
+  runner_.lead(store, running);
+  actions_.end_orphaned_suspensions(records_);
+  for (const auto& [id, operation] : records_.operations) {
+    if (needs_client(operation) && operation.step != Step::stopping) {
+      fail(operation,
+           {ErrorCode::unreachable,
+            "the app scheduler's leader has changed during the copy. Nothing was changed; repeat "
+            "the command"});
+    }
+  }
+}
+
+Status Controller::begin(Operation operation, const std::function<void(const Operation&)>& stored) {
+  if (unreadable_) {
+    return *unreadable_;
+  }
+  for (const auto& [id, run] : runs_) {
+    if (const Operation& other = records_.operations.at(id); shares_data(operation, other)) {
+      return Error{ErrorCode::busy, fmt::format("a volume {} of this data is under way, begun by "
+                                                "{}. An abandoned transfer ends after 20 s",
+                                                name_of(other.kind), other.by)};
+    }
+  }
+  if (runs_.size() >= running_operations_max) {
+    return Error{ErrorCode::busy, "100 volume operations are under way"};
+  }
+  forget_old();
+  const std::string id = operation.id = to_string(lane_.entropy().uuid());
+  if (operation.step == Step::done) {
+    operation.ended_ms = lane_.wall().millis;
+  } else {
+    runs_[id] = std::make_unique<Run>(agents_, operation, lane_.now());
+  }
+  runner_.store(id, change(operation), [operation, stored] { stored(operation); });
+  return {};
+}
+
+void Controller::forget_old() {
+  auto& all = records_.operations;
+  while (all.size() > runs_.size() + ended_operations_max) {
+    all.erase(std::ranges::min_element(all, {}, [this](const auto& one) {
+      return runs_.contains(one.first) ? INT64_MAX : one.second.ended_ms;
+    }));
+  }
+  std::erase_if(records_.backups, [this](const auto& backup) {
+    return !core_.apps().contains(backup.first.substr(0, backup.first.rfind('.')));
+  });
+}
+
+void Controller::touch(const std::string& id) {
+  if (const auto run = runs_.find(id); run != runs_.end()) {
+    run->second->client_at = lane_.now();
+  }
+}
+
+void Controller::exchange(const std::string& id, std::uint64_t number, Bytes piece,
+                          const Transfers::Piece& done) {
+  Operation& operation = records_.operations.at(id);
+  const auto found = runs_.find(id);
+  if (found == runs_.end() || !needs_client(operation) || operation.step == Step::stopping ||
+      found->second->is_exchanging || found->second->pieces != number) {
+    return done(operation.failure.value_or(Error{ErrorCode::busy, "this piece is out of order"}));
+  }
+  Run& run = *found->second;
+  run.is_exchanging = true;
+  const bool is_upload = operation.step == Step::uploading;
+  const Transfers::Piece ended = [this, &operation, &run, is_upload, done](Result<Bytes> result) {
+    run.is_exchanging = false;
+    run.client_at = lane_.now();
+    ++run.pieces;
+    const bool ends_part = result.ok() && result->empty() != is_upload;
+    if (ends_part && is_upload) {
+      operation.parts[run.next].upload = std::exchange(*result, {});
+    }
+    if (ends_part && ++run.next == operation.parts.size()) {
+      const Status whole =
+          is_upload ? Status() : check_stayed_stopped(operation, app_view_of(core_, operation));
+      if (whole.ok()) {
+        runner_.store(operation.id, change(advanced(operation)));
+      } else {
+        result = whole.error();
+      }
+    }
+    if (!result.ok()) {
+      fail(operation, result.error());
+    }
+    done(std::move(result));
+  };
+  const Part& part = operation.parts[run.next];
+  is_upload ? run.transfers.write(part, std::move(piece), ended) : run.transfers.read(part, ended);
+}
+
+Status Controller::cancel(const std::string& id) {
+  const Operation& operation = records_.operations.at(id);
+  if (operation.step == Step::committing || operation.step == Step::cleaning) {
+    return Error{ErrorCode::busy, "data is being replaced, so the operation continues"};
+  }
+  if (operation.step < Step::resuming) {
+    fail(operation, {ErrorCode::io, "it was cancelled, and no data was changed"});
+  }
+  return {};
+}
+
+operations::Decision Controller::decide(const std::string& id,
+                                        const operations::Progress& progress) {
+  if (!runs_.contains(id)) {
+    return {.has_ended = true};
+  }
+  const Operation& operation = records_.operations.at(id);
+  Run& run = *runs_.at(id);
+  const operations::Claim claim = claim_of(operation);
+  const AppView app = app_view_of(core_, operation);
+  const Decision next =
+      volume_ops::decide(operation, {app, progress.holds(claim), eviction_wait(operation, app),
+                                     run.is_exchanging ? Duration() : lane_.now() - run.client_at,
+                                     lane_.wall().millis, progress.outcomes});
+  run.waits_for = next.waits_for;
+  operations::Decision decision{.again = round_interval};
+  for (const Action& action : next.actions) {
+    const auto act = [this, action, &operation, &run](ports::Scope&, const Agents::Answered& done) {
+      actions_.run(action, operation, run.transfers, done);
+    };
+    decision.actions.push_back({action.name(), act, id});
+  }
+  if (next.store) {
+    decision.store = change(*next.store);
+  }
+  if (operation.step < Step::resuming) {
+    decision.claims = {claim};
+  }
+  return decision;
+}
+
+std::string Controller::eviction_wait(const Operation& operation, const AppView& app) const {
+  if (operation.step != Step::stopping || !app.is_stateful || app.instances == 0) {
+    return "";
+  }
+  const core::Core::Entry& entry = core_.apps().at(operation.app);
+  const Instances instances = instances_to_stop(operation, app);
+  return core::why_not_evict(core_, entry, instances.empty() ? entry.places : instances);
+}
+
+operations::Write Controller::change(const Operation& next) {
+  Operation& operation = records_.operations[next.id];
+  if (next.failure && !operation.failure) {
+    runs_.at(next.id)->transfers.abort();
+    lane_.log().warning("services", "the volume {} of {} has failed: {}", name_of(next.kind),
+                        next.place, next.failure->message);
+  }
+  operation = next;
+  if (next.step == Step::done) {
+    runs_.erase(next.id);
+  }
+  if (next.step == Step::done && next.kind == Kind::backup && !next.failure) {
+    for (const Part& part : next.parts) {
+      records_.backups[fmt::format("{}.{}", next.app, part.instance)] = next.ended_ms;
+    }
+  }
+  return {std::string(volumes_node), encode(records_)};
+}
+
+void Controller::fail(const Operation& operation, const Error& error) {
+  runner_.store(operation.id, change(failed(operation, error, lane_.wall().millis)));
+}
+
+std::string Controller::waits_for(const std::string& id) const {
+  const auto run = runs_.find(id);
+  const std::string lock = runner_.lock_wait(id);
+  return run == runs_.end() ? "" : lock.empty() ? run->second->waits_for : lock;
+}
+
+std::vector<operations::Summary> Controller::summaries() const {
+  using State = operations::Summary::State;
+  std::vector<operations::Summary> all;
+  all.reserve(records_.operations.size());
+  for (const auto& [id, one] : records_.operations) {
+    const State ended = one.failure ? State::failed : State::succeeded;
+    all.push_back({id, std::string("volume ") + name_of(one.kind), target_of(one), one.place,
+                   one.by, name_of(one.step), waits_for(id),
+                   one.step == Step::done ? ended : State::running,
+                   one.failure ? one.failure->message : ""});
+  }
+  return all;
+}
+
+}  // namespace synod::services::volume_ops

@@ -1,0 +1,80 @@
+// The stored volume operations, each a subject of the runner, and the requests that change them.
+//
+// Threads  Confined to its Lane.
+// Memory   Borrows the core, the agents and the store.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "orchestration/controllers/volumes/actions.h"
+#include "orchestration/operations/runner.h"
+
+namespace synod::services::volume_ops {
+
+// In the candidate znode of each app scheduler that keeps suspended instances stopped.
+inline constexpr char suspensions_feature[] = "suspensions";
+
+class Controller final : public operations::Controller {
+ public:
+  Controller(const operations::Host& host, const core::Core& core, Agents& agents,
+             Actions::Submit submit)
+      : lane_(host.lane),
+        core_(core),
+        agents_(agents),
+        actions_(host.lane, core, agents, std::move(submit)),
+        runner_(host, "volumes", *this) {}
+
+  // `stored`: empty if there is no record.
+  void lead(operations::Store& store, const Bytes& stored);
+  void on_reply(const core::Reply& reply) { actions_.on_reply(reply); }
+
+  const Records& records() const { return records_; }
+  // Empty if nothing holds it up.
+  std::string waits_for(const std::string& id) const;
+  std::vector<operations::Summary> summaries() const override;
+
+  // Calls back once it is stored. busy if another one is under way for that app or volume.
+  Status begin(Operation operation, const std::function<void(const Operation&)>& stored);
+  // Its client is still there.
+  void touch(const std::string& id);
+  // Piece number `number` of a backup or an upload. Parts follow each other, and an empty piece
+  // ends one.
+  void exchange(const std::string& id, std::uint64_t number, Bytes piece,
+                const Transfers::Piece& done);
+  // busy once data is being replaced.
+  Status cancel(const std::string& id);
+
+ private:
+  // What is known of an operation besides its record.
+  struct Run {
+    Run(Agents& agents, const Operation& operation, Instant now)
+        : transfers(agents, operation), client_at(now) {}
+
+    Transfers transfers;
+    bool is_exchanging = false;
+    Instant client_at;
+    std::uint64_t pieces = 0;
+    std::size_t next = 0;  // the part that its client exchanges
+    std::string waits_for;
+  };
+
+  operations::Decision decide(const std::string& id, const operations::Progress& progress) override;
+  std::string eviction_wait(const Operation& operation, const AppView& app) const;
+  operations::Write change(const Operation& next);
+  void fail(const Operation& operation, const Error& error);
+  void forget_old();
+
+  ports::Lane& lane_;
+  const core::Core& core_;
+  Agents& agents_;
+  Actions actions_;
+  std::optional<Error> unreadable_;
+  Records records_;
+  std::map<std::string, std::unique_ptr<Run>> runs_;
+  operations::Runner runner_;
+};
+
+}  // namespace synod::services::volume_ops

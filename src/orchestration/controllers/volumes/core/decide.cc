@@ -1,0 +1,313 @@
+#include "orchestration/controllers/volumes/core/decide.h"
+
+#include <algorithm>
+
+namespace synod::services::volume_ops {
+namespace {
+
+constexpr Duration client_timeout = Duration::seconds(20);
+constexpr Duration retry_time_max = Duration::seconds(45);
+
+Step next_step(const Operation& operation) {
+  const Kind kind = operation.kind;
+  switch (operation.step) {
+    case Step::uploading: return Step::stopping;
+    case Step::stopping:
+      return kind == Kind::backup || kind == Kind::move ? Step::copying
+             : kind == Kind::remove                     ? Step::cleaning
+                                                        : Step::committing;
+    case Step::copying: return kind == Kind::move ? Step::committing : Step::resuming;
+    case Step::committing: return kind == Kind::move ? Step::cleaning : Step::resuming;
+    case Step::cleaning: return kind == Kind::remove ? Step::committing : Step::resuming;
+    default: return Step::done;
+  }
+}
+
+bool awaits_commit(const Part& part) { return !part.upload.empty() && !part.is_committed; }
+
+bool has_task(const AppView& app, const Instances& instances) {
+  return std::ranges::any_of(app.with_task, [&](std::uint32_t one) {
+    return instances.empty() || instances.contains(one);
+  });
+}
+
+class Decider {
+ public:
+  Decider(const Operation& stored, const View& view)
+      : operation_(stored), view_(view), app_(view.app) {}
+
+  Decision decide() {
+    if (needs_client(operation_) && view_.client_silent > client_timeout) {
+      fail({ErrorCode::io, "its client has gone, and no data was changed"});
+    } else if ((view_.holds_locks || operation_.step == Step::resuming) && step()) {
+      decision_.store = advanced(operation_);
+    }
+    if (decision_.store) {
+      decision_.actions.clear();
+    }
+    return decision_;
+  }
+
+ private:
+  using Do = Action::Kind;
+
+  // This and each step's function: whether the step is done.
+  bool step() {
+    switch (operation_.step) {
+      case Step::stopping: return stop();
+      case Step::copying: return operation_.kind == Kind::move && copy();
+      case Step::committing: return commit();
+      case Step::cleaning: return clean();
+      case Step::resuming: return resume();
+      default: return false;
+    }
+  }
+
+  bool fail(const Error& error) {
+    decision_.store = failed(operation_, error, view_.wall_ms);
+    return false;
+  }
+
+  bool wait_for(std::string what) {
+    decision_.waits_for = std::move(what);
+    return false;
+  }
+
+  // Its result, once it has succeeded.
+  std::optional<Bytes> run(const Action& action) {
+    decision_.actions.push_back(action);
+    const auto found = view_.outcomes.find(action.name());
+    if (found == view_.outcomes.end()) {
+      return std::nullopt;
+    }
+    const operations::Outcome& outcome = found->second;
+    if (outcome.error) {
+      const bool may_pass =
+          outcome.error->code == ErrorCode::unreachable && outcome.failing_for < retry_time_max;
+      may_pass ? wait_for(outcome.error->message) : fail(*outcome.error);
+    }
+    return outcome.result;
+  }
+
+  // For a change of the app, which shows at once, and is durable when the action has succeeded.
+  bool ensure(bool holds, const Action& action) {
+    const auto found = view_.outcomes.find(action.name());
+    if (found == view_.outcomes.end() ? !holds && !app_.is_changing : !found->second.result) {
+      run(action);
+      return false;
+    }
+    return holds;
+  }
+
+  // The plan is older than the locks.
+  bool may_begin() {
+    if (operation_.stops && !operation_.force && !view_.eviction_wait.empty()) {
+      return wait_for(view_.eviction_wait);
+    }
+    for (const Part& part : operation_.parts) {
+      const auto home = app_.homes.find(part.instance);
+      if (!part.from_agent.empty() &&
+          (home == app_.homes.end() || home->second != part.from_agent)) {
+        return fail(
+            {ErrorCode::busy, operation_.app + " has just been changed; repeat the command"});
+      }
+    }
+    return run({Do::check_agents}).has_value();
+  }
+
+  bool stop() {
+    if (!operation_.stops) {
+      return may_begin();
+    }
+    if (!app_.is_stateful) {
+      return fail(
+          {ErrorCode::not_found, operation_.app + " was deleted, or has no volumes any more"});
+    }
+    if (!app_.suspended && !may_begin()) {
+      return false;
+    }
+    if (!(operation_.suspends ? ensure(app_.suspended.has_value(), {Do::suspend}) : scale_down())) {
+      return false;
+    }
+    return !has_task(app_,
+                     operation_.suspends ? app_.suspended.value_or(Instances()) : Instances());
+  }
+
+  // The count to return to is stored before the app loses it. It may have changed during an upload.
+  bool scale_down() {
+    if (app_.instances != 0 && app_.instances != operation_.instances) {
+      operation_.instances = app_.instances;
+      decision_.store = operation_;
+      return false;
+    }
+    operation_.stopped_ms = app_.changed_ms;
+    return ensure(app_.instances == 0, {Do::scale, 0});
+  }
+
+  bool copy() {
+    for (std::size_t i = 0; i < operation_.parts.size(); ++i) {
+      if (!operation_.parts[i].upload.empty()) {
+        continue;
+      }
+      if (const auto upload = run({Do::copy, i})) {
+        operation_.parts[i].upload = *upload;
+        decision_.store = operation_;
+      }
+      return false;
+    }
+    const Status whole = check_stayed_stopped(operation_, app_);
+    return whole.ok() || fail(whole.error());
+  }
+
+  bool commit() {
+    for (std::size_t i = 0; i < operation_.parts.size(); ++i) {
+      if (!awaits_commit(operation_.parts[i])) {
+        continue;
+      }
+      if (run({Do::commit, i})) {
+        operation_.parts[i].is_committed = true;
+        decision_.store = operation_;
+      }
+      return false;
+    }
+    for (std::size_t i = 0; i < operation_.after.size() && !operation_.app.empty(); ++i) {
+      // A former leader has placed it, and it runs already.
+      const bool runs = !operation_.stops && app_.with_task.contains(operation_.after[i].instance);
+      if (!runs && !run({Do::place, i})) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  bool clean() {
+    for (std::size_t i = 0; i < operation_.parts.size(); ++i) {
+      if (!operation_.parts[i].left_path.empty() && !run({Do::clean, i})) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  bool resume() {
+    if (operation_.failure && !run({Do::discard})) {
+      return false;
+    }
+    operation_.ended_ms = view_.wall_ms;
+    if (operation_.is_half_done) {
+      return ensure(!app_.suspended || app_.stays_suspended, {Do::keep_suspended});
+    }
+    if (!ensure(!app_.suspended, {Do::resume})) {
+      return false;
+    }
+    if (!operation_.suspends) {
+      const bool is_stopped =
+          operation_.stops && operation_.instances != 0 && app_.is_stateful && app_.instances == 0;
+      return ensure(!is_stopped, {Do::scale, operation_.instances});
+    }
+    operation_.instances = app_.has_half_done_work ? 0 : app_.instances;
+    if (app_.has_half_done_work) {
+      operation_.notes.push_back("an earlier operation has left it stopped: synod start " +
+                                 operation_.app);
+    }
+    return true;
+  }
+
+  Operation operation_;
+  const View& view_;
+  const AppView& app_;
+  Decision decision_;
+};
+
+}  // namespace
+
+std::string Action::name() const {
+  return std::to_string(static_cast<int>(kind)) + " " + std::to_string(number);
+}
+
+Decision decide(const Operation& stored, const View& view) {
+  return Decider(stored, view).decide();
+}
+
+std::set<operations::Lock> locks_of(const Operation& operation) {
+  std::set<operations::Lock> locks;
+  if (!operation.app.empty()) {
+    locks.insert(operations::app_lock(operation.app));
+  }
+  for (const Part& part : operation.parts) {
+    if (part.kind == "named") {
+      locks.insert(operations::volume_lock(part.name));
+    }
+    for (const std::string& agent : {part.from_agent, part.to_agent}) {
+      if (!agent.empty()) {
+        locks.insert(operations::shared_node_lock(agent));
+      }
+    }
+  }
+  return locks;
+}
+
+Instances instances_to_stop(const Operation& operation, const AppView& app) {
+  Instances instances;
+  for (const Site& site : operation.after) {
+    instances.insert(site.instance);
+  }
+  for (const Part& part : operation.parts) {
+    instances.insert(part.instance);
+    for (const auto& [other, home] : app.homes) {
+      if (part.kind == "named" &&
+          (home.empty() || home == part.from_agent || home == part.to_agent)) {
+        instances.insert(other);
+      }
+    }
+  }
+  return operation.suspends ? instances : Instances();
+}
+
+bool needs_client(const Operation& operation) {
+  return operation.step == Step::uploading ||
+         (operation.kind == Kind::backup && operation.step <= Step::copying);
+}
+
+Operation advanced(Operation operation) {
+  operation.step = next_step(operation);
+  return operation;
+}
+
+Operation failed(Operation operation, const Error& error, std::int64_t wall_ms) {
+  const std::string start = "`synod start " + operation.app + "`";
+  // A move leaves its source in use until all parts are committed, and an old copy that was not
+  // deleted afterwards harms nobody.
+  const bool is_intact =
+      operation.kind == Kind::move && std::ranges::any_of(operation.parts, awaits_commit);
+  operation.is_half_done = (operation.step == Step::committing && !is_intact) ||
+                           (operation.step == Step::cleaning && operation.kind == Kind::remove);
+  operation.failure =
+      operation.step == Step::resuming ? with_context("the app stays stopped until " + start, error)
+      : operation.is_half_done
+          ? with_context("only part of the work was done" +
+                             (operation.stops ? ", so the app stays stopped until " + start : "") +
+                             ". Repeat the command",
+                         error)
+          : error;
+  // Who has stopped the app during an upload wants it stopped.
+  operation.stops = operation.stops && operation.step != Step::uploading;
+  operation.step = operation.step == Step::resuming ? Step::done : Step::resuming;
+  operation.ended_ms = wall_ms;
+  return operation;
+}
+
+Status check_stayed_stopped(const Operation& operation, const AppView& app) {
+  const bool is_stopped =
+      operation.suspends
+          ? app.suspended && !has_task(app, *app.suspended)
+          : app.instances == 0 && app.changed_ms == operation.stopped_ms && app.with_task.empty();
+  if (!operation.stops || (app.is_stateful && is_stopped)) {
+    return {};
+  }
+  return Error{ErrorCode::busy, operation.app +
+                                    " was started or changed during the copy, so the "
+                                    "copy was discarded. Repeat the command"};
+}
+
+}  // namespace synod::services::volume_ops

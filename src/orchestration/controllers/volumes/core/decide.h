@@ -1,0 +1,74 @@
+// The next step of a volume operation. Each step is stored before it begins, and may be repeated.
+//
+// Purity  Functions of their arguments.
+#pragma once
+
+#include <set>
+
+#include "orchestration/controllers/volumes/core/operation.h"
+#include "orchestration/operations/core/locks.h"
+#include "orchestration/operations/core/summary.h"
+
+namespace synod::services::volume_ops {
+
+using Instances = std::set<std::uint32_t>;  // empty: all of an app
+
+struct AppView {
+  bool is_stateful = false;  // false also if it was deleted
+  bool is_changing = false;  // a change that is being taken may replace it
+  std::uint32_t instances = 0;
+  std::int64_t changed_ms = 0;
+  std::map<std::uint32_t, std::string> homes;  // agents, by instance
+  std::set<std::uint32_t> with_task;
+  std::optional<Instances> suspended;  // by this operation
+  bool stays_suspended = false;        // after its end
+  bool has_half_done_work = false;     // of any operation
+};
+
+struct View {
+  AppView app;
+  bool holds_locks = false;
+  std::string eviction_wait;  // why its instances must not stop now
+  Duration client_silent;
+  std::int64_t wall_ms = 0;
+  operations::Outcomes outcomes;
+};
+
+struct Action {
+  enum class Kind : std::uint8_t {
+    check_agents,
+    suspend,
+    keep_suspended,
+    resume,
+    scale,    // to `number` instances
+    copy,     // the part with that number; the result is the id of its upload
+    commit,   // the part
+    clean,    // the part
+    place,    // the site
+    discard,  // what was uploaded and not committed
+  };
+  Kind kind = Kind::check_agents;
+  std::size_t number = 0;
+
+  std::string name() const;
+};
+
+struct Decision {
+  std::optional<Operation> store;
+  std::vector<Action> actions;  // those of this step that have succeeded, and the next
+  std::string waits_for;
+};
+
+Decision decide(const Operation& stored, const View& view);
+std::set<operations::Lock> locks_of(const Operation& operation);
+// Also the instances that share a named volume with those that it is about, or could come to.
+Instances instances_to_stop(const Operation& operation, const AppView& app);
+
+// For the steps that its client drives.
+bool needs_client(const Operation& operation);
+Operation advanced(Operation operation);
+Operation failed(Operation operation, const Error& error, std::int64_t wall_ms);
+// A copy lacks what the app has written since it began.
+Status check_stayed_stopped(const Operation& operation, const AppView& app);
+
+}  // namespace synod::services::volume_ops

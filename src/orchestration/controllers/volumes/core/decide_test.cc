@@ -1,0 +1,99 @@
+#include "orchestration/controllers/volumes/core/decide.h"
+
+#include <gtest/gtest.h>
+
+namespace synod::services::volume_ops {
+namespace {
+
+using Do = Action::Kind;
+
+// A move of db.2 from a2 to a3, whose actions take effect at once.
+class VolumeSteps : public testing::Test {
+ protected:
+  VolumeSteps() {
+    operation_.kind = Kind::move;
+    operation_.app = "db";
+    operation_.stops = operation_.suspends = view_.holds_locks = app_.is_stateful = true;
+    operation_.instances = app_.instances = 2;
+    operation_.parts = {{.instance = 2, .from_agent = "a2", .left_path = "v", .to_agent = "a3"}};
+    operation_.after = {{2, "a3", "a3"}};
+    app_.homes = {{1, "a1"}, {2, "a2"}};
+  }
+
+  // Returns the actions.
+  std::vector<Do> run(std::optional<Do> failing = {}) {
+    std::vector<Do> done;
+    for (int round = 0; round < 50; ++round) {
+      const Decision decision = decide(operation_, view_);
+      operation_ = decision.store.value_or(operation_);
+      const operations::Outcomes before = std::exchange(view_.outcomes, {});
+      for (const Action& action : decision.actions) {
+        view_.outcomes[action.name()] =
+            action.kind == failing ? operations::Outcome{.error = Error{ErrorCode::io, "no"}}
+                                   : operations::Outcome{"id"};
+        if (!before.contains(action.name())) {
+          done.push_back(action.kind);
+          apply(action);
+        }
+      }
+    }
+    return done;
+  }
+
+  void apply(const Action& action) {
+    switch (action.kind) {
+      case Do::suspend: app_.suspended = instances_to_stop(operation_, app_); break;
+      case Do::keep_suspended: app_.stays_suspended = true; break;
+      case Do::resume: app_.suspended.reset(); break;
+      case Do::scale: app_.instances = static_cast<std::uint32_t>(action.number); break;
+      default: break;
+    }
+  }
+
+  Operation operation_;
+  View view_;
+  AppView& app_ = view_.app;
+};
+
+TEST_F(VolumeSteps, it_waits_for_its_locks_the_eviction_rule_and_only_its_own_instance) {
+  app_.with_task = {1, 2};
+  view_.holds_locks = false;
+  EXPECT_TRUE(run().empty());
+  view_.holds_locks = true;
+  view_.eviction_wait = "db needs 2";
+  EXPECT_TRUE(run().empty());
+  EXPECT_EQ(decide(operation_, view_).waits_for, "db needs 2");
+  operation_.force = true;
+  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::suspend}));
+  app_.with_task = {1};
+  EXPECT_EQ(run(), (std::vector{Do::copy, Do::commit, Do::place, Do::clean, Do::resume}));
+  EXPECT_EQ(operation_.step, Step::done);
+}
+
+TEST_F(VolumeSteps, instances_that_could_mount_its_named_volume_stop_too) {
+  operation_.parts.front().kind = "named";
+  app_.homes.insert({{3, "a3"}, {4, ""}});
+  EXPECT_EQ(instances_to_stop(operation_, app_), (Instances{2, 3, 4}));
+}
+
+TEST_F(VolumeSteps, one_of_the_last_release_scales_its_app) {
+  operation_.suspends = false;
+  EXPECT_EQ(run(), (std::vector{Do::check_agents, Do::scale, Do::copy, Do::commit, Do::place,
+                                Do::clean, Do::scale}));
+  EXPECT_EQ(app_.instances, 2U);
+}
+
+TEST_F(VolumeSteps, a_move_that_cannot_commit_resumes_at_its_source) {
+  EXPECT_EQ(run(Do::commit).back(), Do::resume);
+  EXPECT_TRUE(operation_.failure && !operation_.is_half_done);
+}
+
+TEST_F(VolumeSteps, a_restore_that_cannot_commit_stays_suspended) {
+  operation_.kind = Kind::restore;
+  operation_.parts.front().upload = "id";
+  EXPECT_EQ(run(Do::commit).back(), Do::keep_suspended);
+  EXPECT_TRUE(operation_.is_half_done && operation_.step == Step::done);
+}
+
+}  // namespace
+}  // namespace synod::services::volume_ops
