@@ -260,6 +260,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if path == '/synod/v1/plan/loss':
             text = 'after the loss of a1, the other nodes would lack capacity for web-frontend'
             return 200, {'risks': [{'text': text, 'fault': True}], 'on_one_node': [{'app': 'cache', 'agent': 'a2'}]}
+        if path == '/synod/v1/operations':
+            removal = {'id': 'a3', 'kind': 'node removal', 'target': 'a3', 'by': 'ann', 'step': 'cordon'}
+            removal['state'] = 'running'
+            return 200, {'operations': [{**removal, 'waits_for': 'waiting for the volume move of db'}]}
         if path == '/synod/v1/ensembles':
             return 200, {'ensembles': []}
         if path.endswith('/files/browse'):

@@ -10,6 +10,7 @@
 #include "cli/client/notices.h"
 #include "cli/client/services_client.h"
 #include "cli/client/without_quorum.h"
+#include "cli/cluster/operation_lines.h"
 #include "server/config/commands.h"
 #include "server/config/flags.h"
 #include "server/config/typed.h"
@@ -224,22 +225,6 @@ std::string coordinator_lines(Session& session, const Target& target) {
   return etcd.has_value() ? text + " etcd     " + etcd->text() + "\n" : text;
 }
 
-// An app that one of them has stopped looks stopped on purpose.
-std::string volume_operation_lines(Session& session, const Target& target) {
-  http::Request request;
-  request.target = "/synod/v1/volume-operations";
-  const auto answer = call_services(session, target, std::move(request));
-  const Json listed = json::parse(answer.ok() ? answer->body : "").value_or({});
-  std::string lines;
-  for (const Json& one : listed["operations"].items()) {
-    if (one["step"].as_string() != "done") {
-      lines += fmt::format(" volumes  {} of {} by {}: {}\n", one["kind"].as_string(),
-                           one["path"].as_string(), one["by"].as_string(), one["step"].as_string());
-    }
-  }
-  return lines;
-}
-
 void print_tls(const Target& target) {
   if (!target.tls.empty()) {
     std::printf(" secured  by mutual TLS; your certificate: %s\n", short_path(target.tls).c_str());
@@ -288,6 +273,9 @@ int status_main(const std::vector<std::string>& arguments) {
   const AppsHealth apps = judges ? apps_health(session, *target, *view) : AppsHealth();
   merged.set("health", cluster_health(*view, apps)).set("ensembles", apps.ensembles);
   merged.set("job_problems", apps.jobs);
+  if (path.empty() || path.starts_with("operations")) {
+    merged.set("operations", running_operations(session, *target, *view));
+  }
   if (!path.empty()) {
     return print_path(merged, path);
   }
@@ -309,10 +297,9 @@ int status_main(const std::vector<std::string>& arguments) {
   std::fputs((schedulers_line(*view) + servers_lines(*view)).c_str(), stdout);
   print_agents(*view);
   std::fputs(apps.lines.c_str(), stdout);
+  std::fputs(operation_lines(merged["operations"]).c_str(), stdout);
   if (view->subscribed("synod-services")) {
-    std::fputs(
-        (volume_operation_lines(session, *target) + ingress_notices(session, *target)).c_str(),
-        stdout);
+    std::fputs(ingress_notices(session, *target).c_str(), stdout);
   }
   std::fputs(key_copy_line(session, *target).c_str(), stdout);
   std::printf(" health   %s\n", std::string(merged["health"]["text"].as_string()).c_str());

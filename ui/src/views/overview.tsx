@@ -8,6 +8,7 @@ import { appOf, lives, Store } from '../data/store';
 import { trialWord } from '../data/trial';
 import { Bar, Because, countsOf, Hand, Instances, Name, Share, Way } from '../parts/marks';
 import { Lately } from '../parts/lately';
+import { Operations } from '../parts/operations';
 import { Ranked } from '../parts/order';
 import { LastWords, withoutLastLine } from '../parts/runs';
 import { State } from '../parts/status';
@@ -423,6 +424,7 @@ export function Overview({ store, folder }: { store: Store; folder: string }) {
         </div>
         <div>
           {shown && shown !== '/' && <OfFolder key={shown} store={store} folder={shown} />}
+          <Operations />
           <Room agents={agents} />
           <Lately events={store.events()} now={store.now()} />
           <Hand>synod ps</Hand>
