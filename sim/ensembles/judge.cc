@@ -23,8 +23,8 @@ std::uint32_t server_number(const SimProcess& process) {
 }  // namespace
 
 bool Judge::look() {
-  std::vector<SimProcess*> servers = room_.processes(member_process);
-  std::vector<SimProcess*> holders = room_.processes("coordinator");
+  std::vector<SimProcess*> servers = processes_(member_process);
+  std::vector<SimProcess*> holders = processes_("coordinator");
   if (adopts_) {
     servers.insert(servers.end(), holders.begin(), holders.end());
     holders = servers;

@@ -22,9 +22,11 @@ namespace synod::sim::ensembles {
 
 class Judge {
  public:
+  using Processes = std::function<std::vector<SimProcess*>(const std::string& name)>;
+
   // `adopts`: the members belong to the coordinators' ensemble.
-  Judge(const World& world, const Room& room, bool adopts)
-      : world_(world), room_(room), adopts_(adopts) {}
+  Judge(const World& world, Processes processes, bool adopts)
+      : world_(world), processes_(std::move(processes)), adopts_(adopts) {}
 
   // At least every look_interval, and before each fault. True if the record or the voters changed.
   bool look();
@@ -43,7 +45,7 @@ class Judge {
   void find(const std::string& what);
 
   const World& world_;
-  const Room& room_;
+  const Processes processes_;
   bool adopts_;
   std::optional<services::ensembles::Ensemble> record_;
   std::int64_t record_zxid_ = 0;

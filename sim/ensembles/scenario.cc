@@ -30,7 +30,7 @@ class EnsembleRun {
         adopts_(world_.prng().chance(1, 2)),
         room_(world_, options.planted, planted,
               [this](SimProcess& member) { judge_.on_terminated(member); }),
-        judge_(world_, room_, adopts_) {}
+        judge_(world_, std::bind_front(&Room::processes, &room_), adopts_) {}
 
   Verdict run() {
     start_clients();

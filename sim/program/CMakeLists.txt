@@ -14,7 +14,7 @@ add_executable(synod_sim_program ${sources})
 set_target_properties(synod_sim_program PROPERTIES OUTPUT_NAME synod_sim
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/sim")
 target_link_libraries(synod_sim_program PRIVATE synod_sim_parts synod_sim_auth synod_sim_ensembles
-  synod_sim_placement)
+  synod_sim_placement synod_sim_operations)
 synod_jemalloc(synod_sim_program)  # 8 % faster with it
 synod_precompile(synod_sim_program)
 synod_unite(synod_sim_program)
@@ -65,6 +65,14 @@ if(SYNOD_TESTS)
   synod_sim_test(auth BOTH --kind auth --seeds ${aimed})
   # Managed ensembles, and the adoption of the cluster's state.
   synod_sim_test(ensembles BOTH --kind ensembles --seeds ${aimed})
+  # Drains, removals, volume operations and restarts of ensembles, several at once.
+  synod_sim_test(operations BOTH --kind operations --seeds ${aimed})
+  if(seeds EQUAL 100)
+    foreach(bug lock_ignored suspension_lost_at_failover action_before_store deposed_leader_writes)
+      synod_sim_test(planted.${bug} BOTH --planted --bug ${bug})
+    endforeach()
+    synod_sim_test(operations_hunt BOTH HUNT --kind operations --seeds 200)
+  endif()
   # Where apps run, rebalancing, preemption, and predictions of a node's loss.
   synod_sim_test(placement BOTH --kind placement --seeds ${aimed})
   # Seeds that lead to moments at which code was wrong, with the mistake. What a seed plays changes

@@ -52,7 +52,8 @@ int usage() {
       << "usage: synod_sim [--seed N [--shrink] [--trace]]... [--seeds N] [--minutes N] "
          "[--drawn-from TEXT] [--twice]\n"
          "                 [--planted [--bug NAME] [--within N] [--seconds N]] [--jobs N]\n"
-         "                 [--kind coordination|resources|auth|ensembles|placement] [--aim NAME]\n"
+         "                 [--kind coordination|resources|auth|ensembles|placement|operations]\n"
+         "                 [--aim NAME]\n"
          "                 [--strikes N] [--skip N]... [--clients N] [--operations N]\n";
   return 2;
 }
@@ -79,7 +80,7 @@ bool read_text(const std::string& name, const std::string& value, Flags& flags) 
     flags.drawn_from = value;
   } else if (name == "--kind" &&
              (value == "coordination" || value == "resources" || value == "auth" ||
-              value == "ensembles" || value == "placement")) {
+              value == "ensembles" || value == "placement" || value == "operations")) {
     flags.run.kind = value;
   } else if (name == "--bug" && find_bug(value) != nullptr) {
     flags.bug = value;

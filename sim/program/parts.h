@@ -37,6 +37,8 @@ Program start_agent(SimProcess& process, const resources::AgentPlan& plan);
 Program start_scheduler(SimProcess& process, const resources::SchedulerPlan& plan);
 Program start_ensemble_scheduler(SimProcess& process, const resources::SchedulerPlan& plan,
                                  services::ensembles::PlantedBug planted);
+// Of a process named "master", "services" or "agent": the invariant that does not hold, if any.
+std::string check_core_of(const SimProcess& process);
 // What they start: `synod executor`, `synod sentinel`.
 void register_programs(World& world);
 

@@ -73,6 +73,20 @@ std::string zk_url(const std::vector<ports::Address>& coordinators) {
 
 }  // namespace
 
+std::string check_core_of(const SimProcess& process) {
+  if (process.program<void>() == nullptr) {
+    return "";
+  }
+  if (process.name() == "services") {
+    return process.program<services::Node>()->apps().check();
+  }
+  if (process.name() == "agent") {
+    return process.program<agent::Node>()->check_core();
+  }
+  const master::Controller* controller = process.program<master::Node>()->controller();
+  return controller == nullptr || controller->core() == nullptr ? "" : controller->core()->check();
+}
+
 void register_programs(World& world) {
   world.programs().add("synod", "executor", start_executor);
   world.programs().add("synod", "sentinel", start_sentinel);
@@ -98,6 +112,9 @@ Program start_master(SimProcess& process, const resources::MasterPlan& plan) {
   options.sentinel_command = {program_path, "sentinel"};
   options.planted = plan.planted;
   options.planted_task_bug = plan.planted_task_bug;
+  if (plan.customize) {
+    plan.customize(options);
+  }
   master::NodePorts ports{process.main_lane(), process.add_lane("api_server"), process.network(),
                           process.processes()};
   master::NodeHandlers handlers;
@@ -119,6 +136,7 @@ Program start_ensemble_scheduler(SimProcess& process, const resources::Scheduler
                                  services::ensembles::PlantedBug planted) {
   services::NodeOptions options;
   options.planted_ensemble_bug = planted;
+  options.planted_in_operations = plan.planted_in_operations;
   options.make_peer_pem = [] { return std::string("the simulated network needs none"); };
   options.digest_of = [](const std::string& login) { return coordinator::digest_identity(login); };
   for (const ports::Address& address : plan.coordinators) {

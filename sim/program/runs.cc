@@ -7,6 +7,7 @@
 #include "sim/auth/scenario.h"
 #include "sim/coordination/scenario.h"
 #include "sim/ensembles/scenario.h"
+#include "sim/operations/scenario.h"
 #include "sim/placement/scenario.h"
 #include "sim/program/parts.h"
 
@@ -40,6 +41,9 @@ Verdict run_once(const RunOptions& options) {
   }
   if (options.kind == "ensembles") {
     return ensembles::run_scenario(scenario, options.planted.ensemble_bug);
+  }
+  if (options.kind == "operations") {
+    return stored_operations::run_scenario(scenario);
   }
   if (options.kind == "placement") {
     return placement::run_scenario(scenario);
@@ -143,6 +147,10 @@ constexpr NamedBug bug_table[] = {
     {{PlantedBug::none, PlantedTaskBug::serves_before_rights_are_known},
      "serves_before_rights_are_known",
      "auth"},
+    {{PlantedBug::lock_ignored}, "lock_ignored", "operations"},
+    {{PlantedBug::suspension_lost_at_failover}, "suspension_lost_at_failover", "operations"},
+    {{PlantedBug::action_before_store}, "action_before_store", "operations"},
+    {{PlantedBug::deposed_leader_writes}, "deposed_leader_writes", "operations"},
     {{.ensemble_bug = EnsembleBug::restarts_without_gate}, "restarts_without_gate", "ensembles"},
     {{.ensemble_bug = EnsembleBug::deletes_before_release}, "deletes_before_release", "ensembles"},
     {{PlantedBug::answer_before_flush}, "member_answers_before_flush", "ensembles"},

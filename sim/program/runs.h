@@ -23,7 +23,8 @@ struct Planted {
 
 struct RunOptions {
   std::uint64_t seed = 1;
-  // "coordination", "resources", "auth", "ensembles", "placement"; empty: one of the first two.
+  // "coordination", "resources", "auth", "ensembles", "placement", "operations"; empty: one of the
+  // first two.
   std::string kind;
   Planted planted;
   // Ensembles only: see coordination/scenario.h.

@@ -19,6 +19,10 @@ namespace synod::zkclient {
 class AdaptiveTimeout;
 }
 
+namespace synod::master {
+struct Options;
+}
+
 namespace synod::sim::resources {
 
 struct MasterPlan {
@@ -32,6 +36,7 @@ struct MasterPlan {
   Duration failover_patience = Duration::seconds(60);  // with one that was there before a failover
   PlantedBug planted = PlantedBug::none;
   PlantedTaskBug planted_task_bug = PlantedTaskBug::none;
+  std::function<void(master::Options&)> customize = {};
 };
 
 struct AgentPlan {
@@ -51,6 +56,7 @@ struct SchedulerPlan {
   Duration session_timeout = Duration::seconds(2);
   std::shared_ptr<zkclient::AdaptiveTimeout> kept_timeout = {};  // by an earlier process
   PlantedTaskBug planted = PlantedTaskBug::none;
+  PlantedBug planted_in_operations = PlantedBug::none;
 };
 
 // How the parts of a cluster are made; `programs` registers what agents and masters start.

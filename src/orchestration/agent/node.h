@@ -80,6 +80,7 @@ class Node {
   void stop_with_machine();
 
   const core::Core& core() const { return *core_; }
+  std::string check_core() const { return core_ == nullptr ? "" : core_->check(); }
   // Of its HTTP server.
   const http::Router& routes() const;
 

@@ -111,6 +111,7 @@ Node::Node(ports::Lane& lane, ports::Network& network, ports::Processes& process
       turns_(lane) {
   doors_.admit(options_.guests);
   doors_.plant(options_.planted);
+  core_.plant(options_.planted_in_operations);
   // Of others' tasks the leading master alone knows.
   doors_.also_asks([this](const access::TaskIdentity& shown) {
     return leads_ && shown.framework == stored_framework_id_ &&

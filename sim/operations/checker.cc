@@ -1,0 +1,149 @@
+#include "sim/operations/checker.h"
+
+#include <fmt/format.h>
+
+#include "coordination/coordinator/engine/engine.h"
+#include "orchestration/controllers/volumes/operation_json.h"
+#include "sim/program/parts.h"
+
+namespace synod::sim::stored_operations {
+namespace {
+
+namespace volume_ops = services::volume_ops;
+
+// A master's probe of the coordinators is never older.
+constexpr Duration probe_age_max = Duration::seconds(5);
+
+bool touches_data(const volume_ops::Operation& operation) {
+  return operation.step == volume_ops::Step::copying ||
+         operation.step == volume_ops::Step::committing;
+}
+
+}  // namespace
+
+std::string leading_candidate(Cluster& cluster, const char* epoch) {
+  const std::string text = cluster.read(epoch);
+  const std::size_t at = text.find('/');
+  return at == std::string::npos ? "" : text.substr(at, text.find('\n', at) - at);
+}
+
+void Checker::find(const std::string& what) {
+  if (findings_.empty()) {
+    findings_.push_back(fmt::format("operations: {}, at {} ms", what, world_.now().millis()));
+  }
+}
+
+const znode::Node* Checker::changed(const std::string& path) {
+  const znode::Node* node = cluster_.find(path);
+  return node != nullptr && std::exchange(zxids_[path], node->mzxid) != node->mzxid ? node
+                                                                                    : nullptr;
+}
+
+void Checker::look() {
+  const coordinator::Node* newest = cluster_.newest();
+  if (newest == nullptr) {
+    return;
+  }
+  check_voters(*newest);
+  if (const Zxid last = newest->shared().state.last_zxid(); std::exchange(seen_, last) == last) {
+    return;
+  }
+  if (const znode::Node* node = changed("/mesos.rights/nodes")) {
+    changes_.of_nodes = true;
+    nodes_ = nodes::decode_nodes(std::string(node->data())).value_or({}).records;
+    if (cluster_.find(leading_candidate(cluster_, master_epoch)) == nullptr &&
+        node->mzxid > cluster_.find("/mesos")->pzxid()) {
+      find("C4: a deposed master has written the node records");
+    }
+  }
+  if (const znode::Node* node = changed("/mesos.services/@volumes")) {
+    changes_.of_volumes = true;
+    volumes_ = volume_ops::decode_records(Bytes(node->data())).value_or({});
+  }
+  if (const znode::Node* node = changed("/mesos.rights/locks")) {
+    grants_ = operations::decode_grants(Bytes(node->data())).value_or({});
+    if (const std::string wrong = operations::check(grants_); !wrong.empty()) {
+      find("C6: " + wrong);
+    }
+  }
+  check_exclusion();
+}
+
+void Checker::check_exclusion() {
+  for (const auto& [agent, removal] : nodes_.operations) {
+    for (const auto& [id, operation] : volumes_.operations) {
+      const bool is_there =
+          std::ranges::count(operation.parts, agent, &volume_ops::Part::to_agent) != 0;
+      if (is_there && touches_data(operation) && removal.removes &&
+          removal.step > nodes::Operation::Step::stop_tasks) {
+        find("C1: " + removal.name + " is removed while it receives a volume of " + operation.app);
+      }
+    }
+  }
+}
+
+void Checker::check_voters(const coordinator::Node& newest) {
+  std::set<std::uint32_t> wanted;
+  for (const Cluster::Node& node : cluster_.nodes()) {
+    wanted.insert(node.is_removed ? 0 : node.number);
+    if (node.machine->powered()) {
+      lived_[node.started] = world_.now();
+    }
+  }
+  std::set<std::uint32_t> now;
+  for (const paxos::Member& member : newest.engine()->core()->membership().members()) {
+    if (!member.observer) {
+      now.insert(member.node.value());
+    }
+  }
+  const bool lost_living = std::ranges::any_of(
+      voters_, [&](std::uint32_t id) { return !now.contains(id) && lived_[id] == world_.now(); });
+  for (const std::uint32_t id : now) {
+    if (!wanted.contains(id)) {
+      find(fmt::format("C5: voter {} is told to stop", id));
+    } else if (lost_living && world_.now() - lived_[id] > probe_age_max) {
+      find(fmt::format("C5: a living voter is removed while voter {} is down", id));
+    }
+  }
+  voters_ = std::move(now);
+}
+
+void Checker::check_cores() {
+  for (const char* role : {"master", "services", "agent"}) {
+    for (const SimProcess* process : cluster_.processes(role)) {
+      if (const std::string wrong = check_core_of(*process); !wrong.empty()) {
+        find(fmt::format("C6: {} on {}: {}", role, process->machine().name(), wrong));
+      }
+    }
+  }
+  if (const coordinator::Node* newest = cluster_.newest()) {
+    if (const auto wrong = newest->engine()->core()->check()) {
+      find("C6: " + *wrong);
+    }
+  }
+}
+
+void Checker::on_start(const std::string& instance) {
+  look();
+  for (const auto& [id, operation] : volumes_.operations) {
+    for (const volume_ops::Part& part : operation.parts) {
+      if (touches_data(operation) && operation.stops &&
+          instance == fmt::format("{}.{}", operation.app, part.instance)) {
+        find(fmt::format("C2: {} starts during its volume {}", instance, name_of(operation.kind)));
+      }
+    }
+  }
+}
+
+void Checker::on_commit(const std::string& upload) {
+  look();
+  const bool is_stored = std::ranges::any_of(volumes_.operations, [&upload](const auto& one) {
+    return one.second.step >= volume_ops::Step::committing &&
+           std::ranges::count(one.second.parts, upload, &volume_ops::Part::upload) != 0;
+  });
+  if (!is_stored) {
+    find("C3: an upload is committed before that step is stored");
+  }
+}
+
+}  // namespace synod::sim::stored_operations
