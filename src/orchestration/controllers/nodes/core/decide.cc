@@ -31,6 +31,10 @@ Next next_of_drain(const Operation& operation, const Agent* agent, bool is_dead,
       ((operation.now && operation.force) || is_overdue || is_dead)) {
     return Next::advance;
   }
+  // A new master does not know its tasks yet.
+  if (operation.step != Step::cordon && agent->state == Agent::State::recovering && !is_dead) {
+    return Next::wait;
+  }
   if (!is_confirmed) {
     return Next::carry_out;
   }

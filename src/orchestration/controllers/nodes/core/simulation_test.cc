@@ -225,6 +225,33 @@ TEST(NodeController, an_uncordon_ends_a_drain) {
   EXPECT_TRUE(decide(records, view, timers).records.operations.empty());
 }
 
+TEST(NodeController, a_drain_waits_until_a_new_master_knows_the_tasks_of_its_agent) {
+  for (const auto step : {Operation::Step::move_apps, Operation::Step::stop_tasks}) {
+    Records records;
+    records.operations["a"] = {.agent = "a", .step = step};
+    View view;
+    view.agents["a"] = {Agent::State::recovering, true, 0};
+    view.confirmed = {"a"};
+    Timers timers;
+    EXPECT_TRUE(decide(records, view, timers).records == records);
+  }
+}
+
+TEST(NodeController, only_the_removal_of_a_dead_node_and_its_data_needs_no_lock) {
+  for (const auto state : {Agent::State::up, Agent::State::unreachable}) {
+    for (const bool keeps_data : {false, true}) {
+      Records records;
+      records.operations["a"] = {.agent = "a", .removes = true, .keeps_data = keeps_data};
+      View view;
+      view.agents["a"] = {state};
+      view.confirmed = view.unchecked = {"a"};
+      Timers timers;
+      EXPECT_EQ(decide(records, view, timers).records == records,
+                keeps_data || state == Agent::State::up);
+    }
+  }
+}
+
 TEST(NodeController, a_new_leader_waits_for_a_live_node_to_stop_its_servers) {
   Records records;
   records.is_managed = true;
