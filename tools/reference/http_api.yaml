@@ -398,7 +398,12 @@ groups:
         at: {master: own /}
         does: Drain or remove a node
         note: '`gone` forgets the agent afterwards, `remove` the whole machine. `host` names a node without an agent.'
-        body: {agent_id: string, host: string, now: boolean, grace_ms: integer, gone: boolean, remove: boolean, lose_data: boolean}
+        body: {agent_id: string, host: string, now: boolean, grace_ms: integer, gone: boolean, remove: boolean, lose_data: boolean,
+               force: boolean, deadline_ms: integer}
+      GET /synod/v1/operations:
+        at: {master: see, scheduler: see}
+        does: List the operations of nodes, volumes and ensembles
+        note: See [formats/operations.md](formats/operations.md).
       DELETE /synod/v1/drains/{key}: {at: {master: own /}, does: Cancel a drain, note: The node stays cordoned.}
 
   - name: Ensembles and volumes
@@ -440,7 +445,7 @@ groups:
         at: {scheduler: change}
         does: Begin a backup, restore, import, move or removal
         body: {kind!: backup|restore|import|move|remove, app: string, instance: integer, agent_id: string, volume: string,
-               path: string, live: boolean, 'yes': boolean, manifest: object}
+               path: string, live: boolean, 'yes': boolean, force: boolean, manifest: object}
       GET /synod/v1/volume-operations/{id}: {at: {scheduler: change}, does: Get an operation}
       POST /synod/v1/volume-operations/{id}:
         {at: {scheduler: change}, does: Send or receive a piece of its data, query: [piece], body: bytes, gives: {200: bytes}}
