@@ -1,12 +1,30 @@
 """Machines with systemd, the package and a firewall, joined into a secure cluster. Needs root."""
 import argparse
+import functools
 import os
+import random
 import sys
 
 from cluster import Failed
-from machines import faults, sandbox, session
+from machines import batch, faults, manual, sandbox, session
+from machines.days import plan, scripted, verdict
 from machines.rig import MACHINES_MAX
 from machines.software import Software
+
+
+def days_named(word):
+    if word == 'scripted' or word in scripted.DAYS:
+        return [name for name in scripted.DAYS if word in (name, 'scripted')]
+    first, _, last = word.partition('-')
+    return range(int(first), int(last or first) + 1)
+
+
+def day_tests(options):
+    days = [day for named in options.days for day in named]
+    days += random.sample(range(10**9), options.fresh or int(not days and not options.steps))
+    steps = {f'day {day}': scripted.DAYS.get(day) or plan.draw(day, options.rounds) for day in days}
+    steps.update({f'steps {number}': given for number, given in enumerate(options.steps, 1)})
+    return {name: functools.partial(verdict.test, name, steps[name], options.verbose) for name in steps}
 
 
 def parse():
@@ -19,6 +37,23 @@ def parse():
         verb.add_argument('--name', default=os.environ.get('SYNOD_RIG', 'default'), help='which rig (SYNOD_RIG)')
         return verb
 
+    def of_tests(name, text):
+        verb = verbs.add_parser(name, help=text, description=text)
+        Software.add_flags(verb)
+        verb.add_argument('--jobs', type=int, default=1, help='so many rigs side by side')
+        return verb
+
+    pages = of_tests('manual', "run the manual's commands as they are printed")
+    pages.add_argument('pages', nargs='*', metavar='PAGE', choices=['all', *manual.PAGES], default='all',
+                       help=', '.join(manual.PAGES))
+    pages.add_argument('--old', type=os.path.abspath, metavar='DEB', help='upgrade from this package')
+    days = of_tests('days', 'play random commands and faults, and judge the outcome')
+    days.add_argument('days', nargs='*', metavar='DAY', type=days_named,
+                      help=f'a seed, FIRST-LAST, "scripted" or one of those: {", ".join(scripted.DAYS)}')
+    days.add_argument('--fresh', type=int, default=0, metavar='N', help='so many new seeds; one if no day is named')
+    days.add_argument('--rounds', type=int, default=2, help='of a random day')
+    days.add_argument('--steps', action='append', default=[], help='a day with these steps, as a failure prints them')
+    days.add_argument('--verbose', action='store_true', help='print what happened also if it is right')
     up = of_session('up', 'start a cluster and a laptop')
     Software.add_flags(up)
     up.add_argument('--nodes', type=int, default=3, help='with a control plane token; beyond three they are spares')
@@ -40,6 +75,11 @@ def parse():
 
 
 def main(options):
+    if options.verb in ('days', 'manual'):
+        tests = day_tests(options) if options.verb == 'days' else {
+            name: functools.partial(manual.test, name) for name in manual.PAGES
+            if 'all' in options.pages or name in options.pages}
+        return sandbox.with_software(options, lambda software: batch.play_all(software, tests, options.jobs))
     if options.verb == 'up':
         return sandbox.with_software(
             options, lambda software: session.up(software, options.name, options.nodes, options.workers))

@@ -82,6 +82,16 @@ class Rig:
                       'SYNOD_AGENT_FLAGS=--domain=file:///etc/zone.json\n')
         machine.disk.flush()
 
+    def discard(self, *machines):
+        """For good; boot() can use their numbers again."""
+        def discard_one(machine):
+            self.router.remove(machine.number)
+            machine.end()
+            machine.disk.unmount()
+            shutil.rmtree(machine.bundle)
+            del self.machines[machine.number]
+        at_once(discard_one, machines)
+
     def end(self):
         at_once(Machine.end, list(self.machines.values()))
 
@@ -142,3 +152,13 @@ class Rig:
             health = self.ask('status')['health']
             demand(health['state'] == 'Healthy', f'status says {health}')
         eventually(is_healthy, within)
+
+    def control_plane(self):
+        """Those of its nodes that work."""
+        listed = (self.ask('nodes')['controller'] or {}).get('nodes', [])
+        hosts = [node['host'] for node in listed if node['role'] == 'control-plane' and node['works']]
+        return [machine for machine in self.nodes if machine.address in hosts]
+
+    def running(self, command):
+        """A node for each process with this command line."""
+        return [node for node in self.nodes for line in node.processes() if line == command]

@@ -57,10 +57,13 @@ class Router:
         self.ip(name, f'link set dev lan address 02:00:00:00:00:{number:02x} up', 'link set dev lo up',
                 f'address add {address}/24 dev lan', f'route add default via {subnet}.254')
 
-    def restart(self, number):
-        """Its kernel forgets connections, routes and rules."""
+    def remove(self, number):
         self.ip('router', f'link del dev {self.name(number)}')
         run('ip', 'netns', 'del', self.name(number))
+
+    def restart(self, number):
+        """Its kernel forgets connections, routes and rules."""
+        self.remove(number)
         self.add(number)
 
     def unplug(self, number):

@@ -77,6 +77,7 @@ class Software:
     base: str
     package: str
     clock: str  # clock.c, compiled
+    old_package: str | None  # to upgrade from
 
     @staticmethod
     def add_flags(parser):
@@ -93,4 +94,4 @@ class Software:
         recommended = subprocess.check_output(['dpkg-deb', '--field', package, 'Recommends'], text=True).strip()
         subprocess.run(['cc', '-O', '-shared', '-fPIC', '-o', f'{scratch}/clock.so', HERE / 'clock.c'], check=True)
         base = make_root(options.release, package, options.roots, f'{recommended}, {EXTRAS}')
-        return cls(base, package, f'{scratch}/clock.so')
+        return cls(base, package, f'{scratch}/clock.so', getattr(options, 'old', None))

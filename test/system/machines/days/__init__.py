@@ -1,0 +1,1 @@
+"""Random days: commands and faults, drawn from a seed, and judged from outside the cluster."""

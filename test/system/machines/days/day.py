@@ -1,0 +1,178 @@
+"""Plays one day on a rig, and collects what the judges find."""
+import concurrent.futures
+import functools
+import math
+import re
+import time
+
+from cluster import Failed
+from machines import faults
+from machines.checks import demand, eventually
+from machines.clients import Client, ZooKeeper, fetch
+from machines.days import judges, plan, workloads
+from machines.days.commands import COMMANDS
+from machines.days.heartbeats import Heartbeats
+from machines.days.register import Register
+
+PREFIXES = {'web': '/get', 'db': '', 'store': '/cgi-bin/s'}
+COMMAND_SECONDS = 75  # then the operator interrupts it
+CONVERGENCE_SECONDS = 150
+
+
+class Day:
+    def __init__(self, rig):
+        self.rig, self.heartbeats = rig, Heartbeats()
+        self.log = []
+        self.round = ''  # its steps
+        self.violations = {}  # "JUDGE: TEXT": the steps of the round
+        self.clients = {}  # by service and node
+        self.leaving, self.removed, self.drained = set(), set(), set()  # nodes
+        self.replaced = set()  # processes that must end
+        self.may_be_down = set()  # services
+        self.afterwards = []  # what is typed at the end of the round, and by whom
+        self.given_up_since, self.has_restored = math.inf, False
+
+    def note(self, text):
+        self.log.append(f'{time.strftime("%T")} {text.strip()}'.replace('\n', '\n' + 12 * ' '))
+
+    def report(self, judge, text):
+        if f'{judge}: {text}' not in self.violations:
+            self.note(f'VIOLATION {judge}: {text}')
+            self.violations[f'{judge}: {text}'] = self.round
+
+    def members(self):
+        return [node for node in self.rig.nodes if node not in self.removed]
+
+    # ---- clients and operators
+
+    @staticmethod
+    def put(service, node, value):
+        answer = fetch(node, f'{service}.example.com', f'{PREFIXES[service]}/put?{value}')
+        demand(answer == 'ok', f'{service} at {node} answers {answer!r}')
+
+    def read(self, service):
+        if service == 'zookeeper':
+            return self.zookeeper.all()
+        return fetch(self.members()[0], f'{service}.example.com', f'{PREFIXES[service]}/all')
+
+    def acknowledged(self, service):
+        until = self.given_up_since if service == 'db' else math.inf
+        return [value for (name, _), client in self.clients.items() if name == service
+                for value, at in client.acknowledged.copy().items() if at < until]
+
+    def forget_what_was_given_up(self):
+        for node in self.rig.nodes:
+            written = self.clients['db', node].acknowledged
+            for value in [value for value, at in written.copy().items() if at >= self.given_up_since]:
+                del written[value]
+        self.has_restored |= self.given_up_since < math.inf
+        self.given_up_since = math.inf
+
+    def type(self, command, user='root', **settings):
+        """Whether it succeeds."""
+        begin = time.monotonic()
+        out = self.rig.laptop.attempt(f'exec {command}', user, COMMAND_SECONDS)
+        for name, value in settings.items():
+            self.settings[name].write(value, begin, time.monotonic(), out.returncode == 0)
+        said = '\n'.join((out.stdout + out.stderr).splitlines()[-4:])
+        self.note(f'{user}$ {command} -> {out.returncode} after {time.monotonic() - begin:.1f} s\n{said}')
+        return out.returncode == 0
+
+    # ---- the day
+
+    def set_up(self):
+        self.rig.up(control=4, flags='--replace-after 30s')
+        self.super_user = self.rig[1].read('/etc/synod/joined.super').strip()
+        self.heartbeats.listen()
+        self.zookeeper = ZooKeeper(self.rig)
+        workloads.deploy(self.rig)
+        self.settings = {'web': Register(3), 'db': Register(1), 'version': Register('0'),
+                         'db_node': Register(self.heartbeats.running('db', 0)[0].address)}
+        self.clients = {(service, node): Client(functools.partial(self.put, service, node), 2)
+                        for service in PREFIXES for node in self.rig.nodes}
+        self.clients['zookeeper', None] = Client(self.zookeeper.put, 0.5)
+        eventually(lambda: judges.clients_work(self, 0))
+        self.watcher = Client(lambda _: judges.status_tells_the_truth(self))
+
+    def roles(self):
+        status, names = self.rig.ask('status'), {node.address: str(node) for node in self.rig.nodes}
+        roles = {re.search(r'(\w+)\.\d+$', task['name'])[1]: task['agent'] for task in status['tasks']
+                 if task['state'] == 'TASK_RUNNING'}
+        roles.update({role: names[one['address'].partition(':')[0]] for role in ('master', 'scheduler')
+                      for one in status[f'{role}s'] if one['leader']})
+        demand({'db', 'store', 'single', 'worker', 'master', 'scheduler'} <= set(roles), f'status names only {roles}')
+        roles['free'] = [name for name in map(str, self.members()) if name not in (roles['db'], roles['store'])][-1]
+        return roles
+
+    def inject(self, verb, words):
+        if verb in ('reboot', 'crash', 'close') and not all(
+                one.is_on() and not one.stalled for one in faults.named(self.rig, words[0])):
+            return self.note(f'nobody can log in for: {verb}')
+        faults.FAULTS[verb](self.rig, *words)
+
+    def take_steps(self, steps):
+        roles, begin, futures = eventually(self.roles), time.monotonic(), []
+        with concurrent.futures.ThreadPoolExecutor(1) as hardware, concurrent.futures.ThreadPoolExecutor(16) as people:
+            for second, verb, words in steps:
+                time.sleep(max(0, begin + second - time.monotonic()))
+                roles.update({'job': str(node) for one in self.heartbeats.running('job') for node in self.rig.nodes
+                              if node.address == one.address})
+                words = [re.sub(r'@(\w+)', lambda found: roles[found[1]], word) for word in words]
+                self.note(' '.join([verb, *words]))
+                futures.append(people.submit(COMMANDS[verb], self, *words) if verb in COMMANDS else
+                               hardware.submit(self.inject, verb, words))
+        for future in futures:
+            future.result()
+
+    def wait(self, judge, does, within=CONVERGENCE_SECONDS):
+        try:
+            return eventually(does, within, 2)
+        except Failed as error:
+            raise Failed(f'{judge}: {error}') from None
+
+    def end_maintenance(self):
+        listed = [agent['name'] for agent in self.rig.ask('nodes')['agents'] if agent['state'] != 'gone']
+        for node in list(self.drained):
+            demand(str(node) not in listed or self.type(f'synod drain --off {node}'), f'{node} stays drained')
+            self.drained.remove(node)
+
+    def settle(self):
+        """Operators undo only what they did themselves."""
+        self.wait('convergence', self.end_maintenance)
+        self.wait('convergence', lambda: judges.has_converged(self))
+        seen = self.wait('effect', lambda: judges.commands_had_their_effect(self), 60)
+        for name, value in seen.items():
+            self.settings[name].settle(value)
+        if 'db' in self.may_be_down:
+            self.afterwards.append(('synod start shop/db', 'ann'))
+            self.settings['db'].settle(1)
+        while self.afterwards:
+            typed = self.afterwards.pop()
+            self.wait('convergence', lambda: demand(self.type(*typed), f'{typed[0]} fails'), 60)
+        self.forget_what_was_given_up()
+        now = time.monotonic()
+        self.wait('convergence', lambda: judges.clients_work(self, now))
+        self.may_be_down.clear()
+        self.wait('writes', lambda: judges.no_write_is_lost(self), 60)
+        self.note('settled')
+
+    def play(self, steps):
+        self.set_up()
+        try:
+            for self.round, parsed in zip(steps.split('|'), plan.parse(steps)):
+                begin = time.monotonic()
+                try:
+                    self.take_steps(parsed)
+                    self.settle()
+                finally:
+                    judges.nothing_ran_twice(self, begin)
+            self.round = steps
+            for client in (self.watcher, *self.clients.values()):
+                demand(client.is_alive(), 'test: a client has crashed')
+                client.done.set()
+            workloads.remove(self.rig)
+            self.wait('leftovers', lambda: judges.nothing_is_left(self), 60)
+        except Failed as error:
+            judge, _, text = str(error).partition(': ')
+            self.report(judge, text)
+            self.note(self.rig.laptop.attempt('set +e; synod status; synod nodes; synod ps; synod volume ls').stdout)

@@ -1,0 +1,97 @@
+"""What must hold during a day, after each of its rounds, and at its end."""
+import contextlib
+import re
+import time
+
+from cluster import Failed
+from machines.checks import demand
+from machines.days import workloads
+
+OUTAGE_SECONDS = 30
+
+
+def status_tells_the_truth(day):
+    def outages():
+        return {client for (service, node), client in day.clients.items()
+                if service not in day.may_be_down and node not in day.leaving
+                and (client.failing_since or time.monotonic()) < time.monotonic() - OUTAGE_SECONDS}
+    if before := outages():
+        with contextlib.suppress(Failed):  # no answer is no lie
+            if day.rig.ask('status')['health']['state'] == 'Healthy':
+                time.sleep(12)  # two timeouts of a client: if the outage has just ended, it notices
+                for client in before & outages():
+                    day.report('status', f'Healthy, though for {OUTAGE_SECONDS} s {client.errors[-1]}')
+        time.sleep(2)
+
+
+def nothing_ran_twice(day, since):
+    for name in ('db', 'single', 'job'):
+        for a, b in day.heartbeats.overlaps(name, since):
+            day.report('once', f'{name} ran twice at once: {a.task} at {a.address}, {b.task} at {b.address}')
+    for run in day.heartbeats.repeated_runs():
+        day.report('once', f'the run {run} started twice')
+
+
+def has_converged(day):
+    status, nodes = day.rig.ask('status'), day.rig.ask('nodes')
+    demand(status['health']['state'] == 'Healthy', f'status says: {status["health"]["text"]}')
+    demand(nodes['controller'] and not nodes['controller']['operations'], f'in progress: {nodes["controller"]}')
+    states = {agent['name']: agent['state'] for agent in nodes['agents'] if agent['state'] != 'gone'}
+    day.removed |= {node for node in day.leaving if str(node) not in states}
+    demand(states == {str(node): 'active' for node in day.members()}, f'the nodes are {states}')
+    changing = [app['name'] for app in day.rig.ask('ps')['apps'] if app['changing'] and app['name'][:4] != 'job.']
+    demand(not changing, f'still changing: {changing}')
+
+
+def commands_had_their_effect(day):
+    """Returns the settings as they are."""
+    running = day.heartbeats.running
+    for node in day.removed:
+        left = [one.name for one in running() if one.address == node.address]
+        demand(not left, f'{node} is removed, and runs {left}')
+    demand(not day.replaced & set(running()), f'not restarted: {day.replaced & set(running())}')
+    seen = {'web': len(running('web')), 'db': len(running('db')), **{'db_node': one.address for one in running('db')}}
+    versions = {(one.name, one.version) for one in running() if one.name in workloads.in_directory(1)}
+    allowed = day.settings['version'].allowed()
+    whole = [one for one in allowed if versions == {(name, one) for name in workloads.in_directory(one)}]
+    if whole:
+        seen['version'] = whole[0]
+    demand(whole or day.settings['version'].is_uncertain(), f'of the directories {allowed} run {sorted(versions)}')
+    for name, value in seen.items():
+        demand(value in day.settings[name].allowed(), f'{name} is {value}, not one of {day.settings[name].allowed()}')
+    for name in ('single', 'worker'):
+        demand(len(running(name)) == 1, f'{name} runs {len(running(name))} times')
+    return seen
+
+
+def clients_work(day, since):
+    for (_, node), client in day.clients.items():
+        if node not in day.removed:
+            client.works(since)
+
+
+def no_write_is_lost(day):
+    for service in ('db', 'store', 'zookeeper'):
+        written = day.acknowledged(service)
+        stored = day.read(service)
+        if lost := [value for value in written if value not in stored]:
+            day.report('writes', f'{service} has lost {len(lost)} of {len(written)} acknowledged writes')
+    if 'of the image' not in day.read('store'):
+        day.report('writes', "store has lost what its volume got from the image")
+
+
+def nothing_is_left(day):
+    """After all workloads were deleted. Sandboxes, images and the history of 100 apps stay on purpose."""
+    left = [one.task for one in day.heartbeats.running()]
+    left += [f'the volume {one["name"]} on {one["agent"]} ({one["state"]})' for one in day.rig.ask('volume ls')['volumes']
+             if not (day.has_restored and one['state'] == 'set aside')]
+    left += [f'{kind} CPUs on {agent["name"]}' for agent in day.rig.ask('nodes')['agents']
+             for kind in ('allocated', 'reserved') if agent[kind]['cpus'] and agent['state'] != 'gone']
+    for node in day.members():
+        found = node.shell('ip -br link show type veth | grep -v ^lan || true; nft list tables | grep _ports_ || true; '
+                           'findmnt -rno TARGET | grep ^/var/lib/synod/ || true').splitlines()
+        found += [line for line in node.processes() if re.search(r'synod\S* executor|httpd|nc -ll', line)]
+        left += [f'{node}: {one}' for one in found]
+    znodes = day.members()[0].shell(f'synod zk ls /mesos.services --auth digest:{day.super_user}').split()
+    left += [name for name in znodes if re.search(r'(shop|pay)[_.]|^@(plan|intent|part)', name) and name[:6] != '@past.']
+    demand(not left, ', '.join(left))

@@ -1,0 +1,68 @@
+"""docs/install.md"""
+import shutil
+
+from machines.checks import demand, eventually
+from machines.manual import apps, ensemble
+from machines.rig import at_once
+from machines.software import make_package
+from namespaces import run
+
+
+def purge(machine):
+    printed = machine.shell('apt purge synod')
+    demand(not machine.left_of_synod(), f'left are {machine.left_of_synod()}\n{printed}')
+
+
+def the_package(rig, page, check):
+    first, second, alone = at_once(lambda number: rig.boot(number, install=False), (1, 2, 3))
+    at_once(lambda machine: page.type(machine, 'apt install'), rig.nodes)
+    rig.note_tokens(page.type(first, 'synod join --first'))
+    page.type(second, 'synod join 10.0.0.1 --token', TOKEN=rig.tokens['control'])
+    first.shell('synod nodes | grep "h2 *active"')
+    apps.runs_a_task(first)
+    check('root gets the status on every control plane node', second.shell, 'synod status | grep "agents *2/2"')
+    check('a purge leaves nothing', purge, second)
+
+    page.type(alone, 'systemctl enable --now synod.target')
+    apps.runs_a_task(alone)
+    alone.shell('curl -sf http://127.0.0.1:5050; synod run --name kept -- sleep 1000')
+    before = alone.shell('pgrep -xf "sleep 1000"')
+    alone.shell(f'synod join --first {alone.address}; dpkg --install synod_new.deb; systemctl stop synod-agent')
+    demand(alone.shell('pgrep -xf "sleep 1000"') == before, 'the task did not outlive its servers')
+    purge(alone)
+    demand(not rig.running('sleep 1000'), 'the task outlives the package')
+
+
+def tarball_of(rig):
+    unpacked = f'{rig.directory}/unpacked'
+    run('dpkg-deb', '--extract', rig.software.package, unpacked)
+    shutil.copy(f'{unpacked}/usr/lib/synod/libmesos.so', f'{unpacked}/usr/bin')
+    return make_package(f'{unpacked}/usr/bin/synod', rig.directory, 'tarball')
+
+
+def the_tarball(rig, page, check):
+    machine = rig.boot(1, install=False)
+    shutil.copy(tarball_of(rig), f'{machine.root}/root')
+    for line in ('tar -xzf', 'export PATH', 'export SYNOD_DIR', 'synod up --detach', 'synod status', 'synod down',
+                 'synod-0', 'systemctl enable'):
+        page.type(machine, line)
+    apps.runs_a_task(machine)
+    page.skip('docker ', 'container.py runs the image')
+
+
+def own_name_on_loopback_is_reported(node):
+    node.shell('sed -i /^quorumListen/d /etc/synod/zoo.cfg; systemctl restart synod-coordinator')
+    eventually(lambda: node.shell('journalctl | grep "resolves to 127.0.1.1.*quorumListenOnAllIPs=true"'), 20)
+
+
+def servers_started_manually(rig, page, check):
+    ensemble.create(at_once(rig.boot, (1, 2, 3)))
+    for node in rig.nodes:
+        page.type(node, 'ZK=')
+        for server in ('master', 'agent', 'services'):
+            page.start(node, f'synod {server} ', ADDRESS=node.address)
+    apps.runs_a_task(rig[2], '--zk zk://h1:2181/mesos')
+    check('a coordinator says that its name resolves to loopback', own_name_on_loopback_is_reported, rig[3])
+
+
+PARTS = the_package, the_tarball, servers_started_manually

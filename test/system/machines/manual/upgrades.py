@@ -1,0 +1,89 @@
+"""docs/upgrades.md. Without --old, the same package is installed again, which does what a newer one does."""
+import contextlib
+import dataclasses
+import shutil
+import socket
+import time
+
+from cluster import Failed
+from dataplane_clients import address_of, kernel_state
+from machines.checks import demand, eventually
+from machines.clients import Client, ZooKeeper
+from machines.manual import advice, apps
+from names_clients import ask, dataplane_pid
+
+RESOLVER = ('127.33.152.53', 53)
+PLAIN = 7000  # the service port at which connections are not proxied as HTTP
+
+
+def exchange(connection):
+    connection.sendall(b'POST / HTTP/1.1\r\nHost: web\r\nContent-Length: 0\r\n\r\n')
+    answer = b''
+    while b'shop_' not in answer:
+        more = connection.recv(1000)
+        demand(more, f'the connection was cut after {answer}')
+        answer += more
+
+
+def calls_by_name(stack):
+    web, plain = (address_of(RESOLVER, f'{name}.shop.synod') for name in ('web', 'plain'))
+
+    def call(address):
+        with socket.create_connection(address, 30) as connection:
+            exchange(connection)
+    kept = stack.enter_context(socket.create_connection((plain, PLAIN), 30))
+
+    def all_calls(_):
+        try:
+            exchange(kept)
+            call((plain, PLAIN))
+            call((web, 80))
+            demand(ask(RESOLVER, 'web.shop.synod') == (0, [web]), 'a wrong answer')
+        except OSError as error:
+            raise Failed(repr(error)) from None
+    client = Client(all_calls, 0.05)
+    stack.callback(client.stop)
+    return client
+
+
+def upgrade(rig, page, machine, package):
+    shutil.copy(package, f'{machine.root}/root/next.deb')
+    machine.shell(page.command('apt install') + ' --reinstall -o Dpkg::Options::=--force-confold ./next.deb')
+    rig.wait_until_healthy()
+
+
+def rolling_upgrade(rig, page, check):
+    def tasks():
+        return {task['id'] for task in rig.ask('ps')['tasks'] if task['state'] == 'TASK_RUNNING'}
+    new = rig.software.package
+    rig.software = dataclasses.replace(rig.software, package=rig.software.old_package or new)
+    rig.up()
+    rig.apply(apps.WEB, {**apps.WEB, 'id': '/shop/plain', 'labels': {}, 'portDefinitions': [{'port': PLAIN}]}, user='ann')
+    rig[1].shell('synod cluster backup before')
+    zookeeper = ZooKeeper(rig)
+    before, session, writer = tasks(), zookeeper.client.client_id, Client(zookeeper.put, 0.1)
+    with contextlib.ExitStack() as stack:
+        callers = [rig.router.visit(node.number, lambda: calls_by_name(stack)) for node in rig.nodes]
+        for node in rig.nodes:
+            work_dir = f'{node.root}/var/lib/synod/agent'
+            old = dataplane_pid(work_dir)
+            upgrade(rig, page, node, new)
+            eventually(lambda: demand(dataplane_pid(work_dir) != old, f'{node} keeps its old data plane'))
+            apps.web_answers(node)
+        now = time.monotonic()
+        for caller in callers:
+            eventually(lambda: caller.works(now))
+            demand(not caller.errors, f'calls by virtual IP failed: {caller.errors}')
+    upgrade(rig, page, rig.laptop, new)
+    page.type(rig.laptop, 'synod status')
+    advice.doctor_is_content(rig, 'versions')
+    writer.stop()
+    demand(set(writer.acknowledged) <= set(eventually(zookeeper.all)), 'acknowledged znodes are lost')
+    demand(zookeeper.client.client_id == session, 'the client has lost its session')
+    demand(tasks() == before, f'the tasks were {before}, and are {tasks()}')
+    rig[3].shell('apt purge synod')
+    demand(not kernel_state(*rig.router.on(3)), f'the purge left {kernel_state(*rig.router.on(3))}')
+    page.skip('cp -a', 'needs a task of 0.4.0')
+
+
+PARTS = rolling_upgrade,
