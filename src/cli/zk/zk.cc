@@ -38,6 +38,7 @@ struct ZkFlags {
   bool ephemeral = false;
   bool sequential = false;
   bool recursive = false;
+  bool tree = false;
   std::int64_t version = -1;
   std::string auth;  // scheme:text
   std::string to;    // copy
@@ -79,6 +80,7 @@ class ZkCommand {
   Result<Bytes> data_from(std::size_t word) const;
 
   int list();
+  int list_tree();
   int get();
   int set();
   int create();
@@ -111,7 +113,45 @@ Result<Bytes> ZkCommand::data_from(std::size_t word) const {
   return flags_.words[word] == "-" ? read_content("-") : Result<Bytes>(flags_.words[word]);
 }
 
+// As zkCli's `ls -R`: whole paths, the given one first. What may not be read does not end it.
+int ZkCommand::list_tree() {
+  int code = exit_success;
+  Json paths = Json::array();
+  for (std::vector<std::string> pending{path()}; !pending.empty();) {
+    const std::string next = std::move(pending.back());
+    pending.pop_back();
+    auto children = ask<zkclient::Children>(connection_, next, flags_.timeout, [&](auto done) {
+      client().get_children(next, nullptr, std::move(done));
+    });
+    if (children.ok()) {
+      std::ranges::sort(children->names, std::greater());
+      for (const std::string& name : children->names) {
+        pending.push_back(fmt::format("{}/{}", next == "/" ? "" : next, name));
+      }
+    } else if (const ErrorCode why = children.error().code;
+               next == path() || why == ErrorCode::timed_out || why == ErrorCode::unreachable) {
+      return told(children.error());
+    } else if (why == ErrorCode::not_found) {
+      continue;  // deleted meanwhile
+    } else {
+      code = told(children.error());
+    }
+    if (json()) {
+      paths.push(next);
+    } else {
+      std::printf("%s\n", next.c_str());
+    }
+  }
+  if (json()) {
+    std::printf("%s\n", json::to_string(paths).c_str());
+  }
+  return code;
+}
+
 int ZkCommand::list() {
+  if (flags_.tree) {
+    return list_tree();
+  }
   auto children = await<zkclient::Children>(
       [&](auto done) { client().get_children(path(), nullptr, std::move(done)); });
   if (!children.ok()) {
@@ -418,6 +458,7 @@ int zk_main(const std::vector<std::string>& arguments) {
                "create: an ephemeral node, which exists while this command runs");
   flags.toggle("sequential,-s", &zk.sequential, "create: append a sequence number");
   flags.toggle("recursive,-r", &zk.recursive, "rm: also delete the children");
+  flags.toggle("tree,-R", &zk.tree, "ls: print the paths of the whole subtree");
   flags.number("version", &zk.version, "set, rm: only if it has this version");
   flags.text("auth=SCHEME:CREDENTIALS", &zk.auth,
              "scheme:credentials, such as digest:user:password");
