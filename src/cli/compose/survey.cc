@@ -29,6 +29,24 @@ compose::Agent agent_of(const Json& view, Session& session) {
   return agent;
 }
 
+// A new master knows nothing of an agent or its volumes until it registers again. Those that are up
+// do so within seconds; a project that was placed meanwhile could miss its data.
+Result<ClusterView> view_after_recovery(Session& session, const Target& target) {
+  const Instant end = session.lane().now() + Duration::seconds(10);
+  for (;;) {
+    SYNOD_TRY_ASSIGN(ClusterView view, read_cluster_view(session, target));
+    const bool is_recovering = std::ranges::any_of(
+        view.json["agents"].items(),
+        [](const Json& agent) { return agent["state"].as_string() == "recovering"; });
+    if (!is_recovering || session.lane().now() >= end) {
+      return view;
+    }
+    if (!session.wait(Duration::millis(200))) {
+      return Error{ErrorCode::closed, "interrupted"};
+    }
+  }
+}
+
 // Asks each active agent through the master, which needs permissions on the whole cluster.
 void ask_agents(Session& session, const Target& target, const OpenProject& open,
                 const ClusterView& view, Survey* survey) {
@@ -158,7 +176,7 @@ Result<Survey> survey_cluster(Session& session, const Target& target, const Open
       deployed = compose::Pin{pin.substr(0, equals), pin.substr(equals + 1)};
     }
   }
-  SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, target));
+  SYNOD_TRY_ASSIGN(const ClusterView view, view_after_recovery(session, target));
   for (const Json& agent : view.json["agents"].items()) {
     survey.facts.agents.push_back(agent_of(agent, session));
   }

@@ -74,6 +74,13 @@ def recreate(day):
     day.type(f'{workloads.COMPOSE} up -d --spread --force-recreate', 'pia')
 
 
+def down(day):
+    """Its volume stays."""
+    day.may_be_down.add('store')
+    day.afterwards.append((f'{workloads.COMPOSE} up -d --spread', 'pia'))
+    day.type(f'{workloads.COMPOSE} down', 'pia')
+
+
 def review(day):
     """A project that lives for one round."""
     name = f'review{len(day.log)}'
@@ -83,5 +90,5 @@ def review(day):
     day.type(f'{compose} up -d', 'pia')
 
 
-COMMANDS = {does.__name__: does
-            for does in (scale, apply, restart, stop, move, backup, restore, drain, remove, job, recreate, review)}
+COMMANDS = {does.__name__: does for does in (
+    scale, apply, restart, stop, move, backup, restore, drain, remove, job, recreate, down, review)}

@@ -83,8 +83,8 @@ def no_write_is_lost(day):
 def nothing_is_left(day):
     """After all workloads were deleted. Sandboxes, images and the history of 100 apps stay on purpose."""
     left = [one.task for one in day.heartbeats.running()]
-    left += [f'the volume {one["name"]} on {one["agent"]} ({one["state"]})' for one in day.rig.ask('volume ls')['volumes']
-             if not (day.has_restored and one['state'] == 'set aside')]
+    left += [f'the volume {one["name"]} on {one["agent"]} ({one["state"]})'
+             for one in day.rig.ask('volume ls')['volumes'] if not (day.has_restored and one['state'] == 'set aside')]
     left += [f'{kind} CPUs on {agent["name"]}' for agent in day.rig.ask('nodes')['agents']
              for kind in ('allocated', 'reserved') if agent[kind]['cpus'] and agent['state'] != 'gone']
     for node in day.members():
@@ -93,5 +93,5 @@ def nothing_is_left(day):
         found += [line for line in node.processes() if re.search(r'synod\S* executor|httpd|nc -ll', line)]
         left += [f'{node}: {one}' for one in found]
     znodes = day.members()[0].shell(f'synod zk ls /mesos.services --auth digest:{day.super_user}').split()
-    left += [name for name in znodes if re.search(r'(shop|pay)[_.]|^@(plan|intent|part)', name) and name[:6] != '@past.']
+    left += [name for name in znodes if re.match(r'(?!@past).*(shop|pay)[_.]|@(plan|intent|part)', name)]
     demand(not left, ', '.join(left))
