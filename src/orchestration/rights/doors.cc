@@ -49,12 +49,25 @@ http::Request head_of(const http::Request& request) {
   return head;
 }
 
+// Clients of Consul's API, which only reads, have a header of their own for the token.
+std::optional<std::string> authorization_of(const http::Request& request) {
+  if (const std::string* shown = request.headers.find("Authorization")) {
+    return *shown;
+  }
+  const std::string_view token = request.headers.get("X-Consul-Token");
+  if (request.method == "GET" && request.path.starts_with("/v1/") &&
+      access::looks_like_token(token)) {
+    return "Bearer " + std::string(token);
+  }
+  return std::nullopt;
+}
+
 // Whether others on the network have seen a secret of the caller's.
 bool was_readable(const http::Request& request) {
   const std::string& from = request.peer.address.host;
   return !request.by_tls && !request.user && !from.empty() &&
          !ports::is_loopback(request.peer.address) &&
-         (request.headers.has("Authorization") || !cookie_of(request, login_cookie).empty());
+         (authorization_of(request) || !cookie_of(request, login_cookie).empty());
 }
 
 std::string place_of(const http::Request& request, Where where) {
@@ -409,7 +422,7 @@ Result<Who, http::Response> Doors::who(const http::Request& request) const {
     }
     return nobody_known(request, "The server that forwarded this request is not trusted");
   }
-  if (const std::string* shown = request.headers.find("Authorization")) {
+  if (const auto shown = authorization_of(request)) {
     auto told = by_authorization(*shown);
     if (told.ok()) {
       return *std::move(told);

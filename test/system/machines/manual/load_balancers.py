@@ -35,8 +35,9 @@ def prometheus_targets(rig, page):
 
 
 def consul_instances(rig):
-    return json.loads(rig.laptop.shell('curl -sSf --cacert authority.pem -H "X-Consul-Token: $(cat synod.token)" '
-                                       f'https://{rig[1].address}:8080/v1/health/service/web.shop?passing'))
+    listed = rig.laptop.shell('curl -sSf --cacert authority.pem -H "X-Consul-Token: $(cat synod.token)" '
+                              f'https://{rig[1].address}:8080/v1/health/service/web.shop?passing')
+    return ['{Address}:{Port}'.format(**one['Service']) for one in json.loads(listed)]
 
 
 def all_follow_the_instances(rig, page, check):
@@ -52,18 +53,21 @@ def all_follow_the_instances(rig, page, check):
     def has(find, kind):
         addresses = {str(node): node.address for node in rig.nodes if node.is_on()}
         tasks = [task for task in rig.ask('ps')['apps'][0]['tasks'] if task['ready'] and task['agent'] in addresses]
-        wanted = {task['task_id'] if kind == 'id' else f'{addresses[task["agent"]]}:{task["ports"][0]}' for task in tasks}
+        wanted = {task['task_id'] if kind != 'address' else f'{addresses[task["agent"]]}:{task["ports"][0]}'
+                  for task in tasks if kind != 'id in the zone' or task['agent'] == 'h2'}
         found = set(find())
-        demand(len(wanted) == 3 and found == wanted, f'it has {found}, not {wanted}')
+        demand(len(tasks) == 3 and found == wanted, f'it has {found}, not {wanted}')
 
     sources = {
         'HAProxy': (lambda: answers(8001), 'id'),
-        'nginx': (lambda: answers(8002), 'id'),
+        'nginx': (lambda: answers(8002), 'id in the zone'),  # as a virtual IP prefers
         'ZooKeeper': (lambda: zookeeper.call('get_children', '/services/web.shop'), 'id'),
         'Prometheus': (lambda: prometheus_targets(rig, page), 'address'),
-        "Consul's API": (lambda: ['{Address}:{Port}'.format(**one['Service']) for one in consul_instances(rig)], 'address')}
+        "Consul's API": (lambda: consul_instances(rig), 'address')}
     for name, source in sources.items():
         check(f'{name} has the instances', eventually, lambda: has(*source), 40)
+    rig.laptop.shell(f'curl -s -o /dev/null -w "%{{http_code}}" --cacert authority.pem https://{rig[1].address}:8080'
+                     '/v1/catalog/services -H "X-Consul-Token: $(tr A-Z B-ZA <synod.token)" | grep 401')
     rig[3].lose_power()
     for name, source in sources.items():
         check(f'{name} has them after the loss of a node', eventually, lambda: has(*source), 90)
