@@ -199,6 +199,16 @@ void Links::listen() {
       listen_later(addresses.error());
       return;
     }
+    const std::string& own = options_.listen.host;
+    if (ports::is_loopback(addresses->front()) && own != addresses->front().host &&
+        std::ranges::any_of(hosts_of_others(), [&own](const std::string& host) {
+          return host != own && !ports::is_loopback({host, 0});
+        })) {
+      lane_.log().warning("peer",
+                          "servers on other machines cannot reach this one: its name {} resolves "
+                          "to {} here. Correct /etc/hosts, or set quorumListenOnAllIPs=true",
+                          own, addresses->front().host);
+    }
     ports::ListenOptions listen_options;
     listen_options.tls = options_.tls.listen;
     if (options_.tls.checks_diallers) {
