@@ -449,6 +449,11 @@ Result<Target> target_with_coordinators(Session& session, const TargetOptions& o
   if (!target.zk.empty()) {
     return target;
   }
+  if (session.tls().enabled() && session.tls().certificate_path.empty()) {
+    return Error{ErrorCode::unreachable,
+                 "the coordinators need a user certificate: pass --tls backup.pem. To create it, "
+                 "on the first node: synod tls client backup --dir /etc/synod/ca"};
+  }
   SYNOD_TRY_ASSIGN(const ClusterView view, read_cluster_view(session, target));
   std::string servers;
   for (const json::Value& one : view.json["coordinators"].items()) {

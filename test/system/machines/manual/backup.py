@@ -7,6 +7,13 @@ from machines.manual import advice, apps, ensemble
 from machines.rig import at_once
 
 
+def from_the_laptop(rig, command):
+    refusal = rig.laptop.shell(command, code=3)
+    rig[1].shell(advice.advised(refusal, 'synod tls client'))
+    rig[1].copy('/etc/synod/ca/backup.pem', rig.laptop, '/root/backup.pem')
+    rig.laptop.shell(f'{command} {advice.advised(refusal, "--tls")}')
+
+
 def the_whole_cluster_is_lost(rig, page, check):
     rig.up(control=1, workers=1)
     first, worker, laptop = *rig.nodes, rig.laptop
@@ -15,7 +22,8 @@ def the_whole_cluster_is_lost(rig, page, check):
                               'env': {'PW': {'secret': 'pw'}}, 'secrets': {'pw': {'source': '/shop/pw'}}}, user='ann')
     rig.synod('volume backup shop/db db.tar', user='ann')
     password = first.read('/etc/synod/joined.super').strip().partition(':')[2]
-    page.type(laptop, 'synod cluster backup FILE --auth', FILE='from-afar', PASSWORD=password)
+    check('a backup from the laptop', from_the_laptop, rig,
+          page.command('synod cluster backup FILE --auth', FILE='saved', PASSWORD=password))
     page.type(first, 'systemctl enable')
     first.shell('systemctl start synod-backup; ls /var/backups/synod/*.backup')
     page.type(first, 'synod backup --config')
@@ -29,7 +37,7 @@ def the_whole_cluster_is_lost(rig, page, check):
 
     printed = page.type(new, 'synod cluster restore FILE', FILE='saved', OLD_PASSWORD=password)
     rig.log_in(through=3)
-    rig.note_tokens(printed if 'synod-control-' in printed else laptop.shell(advice.advised(printed, 'synod node token')))
+    rig.note_tokens(laptop.shell(advice.advised(printed, 'synod node token')))
     rig.join(other, through=3)
     other.shell('systemctl enable --now synod-ingress')
     apps.web_answers(other)
@@ -55,7 +63,7 @@ def an_ensemble_goes_back_in_time(rig, page, check):
         first.shell(f'rm -r {ensemble.DATA}/*')
         page.type(first, line, **names)
         members = nodes if '--members' in line else [first]
-        ensemble.distribute(first, ensemble.DATA, members)
+        ensemble.distribute(first, members)
         ensemble.start(members)
         ensemble.holds(members, 'right' if '--zxid' in line or '--time' in line else 'mistake')
     ensemble.stop(nodes)

@@ -93,8 +93,8 @@ def all_logs_are_lost(rig, page, check):
     advised = eventually(lambda: advice.advised(first.journal(100), 'synod data recover'))
     demand(advised == page.command('synod data recover --dir=', DATALOGDIR=LOG, DATADIR=DATA), f'it advises {advised}')
     ensemble.stop(nodes)
-    print(first.shell(f'umask 077; {advised}'))
-    ensemble.distribute(first, LOG, nodes)
+    first.shell(f'umask 077; {advised}')
+    ensemble.distribute(first, nodes)
     ensemble.start(nodes)
     ensemble.holds(nodes, 'precious')
 

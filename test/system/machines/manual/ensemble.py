@@ -37,9 +37,9 @@ def holds(nodes, value):
         demand(found == value, f'{node} holds {found}, not {value}')
 
 
-def distribute(source, directory, nodes):
+def distribute(source, nodes):
     """What `--members` has written."""
     for node in nodes:
         if node != source:
             node.shell(f'rm -rf {DATA}')
-            source.copy(f'{directory}.member-{node.number}', node, DATA)
+            source.copy(f'{DATA}.member-{node.number}', node, DATA)
