@@ -292,7 +292,7 @@ synod_system_test(system_team_tokens 120 ${system}
 synod_system_test(system_cluster_backup_joined 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/cluster_backup.py" --synod $<TARGET_FILE:synod> --joined)
 set_tests_properties(system_cluster_backup_joined PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_certificates_rotation 300 ${system}
+synod_system_test(system_certificates_rotation 300 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/certificates.py" --synod $<TARGET_FILE:synod> --rotation)
 set_tests_properties(system_certificates_rotation PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_etcd_commands 120 ${system}
@@ -338,7 +338,7 @@ synod_system_test(system_members 180 ${system}
 synod_system_test(system_recover 480 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/recover.py" --synod $<TARGET_FILE:synod>
   --flaky $<TARGET_FILE:flaky>)
-synod_system_test(system_killed_agents 480 ${system}
+synod_system_test(system_killed_agents 480 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/killed_agents.py" --synod $<TARGET_FILE:synod>
   --flaky $<TARGET_FILE:flaky>)
 synod_system_test(system_overload 240 TIMED ${system}
@@ -402,7 +402,7 @@ endif()
 synod_system_test(system_faults 600 TIMED ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/faults.py"
   --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>
   --sessions ${returning_sessions})
-synod_system_test(system_slow_disks 400 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/slow_disks.py"
+synod_system_test(system_slow_disks 400 HUNT ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/slow_disks.py"
   --synod $<TARGET_FILE:synod> --flaky $<TARGET_FILE:flaky>)
 synod_system_test(system_chaos 300 BUSY ${system} ${chaos} --synod $<TARGET_FILE:synod> --rounds 1
   --stop-seconds 6)
@@ -420,7 +420,7 @@ set_tests_properties(system_hosts PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_joining 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/joining.py"
   --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_joining PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_joining_secured 300 ${system}
+synod_system_test(system_joining_secured 300 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/joining.py" --synod $<TARGET_FILE:synod> --secured)
 set_tests_properties(system_joining_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_secure_join 600 ${system}
@@ -428,7 +428,7 @@ synod_system_test(system_secure_join 600 ${system}
 synod_system_test(system_adoption_placement 300 ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/adoption_placement.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_secure_join system_adoption_placement PROPERTIES SKIP_RETURN_CODE 77)
-foreach(name etcd_restore full_state)
+foreach(name etcd_restore full_state deleted_apps)
   synod_system_test(system_${name} 240 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
 endforeach()
@@ -438,21 +438,18 @@ synod_system_test(system_crowds_long 900 HUNT BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/crowds.py" --synod $<TARGET_FILE:synod> --long)
 synod_system_test(system_crowds_http 900 HUNT TIMED ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/crowds_http.py" --synod $<TARGET_FILE:synod>)
-foreach(name compose_data power_cut volume_swap)
+foreach(name compose_data volume_swap)
   synod_system_test(system_${name} 300 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
 endforeach()
-set_tests_properties(system_compose_data system_power_cut PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(system_compose_data PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_host_firewall 240 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/host_firewall.py")
 foreach(name overlay_routes network_limits ingress_restart)
   synod_system_test(system_${name} 240 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
 endforeach()
-synod_system_test(system_package_recovery 1500 HUNT ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/package_recovery.py" --synod $<TARGET_FILE:synod>
-  --roots "${PROJECT_BINARY_DIR}/roots")
 set_tests_properties(system_host_firewall system_overlay_routes system_network_limits system_ingress_restart
-  system_package_recovery PROPERTIES SKIP_RETURN_CODE 77)
+  PROPERTIES SKIP_RETURN_CODE 77)
 set(slow_cluster "${CMAKE_CURRENT_SOURCE_DIR}/system/slow_cluster.py" --synod $<TARGET_FILE:synod>
   --flaky $<TARGET_FILE:flaky>)
 synod_system_test(system_slow_cluster 600 ${system} ${slow_cluster} flushes --short)
@@ -461,10 +458,10 @@ foreach(kind flushes stalls cpu)
   synod_system_test(system_slow_cluster_${kind} 2400 HUNT ${system} ${slow_cluster} ${kind})
   set_tests_properties(system_slow_cluster_${kind} PROPERTIES SKIP_RETURN_CODE 77)
 endforeach()
-synod_system_test(system_first_lost 300 ${system}
+synod_system_test(system_first_lost 300 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/first_lost.py" --synod $<TARGET_FILE:synod>)
 set_tests_properties(system_first_lost PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_first_lost_secured 300 ${system}
+synod_system_test(system_first_lost_secured 300 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/first_lost.py" --synod $<TARGET_FILE:synod> --secured)
 set_tests_properties(system_first_lost_secured PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_leaving 300 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/leaving.py"
@@ -520,24 +517,13 @@ synod_system_test(system_deployed_otherwise 800 HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/deployed.py" --synod $<TARGET_FILE:synod>
   --only clickhouse,compose-own-address,confluent)
 set_tests_properties(system_deployed_otherwise PROPERTIES SKIP_RETURN_CODE 77)
+include(system/machines/tests.cmake)
 # Three machines of Debian with the package, each lost in turn. Both find the root in one folder.
 set(three_machines "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")
 synod_system_test(system_three_machines 900 TIMED HUNT ${system} ${three_machines})
 synod_system_test(system_three_machines_secured 900 TIMED HUNT ${system} ${three_machines} --secured)
 set_tests_properties(system_three_machines system_three_machines_secured PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_three_machines_upgrade 900 TIMED HUNT ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_upgrade.py" --synod $<TARGET_FILE:synod>
-  --roots "${PROJECT_BINARY_DIR}/roots")
-set_tests_properties(system_three_machines_upgrade PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_three_machines_reboot 1500 TIMED HUNT ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/three_machines_reboot.py" --synod $<TARGET_FILE:synod>
-  --roots "${PROJECT_BINARY_DIR}/roots")
-set_tests_properties(system_three_machines_reboot PROPERTIES SKIP_RETURN_CODE 77)
-synod_system_test(system_five_machines 1500 TIMED HUNT ${system}
-  "${CMAKE_CURRENT_SOURCE_DIR}/system/five_machines.py" --synod $<TARGET_FILE:synod>
-  --roots "${PROJECT_BINARY_DIR}/roots")
-set_tests_properties(system_five_machines PROPERTIES SKIP_RETURN_CODE 77)
 synod_system_test(system_one_year 3600 TIMED HUNT ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/one_year.py" --synod $<TARGET_FILE:synod>
   --roots "${PROJECT_BINARY_DIR}/roots")

@@ -7,7 +7,7 @@ import re
 import sys
 from typing import Any, Callable
 
-from machines import Node, main
+from nodes import Node, main
 from one_year import Host
 from teams import Company, Cron, Kubernetes, Ledger, Site, Spark, Web, eventually
 from three_machines_clients import Checks, demand

@@ -3,7 +3,7 @@ import hashlib
 import os
 import shutil
 
-from debian_machine import told
+from machines.software import told
 
 PACKAGES = 'curl iproute2 nftables runc skopeo umoci default-jre-headless openssl procps python3'
 

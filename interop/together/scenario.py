@@ -18,7 +18,7 @@ from typing import Any, Callable
 
 from cluster import Failed
 from features import COMPOSE, FEATURES, Published, operators_make_mistakes
-from machines import Node, main
+from nodes import Node, main
 from monitoring import Prometheus
 from one_year import Host, Year
 from three_machines import synod

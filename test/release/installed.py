@@ -19,7 +19,9 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'system'))
 from cluster import Failed, wait_for  # noqa: E402
-from debian_machine import Machine, alone, make_root, told  # noqa: E402
+from machines.machine import Machine  # noqa: E402
+from machines.sandbox import alone  # noqa: E402
+from machines.software import make_root, told  # noqa: E402
 from manual_examples import PRINTED_PORTS, ROOT, Shell, steps_of, web_app  # noqa: E402
 from namespaces import Switch, Unavailable, enter  # noqa: E402
 from old_system import make_old_root  # noqa: E402
@@ -104,7 +106,7 @@ def play(system: str, base: str, files: str) -> None:
         (use_old_libraries if system == OLD else use_debian)(machine)
     finally:
         machine.end()
-    told('sh', '-c', 'umount "$0"/*/root && rm -rf "$0"', directory)
+    told('sh', '-c', 'umount -R "$0"/*/root && rm -rf "$0"', directory)
 
 
 def check_files(files: pathlib.Path) -> pathlib.Path:

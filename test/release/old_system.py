@@ -3,7 +3,7 @@ import os
 import pathlib
 import shutil
 
-from debian_machine import told
+from machines.software import told
 from namespaces import Unavailable
 
 # As in RHEL 9.0 or Ubuntu 22.04, whichever is older.

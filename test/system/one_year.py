@@ -19,7 +19,9 @@ import tempfile
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Failed, wait_for  # noqa: E402
-from debian_machine import Machine, alone, make_root, told  # noqa: E402
+from machines.machine import Machine  # noqa: E402
+from machines.sandbox import alone  # noqa: E402
+from machines.software import make_root, told  # noqa: E402
 from namespaces import Switch, Unavailable, enter  # noqa: E402
 from three_machines import MAKE_PACKAGE, SKIPPED, Story, install, shows, synod  # noqa: E402
 from three_machines_clients import Witness, demand  # noqa: E402
@@ -218,7 +220,7 @@ def play(options: argparse.Namespace) -> int:
         year.end_witness()
         for host in hosts:
             host.end()
-    told('sh', '-c', 'umount "$0"/*/root && rm -rf "$0"', directory)
+    told('sh', '-c', 'umount -R "$0"/*/root && rm -rf "$0"', directory)
     return 0
 
 

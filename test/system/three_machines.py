@@ -7,7 +7,7 @@ everything goes on. Then one leaves, another is purged, and the last one still s
 
 All checks are made, whatever the earlier ones say, and each prints a line. --package: this one, instead of one that is
 made of the program. --roots: a folder for roots of Debian, which
-are made when they are missing (debian_machine.py). --keep: what the machines wrote stays there. Ends with 77 where it
+are made when they are missing (machines/). --keep: what the machines wrote stays there. Ends with 77 where it
 cannot run.
 """
 import argparse
@@ -26,7 +26,9 @@ import urllib.request
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from cluster import Failed, wait_for  # noqa: E402
-from debian_machine import Machine, alone, make_root, told  # noqa: E402
+from machines.machine import Machine  # noqa: E402
+from machines.sandbox import alone  # noqa: E402
+from machines.software import make_root, told  # noqa: E402
 from namespaces import Switch, Unavailable, enter  # noqa: E402
 from three_machines_clients import (Checks, Count, KazooTimeoutError, Witness, connect, count, demand,  # noqa: E402
                                     disconnect)
@@ -302,7 +304,7 @@ def play(options: argparse.Namespace, kind: type[Story]) -> int:
     if options.keep or wrong:
         print(f'kept: {directory}')
     else:
-        told('sh', '-c', 'umount "$0"/*/root && rm -rf "$0"', directory)
+        told('sh', '-c', 'umount -R "$0"/*/root && rm -rf "$0"', directory)
     return 1 if wrong else 0
 
 

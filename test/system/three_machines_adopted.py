@@ -16,7 +16,7 @@ import typing
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import three_machines  # noqa: E402
 from cluster import Failed, wait_for  # noqa: E402
-from debian_machine import Machine  # noqa: E402
+from machines.machine import Machine  # noqa: E402
 from three_machines import Story, install, shows, synod  # noqa: E402
 from three_machines_clients import connect, demand, disconnect  # noqa: E402
 

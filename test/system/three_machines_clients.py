@@ -7,7 +7,7 @@ import time
 import typing
 
 from cluster import Failed, wait_for
-from debian_machine import Machine
+from machines.machine import Machine
 
 from kazoo.client import KazooClient, KazooState
 from kazoo.exceptions import KazooException

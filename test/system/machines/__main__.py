@@ -54,6 +54,7 @@ def parse():
     days.add_argument('--rounds', type=int, default=2, help='of a random day')
     days.add_argument('--steps', action='append', default=[], help='a day with these steps, as a failure prints them')
     days.add_argument('--verbose', action='store_true', help='print what happened also if it is right')
+    Software.add_flags(verbs.add_parser('prepare', help='only make the root of Debian, if it is missing'))
     up = of_session('up', 'start a cluster and a laptop')
     Software.add_flags(up)
     up.add_argument('--nodes', type=int, default=3, help='with a control plane token; beyond three they are spares')
@@ -80,6 +81,8 @@ def main(options):
             name: functools.partial(manual.test, name) for name in manual.PAGES
             if 'all' in options.pages or name in options.pages}
         return sandbox.with_software(options, lambda software: batch.play_all(software, tests, options.jobs))
+    if options.verb == 'prepare':
+        return sandbox.with_software(options, lambda _: 0)
     if options.verb == 'up':
         return sandbox.with_software(
             options, lambda software: session.up(software, options.name, options.nodes, options.workers))

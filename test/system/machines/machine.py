@@ -45,6 +45,7 @@ class Machine:
         self.disk = Disk(base, self.bundle)
         self.root, self.runc = self.disk.root, ['runc', '--root', f'{directory}/runc']
         self.process = None
+        self.environment = []  # NAME=VALUE, for commands
         self.stalled = set()
         self.write('/etc/machine-id', uuid.uuid4().hex + '\n')
         self.write('/etc/hostname', f'{self}\n')
@@ -184,7 +185,8 @@ class Machine:
 
     def run(self, *command, timeout=120):
         """As root of that machine; 124 if it takes longer, as of coreutils' timeout."""
-        return subprocess.run([*self.runc, 'exec', self.name, 'timeout', '-k', '5', f'{timeout}', *command],
+        variables = [f'--env={one}' for one in self.environment]
+        return subprocess.run([*self.runc, 'exec', *variables, self.name, 'timeout', '-k', '5', f'{timeout}', *command],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, errors='replace')
 
     def attempt(self, script, user='root', timeout=120):

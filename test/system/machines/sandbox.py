@@ -3,6 +3,7 @@ import argparse
 import ctypes
 import os
 import signal
+import subprocess
 import sys
 import tempfile
 import traceback
@@ -81,6 +82,12 @@ def save_journals(rig):
         with open(f'{folder}/{machine}', 'w') as f:
             f.write(machine.journal(20000))
     return folder
+
+
+def alone(*words):
+    """For tests that make machines without a Rig: runs this program again, first in a process namespace."""
+    return subprocess.call(['setpriv', '--pdeathsig', 'KILL', 'unshare', '--mount-proc', '--pid', '--fork',
+                            '--kill-child', sys.executable, '-B', sys.argv[0], *words])
 
 
 def with_software(options, does):

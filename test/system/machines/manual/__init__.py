@@ -14,5 +14,6 @@ def test(name, rig, check):
             print(f'the journals are in {save_journals(rig)}')
         wrong = len(check.wrong)
         rig.discard(*rig.machines.values())
+        rig.router.repair()
         check(f'{name}: {part.__name__.replace("_", " ")}', part, rig, page, check)
     check(f'{name}: every printed command was run', page.is_done)

@@ -12,7 +12,8 @@ def advised(printed, beginning):
 
 def findings(rig):
     # A container cannot raise the host's limit on open files.
-    return {one['check']: one for one in rig.ask('doctor', 60)['checks'] if not one['ok'] and one['check'] != 'descriptors'}
+    return {one['check']: one for one in rig.ask('doctor', 60)['checks']
+            if not one['ok'] and one['check'] != 'descriptors'}
 
 
 def doctor_finds(rig, name):

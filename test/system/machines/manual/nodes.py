@@ -60,7 +60,8 @@ def only_copy_is_kept(rig, page):
     page.type(node, 'synod leave', code=1)
     refusal = page.type(rig.laptop, 'synod node remove', NAME=node, code=1)
     other = next(one for one in rig.nodes if one != node)
-    rig.laptop.shell(advice.advised(refusal, 'synod volume move').replace('APP', 'shop/db').replace('AGENT', str(other)))
+    move = advice.advised(refusal, 'synod volume move')
+    rig.laptop.shell(move.replace('APP', 'shop/db').replace('AGENT', str(other)))
     demand(apps.database_node(rig) == other and len(apps.database_log(rig)) == 5, apps.database_log(rig))
     rig.synod('delete --wipe shop/db')
 

@@ -13,7 +13,8 @@ class Page:
         lines = (re.sub(r'(^|\s)#.*', '', line) for block in self.blocks('sh')
                  for line in block.replace('\\\n', '').splitlines())
         self.commands = [' '.join(line.split()) for line in lines if line.strip()]
-        self.inline = [' '.join(code.split()) for code in re.findall(r'`([^`]+)`', re.sub(r'(?s)```.*?```', '', self.text))]
+        prose = re.sub(r'(?s)```.*?```', '', self.text)
+        self.inline = [' '.join(code.split()) for code in re.findall(r'`([^`]+)`', prose)]
         self.done = set()
         self.variables = collections.defaultdict(str)  # the lines that set them, by machine
 
@@ -47,7 +48,8 @@ class Page:
 
     def start(self, machine, beginning, **placeholders):
         """A command that keeps running."""
-        machine.shell(f'{self.variables[machine]}systemd-run -p Restart=always {self.command(beginning, **placeholders)}')
+        line = self.command(beginning, **placeholders)
+        machine.shell(f'{self.variables[machine]}systemd-run -p Restart=always {line}')
 
     def skip(self, beginning, why):
         self.done.update(self.all(beginning))

@@ -33,7 +33,8 @@ def containers_reach_each_other(rig, *nodes):
     rig.apply(*({**CONTAINER, 'id': f'/shop/{node}', 'constraints': [['hostname', 'IS', str(node)]]} for node in nodes))
     first, second = (f'exec shop/{node}.1 -- sh -c' for node in nodes)
     try:
-        address = re.search(r'inet (\S+)/', rig.synod(f'{second} "hostname >/seed/name; ip -4 address show scope global"'))[1]
+        printed = rig.synod(f'{second} "hostname >/seed/name; ip -4 address show scope global"')
+        address = re.search(r'inet (\S+)/', printed)[1]
         eventually(lambda: rig.synod(f'{first} "timeout 3 wget -O- {address}:8000/name"'), 10)
     finally:
         for node in nodes:
@@ -74,14 +75,15 @@ def the_doctor_is_followed(rig, page, check):
 
 
 def published_port_answers(rig):
-    rig.laptop.write('/srv/site/compose.yaml', 'services: {web: {image: busybox, ports: ["8099:8000"], '
-                     f'command: [sh, -c, {CONTAINER["cmd"]}], stop_signal: SIGKILL}}}}')
     rig.synod('compose -f /srv/site/compose.yaml up -d --force-recreate')
     eventually(lambda: rig.laptop.shell('curl -sSf -m 3 h1:8099/file'), 10)
 
 
 def other_firewalls(rig, page, check):
     rig.up(control=1)
+    rig.laptop.write('/srv/site/compose.yaml', 'services: {web: {image: busybox, ports: ["8099:8000"], '
+                     f'command: [sh, -c, {CONTAINER["cmd"]}], stop_signal: SIGKILL}}}}')
+    rig.laptop.shell(advice.advised(rig.synod('compose -f /srv/site/compose.yaml up -d', code=1), 'synod acl limit'))
     check('a published port bypasses the firewall', published_port_answers, rig)
     rig[1].shell('nft "delete chain inet filter forward; add rule inet filter input tcp dport 8099 accept; '
                  'add chain inet filter last { type filter hook forward priority 0; }; add rule inet filter last drop"')

@@ -58,7 +58,8 @@ def rolling_upgrade(rig, page, check):
     new = rig.software.package
     rig.software = dataclasses.replace(rig.software, package=rig.software.old_package or new)
     rig.up()
-    rig.apply(apps.WEB, {**apps.WEB, 'id': '/shop/plain', 'labels': {}, 'portDefinitions': [{'port': PLAIN}]}, user='ann')
+    rig.apply(apps.WEB, {**apps.WEB, 'id': '/shop/plain', 'labels': {}, 'portDefinitions': [{'port': PLAIN}]},
+              user='ann')
     rig[1].shell('synod cluster backup before')
     zookeeper = ZooKeeper(rig)
     before, session, writer = tasks(), zookeeper.client.client_id, Client(zookeeper.put, 0.1)

@@ -8,7 +8,8 @@ import time
 from typing import Any
 
 from cluster import Failed
-from debian_machine import alone, make_root, told
+from machines.sandbox import alone
+from machines.software import make_root, told
 from image_registry import Registry
 from namespaces import Switch, Unavailable, enter
 from one_year import Host, old_package
@@ -30,16 +31,9 @@ class Node(Host):
             config = json.load(f)
         config['mounts'] += [{'destination': f'/opt/{name}', 'type': 'bind', 'source': os.path.realpath(source),
                               'options': ['bind', 'ro']} for name, source in PROGRAMS.items()]
-        # The root of a machine is an overlay, on which containers cannot have theirs.
-        os.mkdir(f'{self.bundle}/state')
-        told('mkdir', '-p', f'{self.root}/var/lib/synod')
-        told('mount', '--bind', f'{self.bundle}/state', f'{self.root}/var/lib/synod')
         with open(f'{self.bundle}/config.json', 'w') as f:
             json.dump(config, f)
-        # A network namespace inherits this from the host, and the machine's /proc/sys is read-only.
-        told(*self.switch.on(self.number), 'sh', '-c', 'echo 1 >/proc/sys/net/ipv4/ip_forward')
         self.write('/etc/hosts', '127.0.0.1 localhost\n' + ''.join(f'10.0.0.{n} h{n}\n' for n in range(1, 6)))
-        self.write('/etc/resolv.conf', 'nameserver 127.0.0.1\n')
 
 
 def serve_images(nodes: list[Node], directory: str) -> None:

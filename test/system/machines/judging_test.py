@@ -1,0 +1,53 @@
+"""The rig's judges reject what they must. Needs no machines."""
+import unittest
+
+from machines import faults
+from machines.checks import Checks
+from machines.days import plan, scripted, verdict
+from machines.days.commands import COMMANDS
+from machines.days.heartbeats import Heartbeats, Process
+from machines.days.register import Register
+from machines.expected_failures import EXPECTED, IN_RANDOM_DAYS
+from machines.software import HERE
+
+
+class Judging(unittest.TestCase):
+    def test_an_expected_failure_must_fail_as_expected(self):
+        checks = Checks({'waits': ('X1', 'refused')})
+        outcomes = [('waits', 'it was refused'), ('waits', None), ('waits', 'it crashed'), ('other', 'refused')]
+        self.assertEqual([checks.judge(*one)[0] for one in outcomes], ['expected', 'WRONG', 'WRONG', 'WRONG'])
+
+    def test_every_expected_failure_is_a_check(self):
+        sources = ''.join(path.read_text() for path in HERE.parent.rglob('*.py') if path.stem != 'expected_failures')
+        self.assertEqual([name for name in EXPECTED if repr(name.removeprefix('day ')) not in sources], [])
+        self.assertLessEqual(set(IN_RANDOM_DAYS), set(EXPECTED))
+
+    def test_no_symptom_is_excused_without_a_fault(self):
+        for name in IN_RANDOM_DAYS:
+            self.assertIsNone(verdict.known(EXPECTED[name][1], '0 drain h1; 1 remove h2; 1 job 8; 5 repair'))
+
+    def test_a_setting_has_the_value_of_a_last_command(self):
+        register = Register('first')
+        register.write('failed', 0, 1, False)
+        self.assertEqual(register.allowed(), {'first', 'failed'})
+        for value, begin, end in (('overwritten', 2, 3), ('long', 2, 9), ('short', 4, 5)):
+            register.write(value, begin, end, True)
+        self.assertEqual(register.allowed(), {'failed', 'long', 'short'})
+
+    def test_overlaps(self):
+        def overlap(*lives):
+            heartbeats = Heartbeats()
+            heartbeats.times = {Process('db', '0', str(n), '', ''): list(life) for n, life in enumerate(lives)}
+            return bool(heartbeats.overlaps('db', 0))
+        self.assertTrue(overlap(range(20), range(10, 30)))
+        self.assertFalse(overlap(range(10), range(10, 30)))
+        self.assertFalse(overlap([*range(10), 25], range(10, 30)), 'it was stalled, and stopped at once')
+
+    def test_days_use_all_verbs_and_no_others(self):
+        days = [*scripted.DAYS.values(), *(plan.draw(seed, 2) for seed in range(100))]
+        verbs = {verb for day in days for steps in plan.parse(day) for _, verb, _ in steps}
+        self.assertEqual(verbs | {'power-on'}, {*COMMANDS, *faults.FAULTS})
+
+
+if __name__ == '__main__':
+    unittest.main()

@@ -1,0 +1,13 @@
+# The tests on the rig. Each page and each day is one, so that a second try repeats no more than that.
+function(synod_machines_test name timeout)
+  synod_system_test(system_${name} ${timeout} ${ARGN} --synod $<TARGET_FILE:synod> --roots "${PROJECT_BINARY_DIR}/roots")
+  set_tests_properties(system_${name} PROPERTIES SKIP_RETURN_CODE 77)
+endfunction()
+set(machines "${CMAKE_CURRENT_LIST_DIR}/run")
+
+add_test(NAME machines_test COMMAND ${system} -m machines.judging_test
+  WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/system")
+synod_tests_of(test/system TESTS machines_test)
+
+synod_machines_test(power_cut 900 ${system} "${CMAKE_CURRENT_SOURCE_DIR}/system/power_cut.py")
+synod_machines_test(days_fresh 5400 HUNT BUSY ${machines} days --fresh 10 --jobs 2)
