@@ -234,7 +234,7 @@ function Wanted({ app, more }: { app: WholeApp; more: Record<string, unknown> | 
   );
 }
 
-type ActionsOf = { app: WholeApp; store: Store; users: string[]; keeps: boolean };
+type ActionsOf = { app: WholeApp; users: string[]; keeps: boolean };
 
 function Actions({ app, users, keeps }: ActionsOf) {
   const before = stoppedAt(app);
