@@ -11,6 +11,7 @@ int attach_main(const std::vector<std::string>& arguments);
 int audit_main(const std::vector<std::string>& arguments);
 int backup_main(const std::vector<std::string>& arguments);
 int bind_main(const std::vector<std::string>& arguments);
+int filter_layer_main(const std::vector<std::string>& arguments);
 int userns_main(const std::vector<std::string>& arguments);
 int cluster_main(const std::vector<std::string>& arguments);
 int complete_main(const std::vector<std::string>& arguments);
@@ -114,6 +115,7 @@ constexpr Command all_commands[] = {
     {"explain", explain_main},
     {"export", export_main},
     {"files", files_main},
+    {"filter-layer", filter_layer_main},
     {"help", help_main},
     {"history", history_main},
     {"import", import_main},

@@ -70,6 +70,12 @@ class Image:
         with tarfile.open(fileobj=out, mode='w') as tar:
             for path, content in files.items():
                 info = tarfile.TarInfo(path.strip('/'))
+                info.pax_headers = {f'SCHILY.xattr.{name}': value
+                                    for name, value in self.attributes.get(path, {}).items()}
+                if content == 'device:0:0':
+                    info.type = tarfile.CHRTYPE
+                    tar.addfile(info)
+                    continue
                 if path.endswith('/'):
                     info.type = tarfile.DIRTYPE
                     info.uid, info.gid = (int(n) for n in content.split(':')[:2])
@@ -88,8 +94,6 @@ class Image:
                     data = content.encode()
                     info.mode = 0o644
                 info.size = len(data)
-                info.pax_headers = {f'SCHILY.xattr.{name}': value
-                                    for name, value in self.attributes.get(path, {}).items()}
                 tar.addfile(info, io.BytesIO(data))
         return self.add(self.compressed(out.getvalue())), digest(out.getvalue())
 

@@ -424,7 +424,7 @@ void ImagePull::describe() {
 }
 
 void ImagePull::unpack() {
-  run(unpack_program(image_.layers, stored_(image_.layers), image_.architecture),
+  run(unpack_program(image_.layers, stored_(image_.layers), image_.architecture, wish_.program),
       [this](const ProgramEnd& end) {
         if (end.status.code == exit_wrong_architecture) {
           return fail("it is built for " + image_.architecture + ", but this machine is " +

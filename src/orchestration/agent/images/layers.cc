@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orchestration/agent/images/unpack_layers.sh.h"
 #include "orchestration/containerizer/images/manifest.h"
 #include "platform/access/digest.h"
 #include "platform/base/text/strings.h"
@@ -13,48 +14,6 @@ using Json = json::Value;
 
 constexpr std::size_t layer_name_size = 32;  // hexadecimal digits
 
-// The kernel writes the whiteouts: each layer is unpacked through an overlay of those below it.
-// Without the variable, mount(8) of util-linux 2.39 takes options of 255 bytes at most.
-constexpr char unpack_script[] = R"sh(
-set -e
-export LIBMOUNT_FORCE_MOUNT2=always
-stored=$0 native=$1 lower=
-shift
-mkdir new merged work top
-plain=index=off,metacopy=off,redirect_dir=off
-for name; do
-  if [ "$stored" -gt 0 ]; then
-    stored=$((stored - 1)) lower=../layers/$name${lower:+:$lower}
-    continue
-  elif [ -z "$lower" ]; then
-    umoci raw unpack --image="layout:$name" "new/$name"
-  else
-    mkdir "new/$name"
-    mount -t overlay overlay -o "$plain,lowerdir=$lower,upperdir=new/$name,workdir=work" merged
-    umoci raw unpack --image="layout:$name" merged
-    umount merged
-  fi
-  lower=new/$name${lower:+:$lower}
-done
-mount -t overlay overlay -o "nodev,lowerdir=top:$lower" merged
-root=$(realpath merged)
-for name in passwd group; do
-  from=$(realpath -e "merged/etc/$name" 2>/dev/null) || continue
-  case $from in "$root"/*) [ ! -f "$from" ] || head -c 4M "$from" >"image/$name" ;; esac
-done
-[ -n "$native" ] || exit 0
-# Labels are often wrong, so the programs decide: by e_machine of their ELF headers.
-machines=$(find merged -type f -perm /111 -size +19c -exec head -qc20 {} + |
-  od -An -v -tx1 -w20 | tr -d ' ' | sed -n 's/^7f454c46.\{28\}//p' | sort -u)
-binfmt=/proc/sys/fs/binfmt_misc
-[ -e $binfmt/status ] || mount -t binfmt_misc none $binfmt 2>/dev/null || true
-for machine in $machines; do
-  case $native in *$machine*) exit 0 ;; esac
-  ! grep -qs "^magic 7f454c46.\{28\}$machine" $binfmt/* || exit 0
-done
-[ -z "$machines" ] || exit 86
-)sh";
-
 Result<json::Value> add_blob(ports::Disk& disk, const std::string& layout, const char* type,
                              const json::Value& document) {
   const std::string text = json::to_string(document);
@@ -65,6 +24,18 @@ Result<json::Value> add_blob(ports::Disk& disk, const std::string& layout, const
   return json::Value::object({{"mediaType", std::string("application/vnd.oci.image.") + type},
                               {"digest", "sha256:" + name},
                               {"size", static_cast<std::uint64_t>(text.size())}});
+}
+
+// A line for each blob: its digest, and that of its content.
+std::string parts_text(const Json::Array& blobs, const Json::Array& contents) {
+  const auto checked = [](const Json& digest) {
+    return containerizer::is_sha256_digest(digest.as_string()) ? digest.as_string() : "none";
+  };
+  std::string text;
+  for (std::size_t i = 0; i < blobs.size(); ++i) {
+    text.append(checked(blobs[i]["digest"])).append(" ").append(checked(contents[i])).append("\n");
+  }
+  return text;
 }
 
 }  // namespace
@@ -102,6 +73,8 @@ Status split_image(ports::Disk& disk, const std::string& directory, const json::
       const auto first = all.begin() + static_cast<std::ptrdiff_t>(i);
       return Json::Array(first, i + 1 == names.size() ? all.end() : first + 1);
     };
+    SYNOD_TRY(write_layout_file(disk, layout + "/" + names[i] + ".parts",
+                                parts_text(part(blobs), part(contents))));
     const Json files = Json::object({{"type", "layers"}, {"diff_ids", part(contents)}});
     SYNOD_TRY_ASSIGN(const Json its_config,
                      add_blob(disk, layout, "config.v1+json", Json::object({{"rootfs", files}})));
@@ -120,15 +93,17 @@ Status split_image(ports::Disk& disk, const std::string& directory, const json::
 }
 
 std::vector<std::string> unpack_program(const std::vector<std::string>& names, std::size_t stored,
-                                        const std::string& architecture) {
+                                        const std::string& architecture,
+                                        const std::string& program) {
   using containerizer::own_architecture;
   // With the 32-bit programs that such a processor may run.
   const char* native = architecture == own_architecture || architecture.empty() ? ""
                        : own_architecture == "amd64"                            ? "3e00 0300"
                        : own_architecture == "arm64"                            ? "b700 2800"
                                                                                 : "";
-  std::vector<std::string> argv = {
-      "unshare", "--mount", "/bin/sh", "-c", unpack_script, std::to_string(stored), native};
+  std::vector<std::string> argv = {"unshare", "--mount",        "/bin/sh",
+                                   "-c",      unpack_layers_sh, std::to_string(stored),
+                                   native,    program};
   argv.insert(argv.end(), names.begin(), names.end());
   return argv;
 }

@@ -30,7 +30,8 @@ Status split_image(ports::Disk& disk, const std::string& directory, const json::
 // Runs in the pull's directory. Unpacks all but the lowest `stored` layers into new/NAME, and
 // copies the image's passwd and group into image/.
 std::vector<std::string> unpack_program(const std::vector<std::string>& names, std::size_t stored,
-                                        const std::string& architecture);
+                                        const std::string& architecture,
+                                        const std::string& program);
 // Its exit code if neither this machine nor an emulator can run any program of the image.
 inline constexpr int exit_wrong_architecture = 86;
 

@@ -87,7 +87,7 @@ std::vector<std::string> curl_program(const char* script, const ImageReference& 
 
 struct KnownFailure {
   const char* said;
-  const char* why;  // nullptr: what was said
+  const char* why;
   bool passes;
   bool needs_login = false;
 };
@@ -128,13 +128,6 @@ constexpr std::array known_failures = {
     KnownFailure{"connection reset", "the connection to the registry was lost", true},
     KnownFailure{"broken pipe", "the connection to the registry was lost", true},
     KnownFailure{"stream error", "the connection to the registry was lost", true},
-    KnownFailure{"network is unreachable", nullptr, true},
-    KnownFailure{"no route to host", nullptr, true},
-    KnownFailure{"server misbehaving", nullptr, true},
-    KnownFailure{"500 Internal", nullptr, true},
-    KnownFailure{"502 Bad", nullptr, true},
-    KnownFailure{"503 Service", nullptr, true},
-    KnownFailure{"504 Gateway", nullptr, true},
 };
 
 }  // namespace
@@ -168,11 +161,10 @@ bool passes(int curl_code) {
 PullFailure pull_failure(const std::string& said) {
   for (const KnownFailure& known : known_failures) {
     if (said.find(known.said) != std::string::npos) {
-      return {known.why == nullptr ? without_secrets(said) : known.why, known.passes,
-              known.needs_login};
+      return {known.why, known.passes, known.needs_login};
     }
   }
-  return {without_secrets(said), false};
+  return {without_secrets(said), true};  // only what is known to last is not tried again
 }
 
 std::string without_secrets(const std::string& text) {
