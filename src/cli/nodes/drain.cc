@@ -257,10 +257,16 @@ Result<Json> find_agent(const ClusterView& view, const std::string& which) {
   return *found.front();
 }
 
+bool has_app_with_minimum(Session& session, const Target& target, const Json& agent) {
+  const auto view = read_cluster_view(session, target);
+  return view.ok() && view->subscribed("synod-services") &&
+         !guarded_apps(session, target, agent).value_or(Json::Array()).empty();
+}
+
 bool let_apps_leave(Session& session, const Target& target, const Json& agent, Waiting& waiting,
-                    const std::set<std::string>& bound_apps) {
+                    const std::set<std::string>& bound_apps, bool now) {
   const std::string name(agent["name"].as_string());
-  auto leaving = apps_that_leave(session, target, agent);
+  auto leaving = now ? std::set<std::string>() : apps_that_leave(session, target, agent);
   if (!leaving.ok()) {
     std::fprintf(stderr, " warning: apps on %s are stopped before their replacements start: %s\n",
                  name.c_str(), leaving.error().message.c_str());

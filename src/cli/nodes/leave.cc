@@ -313,7 +313,7 @@ class Leave {
     ports::Disk& disk = session_.machine().disk();
     const std::string sign = agent_work_dir() + "/" + agent::leaving_file;
     SYNOD_TRY(ports::write_file_atomically(disk, sign, ""));
-    if (flags_.now) {
+    if (flags_.now && !has_app_with_minimum(session_, target_, agent_)) {
       return {};
     }
     wait_until(agent_patience, [this] {
@@ -321,7 +321,7 @@ class Leave {
       return agent.is_null() || !agent["note"].as_string().empty();
     });
     Waiting waiting(session_);
-    if (let_apps_leave(session_, target_, agent_, waiting, bound_apps_)) {
+    if (let_apps_leave(session_, target_, agent_, waiting, bound_apps_, flags_.now)) {
       return {};
     }
     const Status stays = disk.remove(sign);
