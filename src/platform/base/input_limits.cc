@@ -2,7 +2,6 @@
 
 #include <string_view>
 
-#include "platform/base/route_limits.h"
 #include "platform/base/service_limits.h"
 
 namespace synod::limits {

@@ -5,7 +5,7 @@
 #include <optional>
 #include <set>
 
-#include "platform/base/route_limits.h"
+#include "platform/base/service_limits.h"
 #include "platform/base/text/strings.h"
 
 namespace synod::names::core {
