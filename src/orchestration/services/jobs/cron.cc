@@ -163,7 +163,11 @@ class CronReader {
     SYNOD_TRY(read_plain(hour_field, fields[1], &cron_.hours_));
     SYNOD_TRY(read_days(fields[2]));
     SYNOD_TRY(read_plain(month_field, fields[3], &cron_.months_));
-    SYNOD_TRY(read_weekdays(fields[4]));
+    cron_.takes_either_day_ = fields[4].starts_with('|');
+    const bool has_rule = cron_.takes_either_day_ || fields[4].starts_with('+');
+    cron_.has_ambiguous_days_ =
+        !has_rule && fields[2].find_first_of("*?") != 0 && fields[4].find_first_of("*?") != 0;
+    SYNOD_TRY(read_weekdays(fields[4].substr(has_rule ? 1 : 0)));
     if (fields.size() == 6 && fields[5] != "*") {
       SYNOD_TRY(read_years(fields[5]));
     }
@@ -267,9 +271,10 @@ bool Cron::has_day(std::int64_t day) const {
   const unsigned weekday_number = weekday{at}.c_encoding();
   const unsigned nth = (number - 1) / 7 + 1;
   const unsigned said = nth_[weekday_number];
-  if ((weekdays_ >> weekday_number & 1) == 0 && (said >> nth & 1) == 0 &&
-      !((said & 1) != 0 && number + 7 > last)) {
-    return false;
+  const bool has_weekday = (weekdays_ >> weekday_number & 1) != 0 || (said >> nth & 1) != 0 ||
+                           ((said & 1) != 0 && number + 7 > last);
+  if (has_weekday == takes_either_day_) {
+    return has_weekday;
   }
   if ((days_ >> number & 1) != 0 || (before_last_ >> (last - number) & 1) != 0) {
     return true;

@@ -3,8 +3,8 @@
 // Fields are lists of values, ranges and steps: `*/15 8-18 * * MON-FRI`. Days also know L (the
 // last), L-3 (three days before it), 15W (the weekday nearest to the 15th), LW (the last weekday),
 // FRI#2 (the second Friday) and FRIL (the last one). A day must match both of its fields, as in
-// Metronome: `0 0 13 * FRI` is Friday the 13th. `@every 90s` counts from 1970-01-01 00:00 UTC,
-// whoever asks.
+// Metronome: `0 0 13 * FRI` is Friday the 13th. `+FRI` says so explicitly, and with `|FRI` one of
+// the two suffices, as in a crontab. `@every 90s` counts from 1970-01-01 00:00 UTC, whoever asks.
 //
 // Source   crontab(5); dcos/metronome, CronSpec.scala.
 // Errors   parse: invalid_argument that names the field, also for what never comes (31 February).
@@ -33,6 +33,8 @@ class Cron {
   // Wanted every so many minutes or hours, not at an hour of its own: such a schedule takes a
   // change of the clocks as it comes.
   bool is_interval() const { return is_interval_; }
+  // Both day fields restrict it, and it does not say how they combine.
+  bool has_ambiguous_days() const { return has_ambiguous_days_; }
   // Of @every; else 0.
   Duration every() const { return every_; }
 
@@ -51,6 +53,8 @@ class Cron {
   std::array<std::uint8_t, 7> nth_ = {};  // of each weekday: bit n the nth, bit 0 the last
   std::bitset<130> years_ = std::bitset<130>().set();  // from 1970 on; all: for ever
   bool is_interval_ = false;
+  bool has_ambiguous_days_ = false;
+  bool takes_either_day_ = false;
   Duration every_;
 };
 
