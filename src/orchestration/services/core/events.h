@@ -101,8 +101,9 @@ struct Deploy {
   std::string by = {};  // who wants it
   // The agent that has the volumes of the new apps already: id and name.
   std::pair<std::string, std::string> home = {};
-  std::string undoes = {};  // the deployment that it takes back
-  bool reverts = false;     // the core's own answer to a failed deployment
+  std::string undoes = {};   // the deployment that it takes back
+  bool reverts = false;      // the core's own answer to a failed deployment
+  bool is_rollback = false;  // a user's return to an earlier version
 };
 // Nobody waits for the deployment any more; what it wants is wanted all the same.
 struct Abandon {

@@ -252,7 +252,7 @@ void Core::change(Entry& entry, const App& app, const Deploy& event) const {
   entry.app.configured_ms = event.at_ms;
   entry.app.keeps_all_output = app.keeps_all_output;
   raise_version(&entry.app);
-  entry.canary_step = 0;
+  entry.canary_step = event.is_rollback || !event.undoes.empty() ? without_canary : 0;
   entry.canary_passed = entry.canary_is_overdue = entry.goes_back = false;
   entry.canary_since.reset();
   entry.trial = {};

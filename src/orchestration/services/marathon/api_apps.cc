@@ -320,6 +320,7 @@ void Api::change_app(const http::Request& request, http::Responder responder) {
       then->instances = instances_after_rollback(core_.past().versions(name), there->app, *then);
     }
     change.apps.push_back(*then);
+    change.is_rollback = true;
   } else {
     Faults faults;
     change.apps.push_back(read_change(request, *json, name, &faults));
