@@ -87,6 +87,9 @@ bool is_ownable(const std::string& name) {
 }  // namespace
 
 bool is_complete_app(const Json& file, const core::App* current) {
+  if (const Json* mode = file.find(apply_as_field)) {
+    return mode->as_string() == "complete";
+  }
   const auto owned = [&](const char* field) {
     return current != nullptr && std::ranges::count(current->applied_fields, field) != 0;
   };

@@ -10,9 +10,12 @@
 
 namespace synod::services {
 
-// It has a command or an image. Other files hold only some changes, and so does one that omits
-// both `cpus` and `mem` although the last file of `current` set either: scripts for 0.5.0 deploy
-// with nothing but an id and an image.
+// "complete" or "partial".
+inline constexpr std::string_view apply_as_field = "applyAs";
+
+// As that member says. Without it: it has a command or an image. Other files hold only some
+// changes, and so does one that omits both `cpus` and `mem` although the last file of `current` set
+// either: scripts for 0.5.0 deploy with nothing but an id and an image.
 bool is_complete_app(const json::Value& file, const core::App* current);
 
 // Sorted: {"cmd", "id", "upgradeStrategy.canary"}.

@@ -28,6 +28,10 @@ core::App with_assigned_ports(core::App app, const core::App& current) {
   return app;
 }
 
+std::uint32_t count_before_prune(const core::App& app) {
+  return app.instances != 0 ? app.instances : app.apply_set.pruned_instances;
+}
+
 core::App merged_app(const Json& file, const core::App* current, Faults* faults) {
   core::App base = current == nullptr ? new_app() : *current;
   base.name = core::absolute_name(file["id"].as_string(), "");
@@ -40,8 +44,9 @@ core::App merged_app(const Json& file, const core::App* current, Faults* faults)
       base = with_default_fields(std::move(base), omitted);
     }
     base.applied_fields = std::move(fields);
+    base.instances = count_before_prune(base);
   }
-  return changed_by(std::move(base), file, "", faults);
+  return changed_by(std::move(base), without_member(file, apply_as_field), "", faults);
 }
 
 // Nothing of a pod but its count can be set in another way.
@@ -51,8 +56,8 @@ core::App merged_pod(Json file, const core::App* current, Faults* faults) {
   } else if (Json scaling = file["scaling"]; current != nullptr &&
                                              scaling.find("instances") == nullptr &&
                                              (scaling.is_null() || scaling.is_object())) {
-    const std::int64_t count =
-        std::min<std::int64_t>(current->instances, scaling["maxInstances"].as_int(INT64_MAX));
+    const std::int64_t count = std::min<std::int64_t>(count_before_prune(*current),
+                                                      scaling["maxInstances"].as_int(INT64_MAX));
     file.set("scaling", scaling.set("instances", count));
   }
   return pod_from_json(file, PodFrom::user, faults);
@@ -101,6 +106,10 @@ core::App applied_app(const Json& item, const ApplyContext& context, Faults* fau
   }
   const std::string set = apply_set_of(item, faults);
   Json file = without_member(item, apply_set_field);
+  if (const Json* mode = item.find(apply_as_field);
+      mode != nullptr && mode->as_string() != "complete" && mode->as_string() != "partial") {
+    faults->push_back({"/applyAs", "must be complete or partial"});
+  }
   const Json weights = json::parse("[" + context.canary + "]").value_or(Json::array().push(0));
   const bool has_no_weights = lend_weights(weights, &file);
   core::App app = defines_pod(file) ? merged_pod(file, context.current, faults)
@@ -141,7 +150,9 @@ std::vector<std::string> kept_fields(const core::App& app, const Json& item) {
   }
   Faults ignored;
   core::App alone = with_assigned_ports(
-      changed_by(new_app(), without_member(item, apply_set_field), "", &ignored), app);
+      changed_by(new_app(), without_member(without_member(item, apply_set_field), apply_as_field),
+                 "", &ignored),
+      app);
   alone.instances = app.global ? app.instances : alone.instances;
   core::App merged = app;
   core::end_canary_override(&merged);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "orchestration/services/core/names.h"
 #include "orchestration/services/core/past.h"
 #include "orchestration/services/spec/unknown_fields.h"
 
@@ -26,6 +27,48 @@ std::optional<std::set<std::string>> paths_in(const json::Value& body, const std
     faults->push_back({"/" + name, "must be a list of paths, such as /shop/web"});
   }
   return paths;
+}
+
+// A directory's set is "HOST:PATH", and in a git checkout also a line that names the repository.
+// Earlier releases stored it without that.
+bool belongs_to(const std::string& stored, const std::string& asked) {
+  return stored == asked || (!stored.empty() && asked.starts_with(stored + "\n"));
+}
+
+// Those of `leaving` on which another app depends, or a version of one that still serves.
+std::set<std::string> in_use(const core::Core& core, std::set<std::string> leaving) {
+  std::vector<const core::Core::Entry*> staying;
+  for (const auto& [name, entry] : core.apps()) {
+    if (core::is_shown(entry) && !leaving.contains(name)) {
+      staying.push_back(&entry);
+    }
+  }
+  std::set<std::string> used;
+  while (!staying.empty() && !leaving.empty()) {
+    const core::Core::Entry& user = *staying.back();
+    staying.pop_back();
+    std::set<std::string> needs = core.catalog().needs(user.app.name);
+    if (user.former) {
+      needs.insert(user.former->dependencies.begin(), user.former->dependencies.end());
+    }
+    for (const std::string& need : needs) {
+      // One that names a group is content with what stays of it, but not with nothing.
+      std::vector<std::string> names(core::begin_below(leaving, need),
+                                     core::end_below(leaving, need));
+      if (std::ssize(names) <
+          std::distance(core::begin_below(core.apps(), need), core::end_below(core.apps(), need))) {
+        names.clear();
+      }
+      names.push_back(need);
+      for (const std::string& name : names) {
+        if (leaving.erase(name) != 0) {
+          used.insert(name);
+          staying.push_back(&core.apps().at(name));
+        }
+      }
+    }
+  }
+  return used;
 }
 
 }  // namespace
@@ -58,7 +101,7 @@ Pruning::Pruning(const json::Value& body, access::Pass pass, bool is_dry_run, Fa
 }
 
 bool Pruning::selects(const std::string& path, const std::string& set) {
-  if (set != set_ || keep_.contains(path) || (only_ && !only_->contains(path)) ||
+  if (!belongs_to(set, set_) || keep_.contains(path) || (only_ && !only_->contains(path)) ||
       !pass_.may(access::Right::read, path)) {
     return false;
   }
@@ -73,28 +116,43 @@ bool Pruning::selects(const std::string& path, const std::string& set) {
   return true;
 }
 
-void Pruning::report(const std::string& path, const char* action, const std::string& why) {
-  reports_.push(json::Value::object({{"id", path}, {"action", action}, {"why", why}}));
+void Pruning::report(const std::string& path, const char* action, const std::string& why,
+                     bool is_in_use) {
+  reports_.push(
+      json::Value::object({{"id", path}, {"action", action}, {"why", why}, {"in_use", is_in_use}}));
 }
 
 core::Deploy Pruning::prune_apps(const core::Core& core) {
-  core::Deploy change;
+  std::set<std::string> leaving;
   for (const auto& [name, entry] : core.apps()) {
-    const std::string path = "/" + name;
-    if (!core::is_shown(entry) || !selects(path, entry.app.apply_set.name)) {
+    if (!core::is_shown(entry) || !selects("/" + name, entry.app.apply_set.name)) {
       continue;
     }
     if (entry.app.labels.contains("compose.project")) {
-      report(path, "keep", "it belongs to a Compose project");
+      report("/" + name, "keep", "it belongs to a Compose project");
+    } else if (entry.app.global && entry.app.keeps == core::Keeps::volumes) {
+      report("/" + name, "keep", "it has volumes");
+    } else {
+      leaving.insert(name);
+    }
+  }
+  const std::set<std::string> used = in_use(core, leaving);
+  core::Deploy change;
+  for (const std::string& name : leaving) {
+    const core::Core::Entry& entry = core.apps().at(name);
+    const std::string path = "/" + name;
+    if (used.contains(name)) {
+      report(path, "keep", "another app depends on it", true);
     } else if (entry.app.keeps != core::Keeps::volumes) {
       report(path, "delete");
       change.removed.push_back(name);
-    } else if (entry.app.global || entry.app.instances == 0) {
+    } else if (entry.app.instances == 0) {
       report(path, "keep", "it has volumes");
     } else {
       report(path, "stop", "it has volumes");
-      change.apps.push_back(entry.app);
-      change.apps.back().instances = 0;
+      core::App& app = change.apps.emplace_back(entry.app);
+      app.apply_set.pruned_instances = std::exchange(app.instances, 0);
+      ++app.apply_set.applied_ms;
     }
   }
   return change;

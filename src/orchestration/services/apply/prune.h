@@ -29,7 +29,8 @@ class Pruning {
   // says why. The caller then reports what becomes of it.
   bool selects(const std::string& path, const std::string& set);
   // `action`: "delete", "stop" or "keep".
-  void report(const std::string& path, const char* action, const std::string& why = "");
+  void report(const std::string& path, const char* action, const std::string& why = "",
+              bool is_in_use = false);
 
   // Reports on all apps and pods, and returns the change that does it.
   core::Deploy prune_apps(const core::Core& core);

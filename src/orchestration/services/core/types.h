@@ -78,6 +78,7 @@ inline constexpr Duration default_progress_deadline = Duration::seconds(600);
 struct ApplySet {
   std::string name;
   std::int64_t applied_ms = 0;
+  std::uint32_t pruned_instances = 0;  // that a prune has stopped; they return with the file
 
   friend bool operator==(const ApplySet&, const ApplySet&) = default;
 };

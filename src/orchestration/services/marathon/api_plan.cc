@@ -144,6 +144,8 @@ Json planned_in_full(const core::Core::Entry* there, const core::App& app, const
       std::ranges::set_difference(there->app.applied_fields, app.applied_fields,
                                   std::back_inserter(reset));
     }
+    one.set("guessed", there != nullptr &&
+                           is_complete_app(*file, nullptr) != is_complete_app(*file, &there->app));
     one.set("reset", list_of_texts(reset));
     one.set("kept", list_of_texts(kept_fields(app, *file)));
     one.set("partial", !is_complete_app(*file, there == nullptr ? nullptr : &there->app) &&

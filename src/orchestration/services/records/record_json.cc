@@ -262,7 +262,9 @@ void write_upgrade_beside(const core::App& app, const std::string& prefix, Json*
     json->set(prefix + "applied_fields", list(app.applied_fields));
   }
   if (const core::ApplySet& set = app.apply_set; set != core::ApplySet()) {
-    json->set(prefix + "apply_set", Json::object({{"name", set.name}, {"ms", set.applied_ms}}));
+    Json one = Json::object({{"name", set.name}, {"ms", set.applied_ms}});
+    json->set(prefix + "apply_set",
+              set.pruned_instances == 0 ? one : one.set("pruned", set.pruned_instances));
   }
   if (const auto& once = app.canary_override) {
     json->set(prefix + "canary_override",
@@ -289,7 +291,8 @@ void read_upgrade_beside(const Json& json, const std::string& prefix, core::App*
   const std::set<std::string> fields = words(json[prefix + "applied_fields"]);
   app->applied_fields.assign(fields.begin(), fields.end());
   const Json& set = json[prefix + "apply_set"];
-  app->apply_set = {std::string(set["name"].as_string()), set["ms"].as_int()};
+  app->apply_set = {std::string(set["name"].as_string()), set["ms"].as_int(),
+                    static_cast<std::uint32_t>(set["pruned"].as_unsigned())};
   if (const Json* once = json.find(prefix + "canary_override")) {
     app->canary_override = {(*once)["version"].as_unsigned(), {}};
     for (const Json& weight : (*once)["own"].items()) {
