@@ -188,6 +188,12 @@ Json last_deployment_view(const core::Core::Entry& entry, const Surroundings& ar
                        {"ended_at_ms", last.ended_ms}});
 }
 
+Json deployment_part_view(const core::Core::Entry& entry, const std::string& id) {
+  const auto& all = entry.status.deployments;
+  const auto found = std::ranges::find(all, id, &core::AppDeployment::id);
+  return found == all.end() ? Json() : part_view({&entry.app.name, &entry, &*found}, {});
+}
+
 void add_instance_status(const core::Core::Entry& entry, const core::Instance& instance,
                          Json* row) {
   const bool ready = core::Core::is_good(entry, instance);

@@ -17,6 +17,8 @@ namespace synod::services {
 json::Value app_status_view(const core::Core::Entry& entry, const Surroundings& around);
 // The app's part in its newest deployment; null if none is known.
 json::Value last_deployment_view(const core::Core::Entry& entry, const Surroundings& around);
+// The app's part in that deployment, without what the master knows; null if it has none.
+json::Value deployment_part_view(const core::Core::Entry& entry, const std::string& id);
 // Add members to the row of an instance, and of a version.
 void add_instance_status(const core::Core::Entry& entry, const core::Instance& instance,
                          json::Value* row);

@@ -213,7 +213,8 @@ void Core::on(const Put& event, Effects& effects) {
   if (!present || present->enabled) {
     record.pause = {};
   } else if (!rested || !event.why.empty()) {
-    record.pause = {rested ? record.pause.since : event.now, event.by, event.why};
+    record.pause = {rested ? record.pause.since : event.now, event.by, event.why,
+                    event.apply_set.has_value()};
   }
   std::map<std::string, std::uint64_t> used;
   for (const std::string& dependency : record.job.dependencies) {
@@ -262,6 +263,14 @@ void Core::on(const Start& event, Effects& effects) {
     return;
   }
   Record& record = jobs_.at(event.job);
+  for (const auto& [key, run] : record.requests) {
+    if (key == event.key) {
+      plan(record).changed = true;  // the first may not be durable yet
+      plan(record).replies.push_back(Reply{event.request, Answer::done, run});
+      touched_.insert(event.job);
+      return;
+    }
+  }
   if (record.runs.size() >= runs_max) {
     effects.push_back(
         Reply{event.request, Answer::conflict,
@@ -270,6 +279,10 @@ void Core::on(const Start& event, Effects& effects) {
   }
   const std::string run = begin(record, WallTime(), effects);
   record.runs.back().overrides = event.overrides;
+  if (constexpr std::size_t requests_max = 100; !event.key.empty()) {
+    record.requests.emplace(record.requests.begin(), event.key, run);
+    record.requests.resize(std::min(record.requests.size(), requests_max));
+  }
   plan(record).replies.push_back(Reply{event.request, Answer::done, run});
 }
 

@@ -68,6 +68,7 @@ struct Start {
   std::uint64_t request = 0;
   std::string job;
   std::string overrides = {};  // as in Run
+  std::string key = {};        // a second Start with it finds the run of the first
 };
 struct Stop {
   WallTime now;

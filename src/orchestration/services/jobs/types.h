@@ -98,6 +98,7 @@ struct Pause {
   WallTime since;
   std::string by;
   std::string why;
+  bool is_by_file = false;  // so it ends when the file no longer says so
 
   friend bool operator==(const Pause&, const Pause&) = default;
 };
@@ -119,6 +120,8 @@ struct Record {
   std::string home;
   std::string home_name;
   std::string apply_set;  // the directory, or named set of files, that it was last applied from
+  // The latest requests with an idempotency key, and the runs that they have started.
+  std::vector<std::pair<std::string, std::string>> requests;
 
   friend bool operator==(const Record&, const Record&) = default;
 };

@@ -5,6 +5,7 @@
 #include "orchestration/services/apply/yaml_form.h"
 #include "orchestration/services/core/names.h"
 #include "orchestration/services/explain/change_words.h"
+#include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/marathon/answers.h"
 #include "orchestration/services/marathon/author.h"
 #include "orchestration/services/records/record_json.h"
@@ -109,6 +110,18 @@ Json last_failure_of(const core::Core::Entry& entry, const core::Instance& insta
                        {"version", task_view(entry, instance)["version"]}});
 }
 
+http::Response repeated_answer(const http::Request& request, const Repeated& first,
+                               const core::Core::Entry* entry) {
+  const bool has_created = request.method == "POST" && entry != nullptr;
+  http::Response response =
+      has_created && request.path == "/v2/apps"
+          ? answer(201, app_view(*entry, {.tasks = true}, {}, 0))
+          : answer(200, Json::object({{"version", time_text(first.deployment->started_ms)},
+                                      {"deploymentId", first.deployment->id}}));
+  response.headers.set("Marathon-Deployment-Id", first.deployment->id);
+  return response;
+}
+
 // Of a reply with an error.
 http::Response rejection_by_core(const core::Reply& reply) {
   if (reply.locked.empty()) {
@@ -145,7 +158,10 @@ http::Handler Api::leader_only(Work work, Elsewhere elsewhere) {
   return [this, work, elsewhere](const http::Request& request, http::Responder responder) {
     const LeaderStatus leader_status = leader_status_();
     if (leader_status.leads) {
-      (this->*work)(request, std::move(responder));
+      const Repeated first = find_repeated(core_, request);
+      first.deployment != nullptr&& request.pass.may(access::Right::change, "/" + first.app)
+          ? refuse(std::move(responder), repeated_answer(request, first, find(first.app)))
+          : (this->*work)(request, std::move(responder));
     } else if (leader_status.leader.empty() || Forward::was_forwarded(request)) {
       responder.respond(refusal(503, "no app scheduler is the leader at the moment" +
                                          (trouble_.empty() ? "" : ": " + trouble_)));
@@ -370,6 +386,7 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
     std::optional<http::Response> refused = {};
   };
   change.by = author_of(request);
+  change.id = id_of_request(request);
   std::vector<std::string> warnings = field_warnings(request, change);
   const auto asked =
       std::make_shared<Wanted>(Wanted{std::move(change), std::move(responder), std::move(success),
@@ -397,7 +414,7 @@ void Api::deploy(const http::Request& request, http::Responder responder, core::
 void Api::submit_change(core::Deploy change, http::Responder responder, Success success, int status,
                         std::vector<std::string> warnings) {
   change.now = lane_.now();
-  change.id = to_string(lane_.entropy().uuid());
+  change.id = change.id.empty() ? to_string(lane_.entropy().uuid()) : change.id;
   change.at_ms = std::max(lane_.wall().millis, core_.next_version_ms());
   const std::string id = change.id;
   const std::string version = time_text(change.at_ms);

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 
+#include "orchestration/services/explain/idempotency.h"
 #include "orchestration/services/metronome/job_answers.h"
 #include "orchestration/services/metronome/job_json.h"
 #include "orchestration/services/metronome/job_limits.h"
 #include "orchestration/services/metronome/job_problem.h"
 #include "orchestration/services/metronome/run_app.h"
 #include "orchestration/services/metronome/run_overrides.h"
+#include "orchestration/services/metronome/schedule_rules.h"
 #include "orchestration/services/metronome/seen_job.h"
 #include "orchestration/services/spec/app_json.h"
 #include "orchestration/services/spec/walls.h"
@@ -93,6 +95,8 @@ void JobApi::serve(http::Router& router) {
   on("DELETE", "/v1/jobs/{job}/schedules/{schedule}", &JobApi::delete_schedule);
   on("GET", "/v1/jobs/{job}/runs", &JobApi::list_runs);
   on("POST", "/v1/jobs/{job}/runs", &JobApi::start_run);
+  // Earlier releases would ignore an idempotency key; they reject this method.
+  on("PUT", "/v1/jobs/{job}/runs", &JobApi::start_run);
   on("GET", "/v1/jobs/{job}/runs/{run}", &JobApi::get_run);
   on("POST", "/v1/jobs/{job}/runs/{run}/actions/stop", &JobApi::stop_run);
   on("GET", "/v1/queue", &JobApi::list_queue);
@@ -251,6 +255,9 @@ std::optional<jobs::Job> JobApi::read(const http::Request& request, const std::s
     responder.respond(faulty(faults));
     return std::nullopt;
   }
+  if (job_answers::is_set(request, "keepPause")) {
+    keep_pause(keeper_.core().find(job.id), *json, &job);
+  }
   return job;
 }
 
@@ -309,8 +316,17 @@ void JobApi::put(const http::Request& asked, jobs::Job job, jobs::Must must,
     responder.respond(std::move(*no));
     return;
   }
-  const std::uint64_t request =
-      keep(std::move(responder), Waiting{{}, std::move(success), job.id, ""});
+  const Success warned = [success = std::move(success),
+                          warnings =
+                              schedule_warnings(keeper_.core().find(job.id), job,
+                                                apply_set.has_value())](const jobs::Reply& reply) {
+    http::Response response = success(reply);
+    for (const auto& [name, text] : warnings) {
+      response.headers.add(name, text);
+    }
+    return response;
+  };
+  const std::uint64_t request = keep(std::move(responder), Waiting{{}, warned, job.id, ""});
   keeper_.submit(jobs::Put{lane_.wall(), request, std::move(job), must, author_of_(asked), why,
                            std::move(apply_set)});
 }
@@ -482,7 +498,7 @@ void JobApi::start_run(const http::Request& request, http::Responder responder) 
     return said(201, overridden ? started.set("overridden", true) : started);
   };
   const std::uint64_t kept = keep(std::move(responder), Waiting{{}, success, id, ""});
-  keeper_.submit(jobs::Start{lane_.wall(), kept, id, overrides});
+  keeper_.submit(jobs::Start{lane_.wall(), kept, id, overrides, id_of_request(request)});
 }
 
 // As Metronome: one that is over is not found.

@@ -7,6 +7,7 @@
 #include "orchestration/services/metronome/job_answers.h"
 #include "orchestration/services/metronome/job_api.h"
 #include "orchestration/services/metronome/job_limits.h"
+#include "orchestration/services/metronome/schedule_rules.h"
 #include "orchestration/services/spec/app_parts.h"
 
 namespace synod::services {
@@ -30,6 +31,7 @@ jobs::Job applied_job(const Json& item, JobKeeper& keeper, JobFaults* faults) {
       !error.empty()) {
     faults->push_back({"/", error});
   }
+  keep_pause(keeper.core().find(job.id), item, &job);
   return job;
 }
 
@@ -82,7 +84,7 @@ std::vector<std::string> jobs_to_prune(const jobs::Core& core, Pruning* pruning)
     }
   }
   for (const std::string& id : left) {
-    pruning->report(access::place_of_job(id), "keep", "another job depends on it");
+    pruning->report(access::place_of_job(id), "keep", "another job depends on it", true);
   }
   return order;
 }

@@ -502,6 +502,16 @@ std::string job_record_to_json(const jobs::Record& record) {
     json.set("job", job.set("run", without_member(job["run"], timeout_field)));
     json.set("timeout_seconds", record.job.timeout->seconds());
   }
+  if (record.pause.is_by_file) {
+    json.set("paused_by_file", true);
+  }
+  if (!record.requests.empty()) {
+    Json requests = Json::object();
+    for (const auto& [key, run] : record.requests) {
+      requests.set(key, run);
+    }
+    json.set("requests", std::move(requests));
+  }
   if (!record.apply_set.empty()) {
     json.set("apply_set", record.apply_set);
   }
@@ -524,6 +534,9 @@ Result<jobs::Record> job_record_from_json(const std::string& text) {
   record.job.keeps_all_output = !json["output_moved"].as_bool();
   if (const Json* timeout = json.find("timeout_seconds")) {
     record.job.timeout = Duration::seconds(timeout->as_int());
+  }
+  for (const auto& [key, run] : json["requests"].members()) {
+    record.requests.emplace_back(key, run.as_string());
   }
   record.apply_set = std::string(json["apply_set"].as_string());
   record.removed = json["removed"].as_bool();
@@ -556,7 +569,7 @@ Result<jobs::Record> job_record_from_json(const std::string& text) {
   if (const Json* pause = json.find("pause")) {
     record.pause = {WallTime{(*pause)["since_ms"].as_int()},
                     std::string((*pause)["by"].as_string()),
-                    std::string((*pause)["why"].as_string())};
+                    std::string((*pause)["why"].as_string()), json["paused_by_file"].as_bool()};
   }
   return record;
 }
