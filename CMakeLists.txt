@@ -119,6 +119,7 @@ endif()
 
 # The folders, floor by floor (docs/internals/design.md, section 2).
 set(SYNOD_PURE_FOLDERS
+  orchestration/controllers/apply/core
   platform/base platform/ports coordination/paxos coordination/zkwire orchestration/resources coordination/znode
   orchestration/allocator orchestration/master/core orchestration/agent/core orchestration/services/core
   orchestration/services/jobs orchestration/controllers/ensembles/core network/names/core network/names/dns
@@ -143,6 +144,7 @@ set(SYNOD_FOLDERS
   orchestration/services/apply
   orchestration/services/marathon orchestration/services/metronome orchestration/controllers/volumes orchestration/compose
   orchestration/controllers/ensembles orchestration/controllers/nodes
+  orchestration/controllers/apply/core orchestration/controllers/apply
   coordination/coordinator orchestration/executor orchestration/master orchestration/agent orchestration/services
   network/ingress network/dockerapi network/dataplane
   orchestration/jvm

@@ -143,6 +143,11 @@ def call_app_routes(api):
     api.call('POST /synod/v1/plan/apps', [app])
     api.call('PUT /synod/v1/apply/apps', [{'id': '/applied', 'cmd': 'true', 'instances': 0, 'applySet': 'tour'}])
     api.call('POST /synod/v1/prune/apps', {'applySet': 'tour', 'keep': []})
+    step = {'kind': 'app', 'objects': [{'id': '/stored', 'cmd': 'true', 'instances': 0}]}
+    stored = api.call('POST /synod/v1/applies', {'steps': [step]})['id']
+    api.call('GET /synod/v1/applies')
+    api.call('GET /synod/v1/applies/{id}', id=stored)
+    api.call('DELETE /synod/v1/applies/{id}', id=stored)
     api.call('POST /v2/apps', app)
     api.call('GET /v2/apps', query='?embed=apps.tasks&label=ingress')
     deployment = api.call('PUT /v2/apps/{id}', {'instances': 2}, '?force=true', id='tour/web')['deploymentId']
@@ -174,6 +179,7 @@ def call_job_routes(api):
     api.call('PUT /v1/jobs/{job}', job, job='tour')
     api.call('POST /v1/jobs/{job}/schedules', schedule, job='tour')
     api.call('PUT /v1/jobs/{job}/schedules/{schedule}', schedule, '?because=tour', job='tour', schedule='yearly')
+    api.call('PUT /v1/jobs/{job}/runs', job='tour')
     run = api.call('POST /v1/jobs/{job}/runs', job='tour')['id']
     api.call('GET /v1/jobs', query='?embed=schedules&embed=activeRuns&embed=history')
     api.call('POST /v1/jobs/{job}/runs/{run}/actions/stop', job='tour', run=run)

@@ -130,6 +130,14 @@ schemas:
   Secrets:
     secrets!: [{secret: string, version: integer, size: integer, at: integer, by: string, key: string}]
     key: string ID of the key with which this master encrypts.
+  Apply:
+    id!: string
+    state!: running|paused|succeeded|failed|superseded|cancelled
+    message!: string
+    author!: string
+    steps!: [{kind: string, paths: [string], state: string, deployment: string, warnings: [string]}]
+    pruned!: [object]
+    rejection: object
   ZnodeWritten: {path!: string, version: integer}
 
 groups:
@@ -244,6 +252,23 @@ groups:
         query: [force, pull]
         body: [object]
         gives: {200: DeploymentStarted}
+      POST /synod/v1/applies:
+        at: {scheduler: change}
+        does: Deploy objects one after another, then prune
+        body:
+          steps: [{kind!: app|job|ensemble, objects!: [object]}]
+          prune: {applySet!: string, apps: [string], jobs: [string]}
+          canary: string
+          pull: boolean
+        gives: {201: Apply}
+      GET /synod/v1/applies:
+        at: {scheduler: read}
+        does: List applies, newest first
+        note: '`?pending=PATH` gives the last one of that object, if it has not deployed it.'
+        gives: {200: {applies!: [Apply]}}
+      GET /synod/v1/applies/{id}:
+        {at: {scheduler: read}, does: Get an apply, note: '`?step=N` leaves out the other steps.', gives: {200: Apply}}
+      DELETE /synod/v1/applies/{id}: {at: {scheduler: change}, does: Cancel an apply, gives: {200: Apply}}
       POST /synod/v1/prune/apps:
         at: {scheduler: read}
         does: Delete the apps and pods that have left a set of files
@@ -361,6 +386,8 @@ groups:
         does: Start a run now
         note: 'An optional body `{"overrides": {...}}` sets `env`, `cpus` or `mem` for this run alone.'
         gives: {201: Run}
+      PUT /v1/jobs/{job}/runs:
+        {at: {scheduler: change}, does: The same; releases that ignore idempotency keys reject it, gives: {201: Run}}
       GET /v1/jobs/{job}/runs/{run}:
         {at: {scheduler: see}, does: Get a run in progress, note: A finished run gives 404., gives: {200: Run}}
       POST /v1/jobs/{job}/runs/{run}/actions/stop: {at: {scheduler: change}, does: Stop a run, gives: {200: Run}}

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "coordination/election/address.h"
+#include "orchestration/controllers/apply/routes.h"
 #include "orchestration/operations/listing.h"
 #include "orchestration/services/beyond.h"
 #include "orchestration/services/core/names.h"
@@ -155,11 +156,32 @@ void Node::add_routes() {
   hosts_.serve(router_);
   rebalancing_.serve(router_);
   volume_api_.serve(router_);
-  operations::serve_listing(router_, [this] { return leader_status(); }, {&volumes_, &ensembles_});
+  operations::serve_listing(router_, [this] { return leader_status(); },
+                            {&volumes_, &ensembles_, &applies_});
   losses_.serve(router_, doors_.voucher());
   rights::Api::serve_rehearsed(router_, doors_);
   audit_.serve(router_);
   serve_beyond(router_, core_, options_.user);
+  apply_router_ = router_;
+  // Each handler that an apply calls judges the objects that it changes.
+  apply_router_.judge_by([this](const http::Request& request, const access::Need&) {
+    const access::Pass pass = doors_.renewed(request.pass);
+    return pass.is_to_all() ? access::Pass::to_all(request.pass.who()) : pass;
+  });
+  applies::serve_applies(
+      router_, [this] { return leader_status(); }, applies_, lane_, store_trouble_);
+}
+
+void Node::serve_apply_step(http::Request request, http::Responder responder) {
+  const std::string why =
+      doors_.book() == nullptr ? "the permissions are not loaded yet" : why_not_yet(request);
+  if (!why.empty()) {
+    responder.respond(refusal(503, why));
+  } else if (const auto lost = doors_.why_lost(request.pass.who(), {})) {
+    responder.respond(refusal(403, *lost));
+  } else {
+    apply_router_(std::move(request), std::move(responder));
+  }
 }
 
 Node::~Node() { lane_.cancel(timer_); }
@@ -303,9 +325,10 @@ std::string Node::why_not_yet(const http::Request& request) const {
                         path.starts_with("/synod/v1/prune/") || path == "/synod/v1/plan/apps" ||
                         path == "/synod/v1/plan/jobs";
   const bool needs_leader =
-      of_files || path.starts_with("/v0/") || path.starts_with("/v1/jobs") ||
-      path.starts_with("/v1/queue") || path.starts_with("/synod/v1/deployments") ||
-      path.starts_with("/synod/v1/ensembles") || path.starts_with("/synod/v1/volume-operations") ||
+      of_files || path.starts_with("/synod/v1/applies") || path.starts_with("/v0/") ||
+      path.starts_with("/v1/jobs") || path.starts_with("/v1/queue") ||
+      path.starts_with("/synod/v1/deployments") || path.starts_with("/synod/v1/ensembles") ||
+      path.starts_with("/synod/v1/volume-operations") ||
       (path.starts_with("/v2/") && path != "/v2/info" && path != "/v2/leader");
   if (!needs_leader) {
     return "";
@@ -436,6 +459,7 @@ void Node::lead(const election::Leadership& leadership, StoreContent content) {
       *store_, content.rebalances,
       options_.new_clusters_rebalance && content.framework_id.empty() && learnt_ == 0);
   volumes_.lead(*store_, content.volume_operations);
+  applies_.lead(*store_, content.applies);
   calls_.lead();
   images_.lead();
   names_.enter(election_->client(), {options_.zk.path, leadership.candidate_path,

@@ -19,6 +19,7 @@
 #include "coordination/election/detector.h"
 #include "coordination/election/election.h"
 #include "coordination/election/sentinel.h"
+#include "orchestration/controllers/apply/controller.h"
 #include "orchestration/controllers/ensembles/ensemble_api.h"
 #include "orchestration/controllers/volumes/api.h"
 #include "orchestration/operations/znode_store.h"
@@ -112,6 +113,7 @@ class Node : public election::ElectionHandler {
 
  private:
   void add_routes();
+  void serve_apply_step(http::Request request, http::Responder responder);
   EnsembleController::Callbacks ensemble_callbacks();
   void loaded(const election::Leadership& leadership, StoreContent content);
   void lead(const election::Leadership& leadership, StoreContent content);
@@ -183,6 +185,9 @@ class Node : public election::ElectionHandler {
   rights::Doors doors_;
   http::Audit audit_;
   http::Router router_;
+  http::Router apply_router_{nullptr};  // the same routes, for a caller who is known already
+  applies::ApplyController applies_{operations_, core_,
+                                    std::bind_front(&Node::serve_apply_step, this)};
   std::unique_ptr<http::Server> server_;
   std::unique_ptr<election::Election> election_;
   std::unique_ptr<election::SentinelKeeper> sentinel_;

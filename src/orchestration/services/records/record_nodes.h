@@ -16,6 +16,7 @@ inline constexpr std::string_view part_prefix = "@part.";
 inline constexpr std::string_view intent_prefix = "@intent.";
 inline constexpr std::string_view job_prefix = "@job.";
 inline constexpr std::string_view ensemble_prefix = "@ensemble.";
+inline constexpr std::string_view apply_prefix = "@apply:";
 inline constexpr std::string_view hosts_node = "@hosts";
 inline constexpr std::string_view rebalancing_node = "@rebalancing";
 inline constexpr std::string_view volumes_node = "@volumes";

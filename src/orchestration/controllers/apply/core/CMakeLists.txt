@@ -1,0 +1,1 @@
+synod_folder(controllers/apply/core LINKS synod_base)

@@ -1,0 +1,124 @@
+#include "orchestration/controllers/apply/steps.h"
+
+#include <fmt/format.h>
+
+#include "orchestration/services/explain/idempotency.h"
+#include "orchestration/services/explain/status_view.h"
+#include "orchestration/services/marathon/author.h"
+
+namespace synod::applies {
+namespace {
+
+using Json = json::Value;
+using Phase = Rollout::Phase;
+
+http::Request request_of(const Record& record, const char* method, const std::string& path,
+                         const std::string& query = "") {
+  http::Request request;
+  request.method = method;
+  request.path = "/synod/v1/" + path;
+  request.target = query.empty() ? request.path : request.path + "?" + query;
+  request.query = http::parse_query(query);
+  request.headers = {{"Content-Type", "application/json"},
+                     {services::author_header, record.author}};
+  request.pass = access::Pass(record.caller, nullptr, 0);
+  return request;
+}
+
+http::Request head_of_submission(const Record& record, std::size_t index) {
+  const Step& step = record.apply.steps[index];
+  http::Request request =
+      step.kind == Kind::job ? request_of(record, "PUT", "apply/jobs")
+      : step.kind == Kind::ensemble
+          ? request_of(record, "PUT", "ensembles" + step.paths.front())
+          : request_of(record, "PUT", "apply/apps",
+                       fmt::format("force=true&canary={}&pull={}",
+                                   http::percent_encode(record.canary), record.pulls));
+  request.headers.set(services::idempotency_header, fmt::format("{}/{}", record.apply.id, index));
+  return request;
+}
+
+Rollout rollout_of_app(const services::core::Core& core, const std::string& name,
+                       const std::string& deployment) {
+  const auto entry = core.apps().find(name);
+  const Json part = entry == core.apps().end()
+                        ? Json()
+                        : services::deployment_part_view(entry->second, deployment);
+  if (part.is_null()) {
+    return {Phase::superseded, name + " was changed or deleted meanwhile"};
+  }
+  const std::string_view state = part["state"].as_string();
+  const std::string message = fmt::format("{}: {}", name, part["message"].as_string());
+  if (state == "failed" || state == "rolled_back") {
+    return {part["reason"].as_string() == services::core::reasons::superseded ? Phase::superseded
+                                                                              : Phase::failed,
+            message};
+  }
+  // An unchanged file succeeds at once, also between two crashes.
+  if (const services::core::Health& health = entry->second.status.health; state == "succeeded") {
+    return health.state == services::core::HealthState::failed
+               ? Rollout{Phase::failed, name + ": " + health.cause.message}
+               : Rollout{Phase::succeeded};
+  }
+  if (const Json* failure = part.find("failure");
+      failure != nullptr && !part["auto_revert"].as_bool() && !part["retries"].as_bool()) {
+    return {Phase::failed, fmt::format("{} failed: {}", (*failure)["instance"].as_string(),
+                                       (*failure)["message"].as_string())};
+  }
+  return {state == "paused" ? Phase::paused : Phase::running, message};
+}
+
+}  // namespace
+
+http::Request submission_of(const Record& record, std::size_t step) {
+  http::Request request = head_of_submission(record, step);
+  request.body = record.apply.steps[step].definition;
+  return request;
+}
+
+http::Request pruning_of(const Record& record, Kind kind) {
+  const Prune prune = record.apply.prune.value_or(Prune());
+  const std::set<std::string>& only = kind == Kind::job ? prune.jobs : prune.apps;
+  http::Request request = request_of(record, "POST", fmt::format("prune/{}s", to_string(kind)));
+  request.body = json::to_string(Json::object({{"applySet", prune.set},
+                                               {"keep", Json::array()},
+                                               {"only", Json::Array(only.begin(), only.end())}}));
+  return request;
+}
+
+http::Request ensemble_query_of(const Record& record, std::size_t step) {
+  return request_of(record, "GET", "ensembles" + record.apply.steps[step].paths.front());
+}
+
+std::string deployment_of(const Record& record, std::size_t step) {
+  return record.apply.steps[step].kind == Kind::app
+             ? services::id_of_request(head_of_submission(record, step))
+             : "";
+}
+
+Rollout rollout_of_apps(const services::core::Core& core, const Record& record, std::size_t step) {
+  const std::string deployment = deployment_of(record, step);
+  Rollout whole{Phase::succeeded};
+  for (const std::string& path : record.apply.steps[step].paths) {
+    Rollout one = rollout_of_app(core, path.substr(1), deployment);
+    if (one.phase == Phase::failed || one.phase == Phase::superseded) {
+      return one;
+    }
+    if (one.phase == Phase::paused || whole.phase == Phase::succeeded) {
+      whole = std::move(one);
+    }
+  }
+  return whole;
+}
+
+Rollout rollout_of_ensemble(const Step& step, const http::Response& response) {
+  const Json ensemble = json::parse(response.body).value_or({});
+  const std::string_view refusal = ensemble["refusal"].as_string();
+  return {ensemble["state"].as_string() == "Healthy"       ? Phase::succeeded
+          : response.status / 100 == 4 || !refusal.empty() ? Phase::failed
+                                                           : Phase::running,
+          fmt::format("{}: {}", step.paths.front().substr(1),
+                      refusal.empty() ? ensemble["message"].as_string() : refusal)};
+}
+
+}  // namespace synod::applies

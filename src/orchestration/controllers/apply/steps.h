@@ -1,0 +1,21 @@
+// The requests that carry out an apply, and how its deployments are judged.
+#pragma once
+
+#include "orchestration/controllers/apply/record.h"
+#include "orchestration/services/core/core.h"
+#include "platform/http/message.h"
+
+namespace synod::applies {
+
+// Their `pass` only names the author.
+http::Request submission_of(const Record& record, std::size_t step);
+http::Request pruning_of(const Record& record, Kind kind);
+http::Request ensemble_query_of(const Record& record, std::size_t step);
+
+// Known before the step is submitted, so that a new leader finds it and does not repeat it.
+std::string deployment_of(const Record& record, std::size_t step);
+
+Rollout rollout_of_apps(const services::core::Core& core, const Record& record, std::size_t step);
+Rollout rollout_of_ensemble(const Step& step, const http::Response& response);
+
+}  // namespace synod::applies
