@@ -84,6 +84,7 @@ Result<Json> change_jobs(Session& session, const Target& target, const std::stri
   }
   const ErrorCode code = response.status == 404       ? ErrorCode::not_found
                          : response.status == 409     ? ErrorCode::already_exists
+                         : response.status == 405     ? ErrorCode::unsupported
                          : response.status / 100 == 4 ? ErrorCode::invalid_argument
                                                       : ErrorCode::internal;
   return Error{code, message_of(response, body)};
@@ -92,10 +93,40 @@ Result<Json> change_jobs(Session& session, const Target& target, const std::stri
 Result<Json> put_job(Session& session, const Target& target, const std::string& id,
                      const Json& job) {
   const std::string path = "/v0/scheduled-jobs";
-  auto changed = change_jobs(session, target, "PUT", path + "/" + http::percent_encode(id), job);
-  return !changed.ok() && changed.error().code == ErrorCode::not_found
-             ? change_jobs(session, target, "POST", path, job)
-             : changed;
+  const std::string own = path + "/" + http::percent_encode(id) + "?keepPause=true";
+  auto changed = change_jobs(session, target, "PUT", own, job);
+  if (changed.ok() || changed.error().code != ErrorCode::not_found) {
+    return changed;
+  }
+  auto created = change_jobs(session, target, "POST", path, job);
+  // Somebody else, or a repetition of that request, may have come first.
+  return !created.ok() && created.error().code == ErrorCode::already_exists &&
+                 find_job(session, target, id).ok()
+             ? change_jobs(session, target, "PUT", own, job)
+             : created;
+}
+
+Result<Json> start_run(Session& session, const Target& target, const std::string& id,
+                       const Json& body) {
+  const std::string path = "/v1/jobs/" + http::percent_encode(id) + "/runs";
+  auto run = change_jobs(session, target, "PUT", path, body);
+  return !run.ok() && run.error().code == ErrorCode::unsupported
+             ? change_jobs(session, target, "POST", path, body)
+             : run;
+}
+
+Status enable_schedule(Session& session, const Target& target, const std::string& id,
+                       bool is_enabled) {
+  SYNOD_TRY_ASSIGN(const Json job, find_job(session, target, id));
+  if (job["job"]["schedules"].items().empty()) {
+    return Error{ErrorCode::invalid_argument, id + " has no schedule"};
+  }
+  Json schedule = job["job"]["schedules"].items().front();
+  const std::string path = fmt::format("/v1/jobs/{}/schedules/{}", http::percent_encode(id),
+                                       http::percent_encode(schedule["id"].as_string()));
+  const auto changed =
+      change_jobs(session, target, "PUT", path, schedule.set("enabled", is_enabled));
+  return changed.ok() ? Status() : changed.error();
 }
 
 const Json& newest_run(const Json& job) {

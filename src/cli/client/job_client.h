@@ -32,4 +32,10 @@ const json::Value& newest_run(const json::Value& job);
 // The last task of its newest run that had one; empty if there is no such job.
 Launch last_launch(Session& session, const Target& target, const std::string& job);
 
+// Once, also through a failover.
+Result<json::Value> start_run(Session& session, const Target& target, const std::string& id,
+                              const json::Value& body);
+Status enable_schedule(Session& session, const Target& target, const std::string& id,
+                       bool is_enabled);
+
 }  // namespace synod::cli

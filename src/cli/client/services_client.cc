@@ -9,8 +9,10 @@
 #include <cstdlib>
 
 #include "cli/client/refusal.h"
+#include "cli/client/repetition.h"
 #include "orchestration/services/marathon/author.h"
 #include "platform/base/text/strings.h"
+#include "platform/ports/entropy.h"
 #include "server/session/locate.h"
 
 namespace synod::cli {
@@ -28,40 +30,36 @@ std::string author(Session& session) {
   return user + "@" + session.machine().host().name();
 }
 
-// What a change was accepted with, and does not do as its author may believe.
-void print_warnings(const http::Response& response) {
-  for (const auto& [name, value] : response.headers) {
-    const std::size_t first = value.find('"') + 1;
-    if (text::equals_ignoring_case(name, "Warning") && first != 0 && first < value.size()) {
-      std::fprintf(stderr, " warning: %s\n", value.substr(first, value.size() - 1 - first).c_str());
+Result<http::Response> accepted(Session& session, Result<http::Response> response) {
+  if (!response.ok()) {
+    return response;
+  }
+  for (const auto& [name, value] : response->headers) {
+    if (text::equals_ignoring_case(name, "Warning")) {
+      print_warning_field(value);
     }
   }
-}
-
-// Each such request starts another run, so it is sent again only if it surely did nothing.
-bool may_have_started_run(const http::Request& request, const Result<http::Response>& response) {
-  if (request.method != "POST" || !request.target.ends_with("/runs")) {
-    return false;
-  }
-  return response.ok() ? response->headers.get("synod-error-code") == "NotStoredYet"
-                       : response.error().code != ErrorCode::refused &&
-                             response.error().code != ErrorCode::unreachable;
-}
-
-// A standby's connection to the leader broke. A PUT does no harm twice.
-bool is_lost_put(const http::Request& request, const http::Response& response) {
-  return response.status == 502 && request.method == "PUT";
+  auto denial = denial_of(*response, session.proof());
+  return denial ? Result<http::Response>(std::move(*denial)) : response;
 }
 
 }  // namespace
 
+void print_warning_field(std::string_view value) {
+  if (const std::size_t first = value.find('"') + 1; first != 0 && first < value.size()) {
+    fmt::print(stderr, " warning: {}\n", value.substr(first, value.size() - 1 - first));
+  }
+}
+
 Result<http::Response> call_services(Session& session, const Target& target, http::Request request,
                                      Duration timeout) {
   request.headers.set(services::author_header, author(session));
+  request.headers.set("Idempotency-Key", to_string(session.lane().entropy().uuid()));
+  Repetition repetition(request);
   // A change of leader answers nothing, or 503, for a moment: worth a little patience.
   constexpr Duration patience = Duration::seconds(5);
   constexpr Duration pause = Duration::millis(50);
-  Deadline deadline = session.deadline(patience);
+  std::optional<Deadline> deadline = session.deadline(patience);
   Error last{ErrorCode::unreachable, "no app scheduler is running in this cluster"};
   const bool known = !target.services.empty() || (target.file.has_value() && !target.joined);
   do {
@@ -81,36 +79,28 @@ Result<http::Response> call_services(Session& session, const Target& target, htt
           response = session.call(ports::to_string(url->endpoint), request, timeout);
         }
       }
-      if (response.ok() && response->status != 503 && response->status != 307 &&
-          (!is_lost_put(request, *response) || deadline.has_passed())) {
-        print_warnings(*response);
-        auto denial = denial_of(*response, session.proof());
-        return denial ? Result<http::Response>(std::move(*denial)) : response;
-      }
-      if (!response.ok() &&
-          (response.error().code == ErrorCode::permission_denied || session.interrupted())) {
+      if (!response.ok() && session.interrupted()) {
         return response;
+      }
+      const bool had_timed_out = repetition.timeout().has_value();
+      if (auto outcome = repetition.judge(response)) {
+        return accepted(session, *std::move(outcome));
+      }
+      if (!had_timed_out && repetition.timeout()) {
+        deadline.emplace(session.deadline(patience));
       }
       last = response.ok() ? Error{ErrorCode::unreachable,
                                    "scheduler " + address + ": " + sentence_of(*response)}
                            : Error{ErrorCode::unreachable,
                                    "scheduler " + address + ": " + response.error().message};
-      if (!response.ok() && response.error().code == ErrorCode::timed_out &&
-          request.method != "GET") {
-        return response;  // it may have acted: the caller must look before it asks again
-      }
-      if (may_have_started_run(request, response)) {
-        last.message += "; the run may have started: synod job ls";
-        return last;
-      }
     }
     target.found->services.clear();  // another one may lead now
-  } while ((!known || !target.services.empty()) && !deadline.has_passed() &&
+  } while ((!known || !target.services.empty()) && !deadline->has_passed() &&
            (!target.file || may_recover(session, target)) && session.wait(pause));
   if (target.file && !may_recover(session, target)) {
     last.message = not_running(target, last.message).message;
   }
-  return last;
+  return repetition.timeout().value_or(last);
 }
 
 Result<Json> ask_services(Session& session, const Target& target, const std::string& app) {

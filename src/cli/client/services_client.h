@@ -39,4 +39,7 @@ std::string message_of(const http::Response& response, const json::Value& sent =
 // Why instances of the app wait for an offer, in words; empty if none waits.
 std::string why_waiting(Session& session, const Target& target, const json::Value& app);
 
+// The value of a Warning field: what a change does not do as its author may believe.
+void print_warning_field(std::string_view value);
+
 }  // namespace synod::cli
