@@ -2,6 +2,7 @@
 // page and docs/cli.md are generated.
 #include <cstdio>
 
+#include "cli/equivalents.h"
 #include "platform/base/nearest.h"
 #include "platform/json/value.h"
 #include "server/config/commands.h"
@@ -75,10 +76,11 @@ int unknown_command(const std::string& name) {
       names.insert(names.end(), its.begin(), its.end());
     }
   }
-  const auto suggestion = nearest(name, names);
+  const std::string equivalent(equivalent_of(name));
+  const auto suggestion = equivalent.empty() ? nearest(name, names) : std::nullopt;
   const std::string hint = suggestion ? "; did you mean \"" + *suggestion + "\"?" : "";
   std::fprintf(stderr, "synod: unknown command \"%s\"%s\ntry: %s\n", name.c_str(), hint.c_str(),
-               as_typed("synod help").c_str());
+               as_typed(equivalent.empty() ? "synod help" : equivalent).c_str());
   return exit_usage;
 }
 
