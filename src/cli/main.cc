@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/client/json_summary.h"
 #include "server/config/catalog.h"
 #include "server/config/commands.h"
 #include "server/config/escaped_output.h"
@@ -28,5 +29,5 @@ int main(int argc, char** argv) {
   if (cli::find_command(name) != nullptr) {  // internal commands speak to programs
     cli::escape_standard_streams();
   }
-  return command({arguments.begin() + 1, arguments.end()});
+  return cli::print_summary(command({arguments.begin() + 1, arguments.end()}));
 }

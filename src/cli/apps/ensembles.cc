@@ -7,6 +7,7 @@
 #include <set>
 #include <span>
 
+#include "cli/client/json_summary.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
@@ -128,11 +129,18 @@ class EnsembleCommand {
     return exit_success;
   }
 
+  int check_room(const Json& definition) {
+    const Status fits = check_agents(definition["ensemble"]["members"].as_int());
+    return fits.ok() ? exit_success : fail(command_, fits.error(), more_agents_advice());
+  }
+
+  int follow() { return wait_until_healthy(); }
+
   // Sends the change, and waits until it is carried out.
   int change(const char* method, const Json& body, const std::string& query = "",
              bool must_be_new = false) {
-    if (const Status fits = check_agents(body["ensemble"]["members"].as_int()); !fits.ok()) {
-      return fail(command_, fits.error(), more_agents_advice());
+    if (const int exit = check_room(body); exit != exit_success) {
+      return exit;
     }
     const auto sent = call(method, body, query, must_be_new);
     if (!sent.ok()) {
@@ -393,6 +401,16 @@ int apply_ensemble(Session& session, const Target& target, const ChangeOptions& 
       .change("PUT", spec.json);
 }
 
+int check_room_for_ensemble(Session& session, const Target& target, const Spec& spec) {
+  return EnsembleCommand(session, target, "apply", spec.name(), false, {}).check_room(spec.json);
+}
+
+int follow_ensemble(Session& session, const Target& target, const ChangeOptions& options,
+                    const std::string& name) {
+  return EnsembleCommand(session, target, options.command, name, options.as_json(), options.limit)
+      .follow();
+}
+
 Result<Json> plan_ensemble(Session& session, const Target& target, const Spec& spec) {
   services::Faults faults;
   const Json wanted =
@@ -503,6 +521,9 @@ int run_ensemble_command(const std::vector<std::string>& arguments,
     return *exit;
   }
   options.has_members = flags.given().contains("members");
+  if (options.words.front() == "delete" || options.words.front() == "release") {
+    summarize_as(options.target.output);
+  }
   Session session;
   if (options.words.front() == "list" || options.words.front() == "show") {
     session.display_as(options.target.output);

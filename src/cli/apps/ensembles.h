@@ -34,4 +34,9 @@ using PrepareAdoption =
     std::function<Result<json::Value>(Session&, const Target&, const std::string& auth)>;
 int run_ensemble_command(const std::vector<std::string>& arguments, const PrepareAdoption& prepare);
 
+// The halves of apply_ensemble() around its request, which a stored apply makes.
+int check_room_for_ensemble(Session& session, const Target& target, const Spec& spec);
+int follow_ensemble(Session& session, const Target& target, const ChangeOptions& options,
+                    const std::string& name);
+
 }  // namespace synod::cli

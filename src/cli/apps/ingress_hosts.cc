@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cli/apps/names.h"
+#include "cli/client/json_summary.h"
 #include "cli/client/services_client.h"
 #include "network/names/core/host_claims.h"
 #include "server/config/catalog.h"
@@ -118,6 +119,9 @@ std::optional<int> ingress_hosts_main(const std::vector<std::string>& arguments)
   }
   const std::string verb = words.front();
   words.erase(words.begin());
+  if (verb != "routes") {
+    summarize_as(options.output);
+  }
   Session session;
   const auto target = find_target(session, options);
   if (!target.ok()) {

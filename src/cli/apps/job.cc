@@ -10,6 +10,7 @@
 #include "cli/apps/unreachable_tasks.h"
 #include "cli/apps/validate.h"
 #include "cli/client/job_client.h"
+#include "cli/client/json_summary.h"
 #include "cli/client/named.h"
 #include "platform/http/message.h"
 #include "server/config/commands.h"
@@ -99,6 +100,7 @@ class JobCommand {
   int stop();
   int remove();
   int apply();
+  int pause_or_resume();
 
  private:
   int told(const Error& error) const {
@@ -316,8 +318,8 @@ int JobCommand::start() {
   }
   const Json overrides = defines ? Json() : run_overrides(*typed, flags_.given);
   const bool has_overrides = !overrides.members().empty();
-  const auto run = change_jobs(session_, target_, "POST", path_of(name()) + "/runs",
-                               has_overrides ? Json::object({{"overrides", overrides}}) : Json());
+  const auto run = start_run(session_, target_, name(),
+                             has_overrides ? Json::object({{"overrides", overrides}}) : Json());
   if (!run.ok()) {
     return told(run.error());
   }
@@ -327,6 +329,8 @@ int JobCommand::start() {
         stderr);
   }
   const std::string id = text_in(*run, "id");
+  add_to_summary("job", name());
+  add_to_summary("run", id);
   const Json job = find_job(session_, target_, name()).value_or({});
   const bool is_queued = std::ranges::any_of(job["runs"].items(), [&id](const Json& one) {
     return one["id"].as_string() == id && one["queued"].as_bool();
@@ -439,14 +443,30 @@ int JobCommand::apply() {
   return exit_success;
 }
 
+int JobCommand::pause_or_resume() {
+  const bool resumes = flags_.words.front() == "resume";
+  if (const Status set = enable_schedule(session_, target_, name(), resumes); !set.ok()) {
+    return told(set.error());
+  }
+  fmt::print(" {}: its schedule is {}\n", name(),
+             resumes ? "resumed" : "paused; active runs continue");
+  return exit_success;
+}
+
 struct JobVerb {
   const char* name;
   int (JobCommand::*run)();
 };
 constexpr JobVerb job_verbs[] = {
-    {"ls", &JobCommand::list},     {"show", &JobCommand::show}, {"history", &JobCommand::history},
-    {"run", &JobCommand::start},   {"stop", &JobCommand::stop}, {"rm", &JobCommand::remove},
+    {"ls", &JobCommand::list},
+    {"show", &JobCommand::show},
+    {"history", &JobCommand::history},
+    {"run", &JobCommand::start},
+    {"stop", &JobCommand::stop},
+    {"rm", &JobCommand::remove},
     {"apply", &JobCommand::apply},
+    {"pause", &JobCommand::pause_or_resume},
+    {"resume", &JobCommand::pause_or_resume},
 };
 
 // What can be told wrong before any server is asked; nullopt if nothing is.
@@ -532,6 +552,8 @@ int job_main(const std::vector<std::string>& arguments) {
   if (const std::string& verb = job.words.front();
       verb == "ls" || verb == "show" || verb == "history") {
     session.display_as(job.target.output);
+  } else if (verb != "run" || (job.cron.empty() && job.after.empty())) {
+    summarize_as(job.target.output);
   }
   const auto target = find_target(session, job.target);
   if (!target.ok()) {

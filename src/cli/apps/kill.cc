@@ -1,9 +1,12 @@
 // `synod kill`: an app is wanted no longer, or one task ends.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdio>
 
 #include "cli/apps/unreachable_tasks.h"
 #include "cli/client/end_task.h"
+#include "cli/client/json_summary.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
@@ -114,9 +117,9 @@ int end_named(Session& session, const Target& target, const std::string& typed,
               const HowToEnd& how) {
   const auto named = find_named(session, target, typed);
   const std::string name = plain_name(typed);
-  // A task's ID begins with its namespace, so "sho" and "shop" are prefixes of "shop_db.1.5f3a-1".
+  // A task's ID begins with its namespace, so "sho" and "shop_" are prefixes of "shop_db.1.5f3a-1".
   const bool fits_by_chance = named.ok() && named->kind == Named::Kind::instance &&
-                              named->name != name && named->name.starts_with(name);
+                              named->name != name && name.size() <= named->name.size();
   const bool is_unclear =
       fits_by_chance || (!named.ok() && named.error().code != ErrorCode::unreachable);
   if (is_unclear && !apps_in_namespace(session, target, typed).empty()) {
@@ -134,11 +137,22 @@ int end_named(Session& session, const Target& target, const std::string& typed,
   if (!named.ok()) {
     return fail("kill", named.error(), "synod ps");
   }
+  // Of another framework's task. It may as well be a mistyped app, or one that is deleted already.
+  if (named->kind == Named::Kind::task && named->is_by_prefix && typed_command("kill") != "kill") {
+    return fail("kill",
+                Error{ErrorCode::not_found, "there is no app, job or task \"" + typed + "\""},
+                "synod kill " + named->task_id);
+  }
   if (named->kind == Named::Kind::job) {
     return fail("kill", Error{ErrorCode::invalid_argument, named->name + " is a job"},
                 "synod job stop " + named->name + "   or, for good: synod job rm " + named->name);
   }
   if (named->kind == Named::Kind::app) {
+    if (typed_command("kill") == "kill") {
+      fmt::print(stderr,
+                 " warning: `kill APP` deletes the app, as `delete` does. To keep it, use `stop`, "
+                 "`restart` or `kill APP.N`\n");
+    }
     const int exit = end_app(session, target, named->app, how);
     if (exit == exit_success) {
       warn_of_unreachable_tasks(session, target, {named->app});
@@ -179,6 +193,7 @@ int kill_main(const std::vector<std::string>& arguments) {
   if (names.empty() && tasks.empty()) {
     return fail("kill", Error{ErrorCode::invalid_argument, "missing argument APP"}, "synod ps");
   }
+  summarize_as(options.output);
   Session session;
   const auto target = find_target(session, options);
   if (!target.ok()) {

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <optional>
 
+#include "cli/client/json_summary.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/services_client.h"
 #include "server/config/commands.h"
@@ -337,6 +338,9 @@ int quota_main(const std::vector<std::string>& arguments) {
   if (quota.force && quota.words.size() < 2) {
     return fail("quota", Error{ErrorCode::invalid_argument, "--force is for setting a quota"},
                 form);
+  }
+  if (quota.words.size() > 1) {
+    summarize_as(quota.target.output);
   }
   Session session;
   const auto target = find_target(session, quota.target);

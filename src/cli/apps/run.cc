@@ -8,6 +8,7 @@
 #include <set>
 
 #include "cli/apps/foreground.h"
+#include "cli/client/json_summary.h"
 #include "cli/client/logs.h"
 #include "cli/client/services_client.h"
 #include "platform/base/text/base64.h"
@@ -459,6 +460,9 @@ int run_main(const std::vector<std::string>& arguments) {
     return fail("run",
                 Error{ErrorCode::invalid_argument, "--instances and --ports cannot be negative"});
   }
+  if (!options.foreground) {
+    summarize_as(target_options.output);
+  }
   Session session;
   // The other codes are those of what it runs.
   const auto told = [&options](const Error& error, const std::string& advice = "") {
@@ -468,6 +472,7 @@ int run_main(const std::vector<std::string>& arguments) {
   if (options.name.empty()) {
     options.name = fresh_name(session);
   }
+  add_to_summary("app", options.name);
   const auto app = app_of(options);
   if (!app.ok()) {
     return told(app.error(), "synod run --help");

@@ -1,6 +1,8 @@
 // `synod stop`, `synod start`: an app rests, with all that is known of it, and serves again.
 #include "cli/apps/stop.h"
 
+#include <fmt/format.h>
+
 #include <cstdio>
 
 #include "cli/apps/exited.h"
@@ -36,6 +38,13 @@ std::int64_t instances_before(const Json& app) {
     }
   }
   return 0;
+}
+
+// In JSON it reads like a deployment.
+void print_unchanged(const ChangeOptions& change, const std::string& name, const std::string& why) {
+  const Json view =
+      Json::object({{"state", "succeeded"}, {"app", name}, {"message", name + " " + why}});
+  fmt::print("{}\n", change.as_json() ? json::to_string(view) : " " + name + " " + why);
 }
 
 int for_each_app(const std::vector<std::string>& arguments, const std::string& command,
@@ -90,7 +99,7 @@ int stop_app(Session& session, const Target& target, const ChangeOptions& change
              const std::string& name, const Json& app) {
   const std::int64_t count = app["instances"].as_int();
   if (count == 0 && count_of_tasks(app) == 0) {
-    std::printf(" %s is stopped already\n", name.c_str());
+    print_unchanged(change, name, "is stopped already");
     warn_of_unreachable_tasks(session, target, {name});
     return exit_success;
   }
@@ -112,8 +121,9 @@ int start_app(Session& session, const Target& target, const ChangeOptions& chang
     if (has_instances_down(app)) {
       return start_exited(session, target, change, app);
     }
-    std::printf(" %s is not stopped: %s desired, %lld running\n", name.c_str(),
-                count_in_words(count).c_str(), static_cast<long long>(app["running"].as_int()));
+    print_unchanged(change, name,
+                    fmt::format("is not stopped: {} desired, {} running", count_in_words(count),
+                                app["running"].as_int()));
     return exit_success;
   }
   const std::int64_t count = instances_before(app);

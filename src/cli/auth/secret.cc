@@ -9,6 +9,7 @@
 
 #include "cli/auth/rekey.h"
 #include "cli/auth/secret_value.h"
+#include "cli/client/json_summary.h"
 #include "cli/client/rights_client.h"
 #include "cli/client/secret_users.h"
 #include "cli/client/services_client.h"
@@ -217,6 +218,9 @@ int secret_main(const std::vector<std::string>& arguments) {
       return fail("secret", Error{ErrorCode::invalid_argument,
                                   "--" + std::string(flag) + " applies only to " + of});
     }
+  }
+  if (given.words.front() == "rekey") {
+    summarize_as(given.target.output);
   }
   Session session;
   const auto target = find_target(session, given.target);

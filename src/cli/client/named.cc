@@ -134,12 +134,14 @@ std::optional<Result<Named>> find_task_named(const Known& known, const std::stri
         return Error{ErrorCode::invalid_argument, "\"" + name + "\" is ambiguous:" + ids};
       }
       if (!found.empty()) {  // the last of several that are over
-        return of_task(**std::max_element(found.begin(), found.end(),
-                                          [](const Json* a, const Json* b) {
-                                            return (*a)["started_at_ms"].as_int() <
-                                                   (*b)["started_at_ms"].as_int();
-                                          }),
-                       known);
+        Named named = of_task(**std::max_element(found.begin(), found.end(),
+                                                 [](const Json* a, const Json* b) {
+                                                   return (*a)["started_at_ms"].as_int() <
+                                                          (*b)["started_at_ms"].as_int();
+                                                 }),
+                              known);
+        named.is_by_prefix = fits == begins_id;
+        return named;
       }
     }
   }

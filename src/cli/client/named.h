@@ -29,6 +29,7 @@ struct Named {
   std::string name;     // "team/web", "backup", "team/web.1"; of a task its id
   std::string app;      // of an app or an instance
   std::string task_id;  // of an instance or a task; empty if it has none yet
+  bool is_by_prefix = false;
 };
 
 struct Known {

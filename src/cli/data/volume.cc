@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <set>
 
+#include "cli/client/json_summary.h"
 #include "cli/client/named.h"
 #include "cli/client/services_client.h"
 #include "cli/client/waiting.h"
@@ -178,11 +179,14 @@ int volume_main(const std::vector<std::string>& arguments) {
         {"for", verb == "import"},
         {"force", verb != "ls"},
         {"yes", verb != "ls" && verb != "backup"},
-        {"output", verb == "ls"}}) {
+        {"output", verb != "backup" || words.back() != "-"}}) {
     if (!applies && flags.given().contains(flag)) {
       return fail("volume", {ErrorCode::invalid_argument,
                              fmt::format("--{} does not apply to {}", flag, verb)});
     }
+  }
+  if (verb != "ls") {
+    summarize_as(given.target.output);
   }
   Session session(LogLevel::error, machine::Others::nothing);
   const Status done = run_volume_verb(session, given, words);

@@ -8,6 +8,7 @@
 #include <functional>
 #include <optional>
 
+#include "cli/client/json_summary.h"
 #include "cli/client/zk_connection.h"
 #include "cli/zk/zk_ask.h"
 #include "cli/zk/zk_copy.h"
@@ -482,6 +483,9 @@ int zk_main(const std::vector<std::string>& arguments) {
   }
   if (const auto error = usage_error(zk.words)) {
     return *error;
+  }
+  if (zk.words.front() == "set" || (zk.words.front() == "rm" && !zk.recursive)) {
+    summarize_as(zk.target.output);
   }
   Session session;
   if (flags.given().contains("timeout")) {
