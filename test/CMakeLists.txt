@@ -432,6 +432,10 @@ foreach(name etcd_restore full_state deleted_apps)
   synod_system_test(system_${name} 240 ${system}
     "${CMAKE_CURRENT_SOURCE_DIR}/system/${name}.py" --synod $<TARGET_FILE:synod>)
 endforeach()
+synod_system_test(system_stored_apply 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/stored_apply.py" --synod $<TARGET_FILE:synod>)
+synod_system_test(system_json_output 400 ${system}
+  "${CMAKE_CURRENT_SOURCE_DIR}/system/json_output.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_crowds 240 BUSY ${system}
   "${CMAKE_CURRENT_SOURCE_DIR}/system/crowds.py" --synod $<TARGET_FILE:synod>)
 synod_system_test(system_crowds_long 900 HUNT BUSY ${system}

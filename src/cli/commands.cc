@@ -25,6 +25,7 @@ int ensemble_main(const std::vector<std::string>& arguments);
 int etcd_main(const std::vector<std::string>& arguments);
 int down_main(const std::vector<std::string>& arguments);
 int drain_main(const std::vector<std::string>& arguments);
+int events_main(const std::vector<std::string>& arguments);
 int exchange_paths_main(const std::vector<std::string>& arguments);
 int exec_main(const std::vector<std::string>& arguments);
 int executor_main(const std::vector<std::string>& arguments);
@@ -77,6 +78,7 @@ int user_main(const std::vector<std::string>& arguments);
 int validate_main(const std::vector<std::string>& arguments);
 int version_main(const std::vector<std::string>& arguments);
 int volume_main(const std::vector<std::string>& arguments);
+int wait_main(const std::vector<std::string>& arguments);
 int whoami_main(const std::vector<std::string>& arguments);
 int zk_main(const std::vector<std::string>& arguments);
 
@@ -109,6 +111,7 @@ constexpr Command all_commands[] = {
     {"drain", drain_main},
     {"ensemble", ensemble_main},
     {"etcd", etcd_main},
+    {"events", events_main},
     {"exchange-paths", exchange_paths_main},
     {"exec", exec_main},
     {"executor", executor_main},
@@ -163,6 +166,7 @@ constexpr Command all_commands[] = {
     {"validate", validate_main},
     {"version", version_main},
     {"volume", volume_main},
+    {"wait", wait_main},
     {"whoami", whoami_main},
     {"zk", zk_main},
 };

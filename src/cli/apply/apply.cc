@@ -8,14 +8,15 @@
 #include "cli/apply/file_commands.h"
 #include "cli/apply/requests.h"
 #include "cli/apply/sources.h"
+#include "cli/apply/stored_apply.h"
 #include "cli/apps/ensembles.h"
-#include "cli/apps/unreachable_tasks.h"
 #include "cli/apps/validate.h"
 #include "cli/client/job_client.h"
 #include "cli/client/named.h"
 #include "cli/client/waiting.h"
 #include "orchestration/services/apply/prune.h"
 #include "server/config/commands.h"
+#include "server/config/typed.h"
 
 namespace synod::cli {
 namespace {
@@ -27,6 +28,7 @@ struct ApplyFlags {
   std::string canary;
   bool atomic = false;
   bool pulls = false;
+  bool detaches = false;
   SetFlags set;
 };
 
@@ -94,6 +96,9 @@ class Applier {
     if (const Status checked = to_prune.ok() ? check() : to_prune.error(); !checked.ok()) {
       return fail("apply", checked.error());
     }
+    if (const auto exit = apply_at_scheduler(*to_prune)) {
+      return *exit;
+    }
     const int exit = flags_.atomic ? submit_apps(specs_) : apply_in_order();
     if (exit != exit_success || to_prune->items().empty()) {
       return exit;
@@ -102,22 +107,83 @@ class Applier {
     if (!pruned.ok()) {
       return fail("apply", with_context("all is applied, but pruning failed", pruned.error()));
     }
-    fmt::print("{}", options_.as_json()
-                         ? json::to_string(Json::object({{"pruned", *pruned}})) + "\n"
-                         : prune_lines(*pruned, true));
-    std::vector<std::string> ended;
-    for (const Json& one : pruned->items()) {
-      const std::string id(one["id"].as_string());
-      if (one["action"].as_string() != "keep") {
-        ended.push_back(one["kind"].as_string() == "job" ? runs_of_job(job_id_of(id))
-                                                         : plain_name(id));
-      }
-    }
-    warn_of_unreachable_tasks(session_, target_, ended);
+    print_pruned(session_, target_, *pruned, options_.as_json());
     return exit_success;
   }
 
  private:
+  // nullopt: the scheduler cannot store it, so this command sends each object.
+  std::optional<int> apply_at_scheduler(const Json& leaving) {
+    std::vector<std::vector<Spec>> steps;
+    for (const Spec& spec : specs_) {
+      if (const int exit =
+              is_ensemble(spec) ? check_room_for_ensemble(session_, target_, spec) : exit_success;
+          exit != exit_success) {
+        return exit;
+      }
+      (flags_.atomic && !steps.empty() ? steps.back() : steps.emplace_back()).push_back(spec);
+    }
+    Json kept = leaving.items().empty() ? Json() : Json::array();
+    const Json body = request_for(steps, leaving, &kept);
+    if (steps.empty() && body.find("prune") == nullptr) {
+      print_pruned(session_, target_, leaving, options_.as_json());
+      return exit_success;
+    }
+    const auto sendable = json::parse(json::to_string(body));
+    const auto apply = sendable.ok() ? call_applies(session_, target_, "POST", "", body) : sendable;
+    if (!apply.ok() && (!sendable.ok() || apply.error().code == ErrorCode::not_found)) {
+      const std::string why =
+          sendable.ok() ? "the app scheduler runs an earlier release" : sendable.error().message;
+      if (flags_.detaches) {
+        return fail("apply", Error{ErrorCode::unsupported, "--detach is not possible: " + why});
+      }
+      if (steps.size() > 1) {
+        fmt::print(stderr, " warning: this apply stops if the command does: {}\n", why);
+      }
+      return std::nullopt;
+    }
+    if (!apply.ok()) {
+      return fail("apply", apply.error());
+    }
+    const std::string id((*apply)["id"].as_string());
+    if (!flags_.detaches) {
+      return follow_apply(session_, target_, options_, id, steps, kept);
+    }
+    fmt::print("{}\n", options_.as_json() ? json::to_string(*apply)
+                                          : as_typed(" accepted   follow: synod wait " + id));
+    return exit_success;
+  }
+
+  Json request_for(const std::vector<std::vector<Spec>>& steps, const Json& leaving, Json* kept) {
+    Json list = Json::array();
+    for (const std::vector<Spec>& step : steps) {
+      Json objects = Json::array();
+      for (const Spec& spec : step) {
+        objects.push(is_ensemble(spec) ? spec.json : with_set(spec));
+      }
+      const char* kind = step.front().is_job         ? "job"
+                         : is_ensemble(step.front()) ? "ensemble"
+                                                     : "app";
+      list.push(Json::object({{"kind", kind}, {"objects", std::move(objects)}}));
+    }
+    Json body = Json::object(
+        {{"steps", std::move(list)}, {"canary", flags_.canary}, {"pull", flags_.pulls}});
+    Json apps = Json::array();
+    Json jobs = Json::array();
+    for (const Json& one : leaving.items()) {
+      if (one["action"].as_string() == "keep" && !one["in_use"].as_bool()) {
+        kept->push(one);
+      } else {
+        (one["kind"].as_string() == "job" ? jobs : apps).push(one["id"]);
+      }
+    }
+    return kept->items().size() == leaving.items().size()
+               ? body
+               : body.set("prune", Json::object({{"applySet", flags_.set.set_of(session_, specs_)},
+                                                 {"apps", apps},
+                                                 {"jobs", jobs}}));
+  }
+
   std::string canary_query() const {
     return flags_.canary.empty() ? "" : "&canary=" + http::percent_encode(flags_.canary);
   }
@@ -217,7 +283,7 @@ class Applier {
 
 int apply_paths(const ChangeOptions& options, const ApplyFlags& flags,
                 const std::vector<std::string>& paths) {
-  const auto specs = read_sources(paths);
+  const auto specs = read_sources(paths, flags.set);
   if (!specs.ok()) {
     return fail("apply", specs.error());
   }
@@ -260,13 +326,17 @@ int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
                "submit all apps as one deployment: if one is invalid, none is changed");
   flags.toggle("pull", &how.pulls, "ask the registry again, and deploy image tags that have moved");
   flags.list("go-on=APP", &promoted, "the same as `synod promote APP`");
+  flags.toggle("detach", &how.detaches,
+               "return once the cluster has stored the apply; see `synod wait`");
+  std::string cancelled;
+  flags.text("cancel=ID", &cancelled, "in place of FILE: begin no further step of that apply");
   how.set.add_to(flags);
   other.add_flags(flags);
   flags.rest("FILE", &files, files_help);
   flags.footer(
       "All files are checked first. Without --atomic, apps are then deployed one after another:\n"
       "dependencies first, then in the order of the files, and jobs last. The first failure stops\n"
-      "the command.\n"
+      "the apply. Otherwise it continues without this command.\n"
       "Exit code: 0 succeeded or paused, 1 failed or rolled back, 2 invalid, 4 timed out.");
   if (const auto exit = flags.parse(arguments)) {
     return *exit;
@@ -274,6 +344,14 @@ int apply_files(const std::vector<std::string>& arguments, OtherFormat& other) {
   files.insert(files.end(), named.begin(), named.end());
   if (!promoted.empty() && files.empty()) {
     return promote_apps(change, promoted);
+  }
+  if (flags.given().contains("cancel")) {
+    return files.empty() && names_apply(cancelled)
+               ? cancel_apply(change, cancelled)
+               : fail("apply",
+                      Error{ErrorCode::invalid_argument,
+                            "--cancel takes an ID such as apply:3f2a9c01d4e7, and no FILE"},
+                      "synod status");
   }
   if (files.empty()) {
     return fail("apply", Error{ErrorCode::invalid_argument, "missing argument FILE"},

@@ -190,7 +190,7 @@ Result<Json> plan_by_old_scheduler(Session& session, const Target& target,
 }
 
 int plan(const TargetOptions& options, const SetFlags& set, std::vector<std::string> files) {
-  const auto specs = read_sources(files);
+  const auto specs = read_sources(files, set);
   if (!specs.ok()) {
     return fail_to_plan(specs.error());
   }
@@ -214,6 +214,13 @@ int plan(const TargetOptions& options, const SetFlags& set, std::vector<std::str
     }
     planned->set("pruned", *pruned);
     files.emplace_back("--prune");
+  }
+  for (const auto& [flag, is_given] : {std::pair("--complete", set.are_complete),
+                                       {"--partial", set.are_partial},
+                                       {"--allow-empty", set.allows_empty}}) {
+    if (is_given) {
+      files.emplace_back(flag);
+    }
   }
   if (!set.name.empty()) {
     files.insert(files.end(), {"--set", set.name});

@@ -102,6 +102,12 @@ Result<Json> plan_specs(Session& session, const Target& target, const std::vecto
                    plan_list(session, target, "/synod/v1/plan/jobs" + suffix, jobs));
   for (const Json* list : {&of_apps["apps"], &of_jobs["jobs"]}) {
     for (const Json& one : list->items()) {
+      if (one["guessed"].as_bool()) {
+        fmt::print(stderr,
+                   " warning: {}: its file has neither cpus nor mem any more, so it counts as "
+                   "partial and removes no field. Say which it is with --partial or --complete\n",
+                   one["name"].as_string());
+      }
       all.push(one);
     }
   }
@@ -113,7 +119,7 @@ Result<Json> prune_set(Session& session, const Target& target, const SetFlags& s
   Json all = Json::array();
   for (const std::string kind : {"job", "app"}) {
     Json body = prune_body(kind, specs, !set.name.empty(), announced);
-    body.set(services::apply_set_field, set.set_of(session, specs.front()));
+    body.set(services::apply_set_field, set.set_of(session, specs));
     const std::string path =
         fmt::format("/synod/v1/prune/{}s{}", kind, announced == nullptr ? "?dry_run=true" : "");
     SYNOD_TRY_ASSIGN(const Json answer, post_to_scheduler(session, target, path, body));
@@ -136,9 +142,11 @@ std::string prune_lines(const Json& pruned, bool is_done) {
       lines += is_done ? "and was deleted\n" : "and will be deleted\n";
       continue;
     }
-    const char* fate = action == "keep" ? "but is kept"
-                       : is_done        ? "and was stopped, not deleted"
-                                        : "and will be stopped, not deleted";
+    const char* fate = one["in_use"].as_bool() && !is_done
+                           ? "and will be pruned unless it is still in use then"
+                       : action == "keep" ? "but is kept"
+                       : is_done          ? "and was stopped, not deleted"
+                                          : "and will be stopped, not deleted";
     lines += fmt::format("{}: {}; to delete it: {}\n", fate, one["why"].as_string(),
                          as_typed((is_job ? "synod job rm " : "synod delete ") + name));
   }

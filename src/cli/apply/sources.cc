@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <iterator>
 #include <map>
 
 #include "cli/apps/validate.h"
 #include "cli/client/named.h"
+#include "orchestration/services/apply/fields.h"
 #include "platform/base/text/strings.h"
 #include "server/config/commands.h"
 
@@ -25,6 +27,21 @@ bool has_compose_file(const fs::path& directory) {
       [&](const char* name) { return fs::exists(directory / name, error); });
 }
 
+// "\nOWNER/NAME" of the checkout's first remote, without the host and credentials, which vary.
+std::string repository_line(fs::path directory) {
+  for (; directory.has_relative_path(); directory = directory.parent_path()) {
+    std::ifstream config(directory / ".git/config");
+    for (std::string line; std::getline(config, line);) {
+      const auto words = text::fields(line, " \t=:/@");
+      if (words.size() > 2 && words.front() == "url") {
+        const std::string_view name = words.back();
+        return fmt::format("\n{}/{}", words[words.size() - 2], name.substr(0, name.rfind(".git")));
+      }
+    }
+  }
+  return "";
+}
+
 Status check_defined_once(const std::vector<Spec>& specs) {
   std::map<std::string, const Spec*> first;
   for (const Spec& spec : specs) {
@@ -38,8 +55,8 @@ Status check_defined_once(const std::vector<Spec>& specs) {
   return {};
 }
 
-Result<std::vector<Spec>> read_source(const std::string& path) {
-  SYNOD_TRY_ASSIGN(const std::vector<std::string> files, files_at(path));
+Result<std::vector<Spec>> read_source(const std::string& path, bool may_be_empty) {
+  SYNOD_TRY_ASSIGN(const std::vector<std::string> files, files_at(path, may_be_empty));
   std::vector<Spec> all;
   for (const std::string& one : files) {
     SYNOD_TRY_ASSIGN(const auto file, read_spec_file(one));
@@ -60,7 +77,7 @@ bool names_directory(const std::string& path) {
   return path != "-" && fs::is_directory(path, error);
 }
 
-Result<std::vector<std::string>> files_at(const std::string& path) {
+Result<std::vector<std::string>> files_at(const std::string& path, bool may_be_empty) {
   if (!names_directory(path)) {
     return std::vector{path};
   }
@@ -73,7 +90,7 @@ Result<std::vector<std::string>> files_at(const std::string& path) {
       files.push_back(it->path());
     }
   }
-  if (error || files.empty()) {
+  if (error || (files.empty() && !may_be_empty)) {
     return Error{ErrorCode::invalid_argument,
                  path + ": " + (error ? error.message() : "has no .json, .yaml or .yml file")};
   }
@@ -81,12 +98,16 @@ Result<std::vector<std::string>> files_at(const std::string& path) {
   return files;
 }
 
-Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths) {
+Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths,
+                                       const SetFlags& flags) {
   std::vector<Spec> all;
   std::vector<Spec> jobs;
   for (const std::string& path : paths) {
-    SYNOD_TRY_ASSIGN(std::vector<Spec> specs, read_source(path));
+    SYNOD_TRY_ASSIGN(std::vector<Spec> specs, read_source(path, flags.allows_empty));
     for (Spec& spec : specs) {
+      if ((flags.are_complete || flags.are_partial) && kind_of(spec) == services::SpecKind::app) {
+        spec.json.set(services::apply_as_field, flags.are_complete ? "complete" : "partial");
+      }
       (spec.is_job ? jobs : all).push_back(std::move(spec));
     }
   }
@@ -108,9 +129,20 @@ void SetFlags::add_to(Flags& flags) {
                "delete what was applied from this directory and has left it; never a volume");
   flags.text("set=NAME", &name,
              "identify the directory by this name instead of its machine and path, as in CI");
+  flags.toggle("allow-empty", &allows_empty,
+               "with --prune and --set: an empty directory prunes the whole set");
+  flags.toggle("complete", &are_complete,
+               "reset the fields that an app's file no longer sets, whatever it omits");
+  flags.toggle("partial", &are_partial, "change only the fields that an app's file names");
 }
 
 Status SetFlags::check(const std::vector<std::string>& paths) const {
+  if (are_complete && are_partial) {
+    return Error{ErrorCode::invalid_argument, "--complete and --partial exclude each other"};
+  }
+  if (allows_empty && (!prunes || name.empty())) {
+    return Error{ErrorCode::invalid_argument, "--allow-empty needs --prune and --set"};
+  }
   const bool is_directory = paths.size() == 1 && names_directory(paths.front());
   if ((prunes || !name.empty()) && (!is_directory || has_compose_file(paths.front()))) {
     return Error{ErrorCode::invalid_argument,
@@ -131,7 +163,9 @@ std::string SetFlags::set_of(Session& session, const Spec& spec) const {
   }
   // Only the directory is resolved: a link to a file elsewhere is one of its files.
   const fs::path directory = fs::canonical(fs::absolute(path, error).parent_path(), error);
-  return error ? "" : session.machine().host().name() + ":" + directory.string();
+  return error ? ""
+               : session.machine().host().name() + ":" + directory.string() +
+                     repository_line(directory);
 }
 
 void warn_of_ignored_fields(const std::vector<Spec>& specs) {

@@ -17,25 +17,34 @@ inline constexpr const char* files_help =
 bool names_directory(const std::string& path);
 
 // The path itself, or the *.json, *.yaml and *.yml directly in that directory, sorted by name.
-Result<std::vector<std::string>> files_at(const std::string& path);
+Result<std::vector<std::string>> files_at(const std::string& path, bool may_be_empty = false);
+
+struct SetFlags;
 
 // In the order in which they are applied: by path, those of one file or directory after their
 // dependencies, and jobs last.
-Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths);
+Result<std::vector<Spec>> read_sources(const std::vector<std::string>& paths,
+                                       const SetFlags& flags);
 
 // OtherFormat::run(), which gets a directory only if that has a Compose file.
 std::optional<int> run_other_format(OtherFormat& other, const std::vector<std::string>& paths,
                                     const Flags& flags, const ChangeOptions& options);
 
-// --prune and --set.
+// The flags that `apply` and `plan` share.
 struct SetFlags {
   bool prunes = false;
+  bool allows_empty = false;
+  bool are_complete = false;
+  bool are_partial = false;
   std::string name;
 
   void add_to(Flags& flags);
   Status check(const std::vector<std::string>& paths) const;
-  // `name`, else "host:/directory" of the file; "" for a pipe.
+  // `name`, else "host:/directory" of the file, and its git repository; "" for a pipe.
   std::string set_of(Session& session, const Spec& spec) const;
+  std::string set_of(Session& session, const std::vector<Spec>& specs) const {
+    return specs.empty() ? name : set_of(session, specs.front());
+  }
 };
 
 void warn_of_ignored_fields(const std::vector<Spec>& specs);

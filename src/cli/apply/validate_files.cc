@@ -60,7 +60,7 @@ std::vector<FileReport> check_paths(const std::vector<std::string>& paths) {
     }
     // What only a directory as a whole can have wrong.
     if (are_valid && names_directory(path)) {
-      if (const auto all = read_sources({path}); !all.ok()) {
+      if (const auto all = read_sources({path}, {}); !all.ok()) {
         reports.push_back(failed_report(path, all.error()));
       }
     }

@@ -39,8 +39,10 @@ class ComposeFormat final : public OtherFormat {
     if (command_ == "validate") {
       return validate_project(project_, options.as_json());
     }
-    if (flags.given().contains("canary")) {
-      return give_up({ErrorCode::invalid_argument, "--canary needs an app file"});
+    for (const std::string flag : {"canary", "detach", "complete", "partial"}) {
+      if (flags.given().contains(flag)) {
+        return give_up({ErrorCode::invalid_argument, "--" + flag + " needs an app file"});
+      }
     }
     const auto open = open_project(project_);
     const auto translation = open.ok() ? translate_for_any_cluster(*open) : open.error();

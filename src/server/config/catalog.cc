@@ -15,6 +15,8 @@ constexpr VerbInfo verbs_of_job[] = {
     {"show describe", "NAME", "show a job's schedule and last run", "synod job show backup"},
     {"history", "NAME", "list a job's runs", "synod job history backup"},
     {"stop", "NAME [RUN...]", "stop a job's active runs", "synod job stop backup"},
+    {"pause", "NAME", "pause a job's schedule", "synod job pause backup"},
+    {"resume", "NAME", "resume a job's schedule", "synod job resume backup"},
     {"rm remove delete", "NAME...", "delete jobs", "synod job rm backup"},
     {"apply", "[FILE...]", "create or update jobs from files", "synod job apply backup.yaml"},
 };
@@ -78,6 +80,8 @@ constexpr CommandInfo app_commands[] = {
     {"apply", "FILE...", "create or update apps, pods, jobs and ensembles from files",
      "synod apply web.yaml\nsynod apply web.yaml --canary 20\nsynod apply --atomic "
      "shop.yaml\nsynod apply --prune deploy/\nsynod apply compose.yaml"},
+    {"wait", "NAME...", "wait until an apply, a deployment or a job's runs have ended",
+     "synod wait web --timeout 5m"},
     {"promote", "APP...", "resume a paused deployment, or promote a canary to its next step",
      "synod promote web"},
     {"rollback", "APP [VERSION]", "roll an app back to its last stable version, or to a given one",
@@ -107,6 +111,8 @@ constexpr CommandInfo debugging_commands[] = {
      "synod describe web"},
     {"logs", "NAME", "print the logs of an app, task or job",
      "synod logs -f --tail 20 web\nsynod logs --previous web.1"},
+    {"events", "[NAME]", "list what has happened to apps, nodes and leaders",
+     "synod events\nsynod events -f web"},
     {"exec", "TASK [--] COMMAND...", "run a command in a running task",
      "synod exec -it web.1 -- sh"},
     {"attach", "TASK", "stream a task's output until it exits", "synod attach web.1"},

@@ -1,0 +1,146 @@
+// `synod wait`: until an apply has ended, an app is deployed and healthy, or a job's runs have
+// ended.
+#include <fmt/format.h>
+
+#include "cli/apply/stored_apply.h"
+#include "cli/client/job_client.h"
+#include "cli/client/named.h"
+#include "cli/client/services_client.h"
+#include "cli/client/waiting.h"
+#include "server/config/commands.h"
+#include "server/config/flags.h"
+
+namespace synod::cli {
+namespace {
+
+using Json = json::Value;
+
+struct Awaited {
+  std::optional<bool> has_succeeded;  // nullopt: not yet known
+  std::string state;
+  std::string message = {};
+};
+
+Awaited awaited_apply(const Json& apply) {
+  const std::string state(apply["state"].as_string());
+  return {
+      state == "running" || state == "paused" ? std::nullopt : std::optional(state == "succeeded"),
+      state, std::string(apply["message"].as_string())};
+}
+
+Awaited awaited_app(const Json& app) {
+  const Json& deployment = app["last_deployment"];
+  const std::string_view rollout = deployment["state"].as_string();
+  if (const Json* reverted = deployment.find("reverts")) {
+    return {false, "rolled_back", std::string((*reverted)["message"].as_string())};
+  }
+  Awaited now{std::nullopt, std::string(app["status"]["state"].as_string()),
+              std::string(app["status"]["message"].as_string())};
+  if (rollout != "running" && rollout != "paused" &&
+      (now.state == "Healthy" || now.state == "Stopped")) {
+    now.has_succeeded = true;
+  } else if (now.state == "Failed" || rollout == "failed") {
+    now.has_succeeded = false;
+  }
+  return now;
+}
+
+Awaited awaited_job(const Json& job) {
+  const Json& run = newest_run(job);
+  if (run.is_null() || !job["runs"].items().empty()) {
+    return {std::nullopt, "running", run.is_null() ? "it has not run yet" : "a run is active"};
+  }
+  const bool has_succeeded = run["succeeded"].as_bool();
+  return {has_succeeded, has_succeeded ? "succeeded" : "failed",
+          std::string(run["why"].as_string())};
+}
+
+// An apply that has yet to reach the object comes first: its old version would look done.
+Result<Awaited> look_at(Session& session, const Target& target, const std::string& name) {
+  if (names_apply(name)) {
+    SYNOD_TRY_ASSIGN(const Json apply, call_applies(session, target, "GET",
+                                                    "/" + http::percent_encode(name) + "?step=0"));
+    return awaited_apply(apply);
+  }
+  const auto pending =
+      call_applies(session, target, "GET", "?pending=" + http::percent_encode("/" + name));
+  if (!pending.ok() && pending.error().code != ErrorCode::not_found &&
+      pending.error().code != ErrorCode::permission_denied) {
+    return pending.error();
+  }
+  if (pending.ok() && !(*pending)["applies"].items().empty()) {
+    Awaited apply = awaited_apply((*pending)["applies"].items().front());
+    apply.message = "its apply has not reached it: " + apply.message;
+    return apply;
+  }
+  if (const auto app = find_app(session, target, name);
+      app.ok() || app.error().code != ErrorCode::not_found) {
+    return app.ok() ? Result<Awaited>(awaited_app(*app)) : app.error();
+  }
+  const auto job = find_job(session, target, job_id_of(name));
+  if (!job.ok() && job.error().code == ErrorCode::not_found) {
+    return Error{ErrorCode::not_found, "there is no app or job \"" + name + "\""};
+  }
+  return job.ok() ? Result<Awaited>(awaited_job(*job)) : job.error();
+}
+
+int wait_for_one(Session& session, const Target& target, Waiting& waiting, const std::string& name,
+                 bool as_json) {
+  Awaited last;
+  do {
+    const auto now = look_at(session, target, name);
+    if (!now.ok() && (now.error().code == ErrorCode::not_found ||
+                      now.error().code == ErrorCode::permission_denied)) {
+      return fail("wait", now.error());
+    }
+    last = now.ok() ? *now : Awaited{std::nullopt, "unknown", now.error().message};
+    if (!as_json && !last.has_succeeded) {
+      waiting.tell(name, last.state, last.message);
+    }
+  } while (!last.has_succeeded && waiting.goes_on());
+  fmt::print("{}\n", as_json
+                         ? json::to_string(Json::object(
+                               {{"name", name}, {"state", last.state}, {"message", last.message}}))
+                         : fmt::format(" {}: {}{}{}", name, last.state,
+                                       last.message.empty() ? "" : ": ", last.message));
+  return !last.has_succeeded   ? waiting.exit_code()
+         : *last.has_succeeded ? exit_success
+                               : exit_failed;
+}
+
+}  // namespace
+
+int wait_main(const std::vector<std::string>& arguments) {
+  TargetOptions options;
+  Duration limit;
+  std::vector<std::string> names;
+  Flags flags("wait");
+  add_target_flags(flags, &options);
+  add_timeout_flag(flags, &limit);
+  flags.rest("NAME", &names, "an app, a job, or the ID that `apply --detach` printed");
+  flags.footer("Exit code: 0 all succeeded, 1 one failed or was rolled back, 4 timed out.");
+  if (const auto exit = flags.parse(arguments)) {
+    return *exit;
+  }
+  if (names.empty()) {
+    return fail("wait", Error{ErrorCode::invalid_argument, "missing argument NAME"},
+                "synod wait web");
+  }
+  Session session;
+  session.display_as(options.output);
+  const auto target = find_target(session, options);
+  if (!target.ok()) {
+    return fail("wait", target.error());
+  }
+  Waiting waiting(session, limit);
+  for (const std::string& typed : names) {
+    if (const int exit =
+            wait_for_one(session, *target, waiting, plain_name(typed), options.output == "json");
+        exit != exit_success) {
+      return exit;
+    }
+  }
+  return exit_success;
+}
+
+}  // namespace synod::cli
