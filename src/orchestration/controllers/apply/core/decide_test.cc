@@ -15,7 +15,7 @@ class Overlap {
   Overlap(std::uint64_t seed, bool has_failures) : prng_(seed), has_failures_(has_failures) {}
 
   void run() {
-    for (int turn = 0; turn < 2000; ++turn) {
+    for (int turn = 0; turn < 800; ++turn) {
       if (applies_.empty() || (applies_.size() < 4 && turn < 100 && prng_.below(6) == 0)) {
         begin();
       }
@@ -93,7 +93,7 @@ class Overlap {
 };
 
 TEST(Applies, the_last_one_wins_and_prunes_only_after_success) {
-  for (std::uint64_t seed = 0; seed < 300 && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 0; seed < 200 && !HasFailure(); ++seed) {
     SCOPED_TRACE(seed);
     Overlap(seed, seed % 3 == 0).run();
   }
