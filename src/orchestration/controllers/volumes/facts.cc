@@ -13,6 +13,7 @@ namespace {
 // An agent may flush, measure or delete a large volume before it answers.
 constexpr Duration agent_timeout = Duration::seconds(1800);
 constexpr Duration master_timeout = Duration::seconds(10);
+constexpr Duration watch_interval = Duration::seconds(5);
 constexpr std::size_t answer_size_max = 64 << 20;
 constexpr std::size_t listings_at_once = 16;
 
@@ -67,8 +68,8 @@ bool Facts::is_reachable(const std::string& id) const {
   return find(id) != nullptr && find(id)->is_reachable();
 }
 
-void Agents::ask_master(const char* method, const std::string& target, Bytes body, Duration timeout,
-                        Answered answered) {
+void Agents::ask_master(const char* method, const std::string& target, Bytes body,
+                        const std::string& agent, Answered answered) {
   const auto master = master_();
   if (!master) {
     lane_.after(Duration(), scope_.wrap([answered = std::move(answered)] {
@@ -83,9 +84,11 @@ void Agents::ask_master(const char* method, const std::string& target, Bytes bod
   request.body = std::move(body);
   http::sign(&request.headers, vouch_, access::of_the_cluster());
   const std::uint64_t number = ++calls_made_;
-  calls_[number] = client_.request(
+  calls_[number] = {answered, *master, agent, lane_.now()};
+  watch_calls();
+  calls_[number].call = client_.request(
       *master, std::move(request),
-      {.timeout = timeout,
+      {.timeout = agent.empty() ? master_timeout : agent_timeout,
        .connect_timeout = master_timeout,
        .body_size_bytes_max = answer_size_max},
       [this, number, answered = std::move(answered)](Result<http::Response> response) {
@@ -102,14 +105,52 @@ void Agents::ask_master(const char* method, const std::string& target, Bytes bod
       });
 }
 
+// A machine that loses its power closes no connection, and a call to an agent may take half an
+// hour.
+void Agents::watch_calls() {
+  const bool is_needed =
+      std::ranges::any_of(calls_, [](const auto& one) { return !one.second.agent.empty(); });
+  if (!is_needed || std::exchange(is_watching_, true)) {
+    return;
+  }
+  lane_.after(watch_interval, scope_.wrap([this] {
+    look([this, asked_at = lane_.now()](const Result<Facts>& facts) {
+      is_watching_ = false;
+      end_lost_calls(facts, asked_at);
+      watch_calls();
+    });
+  }));
+}
+
+void Agents::end_lost_calls(const Result<Facts>& facts, Instant asked_at) {
+  std::vector<Answered> lost;
+  std::erase_if(calls_, [&](const auto& one) {
+    const Call& call = one.second;
+    const Duration age = asked_at - call.began_at;
+    if (call.agent.empty() || age < watch_interval || !facts.ok()) {
+      return false;
+    }
+    const AgentFacts* agent = facts->find(call.agent);
+    const bool is_lost = master_() != call.master || agent == nullptr ||
+                         agent->state == "unreachable" || agent->registered_for.value_or(age) < age;
+    if (is_lost) {
+      lost.push_back(call.answered);
+    }
+    return is_lost;
+  });
+  for (const Answered& answered : lost) {
+    answered(Error{ErrorCode::unreachable, "the agent or its master was lost"});
+  }
+}
+
 void Agents::ask(const std::string& agent, const char* method, const std::string& rest, Bytes body,
                  Answered answered) {
   ask_master(method, "/synod/v1/agents/" + agent + "/synod/v1/volumes" + rest, std::move(body),
-             agent_timeout, std::move(answered));
+             agent, std::move(answered));
 }
 
 void Agents::look(const std::function<void(Result<Facts>)>& done) {
-  ask_master("GET", "/synod/v1/cluster", {}, master_timeout, [done](const Result<Bytes>& answer) {
+  ask_master("GET", "/synod/v1/cluster", {}, "", [done](const Result<Bytes>& answer) {
     if (!answer.ok()) {
       return done(answer.error());
     }
@@ -119,6 +160,9 @@ void Agents::look(const std::function<void(Result<Facts>)>& done) {
       facts.agents.push_back({std::string(one["id"].as_string()),
                               std::string(one["name"].as_string()),
                               std::string(one["state"].as_string())});
+      if (const std::int64_t at_ms = one["registered_at_ms"].as_int(); at_ms != 0) {
+        facts.agents.back().registered_for = Duration::millis(page["now_at_ms"].as_int() - at_ms);
+      }
     }
     done(std::move(facts));
   });
@@ -151,7 +195,7 @@ void Agents::list_next(const std::shared_ptr<Listing>& listing) {
     ++listing->running;
     AgentFacts& agent = listing->facts.agents[listing->left.back()];
     ask(agent.id, "GET", "", {}, [this, listing, &agent](const Result<Bytes>& listed) {
-      ask_master("GET", "/slaves?slave_id=" + http::percent_encode(agent.id), {}, master_timeout,
+      ask_master("GET", "/slaves?slave_id=" + http::percent_encode(agent.id), {}, "",
                  [this, listing, &agent, listed](const Result<Bytes>& page) {
                    if (listed.ok() && page.ok()) {
                      agent.volumes =

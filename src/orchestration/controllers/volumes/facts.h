@@ -25,6 +25,7 @@ struct AgentFacts {
   std::string state;  // as in /synod/v1/cluster
   // Not asked, or the reason why it has not answered, if it is an error.
   Result<std::vector<StoredVolume>> volumes = Error{ErrorCode::unreachable, "it cannot be reached"};
+  std::optional<Duration> registered_for = {};  // unknown to a master of 0.6.0
 
   bool is_reachable() const {
     return state == "active" || state == "draining" || state == "deactivated";
@@ -60,16 +61,26 @@ class Agents {
 
  private:
   struct Listing;
+  struct Call {
+    Answered answered;
+    ports::HostPort master;
+    std::string agent;  // empty: it is for the master
+    Instant began_at;
+    std::unique_ptr<http::Call> call = {};
+  };
 
-  void ask_master(const char* method, const std::string& target, Bytes body, Duration timeout,
-                  Answered answered);
+  void ask_master(const char* method, const std::string& target, Bytes body,
+                  const std::string& agent, Answered answered);
+  void watch_calls();
+  void end_lost_calls(const Result<Facts>& facts, Instant asked_at);
   void list_next(const std::shared_ptr<Listing>& listing);
 
   ports::Lane& lane_;
   http::Client client_;
   const std::function<std::optional<ports::HostPort>()> master_;
   access::Voucher vouch_;
-  std::map<std::uint64_t, std::unique_ptr<http::Call>> calls_;
+  std::map<std::uint64_t, Call> calls_;
+  bool is_watching_ = false;
   std::uint64_t calls_made_ = 0;
   ports::Scope scope_;
 };

@@ -245,6 +245,7 @@ std::string OverviewRows::agent(const core::AgentView& agent) const {
                          : agent.state != core::AgentView::State::connected
                              ? WallTime{}
                              : std::max(agent.registered_at, agent.reregistered_at);
+  out.field("registered_at_ms", std::max(agent.registered_at, agent.reregistered_at).millis);
   out.field("tasks", live).field("since_at_ms", since.millis).key("drain");
   if (agent.drain) {
     out.begin_object()
