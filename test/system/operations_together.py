@@ -7,6 +7,7 @@ operations_together.py --synod build/synod [--only NAME]
 import argparse
 import contextlib
 import os
+import signal
 import subprocess
 import sys
 
@@ -115,6 +116,12 @@ def start_ends_a_half_done_restore(scene):
     expect('start', scene.cluster.run('start', 'db').stdout, 'started db.1')
 
 
+def a_removal_waits_for_a_new_scheduler(scene):
+    agent = scene.tasks('db')[0]['agent_id']
+    os.kill(scene.cluster.of_role('services')[0]['pid'], signal.SIGKILL)
+    expect('the removal', outcome(start(scene, 'node', 'remove', agent)), 'data that exists only there')
+
+
 def deploy(scene, **more):
     command = f"trap '{scene.wait}; exit 0' TERM; touch ok; while :; do sleep 0.1; done"
     check = {'protocol': 'COMMAND', 'command': {'value': 'test -e ok'}, 'intervalSeconds': 1}
@@ -136,6 +143,7 @@ def main():
             a_node_that_receives_a_volume_stays,
             a_move_respects_the_minimum,
             start_ends_a_half_done_restore,
+            a_removal_waits_for_a_new_scheduler,
         ):
             if options.only in (None, check.__name__):
                 check(scene)

@@ -14,6 +14,8 @@
 namespace synod::nodes {
 namespace {
 
+// For the election of an app scheduler. The command waits 10 s for its answer.
+constexpr Duration election_wait = Duration::seconds(8);
 constexpr std::int64_t token_lifetime_s = 86'400;
 constexpr std::int64_t token_lifetime_s_max = std::int64_t{366} * 86'400;
 
@@ -197,12 +199,22 @@ class NodeRoutes final : public master::Extension {
       return submit(false);
     }
     // "gone" gives up the data that is there, but is no consent for a node that has none yet.
-    check_data(host_, std::string(body["agent_id"].as_string()),
-               scope_.wrap([=](const Result<Bytes>& answer) {
-                 const std::string why = answer.ok() ? *answer : answer.error().message;
-                 why.empty() || !removes ? submit(why.empty())
-                                         : reply(http::error_response(409, why));
-               }));
+    const Instant until = host_.lane.now() + (removes ? election_wait : Duration());
+    ask_for_data(std::string(body["agent_id"].as_string()), until, [=](const std::string& why) {
+      why.empty() || !removes ? submit(why.empty()) : reply(http::error_response(409, why));
+    });
+  }
+
+  // `then` gets why the agent must stay; empty if it need not.
+  void ask_for_data(const std::string& agent, Instant until,
+                    const std::function<void(const std::string&)>& then) {
+    check_data(host_, agent, scope_.wrap([=, this](const Result<Bytes>& answer) {
+      if (answer.ok() || host_.lane.now() >= until) {
+        return then(answer.ok() ? *answer : answer.error().message);
+      }
+      host_.lane.after(Duration::millis(250),
+                       scope_.wrap([=, this] { ask_for_data(agent, until, then); }));
+    }));
   }
 
   http::Response begin(NodeRound& round, const access::Pass& pass, const json::Value& body,
