@@ -44,6 +44,8 @@ struct MachineOptions {
   // Its processors take so many times as long as those of a machine of its own: a host that is
   // shared by too many, a build with sanitizers.
   std::int64_t cpu_slowness = 1;
+  // Callers from there count as local, as an operator does who has logged in. Empty: none.
+  std::string login_address = {};
 };
 
 // What runs in a process: whatever `main` made, destroyed when the process ends.

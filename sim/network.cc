@@ -44,7 +44,11 @@ class MachineNetwork final : public ports::Network {
     network_.resolve(static_cast<SimLane&>(lane), endpoint, std::move(done));
   }
   std::vector<ports::Address> local_addresses() const override {
-    return {{machine_.address(), 0}, {"127.0.0.1", 0}};
+    std::vector<ports::Address> all = {{machine_.address(), 0}, {"127.0.0.1", 0}};
+    if (!machine_.options().login_address.empty()) {
+      all.push_back({machine_.options().login_address, 0});
+    }
+    return all;
   }
 
  private:

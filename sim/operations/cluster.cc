@@ -37,6 +37,7 @@ Cluster::Cluster(World& world, PlantedBug planted) : world_(world), planted_(pla
     MachineOptions options;
     options.name = i <= machine_count ? "m" + std::to_string(i) : "clients";
     options.address = "10.0.0." + std::to_string(i);
+    options.login_address = "10.0.0." + std::to_string(machine_count + 1);
     founders += i <= founder_count ? server_line(i, options.address, true) : "";
     nodes_.push_back({&world.add_machine(options), i <= founder_count ? i : 0});
   }

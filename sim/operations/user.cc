@@ -17,6 +17,7 @@ void User::await_answer(const Then& then) {
       return await_answer(then);
     }
     is_busy_ = false;
+    SYNOD_CHECK(client_.status() != 401 && client_.status() != 403);  // or the run tests nothing
     if (client_.status() / 100 != 2) {
       world_.note("refused: " + client_.body());
     } else if (then) {
